@@ -7,7 +7,7 @@ use crate::error::{At, StorageError};
 use crate::frame::{Chain, FRAME_HEADER, FrameHeader, FrameKind, frame_crc};
 
 /// Version of every file's format. The highest bit says that it is a draft, which a later build refuses; 1 will be for ever.
-pub const FORMAT_VERSION: u16 = 0x8003;
+pub const FORMAT_VERSION: u16 = 0x8004;
 
 /// First bytes of every segment.
 const MAGIC: &[u8; 8] = b"MUNISEGM";

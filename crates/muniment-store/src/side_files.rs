@@ -24,7 +24,8 @@ impl SideFile {
     pub(crate) const ALL: [Self; 2] = [Self::Promises, Self::Vote];
 
     /// Its name below the data directory.
-    pub(crate) const fn name(self) -> &'static str {
+    #[must_use]
+    pub const fn name(self) -> &'static str {
         match self {
             Self::Promises => "PROMISES",
             Self::Vote => "VOTE",

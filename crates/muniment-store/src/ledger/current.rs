@@ -1,4 +1,4 @@
-//! `CURRENT`: the sync point on disk (`docs/data-format.md`, "CURRENT").
+//! `CURRENT`: the sync point on disk (`docs/node-format.md`, "CURRENT").
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,6 +10,7 @@ use super::address::ADDRESS_LENGTH;
 use super::cursor::Cursors;
 use super::entry_position::{EntryPosition, read_position, write_position};
 use super::file::LedgerFile;
+use super::lengths;
 use super::world_dump::WorldDumpRef;
 use crate::disk::Disk;
 use crate::error::StorageError;
@@ -132,12 +133,7 @@ impl Current {
         bytes.push(u8::from(leaf.is_some()));
         bytes.extend_from_slice(&leaf.map_or(0, LeafIndex::get).to_be_bytes());
         self.cursors.write(&mut bytes);
-        let count = u32::try_from(self.lengths.len()).expect("far fewer than 2^32 files");
-        bytes.extend_from_slice(&count.to_be_bytes());
-        for (file, length) in &self.lengths {
-            write_block(&mut bytes, file.relative().as_bytes());
-            bytes.extend_from_slice(&length.to_be_bytes());
-        }
+        lengths::write(&mut bytes, &self.lengths);
         bytes.extend_from_slice(blake3::hash(&bytes).as_bytes());
         bytes
     }
@@ -178,14 +174,7 @@ impl Current {
         let (has_leaf, leaf) = (reader.u8()? != 0, LeafIndex(reader.u64()?));
         let leaf = has_leaf.then_some(leaf);
         let cursors = Cursors::read(&mut reader)?;
-        let mut lengths = BTreeMap::new();
-        for _ in 0..reader.u32()? {
-            let (name, length) = (reader.block()?, reader.u64()?);
-            let Some(file) = str::from_utf8(name).ok().and_then(LedgerFile::parse) else {
-                return Ok(None);
-            };
-            lengths.insert(file, length);
-        }
+        let Some(lengths) = lengths::read(&mut reader)? else { return Ok(None) };
         reader.end()?;
         let position = has_position.then_some(position);
         let record_bytes = record_bytes(&lengths);

@@ -67,6 +67,18 @@ impl LedgerFile {
         (file.relative() == relative).then_some(file)
     }
 
+    /// The file so many numbers earlier in the same sequence.
+    pub(super) fn before(mut self, count: u32) -> Option<Self> {
+        let (Self::Records(_, number)
+        | Self::Admissions(number)
+        | Self::Addresses(number)
+        | Self::Stubs(number)
+        | Self::Tree(_, number)
+        | Self::Checkpoints(_, number)) = &mut self;
+        *number = number.checked_sub(count)?;
+        Some(self)
+    }
+
     /// Whether all nodes must hold the same bytes.
     #[must_use]
     pub const fn is_common(self) -> bool {

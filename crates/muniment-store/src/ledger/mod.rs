@@ -18,6 +18,7 @@ mod extents;
 mod file;
 pub(crate) mod files;
 mod kept;
+mod lengths;
 mod lock;
 mod open;
 mod open_notes;
