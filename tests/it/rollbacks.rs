@@ -189,6 +189,7 @@ async fn a_majority_of_new_disks_begins_no_second_ledger() {
     let mut beginning = std::pin::pin!(node.initialize());
     let early = tokio::time::timeout(Duration::from_secs(2), &mut beginning).await;
     assert!(early.is_err(), "member 3 has not answered: {early:?}");
+    assert!([1, 2].iter().all(|id| !scene.cluster.node(*id).status().confirmed), "they would vote");
     scene.start(3).await;
     let error = beginning.await.expect_err("the ledger was begun before");
     assert!(

@@ -152,12 +152,22 @@ reload() {
 restart() {
   local before
   before=$(of_service MainPID)
-  server systemctl restart muniment && goes_on && [ "$(of_service MainPID)" != "$before" ]
+  typed run.md restart-server && goes_on && [ "$(of_service MainPID)" != "$before" ]
 }
 rotate() {
   typed run.md rotate-server && eventually 20 server bash -euc '
     [ "$(openssl s_client -connect 127.0.0.1:7444 </dev/null 2>/dev/null | openssl x509 -noout -serial)" = \
       "$(openssl x509 -in /etc/muniment/node.pem -noout -serial)" ]'
+}
+renew() {
+  local before
+  before=$(cat "$disk$home/service.pem")
+  typed run.md renew && [ "$(cat "$disk$home/service.pem")" != "$before" ] && goes_on &&
+    server muniment --context hefei-admin cluster status
+}
+no_second_ca() {
+  mv "$disk$home/ca.key" "$work/ca.key" && ! typed found.md founder && [ ! -e "$disk$home/ca.key" ] &&
+    mv "$work/ca.key" "$disk$home/ca.key" && goes_on
 }
 # A service's certificate is revoked, and it is let in no more; others are.
 revoke() {
@@ -197,6 +207,8 @@ check "every runbook's first command works" runbooks
 check "a reload leaves the process alone" reload
 check "the documented restart" restart
 check "a new certificate is used without a restart" rotate
+check "callers' certificates are renewed as documented" renew
+check "the founder's commands make no second CA where its key was put away" no_second_ca
 check "a certificate is revoked as documented" revoke
 check "it stops in time, and its files are whole" stop
 echo "systemd: $passed passed, $failed failed"

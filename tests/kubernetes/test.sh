@@ -104,7 +104,7 @@ submit() { # BUREAU RECEIPT: as services do, again while the bureau's member is 
   report "$(openssl rand -hex 8 | tr 0-9 g-p)" >"$2.json"
   eventually 30 muniment --context "$1" record submit "$2.json" --receipt "$2"
 }
-verified() { unshare --net "$programs/muniment" verify "$1" --trust "$work/exchange/trust.json"; }
+verified() { unshare --net "$programs/muniment" verify "$@" --trust "$work/exchange/trust.json"; }
 goes_on() { # every member is ready, and each bureau writes and gets its receipt
   typed found.md ready "${bureaus[@]}"
   local code
@@ -202,6 +202,23 @@ delete_pods() { # BUREAU...
   done
   goes_on
 }
+address() { kubectl --namespace "$1" get pod muniment-0 --output 'jsonpath={.status.podIP}'; }
+new_addresses() {
+  local code
+  local -A old
+  for code in "${bureaus[@]}"; do old[$code]=$(address "$code"); done
+  delete_pods "${bureaus[@]}"
+  for code in "${bureaus[@]}"; do [ "$(address "$code")" != "${old[$code]}" ]; done
+}
+evict() { # BUREAU
+  local before
+  before=$(identity "$1")
+  echo '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "muniment-0"}}' >"$work/eviction.json"
+  # The budget says no until it has seen that the pod is ready.
+  eventually 30 kubectl create --raw "/api/v1/namespaces/$1/pods/muniment-0/eviction" --filename "$work/eviction.json"
+  eventually 60 is_another "$1" "$before"
+  goes_on
+}
 cut_power() {
   local code before=()
   for code in "${bureaus[@]}"; do before+=("$(restarts "$code")"); done
@@ -237,20 +254,24 @@ roll() {
   begin_load
   local code
   for code in "${bureaus[@]}"; do
-    muniment --context "$code-admin" cluster drain "$code" --wait 120
-    kubectl --namespace "$code" set image statefulset/muniment init=localhost/muniment:next munimentd=localhost/muniment:next
-    kubectl --namespace "$code" rollout status statefulset/muniment --timeout 3m
+    # The bureau's committed overlay, with the next tag.
+    mkdir "$work/$code/next"
+    printf 'resources: [%s]\nimages: [{name: muniment, newName: localhost/muniment, newTag: next}]\n' \
+      "$(realpath --relative-to "$work/$code/next" "$root/deploy/kustomize/overlays/three-bureaus/$code")" >"$work/$code/next/kustomization.yaml"
+    echo "OVERLAY=$work/$code/next" >>"$work/$code/member.env"
+    typed run.md upgrade "$code"
+    [ "$(kubectl --namespace "$code" get pod muniment-0 --output 'jsonpath={.spec.containers[0].image}')" = localhost/muniment:next ]
   done
   end_load
   [ ! -e "$work/load.failed" ] || { cat "$work/load.failed"; return 1; }
 }
 nothing_lost() {
-  local receipt leaf count=0
+  local receipt leaf digest count=0
   for receipt in "$work"/load/*.json; do
     receipt=${receipt%.json}
-    verified "$receipt" >/dev/null
+    digest=$(verified "$receipt" --output json | grep --only-matching '"record_digest": *"[0-9a-f]*"' | cut -d'"' -f4)
     leaf=$(sed -n 's/^index //p' "$receipt")
-    muniment --context wuhu record get "$leaf" >/dev/null
+    muniment --context wuhu record get "$leaf" --output json | grep "${digest:?}" >/dev/null
     count=$((count + 1))
   done
   echo "$count records"
@@ -274,6 +295,29 @@ rotate() {
   eventually 150 eval "[ \"\$(expiry bozhou)\" -gt $before ]"
   [ "$(restarts bozhou)" = "$count" ]
   goes_on
+}
+
+waits_to_begin() { get "$1" muniment-0 7445 '/readyz?verbose' | grep 'the ledger has not begun: if it is new'; }
+unbegun() { # every member has reached all others, and none was told to begin
+  local code
+  for code in "${bureaus[@]}"; do eventually 180 waits_to_begin "$code"; done
+}
+volume() { kubectl --namespace "$1" get pvc data-muniment-0 --output 'jsonpath={.metadata.uid}'; }
+lose_volume() {
+  local pod before
+  pod=$(identity wuhu) before=$(volume wuhu)
+  typed run.md new-disk wuhu
+  eventually 60 is_another wuhu "$pod"
+  goes_on
+  [ "$(volume wuhu)" != "$before" ]
+  nothing_lost
+}
+lose_all_volumes() {
+  local code
+  for code in "${bureaus[@]}"; do kubectl --namespace "$code" scale statefulset/muniment --replicas 0; done
+  for code in "${bureaus[@]}"; do kubectl --namespace "$code" delete pvc/data-muniment-0 --timeout 2m; done
+  for code in "${bureaus[@]}"; do kubectl --namespace "$code" scale statefulset/muniment --replicas 1; done
+  unbegun
 }
 
 # The API server knows the objects of cert-manager and prometheus-operator, and takes all as if for good.
@@ -331,6 +375,8 @@ check "each founder makes certificates and keys" typed found.md founder "${burea
 check "one puts the founding file together" typed found.md once hefei
 check "all take it" typed found.md take "${bureaus[@]}"
 check "each applies its manifests" typed found.md kubernetes "${bureaus[@]}"
+check "no start begins a ledger" unbegun
+check "one founder does" typed found.md begin hefei
 check "three members form a ledger" typed found.md ready "${bureaus[@]}"
 check "each bureau writes its first record, and the receipt verifies" typed found.md check "${bureaus[@]}"
 check "the first container's log can be read" typed found.md log hefei
@@ -347,11 +393,14 @@ check "a lost majority is told everywhere, and ends without a hand" lose_majorit
 check "a second replica, which would be the same member twice, never starts" second_replica
 check "a process is killed: the member comes back" kill_process
 check "a pod is deleted: the member comes back on its volume" delete_pods wuhu
-check "all pods are deleted at once, and have new addresses" delete_pods "${bureaus[@]}"
+check "a pod is evicted, as when its node is emptied" evict bozhou
+check "all pods are deleted at once, and have new addresses" new_addresses
 check "the machine loses its power" cut_power
 check "a renewed certificate is used without a restart" rotate
 check "one after another gets a new image while records come in" roll
 check "  and every one of these records is there" nothing_lost
 check "the documented restart" typed run.md restart bozhou
+check "a volume is lost: the member gets every record back" lose_volume
+check "all volumes are lost: no second ledger begins" lose_all_volumes
 echo "kubernetes: $passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -44,8 +44,9 @@ impl Files {
         let keys = secrets::load(&config.keys, &founding.origin, &founder.code, founding.suite)?;
         secrets::insist_on(&keys, founder)?;
         let trust = Trust::of_founding(&founding, &config.crls)?;
-        let client = credentials(&config.client, &trust, founder, &[Purpose::Server])?;
+        // The peer port first: where one certificate serves both, an error names all that it needs.
         let peer = credentials(&config.peer, &trust, founder, &[Purpose::Server, Purpose::Client])?;
+        let client = credentials(&config.client, &trust, founder, &[Purpose::Server])?;
         Ok(Self { founding, keys, trust, client, peer })
     }
 

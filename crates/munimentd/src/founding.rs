@@ -25,6 +25,8 @@ use crate::secrets;
 const FOUNDER_FILE: &str = "founder.toml";
 /// Name of the trust file beside the founding file.
 pub(crate) const TRUST_FILE: &str = "trust.json";
+/// Days that a CA must have left. OpenSSL gives it 30 unless it is told otherwise.
+const CA_DAYS_MIN: i64 = 360;
 
 /// Arguments of `munimentd keys`.
 #[derive(Debug, Args)]
@@ -162,7 +164,9 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
         })
         .collect();
     let founding = Founding { origin: arguments.origin.clone(), suite: arguments.suite, founders: founders? };
-    founding.validate()?;
+    founding.validate().map_err(|error| {
+        anyhow!("{error}; each founder's file must be made with this origin and suite, and be named once")
+    })?;
     let trust = arguments.out.with_file_name(TRUST_FILE);
     for path in [&trust, &arguments.out] {
         if path.exists() {
@@ -189,7 +193,12 @@ fn insist_on_authority(ca_certificate: &[u8]) -> anyhow::Result<()> {
     if !has_usable_key(ca_certificate) {
         bail!("no member could verify what is issued under its key: make a CA with one of {KINDS_OF_KEYS}");
     }
-    let Some(what) = out_of_date(ca_certificate) else { return Ok(()) };
+    let ends_soon = || {
+        let days =
+            parse_x509_certificate(ca_certificate).ok()?.1.validity().time_to_expiration()?.whole_days();
+        (days < CA_DAYS_MIN).then(|| format!("it expires in {days} days"))
+    };
+    let Some(what) = out_of_date(ca_certificate).or_else(ends_soon) else { return Ok(()) };
     bail!("{what}: a ledger can't change it later, so make one that lives as long as the ledger")
 }
 
@@ -240,4 +249,22 @@ fn founder(file: &FounderFile, number: u32) -> anyhow::Result<Founder> {
             ca_certificate: STANDARD.decode(&file.ca_certificate).context("ca_certificate: not base64")?,
         },
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use rcgen::{CertificateParams, KeyPair};
+    use x509_parser::time::ASN1Time;
+
+    use super::*;
+
+    #[test]
+    fn a_ca_of_openssl_s_thirty_days_founds_no_ledger() {
+        for (days, holds) in [(30, false), (400, true)] {
+            let mut params = CertificateParams::default();
+            params.not_after = ASN1Time::now().to_datetime() + std::time::Duration::from_secs(days * 86_400);
+            let certificate = params.self_signed(&KeyPair::generate().unwrap()).unwrap();
+            assert_eq!(insist_on_authority(certificate.der()).is_ok(), holds, "{days} days");
+        }
+    }
 }

@@ -9,14 +9,14 @@ use anyhow::{Context as _, bail};
 use clap::Args;
 use muniment_core::founding::Founding;
 use muniment_store::disk::Disk;
-use muniment_store::{DataDir, FileDisk, Identity, clear_unused};
+use muniment_store::{DataDir, FileDisk, Identity, SideFile, clear_unused};
 
 use crate::access;
 use crate::config::Config;
 use crate::files::Files;
 use crate::founding;
 
-/// A node with this file in its data directory begins the ledger when it is first served.
+/// A node with this file in its data directory begins the ledger.
 const FIRST: &str = "FIRST";
 /// Whoever runs on the data directory has this file of it locked.
 const LOCK: &str = "LOCK";
@@ -24,7 +24,8 @@ const LOCK: &str = "LOCK";
 /// How a data directory is made.
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct Manner {
-    /// This node begins the ledger when it is first served. On one founder only.
+    /// This node begins the ledger, as soon as it runs and reaches every founder. Typed once, by one founder, before or after its member is
+    /// started. Never for a ledger that has had records.
     #[arg(long)]
     pub(crate) first: bool,
     /// End well if the directory is this node's already: for what runs before each start, as an init container does. A node
@@ -38,12 +39,18 @@ pub(crate) struct Manner {
 /// # Errors
 /// If anything does not fit together, or the directory is a node's already: what was written there stays.
 pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<String>> {
+    if manner.first && manner.if_needed {
+        bail!(
+            "`--first` is no part of a start: if all members lost their data, it would begin a second ledger of the same name and keys. Take it \
+             out, and for a new ledger type `munimentd init --first` once"
+        );
+    }
     access::insist_on_owner(&config.data)?;
     access::insist_on_data(&config.data)?;
     insist_on_place(&config.data)?;
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     let found = Identity::load(&*disk, &config.data)?;
-    if let (Some(found), true) = (&found, manner.if_needed && !manner.first)
+    if let (Some(found), true) = (&found, manner.if_needed)
         && *found == identity(&founding::read(&config.founding)?, config, found.incarnation)?
     {
         return Ok(None);
@@ -52,7 +59,12 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
     if let (Some(found), true) = (&found, manner.first)
         && *found == identity(&founding, config, found.incarnation)?
     {
-        return mark_first(&config.data).map(|()| None);
+        if config.data.join(SideFile::Vote.name()).exists() {
+            bail!("the ledger has begun, and this member has taken part in it: leave `--first` out");
+        }
+        mark_first(&config.data)?;
+        let said = "this member begins the ledger as soon as it runs and reaches every founder, unless one of them has begun it";
+        return Ok(Some(said.to_owned()));
     }
     let mut made_anew = None;
     if let Some(found) = found {
@@ -90,7 +102,7 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
     Ok(made_anew)
 }
 
-/// Lets the node begin the ledger when it is served next, if it holds nothing of one by then and no member does.
+/// Lets the node begin the ledger, if it holds nothing of one by then and no member does.
 fn mark_first(data: &Path) -> anyhow::Result<()> {
     let path = data.join(FIRST);
     let file = std::fs::File::create(&path).with_context(|| format!("make {}", path.display()))?;

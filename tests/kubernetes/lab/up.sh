@@ -22,12 +22,14 @@ build() {
   [ -e "$image" ] && [ -z "$(find "$here"/{addons,crds,kubernetes} -type f -newer "$image")" ] && return
   say "compiling Kubernetes: some 15 minutes of processor time, but once only"
   export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
+  # Compiling takes longer than all that the programs do afterwards: no inlining, and no debug information, which the linker would drop.
+  local go_build=(nice go build -gcflags 'all=-l -dwarf=false')
 
   cd "$here/kubernetes"
   version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
-  nice go build -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" -o "$bin/" .
+  "${go_build[@]}" -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" -o "$bin/" .
   cd "$here/addons"
-  nice go build -ldflags '-s -w' -o "$bin/" ./...
+  "${go_build[@]}" -ldflags '-s -w' -o "$bin/" ./...
 
   # Nothing of these two projects runs here. The definitions of their objects let the API server check ours.
   cd "$here/crds"

@@ -27,6 +27,8 @@ use crate::shared::core::Core;
 const ASK_LATER: Duration = Duration::from_secs(2);
 /// Between two looks at whether the others' promises are to be kept on disk.
 const KEEP: Duration = Duration::from_secs(10);
+/// Members with empty disks can't tell a new ledger from one that all of them have lost.
+const HOW_TO_BEGIN: &str = "if it is new, one founder runs `munimentd init --first`. If it has had records, mount the members' own volumes again, never older copies";
 
 /// Why a ledger was not begun.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -34,8 +36,8 @@ const KEEP: Duration = Duration::from_secs(10);
 pub struct InitializeError(pub(crate) String);
 
 /// Asks until every member has answered once. The node takes part when all have, or when so many have that with it they are
-/// a majority and the others had their time; a late answer counts all the same. With an empty disk it waits for all if the ledger has begun: whoever remembers
-/// what it promised may be among those that are away.
+/// a majority and the others had their time; a late answer counts all the same. With an empty disk it waits for all: whoever remembers
+/// what it promised may be among those that are away, and those that answer may have lost their disks, too.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let begun = core.clock.elapsed();
     // Twice the time after which followers take a silent leader for gone.
@@ -55,7 +57,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         }
         let answered = core.confirmation.lock().from.len();
         let all = answered == core.peers.len();
-        let enough = are_majority(answered, core.peers.len()) && !core.may_have_lost_all();
+        let enough = are_majority(answered, core.peers.len()) && !core.has_empty_disk();
         if all || enough && core.clock.elapsed().saturating_sub(begun) >= patience {
             core.lifecycle.confirm();
         }
@@ -116,18 +118,18 @@ impl<R: Environment> Core<R> {
         told.encode(reads_all)
     }
 
-    /// Whether this disk is empty, and the ledger is not.
-    fn may_have_lost_all(&self) -> bool {
-        self.tail.vote().is_none() && self.tail.last().is_none() && self.confirmation.lock().last.is_some()
+    fn has_empty_disk(&self) -> bool {
+        self.tail.vote().is_none() && self.tail.last().is_none()
     }
 
-    /// Asks every member that has not answered yet, all at once; where this node lacks what it promised also those that lacked something themselves. One that
+    /// Asks every member that has not answered yet, all at once; where this node lacks what it promised, or begins the ledger, also those that were not sure of themselves. One that
     /// knows more than this node's disk ends its part in Raft.
     async fn ask(&self) {
         let heard = self.confirmation.lock().from.clone();
         // More than the kind: this version reads all of the answer.
         let question = Bytes::from([Kind::Promised.message(), vec![1]].concat());
-        let needs_whole = self.lifecycle.is_rolled_back() || self.tail.lacks_entries();
+        let begins = self.confirmation.begins.load(Ordering::Relaxed);
+        let needs_whole = begins || self.lifecycle.is_rolled_back() || self.tail.lacks_entries();
         let has_answered = |peer| heard.get(peer).is_some_and(|is_whole| *is_whole || !needs_whole);
         let missing = self.peers.iter().filter(|peer| !has_answered(*peer));
         let mut answers: FuturesUnordered<_> = missing
@@ -199,23 +201,26 @@ impl<R: Environment> Core<R> {
     }
 
     /// Before a ledger begins: waits until every founder has said that it holds no log. A majority does not do: its disks may be new
-    /// ones, and the ledger that they lost would begin again, with other records under the same name.
+    /// ones, and the ledger that they lost would begin again, with other records under the same name. Each must have reached all others, too:
+    /// afterwards a wrong address in the founding file is there for ever.
     pub(crate) async fn insist_on_beginning(&self) -> Result<(), InitializeError> {
         self.confirmation.begins.store(true, Ordering::Relaxed);
+        // Earlier answers may be days old.
+        self.confirmation.lock().from.clear();
         loop {
             self.ask().await;
             if let Some(reason) = self.lifecycle.reason().filter(|_| self.lifecycle.is_rolled_back()) {
                 return Err(InitializeError(reason));
             }
-            let (answered, last) = {
+            let (have_met, last) = {
                 let heard = self.confirmation.lock();
-                (heard.from.len(), heard.last)
+                (heard.are_whole(self.peers.len()), heard.last)
             };
             if let Some(last) = last {
                 let what = "it was begun before: a member's log ends at log index";
                 return Err(InitializeError(format!("{what} {}", last.index)));
             }
-            if answered == self.peers.len() {
+            if have_met {
                 return Ok(());
             }
             if self.lifecycle.is_over() {
@@ -240,21 +245,24 @@ impl<R: Environment> Core<R> {
         };
         let silent: Vec<String> = silent.map(named).collect();
         let begins = self.confirmation.begins.load(Ordering::Relaxed);
+        let asking = heard.from.iter().filter(|(_, is_whole)| !**is_whole);
+        let asking: Vec<String> = asking.map(|(peer, _)| peer.to_string()).collect();
         match (begins, &silent[..]) {
-            (true, []) => Some("the ledger begins now".to_owned()),
+            (true, []) if asking.is_empty() => Some("the ledger begins now".to_owned()),
+            (true, []) => Some(format!(
+                "the ledger has not begun: this member begins it as soon as every founder's reaches all others, and nodes {} don't yet: \
+                 `/readyz?verbose` says there whom",
+                asking.join(", ")
+            )),
             (true, silent) => Some(format!(
                 "the ledger has not begun: this member begins it as soon as every founder's has answered, and nodes {} have not",
                 silent.join(", ")
             )),
             // Nobody has told whether it has.
             (false, silent) if silent.len() == self.peers.len() => None,
-            (false, []) => Some(
-                "the ledger has not begun: one founder, and only one, must run `munimentd init --first` and start its member"
-                    .to_owned(),
-            ),
+            (false, []) => Some(format!("the ledger has not begun: {HOW_TO_BEGIN}")),
             (false, silent) => Some(format!(
-                "the ledger has not begun: every founder's member must be up, and nodes {} have not answered; one of all, and only one, begins \
-                 it, made by `munimentd init --first`",
+                "the ledger has not begun: every founder's member must be up, and nodes {} have not answered; {HOW_TO_BEGIN}",
                 silent.join(", ")
             )),
         }

@@ -16,6 +16,7 @@ use muniment_raft::{Handle, Node, NodeState, Options, OwnState, SystemEnvironmen
 use muniment_service::{ObservedPort, RunningServer, Server, ServerOptions, ServerTls, StartCheck};
 use muniment_store::FileDisk;
 use tokio::runtime::Handle as Runtime;
+use tokio::task::JoinHandle;
 
 use crate::config::Config;
 use crate::files::Files;
@@ -27,6 +28,8 @@ const PEER_DRAIN: Duration = Duration::from_secs(3);
 const SYNC: Duration = Duration::from_secs(5);
 /// How long a hand-over of leadership is waited for.
 const HAND_OVER: Duration = Duration::from_secs(2);
+/// Between two looks at whether this node was told to begin the ledger.
+const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
 /// A node and its ports.
 pub(crate) struct Running {
@@ -36,6 +39,8 @@ pub(crate) struct Running {
     runtime: PeerRuntime,
     trust: Arc<Trust>,
     credentials: [Arc<Credentials>; 2],
+    /// Waits for the ledger to begin.
+    beginning: JoinHandle<()>,
     /// Takes up files that change.
     _watch: FileWatch,
 }
@@ -116,9 +121,6 @@ impl Running {
             lanes: LaneLimits::default(),
         })
         .await?;
-        if init::is_first(&config.data) {
-            tokio::spawn(begin(config.data.clone(), handle.clone()));
-        }
         let public = Server::start(ServerOptions {
             node: handle.clone(),
             founding,
@@ -137,9 +139,10 @@ impl Running {
             internal_address: config.internal,
         })
         .await?;
+        let beginning = tokio::spawn(begin(config.data.clone(), handle.clone()));
         let credentials = [client, peer];
         let watch = FileWatch::start(&trust, &credentials);
-        Ok(Self { handle, public, peer: server, runtime, trust, credentials, _watch: watch })
+        Ok(Self { handle, public, peer: server, runtime, trust, credentials, beginning, _watch: watch })
     }
 
     /// Waits until a leader has confirmed what the node's log holds.
@@ -197,6 +200,7 @@ impl Running {
 
     /// Hands leadership over, then ends the parts from the outside in. Leaving the ledger is never a side effect.
     pub(crate) async fn stop(self) {
+        self.beginning.abort();
         hand_over(&self.handle).await;
         self.public.stop().await;
         self.peer.shutdown(PEER_DRAIN).await;
@@ -211,23 +215,24 @@ impl Running {
     }
 }
 
-/// The one founder that was made with `init --first` begins the ledger, once, when all founders are there.
+/// Begins the ledger when an operator has said so by `init --first`, and all founders are there. Ends when it has begun, by whomever.
 async fn begin(data: PathBuf, handle: Handle<SystemEnvironment>) {
-    // A crash between the two leaves a ledger that has begun, and the file. So does a start that always runs `init --first`.
-    if handle.status().last_log_index.is_some() {
-        tracing::warn!(
-            "the ledger has begun: take `--first`, or on Kubernetes the component `begins-ledger`, out of this member's start. If all members lost their data at \
-             once, it would begin a second ledger of the same name and keys"
-        );
-    } else {
-        tracing::info!("the ledger begins as soon as every founder is reached");
-        match handle.initialize().await {
-            Ok(()) => tracing::info!("the ledger begins"),
-            // It takes part like the others, as far as it may. The file stays: this node may only have been stopped while it waited.
-            Err(error) => return tracing::warn!(%error, "this node begins no ledger"),
+    let mut has_tried = false;
+    while handle.status().last_log_index.is_none() {
+        if !has_tried && init::is_first(&data) {
+            has_tried = true;
+            tracing::info!("the ledger begins as soon as every founder is reached");
+            match handle.initialize().await {
+                Ok(()) => tracing::info!("the ledger begins"),
+                // It takes part like the others, as far as it may.
+                Err(error) => tracing::warn!(%error, "this node begins no ledger"),
+            }
         }
+        tokio::time::sleep(LOOK_AGAIN).await;
     }
-    if let Err(error) = init::begun(&data) {
+    if init::is_first(&data)
+        && let Err(error) = init::begun(&data)
+    {
         tracing::error!(%error, "note that the ledger has begun");
     }
 }

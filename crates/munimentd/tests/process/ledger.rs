@@ -57,7 +57,12 @@ impl Ledger {
     /// Founds a ledger without starting it.
     pub(crate) fn found() -> Self {
         let dir = tempfile::tempdir().expect("a temporary directory");
-        let made = program().args(["dev", "--files-only", "--data"]).arg(dir.path()).status();
+        // As in a container, nothing but the data directory can be written.
+        let made = program()
+            .env("TMPDIR", "/dev/null")
+            .args(["dev", "--files-only", "--data"])
+            .arg(dir.path())
+            .status();
         assert!(made.expect("munimentd runs").success());
         let founding = std::fs::read(dir.path().join("founding")).expect("a founding file");
         let founding = Founding::decode(&founding).expect("it holds");

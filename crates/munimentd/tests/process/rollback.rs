@@ -1,10 +1,12 @@
 //! A ledger that forgets, and one that tells another story: every member's files put back to an earlier state.
 
-use muniment_client::{Class, Client};
+use std::time::Duration;
+
+use muniment_client::{Class, Client, Options};
 use muniment_core::LeafIndex;
 use muniment_proto::submission::Level;
 
-use crate::ledger::{CODES, Ledger, copy_dir, evidence, until};
+use crate::ledger::{CODES, Ledger, copy_dir, evidence, program, until};
 
 /// Puts every member's files back to what `saved` holds.
 fn put_back(ledger: &Ledger, saved: &std::path::Path) {
@@ -93,5 +95,37 @@ async fn a_pin_that_was_tampered_with_is_an_error_and_is_not_replaced() {
         let refused = fresh.checkpoint(None).await.expect_err("the pin does not verify");
         assert!(matches!(refused, muniment_client::Error::State(_)), "{refused}");
         assert_eq!(std::fs::read_to_string(&file).expect("there"), changed, "nobody replaced it");
+    }
+}
+
+/// The two took each other for a majority that had promised nothing, elected the third, and signed another record for a leaf that it lacked.
+#[tokio::test(flavor = "multi_thread")]
+async fn two_emptied_members_that_meet_before_the_third_is_up_sign_no_second_history() {
+    let mut ledger = Ledger::begin().await;
+    // The third is to remember that both have signed.
+    for member in 0..2 {
+        ledger.submit(&ledger.client(member), 50 + member as u64, Level::Cosigned).await;
+    }
+    ledger.stop(&[2]).await;
+    ledger.submit(&ledger.client(0), 100, Level::Cosigned).await;
+    (0..2).for_each(|member| ledger.kill(member));
+    for member in 0..2 {
+        std::fs::remove_dir_all(ledger.data_dir(member)).expect("removed");
+        let config = ledger.bureau_dir(member).join("munimentd.toml");
+        assert!(program().args(["init", "--config"]).arg(config).status().expect("it runs").success());
+        ledger.start(member);
+    }
+    // Longer than a member waits for more answers than those of a majority.
+    tokio::time::sleep(Duration::from_secs(5)).await;
+    ledger.start(2);
+    let options = Options { state_dir: None, deadline: Duration::from_secs(8), ..ledger.options(2) };
+    let client = Client::new(&options).expect("the options hold");
+    let record = client.prepare(ledger.access(&client, 101)).expect("a valid record");
+    client.submit(&record, Level::Committed).await.expect_err("the ledger stands still");
+    for member in 0..2 {
+        until(async || {
+            ledger.ask(member, "/readyz?verbose").await.filter(|told| told.contains("DISK_ROLLED_BACK"))
+        })
+        .await;
     }
 }

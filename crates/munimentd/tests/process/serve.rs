@@ -211,34 +211,31 @@ async fn a_directory_that_was_made_for_another_founding_file_is_made_anew_unless
     );
 }
 
-/// Nobody had said which founder begins, and it was too late to say so: on Kubernetes only `--if-needed` runs.
+/// A start that always said `--first` began a second ledger with the same keys when all members had lost their data.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_founder_may_be_told_to_begin_the_ledger_when_its_directory_is_there() {
+async fn a_ledger_begins_by_an_operator_s_command_and_never_by_a_start() {
     let mut ledger = Ledger::found();
-    let data = ledger.data_dir(0);
-    std::fs::remove_file(data.join("FIRST")).expect("`dev` made it");
-    ledger.start_all();
-    let log = ledger.bureau_dir(0).join("munimentd.log");
-    until(async || std::fs::read_to_string(&log).is_ok_and(|log| log.contains("serving")).then_some(()))
-        .await;
-    ledger.stop(&[0]).await;
-    let config = ledger.bureau_dir(0).join("munimentd.toml");
-    let make = || {
-        let made = program().args(["init", "--if-needed", "--first", "--config"]).arg(&config).status();
-        assert!(made.expect("munimentd runs").success());
+    let configs = [0, 1, 2].map(|member| ledger.bureau_dir(member).join("munimentd.toml"));
+    let init = |member: usize, flags: &[&str]| {
+        let output = program().arg("init").args(flags).arg("--config").arg(&configs[member]).output();
+        let output = output.expect("munimentd runs");
+        output.status.success().then_some(()).ok_or(String::from_utf8_lossy(&output.stderr).into_owned())
     };
-    make();
-    ledger.start(0);
-    ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
+    for member in 0..3 {
+        std::fs::remove_dir_all(ledger.data_dir(member)).expect("`dev` made it");
+        let told = init(member, &["--if-needed", "--first"]).expect_err("no start begins a ledger");
+        assert!(told.contains("second ledger"), "{told}");
+        assert_eq!(init(member, &["--if-needed"]), Ok(()));
+    }
+    ledger.start_all();
+    let waits = |told: &String| told.contains("if it is new, one founder runs `munimentd init --first`");
+    until(async || ledger.ask(0, "/readyz?verbose").await.filter(waits)).await;
 
-    // Whoever leaves it so would begin a second ledger with the same keys if all members lost their data.
-    ledger.stop(&[0]).await;
-    make();
-    ledger.start(0);
-    let warned =
-        || std::fs::read_to_string(&log).is_ok_and(|log| log.contains("would begin a second ledger"));
-    until(async || warned().then_some(())).await;
+    assert_eq!(init(0, &["--first"]), Ok(()));
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
+    let told = init(0, &["--first"]).expect_err("it is said once");
+    assert!(told.contains("the ledger has begun"), "{told}");
+    until(async || (!ledger.data_dir(0).join("FIRST").exists()).then_some(())).await;
 }
 
 /// A restart while it waited for the others took its mark away, and all founders waited for ever.
@@ -251,5 +248,19 @@ async fn a_founder_that_was_restarted_while_it_waited_still_begins_the_ledger() 
     until(async || waits().then_some(())).await;
     ledger.stop(&[0]).await;
     ledger.start_all();
+    ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
+}
+
+/// It began with a founder's address mistyped, and then the founding file could not be corrected any more.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_ledger_does_not_begin_before_every_founder_reaches_every_other() {
+    let mut ledger = Ledger::found();
+    ledger.start(0);
+    ledger.start(1);
+    ledger.start_with(2, &["peer.addresses=1=127.0.0.1:1"]);
+    let waits = |told: &String| told.contains("every founder's reaches all others, and nodes 3 don't");
+    until(async || ledger.ask(0, "/readyz?verbose").await.filter(waits)).await;
+    ledger.kill(2);
+    ledger.start(2);
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
 }

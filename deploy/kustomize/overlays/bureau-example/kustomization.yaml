@@ -6,10 +6,9 @@ resources:
   - namespace.yaml
   - ../../base
 components:
-  - ../../components/networkpolicy
+  - ../../components/networkpolicy # lets the member dial port 7444 only: add those of other founders' peer addresses
   - ../../components/cert-manager # without it: a Secret `muniment-tls` of your own
   - ../../components/monitoring # needs prometheus-operator
-  # - ../../components/begins-ledger # on exactly one founder, until the ledger has begun
 images:
   - name: muniment
     newName: registry.example/muniment # your registry

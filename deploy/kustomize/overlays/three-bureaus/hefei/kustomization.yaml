@@ -6,7 +6,6 @@ resources:
   - ../../../base
 components:
   - ../../../components/networkpolicy
-  - ../../../components/begins-ledger
 configMapGenerator:
   - name: muniment-settings
     behavior: merge
