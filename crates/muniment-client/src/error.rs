@@ -174,6 +174,12 @@ impl Error {
             Self::State(_) => "look at the state directory; a pin is never replaced unseen",
             Self::Record(error) => advice(error.reason),
             Self::OutcomeUnknown { .. } => advice(Reason::OutcomeUnknown),
+            Self::Refused(refusal)
+                if refusal.report.reason == Reason::RequestIdReused
+                    && refusal.report.number(metadata::LEAF_INDEX).is_none() =>
+            {
+                "nothing was written: try again under another id or number"
+            }
             Self::Refused(refusal) => advice(refusal.report.reason),
         }
     }

@@ -125,6 +125,12 @@ impl Client {
     /// # Errors
     /// [`Error`]; NOT_FOUND, NO_QUORUM, or evidence that does not hold.
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<VerifiedReceipt, Error> {
+        let (endpoint, text) = self.receipt_text(leaf).await?;
+        self.take_receipt("GetReceipt", &endpoint, leaf, text).await
+    }
+
+    /// Which member answered, and what it calls the leaf's receipt: not verified yet.
+    pub(crate) async fn receipt_text(&self, leaf: LeafIndex) -> Result<(String, Bytes), Error> {
         const CALL: &str = "GetReceipt";
         let request = v1::GetReceiptRequest { leaf_index: leaf.0 };
         let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
@@ -132,7 +138,7 @@ impl Client {
         });
         let Answered { answer, member } = answered.await?;
         self.header(CALL, &member.address, answer.header)?;
-        self.take_receipt(CALL, &member.address, leaf, answer.receipt).await
+        Ok((member.address.clone(), answer.receipt))
     }
 
     /// Verifies a receipt and takes in its checkpoint.

@@ -10,7 +10,7 @@ use muniment_proto::{FieldError, metadata, v1};
 
 use crate::call::{Answered, Purpose};
 use crate::client::{Client, broken, refuted};
-use crate::error::Error;
+use crate::error::{Class, Error};
 use crate::evidence::EvidenceError;
 use crate::prepared::{Batch, Prepared};
 use crate::reads::VerifiedReceipt;
@@ -50,13 +50,14 @@ impl Client {
         match Box::pin(self.get(RecordName::Digest(prepared.digest), Freshness::Linearizable)).await {
             Ok(LedgerRecord { leaf, stub, .. }) => {
                 let place = Some(Place { leaf, accepted_at: stub.accepted_at, verdict: stub.verdict });
-                Ok(Submitted {
+                let found = Submitted {
                     place,
                     level: Level::Committed,
                     duplicate: true,
                     receipt: None,
                     renewed: None,
-                })
+                };
+                Box::pin(self.with_receipt(found, prepared, wait_for)).await
             }
             Err(error) if error.reason() == Some(Reason::NotFound) => {
                 let renewed = Prepared { request_id: self.request_id()?, ..prepared.clone() };
@@ -85,12 +86,29 @@ impl Client {
         let record = record.ok_or_else(|| broken(CALL, endpoint, FieldError::missing("submitted")))?;
         let record = SubmittedRecord::try_from(record).map_err(|fault| broken(CALL, endpoint, fault))?;
         let mut submitted = self.placed(self.submitted(record.clone()), prepared.digest).await?;
-        if record.level == Level::Cosigned
-            && let Some(place) = record.place
-        {
+        let Some(place) = record.place else {
+            return Box::pin(self.with_receipt(submitted, prepared, wait_for)).await;
+        };
+        if record.level == Level::Cosigned {
             submitted.receipt = Some(self.own_receipt(endpoint, prepared, place, record.receipt).await?);
         }
         Ok(submitted)
+    }
+
+    /// Adds its receipt to a record that had to be looked up, if that is wanted and to be had in time.
+    async fn with_receipt(
+        &self,
+        found: Submitted,
+        prepared: &Prepared,
+        wait_for: Level,
+    ) -> Result<Submitted, Error> {
+        let Some(place) = found.place.filter(|_| wait_for == Level::Cosigned) else { return Ok(found) };
+        let (endpoint, text) = match self.receipt_text(place.leaf).await {
+            Err(error) if error.class() == Class::Unavailable => return Ok(found),
+            answered => answered?,
+        };
+        let receipt = self.own_receipt(&endpoint, prepared, place, text).await?;
+        Ok(Submitted { level: Level::Cosigned, receipt: Some(receipt), ..found })
     }
 
     /// Verifies the receipt of what was just submitted: it must be of these very bytes.

@@ -87,6 +87,7 @@ impl Client {
             bytes: 0,
             next: 0,
             sent_before: 0,
+            lost_before: 0,
             exhausted: false,
             progress: Instant::now(),
             failing_since: None,
@@ -111,8 +112,10 @@ struct Run {
     bytes: usize,
     /// Position that the source's next record gets.
     next: u64,
-    /// Records below this position may have been written by a call that broke.
+    /// Records below this position may have been written by an earlier call.
     sent_before: u64,
+    /// The same of calls that broke. One that ended with a refusal wrote nothing behind it that is refused when it comes again.
+    lost_before: u64,
     exhausted: bool,
     /// When something was last answered, or came to wait for an answer, or was sent again.
     progress: Instant,
@@ -183,6 +186,12 @@ impl Run {
             Fault::Dial(DialError::CertificateRefused(why)) => Some((member.address.clone(), why.clone())),
             _ => None,
         };
+        let is_final = |reason| reason == Reason::AttributionRequired || retry_of(reason) == Retry::No;
+        match &fault {
+            Fault::Dial(_) => {}
+            Fault::Refused(report) if is_final(report.reason) => {}
+            Fault::Refused(_) | Fault::Bare { .. } => self.lost_before = self.next,
+        }
         match fault {
             Fault::Refused(report) if report.reason == Reason::AttributionRequired => {
                 member.learn(Bureau::Other);
@@ -216,7 +225,7 @@ impl Run {
         let error = self.client.noting_clock(error);
         // A call that broke may have written it; only a refusal of the very bytes says that it did not.
         let is_unknown =
-            position.is_some_and(|at| at < self.sent_before) && report.code() != Code::InvalidArgument;
+            position.is_some_and(|at| at < self.lost_before) && report.code() != Code::InvalidArgument;
         let result = if is_unknown { Err(self.unknown()) } else { Err(error) };
         self.answer(result).await?;
         if self.options.skip_refused && !is_unknown { Ok(None) } else { Err(End::Done) }
@@ -317,11 +326,11 @@ impl Run {
         if matches!(sent, Ok(Ok(()))) {
             return Ok(());
         }
-        // The call is over; its status says why.
-        match timeout(Duration::from_secs(1), self.receive(session)).await {
-            Ok(Err(end)) => Err(end),
-            Ok(Ok(_)) | Err(_) => Err(lost(&session.member, "the call does not take records any more")),
+        // The call is over. Its status says why, behind the results that it still has.
+        while let Ok(received) = timeout(Duration::from_secs(1), session.answers.message()).await {
+            self.received(session, received).await?;
         }
+        Err(lost(&session.member, "the call does not take records any more"))
     }
 
     /// Feeds and reads until the call is over.
@@ -376,11 +385,6 @@ impl Run {
             }
         }
         self.send(session, from, self.unanswered.len()).await
-    }
-
-    async fn receive(&mut self, session: &mut Session) -> Result<(), End> {
-        let received = session.answers.message().await;
-        self.received(session, received).await
     }
 
     /// Hands on the results of a message.

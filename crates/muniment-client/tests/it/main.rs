@@ -3,3 +3,4 @@
 mod certificates;
 mod ledger;
 mod pages;
+mod streams;
