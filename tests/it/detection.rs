@@ -207,7 +207,7 @@ fn the_real_xroad_records_are_in_force_under_the_grant_for_resttest_and_a01_else
         ledger_id: driver.founding.ledger_id(),
         submitter: BureauNumber(3),
         citations: BTreeMap::from([("resttest".to_owned(), grant)]),
-        now: UnixMillis(1_800_000_000_000),
+        now: || UnixMillis(1_800_000_000_000),
     };
     let rows: Vec<_> = Rows::open(&path, &mapping, import)
         .expect("the file opens")

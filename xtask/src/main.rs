@@ -105,10 +105,7 @@ const PARTS: &[Part] = &[
     },
     Part { name: "licences", run: licences },
     Part { name: "proto", run: proto },
-    Part {
-        name: "rust",
-        run: |_| part::cargo_test(&mut tools::cargo(&["test", "--workspace", "--no-fail-fast"])),
-    },
+    Part { name: "rust", run: rust },
     Part { name: "verifier", run: verifier::run },
     Part { name: "c2sp", run: c2sp },
     Part { name: "go", run: interop::go },
@@ -133,6 +130,14 @@ fn test(names: &[String]) -> ExitCode {
     }
     let green = summary.iter().all(|(_, outcome)| outcome.is_green());
     if green { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// The tests of all crates. One of them gives a caller a wrong clock, and says SKIPPED where it can't.
+fn rust(_: &std::path::Path) -> Outcome {
+    if let Err(error) = tools::debian_packages(&[("faketime", "faketime")], "faketime") {
+        println!("{error}");
+    }
+    part::cargo_test(&mut tools::cargo(&["test", "--workspace", "--no-fail-fast"]))
 }
 
 /// Licences, bans and sources of every dependency.

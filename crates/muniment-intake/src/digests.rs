@@ -17,10 +17,14 @@ const FILES_MAX: usize = 16;
 const ROWS_MAX: usize = 16;
 
 /// A text without what the runtimes of containers write around lines: only when a log has grown it may show that one wrote it.
-fn bare(text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
-    match unwrapped(&text, false).map(|part| without_end(&part.text).to_vec()) {
-        Some(inner) => bare(Cow::Owned(inner)),
-        None => text,
+fn bare(mut text: &[u8]) -> Cow<'_, [u8]> {
+    loop {
+        match unwrapped(text, false).map(|part| part.text) {
+            None => return Cow::Borrowed(text),
+            Some(Cow::Borrowed(inner)) => text = without_end(inner),
+            // Docker's wrapping escapes the one within it, so that there are few.
+            Some(Cow::Owned(inner)) => return Cow::Owned(bare(without_end(&inner)).into_owned()),
+        }
     }
 }
 
@@ -48,7 +52,7 @@ impl UpTo {
         let before = std::mem::take(&mut self.cut[texts.written.stream.map_or(0, |stream| stream as usize)]);
         let text = without_end(texts.raw.get(before..).unwrap_or_default());
         if !text.trim_ascii().is_empty() {
-            self.digest = Suite::Blake3.hash(&[&self.digest.0, &bare(Cow::Borrowed(text))]);
+            self.digest = Suite::Blake3.hash(&[&self.digest.0, &bare(text)]);
         }
         self.rows += 1;
     }

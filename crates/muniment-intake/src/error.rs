@@ -1,6 +1,6 @@
 //! What can go wrong while a file is read: one row, or the file itself.
 
-use std::io;
+use std::{fmt, io};
 
 use thiserror::Error;
 
@@ -15,14 +15,32 @@ pub enum IntakeError {
     File(#[from] FileError),
 }
 
+/// Where a row begins in its file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Position {
+    /// Its first line, from 1.
+    pub line: u64,
+    /// Events that begin on that line before it: a whole JSON list may be one line.
+    pub events_before: u64,
+}
+
+impl fmt::Display for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.events_before {
+            0 => write!(f, "line {}", self.line),
+            before => write!(f, "line {}, event {}", self.line, before + 1),
+        }
+    }
+}
+
 /// One row that became no record.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("{file}: line {line}{}: {fault}", .field.as_ref().map(|field| format!(", field `{field}`")).unwrap_or_default())]
+#[error("{file}: {at}{}: {fault}", .field.as_ref().map(|field| format!(", field `{field}`")).unwrap_or_default())]
 pub struct RowError {
     /// The file, as it was named.
     pub file: String,
-    /// The row's first line in it, from 1.
-    pub line: u64,
+    /// Where the row begins in it.
+    pub at: Position,
     /// The row's field, or the record's when the record is refused. `None` when the whole row can't be read.
     pub field: Option<String>,
     /// What is wrong.
@@ -32,8 +50,8 @@ pub struct RowError {
 impl RowError {
     /// Says that the rest of a row may still be to come.
     #[must_use]
-    pub fn unfinished(file: &str, line: u64) -> Self {
-        Self { file: file.to_owned(), line, field: None, fault: RowFault::Unfinished }
+    pub fn unfinished(file: &str, at: Position) -> Self {
+        Self { file: file.to_owned(), at, field: None, fault: RowFault::Unfinished }
     }
 }
 

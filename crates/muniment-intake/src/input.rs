@@ -282,7 +282,7 @@ fn survey(text: Box<dyn BufRead + Send>, mapping: &Mapping) -> io::Result<Survey
             Looks::UnlikeUtf8 => unlike += 1,
             Looks::Other => others += 1,
         }
-        if let Some(doubt) = &mut doubt {
+        if let Some(doubt) = doubt.as_mut().filter(|_| without_end(&line).len() <= mapping.row_bytes_max) {
             doubt.take(&line);
         }
     }

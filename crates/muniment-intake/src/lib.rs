@@ -31,7 +31,7 @@ mod table;
 mod target;
 mod texts;
 
-pub use error::{FileError, IntakeError, RowError, RowFault};
+pub use error::{FileError, IntakeError, Position, RowError, RowFault};
 pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
 pub use mapping::{Mapping, MappingError, MappingFault};
 pub use rows::{Import, PLACE, Row, Rows};

@@ -28,7 +28,8 @@ pub(crate) struct Lines {
     pub(crate) in_parts: bool,
     /// Whether the next part belongs to the line before.
     goes_on: bool,
-    again: VecDeque<Vec<u8>>,
+    /// Lines that were given back.
+    again: VecDeque<u8>,
     /// Lines read up to now.
     pub(crate) count: u64,
 }
@@ -44,8 +45,9 @@ impl Lines {
     /// # Errors
     /// Whatever the reader answers; what was read of the line by then is no line.
     pub(crate) fn append(&mut self, text: &mut Vec<u8>) -> io::Result<Line> {
-        if let Some(line) = self.again.pop_front() {
-            text.extend_from_slice(&line);
+        if !self.again.is_empty() {
+            let end = length(self.again.make_contiguous(), self.return_ends).unwrap_or(self.again.len());
+            text.extend(self.again.drain(..end));
             self.count += 1;
             return Ok(Line::Whole);
         }
@@ -99,15 +101,12 @@ impl Lines {
 
     /// Gives back whole lines that were read last: they come again.
     pub(crate) fn give_back(&mut self, mut text: &[u8]) {
-        let mut lines = VecDeque::new();
+        self.again.reserve_exact(text.len());
+        text.iter().rev().for_each(|byte| self.again.push_front(*byte));
         while !text.is_empty() {
-            let (line, rest) = text.split_at(length(text, self.return_ends).unwrap_or(text.len()));
-            lines.push_back(line.to_vec());
+            text = &text[length(text, self.return_ends).unwrap_or(text.len())..];
             self.count -= 1;
-            text = rest;
         }
-        lines.append(&mut self.again);
-        self.again = lines;
     }
 }
 

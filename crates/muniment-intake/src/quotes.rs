@@ -82,11 +82,11 @@ impl Quotes {
 
     /// Whether each quote that opens a cell of a row is closed where the cell ends, and not by one that stands before more text than what fills
     /// a cell up.
-    pub(crate) fn are_closed(self, row: &[u8], separator: u8) -> bool {
+    pub(crate) fn are_closed(self, mut row: impl Iterator<Item = u8>, separator: u8) -> bool {
         let (mut at, mut is_behind) = (At::Start, false);
-        row.iter().all(|sign| {
-            let ends_cell = *sign == separator || is_line_end(*sign);
-            let (next, fault) = self.step(at, *sign, ends_cell);
+        row.all(|sign| {
+            let ends_cell = sign == separator || is_line_end(sign);
+            let (next, fault) = self.step(at, sign, ends_cell);
             at = next;
             is_behind = !ends_cell && (is_behind || fault == Some(Break::TextBehind));
             !is_behind || matches!(sign, 0 | b' ' | b'\t')

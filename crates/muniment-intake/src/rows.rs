@@ -2,6 +2,7 @@
 
 mod doubts;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
@@ -15,7 +16,7 @@ use serde_json::Value;
 
 use crate::container::{Share, unwrapped};
 use crate::digests::Digests;
-use crate::error::{FileError, IntakeError, RowError, RowFault};
+use crate::error::{FileError, IntakeError, Position, RowError, RowFault};
 use crate::event;
 use crate::fields::{Fields, captures, object, text};
 use crate::input::{self, Kept, Opened, Writing};
@@ -32,8 +33,8 @@ pub struct Import {
     pub submitter: BureauNumber,
     /// Leaves for the names that the mapping cites.
     pub citations: BTreeMap<String, LeafIndex>,
-    /// The importer's time: what lies ahead of it is questioned.
-    pub now: UnixMillis,
+    /// The importer's clock: what lies ahead of it is questioned. It is read for each row, since an import may run for days.
+    pub now: fn() -> UnixMillis,
 }
 
 /// How a line begins that is no row, in a file of kept rows: 32 letters from a to p follow, which say where the next row stood.
@@ -47,8 +48,8 @@ const WRAPPING: &[u8] = b"0000-01-01T00:00:00Z stdout F ";
 pub struct Row {
     /// Number of the row, from 1.
     pub number: u64,
-    /// Its first line in the file, from 1.
-    pub line: u64,
+    /// Where it begins in the file.
+    pub at: Position,
     /// Whether the rest of it may still be to come.
     pub is_unfinished: bool,
     /// The record.
@@ -252,9 +253,9 @@ impl Rows {
     /// The same for a file that keeps it for another try. Of a container's log it is what stood in its runtime's line: where somebody sent
     /// what looks like such a line itself, it gets another one around it, which is taken off when it is read.
     #[must_use]
-    pub fn to_keep(&self) -> Vec<u8> {
+    pub fn to_keep(&self) -> Cow<'_, [u8]> {
         let looks_wrapped = self.is_container_s && unwrapped(self.raw(), false).is_some();
-        [if looks_wrapped { WRAPPING } else { b"" }, self.raw()].concat()
+        if looks_wrapped { [WRAPPING, self.raw()].concat().into() } else { self.raw().into() }
     }
 
     /// The line in which a file of kept rows says where the row that came last stood ([`PLACE`]). Empty where there is none.
@@ -344,7 +345,7 @@ impl Rows {
     /// Reads no further, because of what stands at this line.
     fn stop(&mut self, fault: impl FnOnce(String, u64) -> FileError) -> IntakeError {
         self.ended = true;
-        fault(self.file.clone(), self.texts.line).into()
+        fault(self.file.clone(), self.texts.at.line).into()
     }
 
     /// Whether it is a table's row of empty cells.
@@ -464,7 +465,7 @@ impl Iterator for Rows {
             }
             self.remark = std::mem::take(&mut remark);
             self.digests.take(&self.texts);
-            let (number, line, is_unfinished) = (self.number + 1, self.texts.line, self.is_unfinished());
+            let (number, at, is_unfinished) = (self.number + 1, self.texts.at, self.is_unfinished());
             // What is written meanwhile is the rest of this row, and not another one.
             self.ended = is_unfinished;
             let is_rest = self.is_rest();
@@ -483,17 +484,17 @@ impl Iterator for Rows {
             let row = match found.map_err(|fault| (None, fault)).and_then(|()| self.record()) {
                 Ok(Some(record)) => {
                     let refused_id = self.refused_id.take();
-                    Ok(Row { number, line, is_unfinished, record, refused_id })
+                    Ok(Row { number, at, is_unfinished, record, refused_id })
                 }
                 Err((field, fault @ RowFault::OpenQuoteAtEnd)) => {
-                    Err(RowError { file: self.file.clone(), line, field, fault }.into())
+                    Err(RowError { file: self.file.clone(), at, field, fault }.into())
                 }
-                _ if is_unfinished => Err(RowError::unfinished(&self.file, line).into()),
+                _ if is_unfinished => Err(RowError::unfinished(&self.file, at).into()),
                 Ok(None) => {
                     self.passed_over += 1;
                     continue;
                 }
-                Err((field, fault)) => Err(RowError { file: self.file.clone(), line, field, fault }.into()),
+                Err((field, fault)) => Err(RowError { file: self.file.clone(), at, field, fault }.into()),
             };
             self.number = number;
             return Some(row);

@@ -86,8 +86,23 @@ impl Table {
         }
     }
 
+    /// Takes the next piece of a row that is too long, and keeps none of its cells; answers whether the row is whole.
+    pub(crate) fn pass_over(&mut self, mut piece: &[u8]) -> bool {
+        (self.bytes, self.columns) = (0, 0);
+        self.output.resize(piece.len() + 1, 0);
+        // To the reader an empty piece is the file's end.
+        while !piece.is_empty() {
+            let (result, read, ..) = self.reader.read_record(piece, &mut self.output, &mut self.ends);
+            if result == ReadRecordResult::Record {
+                return true;
+            }
+            piece = &piece[read..];
+        }
+        false
+    }
+
     /// Whether each quote that opens a cell of a row is closed where the cell ends, and not by one that stands before more text.
-    pub(crate) fn closes_quotes(&self, row: &[u8]) -> bool {
+    pub(crate) fn closes_quotes(&self, row: impl Iterator<Item = u8>) -> bool {
         self.quotes.are_closed(row, self.separator)
     }
 

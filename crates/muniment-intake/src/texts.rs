@@ -3,11 +3,11 @@
 use std::borrow::Cow;
 use std::io::{self, BufRead};
 
-use encoding_rs::{Encoding, UTF_8};
+use encoding_rs::{Decoder, Encoding, UTF_8};
 use regex::bytes::Regex;
 
 use crate::container::{Part, Share, Stream, bytes, docker, unwrapped};
-use crate::error::RowFault;
+use crate::error::{Position, RowFault};
 use crate::input::{FileLayout, MARK};
 use crate::lines::{Line, Lines, TEXT_BYTES_MAX, without_end};
 use crate::mapping::{Format, Mapping};
@@ -74,9 +74,9 @@ impl Container {
     /// The number of a line of which the last parts are not in the file. Its text is what there is.
     fn cut(&mut self, text: &mut Vec<u8>, written: &mut Written) -> Option<(u64, End)> {
         for (begun, stream) in self.begun.iter_mut().zip([Stream::Stdout, Stream::Stderr]) {
-            text.clear();
-            std::mem::swap(text, &mut begun.text);
-            if !text.trim_ascii().is_empty() {
+            let parts = std::mem::take(&mut begun.text);
+            if !parts.trim_ascii().is_empty() {
+                *text = parts;
                 *written = Written { stream: Some(stream), is_cut: true, ..Written::default() };
                 return Some((begun.line, End::File));
             }
@@ -122,8 +122,8 @@ pub(crate) struct Texts {
     decoded: Option<Vec<u8>>,
     /// Whether some of its bytes are no signs in its encoding.
     pub(crate) is_garbled: bool,
-    /// Its first line, from 1.
-    pub(crate) line: u64,
+    /// Where it begins.
+    pub(crate) at: Position,
     /// Whether the file ends before the row does.
     pub(crate) is_open: bool,
     /// How a container wrote it, if one did.
@@ -160,6 +160,8 @@ pub(crate) struct Written {
     pub(crate) is_first: bool,
 }
 
+/// Bytes of a long text that are decoded at once, and of room that is kept from one row to the next.
+const PIECE_BYTES: usize = 64 * 1024;
 /// Lines of a table's header by which its line ends are told, at most.
 const HEADER_LINES_MAX: usize = 64;
 
@@ -210,7 +212,7 @@ impl Texts {
                 // A carriage return alone ends rows where it ends the header. Elsewhere somebody wrote it into a cell.
                 let return_ends = header.ends_with(b"\r");
                 let table = Box::new(Table::new(
-                    &decode(encoding, &header),
+                    &decode(encoding, &header[..header.len().min(mapping.row_bytes_max)]),
                     return_ends,
                     file.quotes.unwrap_or_default(),
                 ));
@@ -227,7 +229,7 @@ impl Texts {
             raw: Vec::new(),
             decoded: None,
             is_garbled: false,
-            line: 0,
+            at: Position::default(),
             is_open: false,
             written: Written::default(),
             cuts: Vec::new(),
@@ -241,6 +243,8 @@ impl Texts {
     /// Whatever the input answers.
     pub(crate) fn advance(&mut self) -> io::Result<Option<Result<(), RowFault>>> {
         self.raw.clear();
+        // It takes turns with a container's texts, each of which would keep the room of the longest row.
+        self.raw.shrink_to(PIECE_BYTES);
         self.cuts.clear();
         let (raw, holes, bytes_max) = (&mut self.raw, &mut self.holes, self.bytes_max);
         let found = match &mut self.layout {
@@ -256,11 +260,13 @@ impl Texts {
                 }
             },
             Layout::Table { lines, table } => {
-                next_table_row(lines, table, raw, holes, (self.encoding, self.has_sure_quotes))?
+                next_table_row(lines, table, raw, holes, (self.encoding, self.has_sure_quotes, bytes_max))?
             }
         };
         let Some((line, end)) = found else { return Ok(None) };
-        (self.line, self.is_open) = (line, matches!(end, End::File | End::FileInQuote));
+        let events_before = if line == self.at.line { self.at.events_before + 1 } else { 0 };
+        self.at = Position { line, events_before };
+        self.is_open = matches!(end, End::File | End::FileInQuote);
         (self.decoded, self.is_garbled) = (None, false);
         let is_too_large = without_end(&self.raw).len() > bytes_max;
         // In UTF-8 a row may take three times the room, and nobody reads one that is too long.
@@ -306,13 +312,23 @@ fn decode<'a>(encoding: &'static Encoding, text: &'a [u8]) -> Cow<'a, [u8]> {
     bytes(encoding.decode_without_bom_handling(text).0)
 }
 
+/// A long text in UTF-8, piece by piece: at once it may take three times its room.
+fn pieces(decoder: &mut Decoder, text: &[u8]) -> impl Iterator<Item = Vec<u8>> {
+    text.chunks(PIECE_BYTES).map(|piece| {
+        let mut decoded =
+            String::with_capacity(decoder.max_utf8_buffer_length(piece.len()).unwrap_or_default());
+        let (_, read, _) = decoder.decode_to_string(piece, &mut decoded, false);
+        debug_assert_eq!(read, piece.len(), "there is room for all of it");
+        decoded.into_bytes()
+    })
+}
+
 /// Takes off a row what is none of it: the mark of UTF-8, which stands before the first one of each file that was joined to others, and
 /// zeros, which stand where a log was emptied while it was written, where a crash left them in place of rows, and where a program took
 /// room ahead. They are counted as a hole, except a single one, which ends the texts of some programs.
 pub(crate) fn take_marks_off(text: &mut Vec<u8>, holes: &mut Holes) {
-    while text.starts_with(MARK) {
-        text.drain(..MARK.len());
-    }
+    let marks = text.chunks(MARK.len()).take_while(|chunk| *chunk == MARK).count();
+    text.drain(..marks * MARK.len());
     let is_nothing = |byte: &u8| *byte == 0 || byte.is_ascii_whitespace();
     let nothing = text.iter().position(|byte| !is_nothing(byte)).unwrap_or(text.len());
     holes.is_before = false;
@@ -387,16 +403,14 @@ fn skip_row(
 ) -> io::Result<()> {
     // A sign may stand in two parts of a line.
     let (mut at, mut decoder) = (At::default(), encoding.new_decoder_without_bom_handling());
-    let (mut decoded, mut next) = (String::new(), text.clone());
-    text.truncate(BEGINNING_BYTES);
+    let beginning = text[..text.len().min(BEGINNING_BYTES)].to_vec();
+    let (mut next, mut is_open) = (std::mem::replace(text, beginning), false);
     loop {
-        decoded.clear();
-        decoded.reserve(decoder.max_utf8_buffer_length(next.len()).unwrap_or_default());
-        let (_, read, _) = decoder.decode_to_string(&next, &mut decoded, false);
-        debug_assert_eq!(read, next.len(), "there is room for all of it");
-        let is_open = table.is_open_after(&mut at, decoded.as_bytes()) || is_part;
+        for piece in pieces(&mut decoder, &next) {
+            is_open = table.is_open_after(&mut at, &piece);
+        }
         next.clear();
-        if !is_open {
+        if !is_open && !is_part {
             return Ok(());
         }
         match lines.append(&mut next)? {
@@ -418,7 +432,7 @@ fn next_table_row(
     table: &mut Table,
     text: &mut Vec<u8>,
     holes: &mut Holes,
-    (encoding, has_sure_quotes): (&'static Encoding, bool),
+    (encoding, has_sure_quotes, bytes_max): (&'static Encoding, bool, usize),
 ) -> io::Result<Option<(u64, End)>> {
     let mut found = Line::Whole;
     while text.trim_ascii().is_empty() {
@@ -438,8 +452,13 @@ fn next_table_row(
             return Ok(Some((line, End::TooLong(1 + lines.count - line))));
         }
         let end = End::of(text);
-        let is_whole = table.take(&decode(encoding, &text[taken..])) || end == End::File && table.take(b"\n");
-        if is_whole && (taken == 0 || table.closes_quotes(&decode(encoding, text))) {
+        let decoder = || encoding.new_decoder_without_bom_handling();
+        let mut take = |line: &[u8]| match without_end(text).len() > bytes_max {
+            true => pieces(&mut decoder(), line).any(|piece| table.pass_over(&piece)),
+            false => table.take(&decode(encoding, line)),
+        };
+        let is_whole = take(&text[taken..]) || end == End::File && take(b"\n");
+        if is_whole && (taken == 0 || table.closes_quotes(pieces(&mut decoder(), text).flatten())) {
             return Ok(Some((line, end)));
         }
         taken = text.len();

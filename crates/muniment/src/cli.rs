@@ -23,7 +23,7 @@ use crate::verbs::shell::{CompletionsArguments, ManArguments};
 /// Muniment: a tamper-evident ledger of data-sharing actions.
 ///
 /// Exit codes: 0 ok, 1 other, 2 usage or malformed, 3 verification failed: tampering, 4 not found, 5 unavailable, time-out or
-/// not decidable, 6 not permitted, 7 conflict, 130 interrupted.
+/// not decidable, 6 not permitted, 7 conflict, 130 interrupted, 141 its output was closed before it was done.
 #[derive(Debug, Parser)]
 #[command(name = "muniment", version)]
 pub(crate) struct Cli {
@@ -179,7 +179,8 @@ pub(crate) enum RowsFormat {
     Table,
     /// For programs: one JSON array, or one object a line where rows come without end.
     Json,
-    /// For spreadsheets (RFC 4180). LibreOffice reads times as such where "Detect special numbers" is ticked.
+    /// For spreadsheets (RFC 4180). LibreOffice reads times as such where "Detect special numbers" is ticked; `soffice --headless` needs
+    /// `--infilter=CSV:44,34,76`. Load columns of ids as text: spreadsheets round long numbers.
     Csv,
 }
 

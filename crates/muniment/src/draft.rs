@@ -41,7 +41,11 @@ impl Draft {
             Err(error) => return Err(error),
         };
         let dir = place.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        let draft = Builder::new().permissions(Permissions::from_mode(readers as u32)).tempfile_in(dir)?;
+        // Not hidden: after a kill it may have rejected rows that are nowhere else.
+        let draft = Builder::new()
+            .prefix("unfinished-")
+            .permissions(Permissions::from_mode(readers as u32))
+            .tempfile_in(dir)?;
         Ok(Self::Beside(draft, place))
     }
 

@@ -30,6 +30,8 @@ pub(crate) enum Exit {
     Conflict = 7,
     /// The user ended it.
     Interrupted = 130,
+    /// Nobody read its output any more, so that it ended before it was done: what shells report of SIGPIPE.
+    OutputClosed = 141,
 }
 
 /// What was typed means nothing, or names something that can't be used.
@@ -106,8 +108,7 @@ impl Exit {
         }
         let is_closed = |error: &io::Error| error.kind() == io::ErrorKind::BrokenPipe;
         if error.downcast_ref::<io::Error>().is_some_and(is_closed) {
-            // Whoever read the output has had enough of it.
-            return Self::Ok;
+            return Self::OutputClosed;
         }
         let unusable_file = |error: &FileError| {
             matches!(error, FileError::Open { .. } | FileError::Header { .. } | FileError::Citation { .. })

@@ -40,7 +40,7 @@ fn main() -> ExitCode {
     };
     let exit = ended.unwrap_or_else(|error| {
         let exit = Exit::of(&error);
-        if exit == Exit::Ok {
+        if exit == Exit::OutputClosed {
             return exit;
         }
         // With stderr gone there is nobody left to tell; the exit code says it.

@@ -17,7 +17,7 @@ mod sheet;
 pub(crate) mod shell;
 mod view;
 
-pub(crate) use view::{cited, flags, is_proposal, judged, what};
+pub(crate) use view::{cited, flags, flags_in_words, is_proposal, judged, what};
 
 use std::path::Path;
 

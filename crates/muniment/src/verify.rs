@@ -10,7 +10,7 @@ use muniment_core::receipt::RECEIPT_BYTES_MAX;
 use muniment_core::terms::{Field, terms_of};
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustError, TrustFile};
 use muniment_core::verify::{Outcome, Proven, Verification, verify};
-use muniment_core::{Judged, Kind, Verdict, record};
+use muniment_core::{Judged, Kind, record};
 use serde_json::{Value, json};
 
 use crate::cli::{OutputFormat, VerifyArguments};
@@ -18,7 +18,7 @@ use crate::console;
 use crate::exit::Exit;
 use crate::proto_json;
 use crate::utc::utc;
-use crate::verbs::{cited, flags, is_proposal, judged, what};
+use crate::verbs::{cited, flags, flags_in_words, is_proposal, judged, what};
 
 /// The record's message.
 const RECORD: &str = "muniment.v1.Record";
@@ -143,10 +143,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
         ("occurred", occurred(proven)),
         ("submitter", signer),
         ("authorisation", authorisation(proven)),
-        (
-            "flags",
-            if stub.verdict == Verdict::NONE { "none".to_owned() } else { flags(stub.verdict).join(" ") },
-        ),
+        ("flags", flags_in_words(stub.verdict)),
         ("judged", judged(stub, proven.record.as_ref())),
         ("ledger", format!("{}, suite {}", checkpoint.origin, checkpoint.suite)),
         ("leaf", format!("{}, in a ledger of {}", proven.index, checkpoint.size)),

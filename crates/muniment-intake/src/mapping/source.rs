@@ -247,8 +247,8 @@ impl Source {
 
     fn time(&self, value: &Value, import: &Import) -> Result<Time, RowFault> {
         match &self.conversion {
-            Conversion::Time(rule) => rule.read(value, import.now),
-            Conversion::Plain | Conversion::Values(_) => TimeRule::default().read(value, import.now),
+            Conversion::Time(rule) => rule.read(value, (import.now)()),
+            Conversion::Plain | Conversion::Values(_) => TimeRule::default().read(value, (import.now)()),
         }
     }
 

@@ -70,7 +70,7 @@ impl Rows {
             // mapping says how cells end, what stands between quotes is a cell's text.
             (Some(cells), _) => {
                 let table = self.texts.table().filter(|_| self.mapping.quotes.is_some());
-                let table = table.filter(|table| table.closes_quotes(self.texts.text()));
+                let table = table.filter(|table| table.closes_quotes(self.texts.text().iter().copied()));
                 let bare = table.map(|table| table.bare_cells(self.texts.text())).unwrap_or_default();
                 let cells = cells.enumerate().map(|(position, cell)| match bare.get(position) {
                     Some(false) => &[],
@@ -94,7 +94,12 @@ impl Rows {
             false if self.was_utf16 && has_ascii_as_utf16(raw) => Err(RowFault::AsciiInUtf16),
             false if self.has_row_in_cell() => Err(RowFault::RowInCell),
             false if self.mapping.is_joined(self.texts.text()) => Err(RowFault::Joined),
-            false if self.texts.table().is_some_and(|table| !table.closes_quotes(self.texts.text())) => {
+            false
+                if self
+                    .texts
+                    .table()
+                    .is_some_and(|table| !table.closes_quotes(self.texts.text().iter().copied())) =>
+            {
                 Err(RowFault::TextBehindQuote)
             }
             false => Ok(()),

@@ -167,7 +167,7 @@ fn the_end_of_a_row_at_the_beginning_of_a_container_s_log_is_named() {
                 let log = docker(stream, &format!("{}\n", &row[at..])) + &docker(stream, &format!("{row}\n"));
                 let rows = read(&file(&folder, "log", log.as_bytes()), mapping);
                 let Err(IntakeError::Row(error)) = &rows[0] else { panic!("{stream} {at}: {rows:?}") };
-                assert_eq!((error.line, &error.fault), (1, &RowFault::Rest), "{stream} {at}");
+                assert_eq!((error.at.line, &error.fault), (1, &RowFault::Rest), "{stream} {at}");
                 assert!(rows.len() == 2 && rows[1].is_ok(), "{rows:?}");
             }
         }
@@ -251,7 +251,7 @@ fn the_log_of_a_container_is_joined() {
     let mapping = fs::read_to_string(shared("field/access.toml").unwrap()).unwrap();
     let rows: Vec<_> = read(&path, &mapping.replace(r#"unit = "ms""#, r#"unit = "ms", unlikely = true"#))
         .into_iter()
-        .map(|row| row.unwrap().line)
+        .map(|row| row.unwrap().at.line)
         .collect();
     assert_eq!(rows, [1, 2, 5]);
 }

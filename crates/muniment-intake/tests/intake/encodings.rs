@@ -342,7 +342,7 @@ fn kept_rows_are_read_as_their_first_line_says() {
     let kept = format!("{}\nid,day,ok\n\u{7532}\u{4e59},0,yes\n", muniment_intake::KEPT);
     let row = first(&folder, kept.as_bytes(), &format!("encoding = \"gbk\"\n{CSV}")).unwrap();
     let Some(Body::AccessExecuted(access)) = &row.record.body else { panic!("{row:?}") };
-    assert_eq!((row.line, access.exchange.as_str()), (3, "\u{7532}\u{4e59}"));
+    assert_eq!((row.at.line, access.exchange.as_str()), (3, "\u{7532}\u{4e59}"));
 }
 
 #[test]

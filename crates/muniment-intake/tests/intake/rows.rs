@@ -5,13 +5,14 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Leaf, Outcome, Side, Time};
 use muniment_core::{BureauNumber, LeafIndex, LedgerId, UnixMillis, record};
-use muniment_intake::{FileError, Import, IntakeError, Mapping, Row, RowError, RowFault, Rows};
+use muniment_intake::{FileError, Import, IntakeError, Mapping, Position, Row, RowError, RowFault, Rows};
 
 pub(crate) const XROAD: &str = include_str!("../../../../mappings/xroad-opmon.toml");
 
@@ -40,7 +41,7 @@ pub(crate) fn import() -> Import {
         ledger_id: LedgerId([9; 32]),
         submitter: BureauNumber(2),
         citations: BTreeMap::from([("resttest".to_owned(), LeafIndex(3))]),
-        now: UnixMillis(1_797_800_000_000),
+        now: || UnixMillis(1_797_800_000_000),
     }
 }
 
@@ -65,6 +66,23 @@ pub(crate) fn xroad_line(kind: &str, service: &str, more: &str) -> String {
     format!(
         r#"{{"securityServerType":"{kind}","requestInTs":1603802102192,"clientXRoadInstance":"DEV","clientMemberClass":"ORG","clientMemberCode":"1234567-8","clientSubsystemCode":"TEST","serviceXRoadInstance":"DEV","serviceMemberClass":"ORG","serviceMemberCode":"1234567-8","serviceCode":"{service}","messageId":"54ae525b","clientSecurityServerAddress":"ss1","serviceSecurityServerAddress":"ss2","succeeded":true{more}}}"#
     )
+}
+
+/// Ten minutes after an import from a pipe had begun, each new row was questioned as still to come.
+#[test]
+fn a_row_is_held_against_the_time_at_which_it_is_read() {
+    static NOW_MS: AtomicU64 = AtomicU64::new(1_603_800_000_000);
+    let folder = tempfile::tempdir().unwrap();
+    let path = file(&folder, "live", (xroad_line("Producer", "RestTest", "") + "\n").repeat(2).as_bytes());
+    let import = Import { now: || UnixMillis(NOW_MS.load(Ordering::Relaxed)), ..import() };
+    let mut rows = Rows::open(&path, &Mapping::parse("m", XROAD).unwrap(), import).unwrap();
+    let early = rows.next().unwrap().unwrap_err();
+    assert!(
+        matches!(early, IntakeError::Row(RowError { fault: RowFault::StillToCome { .. }, .. })),
+        "{early}"
+    );
+    NOW_MS.fetch_add(3_600_000, Ordering::Relaxed);
+    rows.next().unwrap().unwrap();
 }
 
 /// The mapping named what is unknown by a path that the ledger never takes.
@@ -105,7 +123,7 @@ fn an_xroad_row_becomes_an_access() {
     let path = file(&folder, "opmon.jsonl", format!("{rest}\n\n{soap}").as_bytes());
     let rows: Vec<_> = read(&path, XROAD).into_iter().map(Result::unwrap).collect();
 
-    assert_eq!(rows.iter().map(|row| (row.number, row.line)).collect::<Vec<_>>(), [(1, 1), (2, 3)]);
+    assert_eq!(rows.iter().map(|row| (row.number, row.at.line)).collect::<Vec<_>>(), [(1, 1), (2, 3)]);
     let record = &rows[0].record;
     assert_eq!((record.schema_version, record.submitter, record.historic), (1, 2, true));
     assert_eq!(record.ledger_id, [9; 32]);
@@ -264,10 +282,11 @@ fn a_bad_row_is_a_typed_error_and_costs_no_other_row() {
         let line = 2 * position as u64 + 1;
         let Err(IntakeError::Row(error)) = &pair[0] else { panic!("line {line}: {:?}", pair[0]) };
         let file = path.display().to_string();
-        let expected = RowError { file, line, field: field.map(Into::into), fault };
+        let expected =
+            RowError { file, at: Position { line, events_before: 0 }, field: field.map(Into::into), fault };
         assert_eq!(*error, expected);
         assert!(error.to_string().starts_with(&format!("{}: line {line}", path.display())), "{error}");
-        assert_eq!(pair[1].as_ref().unwrap().line, line + 1);
+        assert_eq!(pair[1].as_ref().unwrap().at.line, line + 1);
     }
 }
 
@@ -281,7 +300,7 @@ fn a_csv_row_of_another_width_or_size_costs_no_other_row() {
         .into_iter()
         .map(|row| match row {
             Ok(_) => None,
-            Err(IntakeError::Row(error)) => Some((error.line, error.fault)),
+            Err(IntakeError::Row(error)) => Some((error.at.line, error.fault)),
             Err(error) => panic!("{error}"),
         })
         .collect();
@@ -545,8 +564,8 @@ fn a_table_is_read_with_any_line_end() {
         let found: Vec<_> = read(&path, CSV)
             .into_iter()
             .map(|row| match row {
-                Ok(row) => row.line,
-                Err(IntakeError::Row(error)) => 100 + error.line,
+                Ok(row) => row.at.line,
+                Err(IntakeError::Row(error)) => 100 + error.at.line,
                 Err(error) => panic!("{error}"),
             })
             .collect();
@@ -679,8 +698,8 @@ fn cells_with_line_ends_are_read_and_an_open_quote_costs_its_own_line() {
     let check = |text: &str, expected: &[(u64, Option<RowFault>)]| {
         let found = read(&file(&folder, "a.csv", text.as_bytes()), CSV);
         let found = found.into_iter().map(|row| match row {
-            Ok(row) => (row.line, None),
-            Err(IntakeError::Row(error)) => (error.line, Some(error.fault)),
+            Ok(row) => (row.at.line, None),
+            Err(IntakeError::Row(error)) => (error.at.line, Some(error.fault)),
             Err(error) => panic!("{error}"),
         });
         assert_eq!(found.collect::<Vec<_>>(), expected, "{text}");
@@ -701,7 +720,14 @@ fn cells_with_line_ends_are_read_and_an_open_quote_costs_its_own_line() {
     let rows = Rows::open(&path, &Mapping::parse("mapping.toml", CSV).unwrap(), import()).unwrap();
     let rows: Vec<_> = rows.growing(true).collect();
     let is_unfinished = |row: &Result<Row, _>| {
-        matches!(row, Err(IntakeError::Row(RowError { line: 2, fault: RowFault::OpenQuoteAtEnd, .. })))
+        matches!(
+            row,
+            Err(IntakeError::Row(RowError {
+                at: Position { line: 2, .. },
+                fault: RowFault::OpenQuoteAtEnd,
+                ..
+            }))
+        )
     };
     assert!(rows.len() == 1 && rows.iter().all(is_unfinished), "{rows:?}");
     // Nothing stands before the quote: these passed for empty rows.

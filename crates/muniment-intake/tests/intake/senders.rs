@@ -172,7 +172,7 @@ fn no_cell_is_so_long_that_it_makes_rows() {
         let table = format!("id,day,ok,note\n1,0,yes,a\n2,0,yes,\"{note}\"\n3,0,yes,\"b\n666,0,yes,\"\n");
         let rows = read(&file(&folder, "t.csv", table.as_bytes()), &said);
         let [Ok(_), Err(IntakeError::Row(long)), Ok(_)] = &rows[..] else { panic!("{} rows", rows.len()) };
-        assert_eq!((long.line, &long.fault), (3, &RowFault::LongRow { lines: 3 }));
+        assert_eq!((long.at.line, &long.fault), (3, &RowFault::LongRow { lines: 3 }));
     }
 }
 
@@ -332,7 +332,7 @@ fn a_kept_row_is_a_container_s_line_only_where_its_log_was_a_container_s() {
             .unwrap();
     let row = rows.next().unwrap().unwrap();
     assert!(rows.is_container_s() && consumer(&row).ends_with("%20boss"), "{row:?}");
-    let again = read(&container_s, &format!("{}\n", String::from_utf8(rows.to_keep()).unwrap()));
+    let again = read(&container_s, &format!("{}\n", str::from_utf8(&rows.to_keep()).unwrap()));
     assert_eq!(again[0].as_ref().unwrap().record, row.record);
 }
 

@@ -129,8 +129,10 @@ impl<'a> Listing<'a> {
                 let mut printer = serde_json::Serializer::pretty(BufWriter::new(io::stdout().lock()));
                 let mut all = printer.serialize_seq(None)?;
                 self.each(|record: Value| Ok(all.serialize_element(&record).map_err(io::Error::from)?))?;
-                all.end()?;
-                writeln!(printer.into_inner())?;
+                all.end().map_err(io::Error::from)?;
+                let mut output = printer.into_inner();
+                writeln!(output)?;
+                output.flush()?;
             }
             RowsFormat::Csv => {
                 let mut sheet = sheet::Sheet::new();

@@ -13,6 +13,7 @@ pub(crate) use explain::revocation;
 
 use std::path::{Path, PathBuf};
 
+use clap::builder::{PathBufValueParser, TypedValueParser as _};
 use clap::{Args, Subcommand, ValueEnum};
 use muniment_client::Client;
 use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, RequestId};
@@ -150,8 +151,8 @@ pub(crate) struct ExplainArguments {
 /// Arguments of `muniment record import`.
 #[derive(Debug, Args)]
 pub(crate) struct ImportArguments {
-    /// Files, plain or gzip.
-    #[arg(value_name = "FILE", required = true)]
+    /// Files, plain or gzip; - = standard input.
+    #[arg(value_name = "FILE", required = true, value_parser = PathBufValueParser::new().map(log_file))]
     files: Vec<PathBuf>,
     /// How the files' rows become records.
     #[arg(long, value_name = "FILE")]
@@ -183,6 +184,10 @@ pub(crate) struct ImportArguments {
     /// How to print the result.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
+}
+
+fn log_file(path: PathBuf) -> PathBuf {
+    if path.as_os_str() == "-" { "/dev/stdin".into() } else { path }
 }
 
 /// What a row without an id is that equals one in the ledger.

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::bureau::Bureaus;
 use super::period::{is_open_ended, span};
+use super::record::meaning;
 use crate::proto_json;
 use crate::utc::utc;
 
@@ -62,6 +63,16 @@ pub(super) fn json(record: &LedgerRecord) -> anyhow::Result<Value> {
         "included_in": record.included_in.map(|size| size.0),
         "record": body.transpose()?,
     }))
+}
+
+/// The codes of a verdict's flags, and what those mean that this build knows.
+pub(crate) fn flags_in_words(verdict: Verdict) -> String {
+    let (codes, words) = (flags(verdict).join(" "), verdict.flags().map(meaning).collect::<Vec<_>>());
+    match &words[..] {
+        [] if codes.is_empty() => "none".to_owned(),
+        [] => codes,
+        words => format!("{codes}: {}", words.join("; ")),
+    }
 }
 
 /// The name of a kind.

@@ -39,7 +39,7 @@ pub(crate) struct Logs {
     mapping: &'static str,
     /// What the importer remembers. Imports that share it wait for each other.
     pub(crate) state: PathBuf,
-    contexts: PathBuf,
+    pub(crate) contexts: PathBuf,
 }
 
 impl Logs {
@@ -69,11 +69,17 @@ impl Logs {
     }
 
     pub(crate) fn run(&self, files: &[&Path], more: &[&str]) -> Ended {
+        ended(&mut self.command(files, more))
+    }
+
+    pub(crate) fn command(&self, files: &[&Path], more: &[&str]) -> Command {
         let mapping = self.write("mapping.toml", self.mapping);
         let mut arguments = vec!["record", "import", "-o", "json", "--mapping", mapping.to_str().unwrap()];
         arguments.extend(files.iter().map(|file| file.to_str().unwrap()));
         arguments.extend(more);
-        ended(ledger().command_by(&self.contexts, "wuhu").args(arguments))
+        let mut command = ledger().command_by(&self.contexts, "wuhu");
+        command.args(arguments);
+        command
     }
 
     /// Imports files that are whole, and answers how many rows were appended and how many were there.

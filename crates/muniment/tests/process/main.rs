@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod bench;
 #[cfg(test)]
+mod clocks;
+#[cfg(test)]
 mod contexts;
 #[cfg(test)]
 mod decisions;
@@ -18,6 +20,10 @@ mod import_alike;
 mod import_encodings;
 #[cfg(test)]
 mod import_errors;
+#[cfg(test)]
+mod import_exit;
+#[cfg(test)]
+mod import_memory;
 #[cfg(test)]
 mod import_nameless;
 #[cfg(test)]

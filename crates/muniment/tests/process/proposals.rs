@@ -117,3 +117,10 @@ fn what_was_proposed_is_withdrawn_by_its_bureau_alone() {
     ledger.run("hefei-admin", &["proposal", "withdraw", &leaf]).expect_code(0);
     ledger.run("hefei-admin", &["proposal", "show", &leaf]).expect_code(4);
 }
+
+#[test]
+fn a_receipt_says_what_its_flags_mean() {
+    let leaf = ledger().submit("hefei", &crate::records::access("flag-in-words"))["leaf"].to_string();
+    let verified = verified(ledger(), "hefei", &leaf);
+    assert!(verified.contains("A01: no authorisation is cited"), "{verified}");
+}

@@ -473,3 +473,12 @@ fn a_drain_waits_also_for_the_member_that_it_asks() {
         assert!(told.stdout.contains("hefei may be stopped"), "{}", told.stdout);
     });
 }
+
+#[test]
+fn a_list_that_finds_no_room_does_not_end_well() {
+    for format in ["table", "json", "csv"] {
+        let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
+        let list = ["record", "list", "--limit", "1", "-o", format];
+        ended(ledger().command("hefei").args(list).stdout(full)).expect_code(1);
+    }
+}

@@ -191,3 +191,15 @@ fn a_conflict_file_that_holds_is_no_forgery() {
         serde_json::from_str(&run(&file, &trust, &["-o", "json"]).expect_code(3).stdout).unwrap();
     assert_eq!((&found["outcome"], &found["failed_step"]), (&json!("convicted"), &Value::Null));
 }
+
+/// A closed output was taken for a reader that has had enough, and any verdict became exit code 0.
+#[test]
+fn a_forged_receipt_does_not_pass_where_nobody_reads_the_output() {
+    let (receipt, trust) = artefacts();
+    let forged = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&forged, fs::read_to_string(receipt).unwrap().replace("\nindex ", "\nindex 1")).unwrap();
+    let (_, closed) = std::io::pipe().unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
+    command.arg("verify").arg(forged.path()).arg("--trust").arg(trust).stdout(closed);
+    assert_ne!(ended(&mut command).code, 0);
+}

@@ -5,11 +5,13 @@ mod answers;
 mod key;
 mod known;
 mod moments;
+mod named;
 mod origin;
 mod preview;
 mod problems;
 mod reader;
 mod recognise;
+mod spool;
 mod tally;
 
 use std::path::Path;
@@ -25,13 +27,14 @@ use muniment_client::{Answered, Class, Client, Prepared, StreamOptions, Submitte
 use muniment_intake::{Import, Mapping, Rows};
 use muniment_proto::submission::Level;
 use serde_json::json;
-use tokio::sync::Semaphore;
 
 use self::key::ImportKey;
 use self::known::Known;
+use self::named::Named;
 use self::problems::Problems;
 use self::reader::{Counts, Reader, Sent, TOGETHER};
 use self::recognise::{ReadBack, Recogniser};
+use self::spool::Spool;
 use super::ImportArguments;
 use crate::console;
 use crate::exit::{Exit, UsageError};
@@ -40,8 +43,6 @@ use crate::utc::now;
 
 /// Rows that are read ahead of what is sent.
 const AHEAD: usize = 1_024;
-/// Bytes of their texts, which are kept until the ledger has answered.
-const TEXT_BYTES_AHEAD: u32 = 8 * 1024 * 1024;
 
 /// What the ledger answered.
 #[derive(Default)]
@@ -70,19 +71,22 @@ pub(super) async fn import(
         UsageError("the context names no bureau: `muniment context set NAME --bureau NUMBER`".to_owned())
     })?;
     let citations = arguments.citations.iter().cloned().collect();
-    let import = Import { ledger_id: client.trust().ledger_id, submitter, citations, now: now() };
+    let import = Import { ledger_id: client.trust().ledger_id, submitter, citations, now };
     if arguments.dry_run {
         return preview::preview(&arguments.files, arguments.complete, &mapping, &import);
     }
     let dir = client.state_dir().context("the client has no state directory")?;
+    let files: Vec<Named> = arguments.files.iter().map(|file| Named::new(file)).collect();
+    known::insist_on_key(dir, key_file)?;
     let key = ImportKey::open(key_file)?;
     let known = Known::open(dir, client, submitter, key.clone()).await?;
     let events = known.read(client, &bar(None, "reading what the ledger has: {pos} records")?).await?;
 
-    let sizes =
-        arguments.files.iter().map(|file| std::fs::metadata(file).map_or(0, |metadata| metadata.len()));
+    let sizes = files.iter().map(|file| file.bytes);
     let bar = bar(Some(sizes.sum()), "importing {wide_bar} {bytes} of {total_bytes}, {msg}, {eta} left")?;
-    let problems = Arc::new(Mutex::new(Problems::new(bar.clone(), arguments.rejects.clone())));
+    let making = || format!("make files in {}", dir.display());
+    let problems = Problems::new(bar.clone(), arguments.rejects.clone(), dir).with_context(making)?;
+    let problems = Arc::new(Mutex::new(problems));
     let (records, prepared) = mpsc::channel(AHEAD / TOGETHER);
     let (sent, sent_rows) = std::sync::mpsc::channel();
     let recogniser = Recogniser::new(events, key, &mapping, dir);
@@ -90,7 +94,7 @@ pub(super) async fn import(
         client: client.clone(),
         mapping,
         import,
-        recogniser: recogniser.with_context(|| format!("make files in {}", dir.display()))?,
+        recogniser: recogniser.with_context(making)?,
         held: Vec::new(),
         complete: arguments.complete,
         equal_rows: arguments.equal_rows,
@@ -101,10 +105,9 @@ pub(super) async fn import(
         records,
         together: Vec::new(),
         sent,
-        room: Arc::new(Semaphore::new(TEXT_BYTES_AHEAD as usize)),
+        spool: Spool::new(dir),
         counts: Counts::default(),
     };
-    let files = arguments.files.clone();
     let reading = tokio::task::spawn_blocking(move || reader.read(&files));
     let written = write(client, prepared, sent_rows, arguments.strict, &problems).await;
     let (counts, mut recogniser) = reading.await.context("the reader of rows ended early")??;
@@ -212,8 +215,7 @@ async fn write(
     let mut written = Written::default();
     while let Some(answer) = answers.next().await {
         let Answered { result, .. } = answer.context(AGAIN)?;
-        let Sent { source, line, text, remark, room: _room } =
-            sent.try_recv().context("an answer to no row")?;
+        let Sent { source, at, text, remark } = sent.try_recv().context("an answer to no row")?;
         let why = match result {
             Ok(submitted) => {
                 written.take(&submitted);
@@ -221,12 +223,16 @@ async fn write(
             }
             // Whether it is there is not known, and nothing after it was written.
             Err(error) if error.class() == Class::Unavailable => return Err(error).context(AGAIN),
+            // It would be the same with each further row.
+            Err(error) if error.class() == Class::NotPermitted => {
+                return Err(error).context("the import ended early");
+            }
             Err(error) => format!("{error}; {}", error.advice()),
         };
         let mut problems = problems.lock().unwrap_or_else(PoisonError::into_inner);
         problems.refused += 1;
-        problems.say(format_args!("{}: line {line}: {why}", source.file.display()))?;
-        problems.keep(&source, &remark, &text)?;
+        problems.say(format_args!("{}: {at}: {why}", source.file.display()))?;
+        problems.keep(&source, &remark, text.as_ref())?;
     }
     Ok(written)
 }

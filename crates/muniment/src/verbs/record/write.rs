@@ -9,6 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use muniment_client::{Client, Prepared};
 use muniment_core::digest::record_digest;
+use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
 use muniment_core::{Blind, RequestId, record, v1};
 use muniment_proto::submission::Level;
@@ -22,7 +23,7 @@ use crate::draft::{Draft, Readers};
 use crate::exit::{Exit, UsageError};
 use crate::proto_json;
 use crate::rows::print_one;
-use crate::utc::utc;
+use crate::utc::{now, utc};
 
 /// Bytes of an input, at most: a record of 64 KiB in JSON, generously.
 const INPUT_BYTES_MAX: u64 = 1024 * 1024;
@@ -97,6 +98,7 @@ pub(super) async fn submit(client: &Client, arguments: &SubmitArguments) -> anyh
     if arguments.output == OutputFormat::Table && receipt.is_some() {
         console::note("the receipt verifies")?;
     }
+    submitted.renewed.map_or(Ok(()), tell_of_clock)?;
     written?;
     if arguments.receipt.is_some() && receipt.is_none() {
         console::note(
@@ -105,6 +107,17 @@ pub(super) async fn submit(client: &Client, arguments: &SubmitArguments) -> anyh
         return Ok(Exit::Undecidable);
     }
     Ok(Exit::Ok)
+}
+
+/// Says both times where an id that follows the ledger's is far from this machine's.
+fn tell_of_clock(renewed: RequestId) -> std::io::Result<()> {
+    if renewed.time().0.abs_diff(now().0) <= REQUEST_ID_WINDOW_MS {
+        return Ok(());
+    }
+    let (own, ledger) = (utc(now()), utc(renewed.time()));
+    console::note(format_args!(
+        "by this machine's clock it is {own}, by the ledger's {ledger}: set the clock"
+    ))
 }
 
 /// Reads a file, or standard input, of bounded size.

@@ -18,7 +18,10 @@ use super::key::{ImportKey, Name};
 use super::origin::{Origin, written};
 use super::tally::Tally;
 use crate::console;
+use crate::exit::UsageError;
 
+/// Name of the file in the state directory.
+const CACHE: &str = "import.cache";
 /// Records of a page: as many as there may be.
 const PAGE_SIZE: u32 = 1_000;
 
@@ -33,6 +36,21 @@ pub(super) struct Known {
     bureau: BureauNumber,
     key: ImportKey,
     _turn: File,
+}
+
+/// Refuses to go on without the key of earlier imports: under a new one some of their rows would be written again.
+pub(super) fn insist_on_key(dir: &Path, key_file: &Path) -> Result<(), UsageError> {
+    let cache = dir.join(CACHE);
+    // The cache first: an import that runs beside this one makes it after the key.
+    if !cache.exists() || key_file.exists() {
+        return Ok(());
+    }
+    Err(UsageError(format!(
+        "the import key {} is not there, and earlier imports had one: put it back. If it is lost for good, delete {}: a new key is made then, and \
+         old logs should not be imported again",
+        key_file.display(),
+        cache.display()
+    )))
 }
 
 impl Known {
@@ -62,7 +80,7 @@ impl Known {
 
     /// Reads what the ledger has that was not read before.
     pub(super) async fn read(&self, client: &Client, bar: &ProgressBar) -> anyhow::Result<Events> {
-        let path = self.dir.join("import.cache");
+        let path = self.dir.join(CACHE);
         let using = || format!("use {}", path.display());
         let (mut events, mut next) = match Events::open(&path, &self.dir, &self.mark).with_context(using)? {
             Some(found) => found,

@@ -35,7 +35,7 @@ pub(super) fn preview(
             match row {
                 Ok(row) if row.is_unfinished => {
                     bad += 1;
-                    console::note(RowError::unfinished(&file.display().to_string(), row.line))?;
+                    console::note(RowError::unfinished(&file.display().to_string(), row.at))?;
                 }
                 Ok(mut row) => {
                     good += 1;

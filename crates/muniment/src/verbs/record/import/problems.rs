@@ -1,6 +1,5 @@
 //! Rows that are not in the ledger: each is named, and kept for another try.
 
-use std::collections::HashSet;
 use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, BufReader, Read as _, Write as _};
@@ -9,13 +8,22 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use indicatif::ProgressBar;
+use muniment_core::Suite;
 use muniment_intake::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
 use tempfile::NamedTempFile;
 
 use super::reader::Source;
+use super::spool::Text;
+use super::tally::Tally;
 use crate::console;
 use crate::draft::{Draft, Readers};
 use crate::exit::UsageError;
+
+/// A row as a file of rejects would have it.
+pub(super) struct RowText {
+    pub(super) writing: Writing,
+    pub(super) text: Text,
+}
 
 /// What went wrong up to now.
 pub(super) struct Problems {
@@ -25,7 +33,7 @@ pub(super) struct Problems {
     /// The rows in each writing and under each [`beginning`] that there was: a file has but one of both.
     kept: Vec<(Writing, Vec<u8>, Draft)>,
     /// What the kept rows say of their places: a row may come from its log and from an earlier file of kept rows.
-    places: HashSet<Vec<u8>>,
+    places: Tally<1>,
     /// Files of kept rows that were read to their end.
     tried: Vec<(u64, u64)>,
     /// Rows that could not be read.
@@ -39,18 +47,18 @@ pub(super) struct Problems {
 }
 
 impl Problems {
-    pub(super) fn new(bar: ProgressBar, rejects: Option<PathBuf>) -> Self {
-        Self {
+    pub(super) fn new(bar: ProgressBar, rejects: Option<PathBuf>, dir: &Path) -> io::Result<Self> {
+        Ok(Self {
             bar,
             rejects,
             kept: Vec::new(),
-            places: HashSet::new(),
+            places: Tally::temporary(dir)?,
             tried: Vec::new(),
             unreadable: 0,
             refused: 0,
             doubtful: 0,
             files: 0,
-        }
+        })
     }
 
     /// Says what is wrong, where the bar does not write over it.
@@ -60,12 +68,18 @@ impl Problems {
 
     /// Keeps a row for another try, if that is wanted, after a remark about it if there is one. It is kept as its file has it: the next
     /// mapping may name another encoding.
-    pub(super) fn keep(&mut self, source: &Source, remark: &[u8], row: &[u8]) -> anyhow::Result<()> {
-        let Some(rejects) = &self.rejects else { return Ok(()) };
-        if !remark.is_empty() && !self.places.insert(remark.to_vec()) {
+    pub(super) fn keep(
+        &mut self,
+        source: &Source,
+        remark: &[u8],
+        row: Option<&RowText>,
+    ) -> anyhow::Result<()> {
+        let (Some(rejects), Some(row)) = (&self.rejects, row) else { return Ok(()) };
+        let place = Suite::Blake3.hash(&[remark]).0;
+        if !remark.is_empty() && self.places.set_once(&std::array::from_fn(|at| place[at]), [1])?.is_some() {
             return Ok(());
         }
-        let writing = source.writing.of_row(row);
+        let writing = row.writing;
         let first = beginning(writing, source.is_container_s, &source.header);
         let is_place = |(kept, begun, _): &(Writing, Vec<u8>, Draft)| *kept == writing && *begun == first;
         let position = match self.kept.iter().position(is_place) {
@@ -78,8 +92,8 @@ impl Problems {
         };
         let end: &[u8] = if remark.is_empty() { b"" } else { b"\n" };
         let draft = &mut self.kept[position].2;
-        // One after another: a row may have 16 MiB.
-        let written = [remark, end, row, b"\n"].into_iter().try_for_each(|part| draft.write_all(part));
+        let written = draft.write_all(&[remark, end].concat());
+        let written = written.and_then(|()| row.text.write_to(draft)).and_then(|()| draft.write_all(b"\n"));
         written.with_context(|| format!("write {}", rejects.display()))
     }
 

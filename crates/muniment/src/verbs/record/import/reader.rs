@@ -1,25 +1,27 @@
 //! Reads files one after another, and hands on the rows that the ledger does not have.
 
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
+use anyhow::Context as _;
 use futures::SinkExt as _;
 use futures::channel::mpsc;
 use futures::executor::block_on;
 use indicatif::ProgressBar;
 use muniment_client::{Client, Prepared};
 use muniment_core::Hash;
-use muniment_intake::{FileError, Import, IntakeError, Mapping, RowError, RowFault, Rows, Writing};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use muniment_intake::{FileError, Import, IntakeError, Mapping, Position, RowError, RowFault, Rows};
 
 use super::super::EqualRows;
-use super::TEXT_BYTES_AHEAD;
 use super::moments::Presence;
+use super::named::Named;
 use super::origin::Origin;
-use super::problems::{Problems, identity};
+use super::problems::{Problems, RowText, identity};
 use super::recognise::{Found, Recogniser};
+use super::spool::Spool;
 use crate::exit::UsageError;
 
 /// Reads rows on a thread of its own.
@@ -45,8 +47,7 @@ pub(super) struct Reader {
     /// Records that go there next.
     pub(super) together: Vec<Prepared>,
     pub(super) sent: Sender<Sent>,
-    /// For the bytes of texts that are sent and not answered.
-    pub(super) room: Arc<Semaphore>,
+    pub(super) spool: Spool,
     pub(super) counts: Counts,
 }
 
@@ -56,7 +57,7 @@ pub(super) struct Held {
     /// The digest of the file up to it.
     digest: Hash,
     /// Its text, if it is kept for another try.
-    text: Option<Vec<u8>>,
+    text: Option<RowText>,
 }
 
 /// A file that rows come from.
@@ -64,8 +65,6 @@ pub(super) struct Source {
     pub(super) file: PathBuf,
     /// What its rows mean nothing without.
     pub(super) header: Vec<u8>,
-    /// What they are written in.
-    pub(super) writing: Writing,
     /// Whether their log is a container's.
     pub(super) is_container_s: bool,
 }
@@ -73,12 +72,10 @@ pub(super) struct Source {
 /// Where a record comes from.
 pub(super) struct Sent {
     pub(super) source: Arc<Source>,
-    pub(super) line: u64,
-    pub(super) text: Vec<u8>,
+    pub(super) at: Position,
+    pub(super) text: Option<RowText>,
     /// What a file of kept rows says of where it stood.
     pub(super) remark: Vec<u8>,
-    /// What the text takes of [`Reader::room`].
-    pub(super) room: OwnedSemaphorePermit,
 }
 
 /// Rows that were read.
@@ -109,9 +106,8 @@ impl Counts {
     }
 }
 
-/// Rows, and their bytes, that are held back at most until it is certain where they stood.
+/// Rows that are held back at most until it is certain where they stood.
 const HELD_MAX: usize = 256;
-const HELD_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Records that are handed on at once: one by one they would wake the sender for each.
 pub(super) const TOGETHER: usize = 256;
@@ -124,7 +120,7 @@ struct Stopped;
 
 impl Reader {
     /// Reads all files, or up to where the ledger takes no more.
-    pub(super) fn read(mut self, files: &[PathBuf]) -> anyhow::Result<(Counts, Recogniser)> {
+    pub(super) fn read(mut self, files: &[Named]) -> anyhow::Result<(Counts, Recogniser)> {
         let read = self.files(files);
         // What came before an error is good. Where nobody takes it, whoever did says why.
         drop(self.hand_on());
@@ -132,10 +128,9 @@ impl Reader {
         Ok((self.counts, self.recogniser))
     }
 
-    fn files(&mut self, files: &[PathBuf]) -> anyhow::Result<()> {
+    fn files(&mut self, files: &[Named]) -> anyhow::Result<()> {
         let begun = Instant::now();
         for file in files {
-            let size = std::fs::metadata(file).map_or(0, |metadata| metadata.len());
             let before = self.bar.position();
             match self.file(file, begun) {
                 Ok(Ok(())) => {}
@@ -146,22 +141,25 @@ impl Reader {
                     if self.strict || ends_all || !error.is::<FileError>() {
                         return Err(error);
                     }
-                    let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
-                    problems.files += 1;
-                    problems.say(&error)?;
+                    self.bad_file(&error)?;
                 }
             }
-            self.bar.set_position(before + size);
+            self.bar.set_position(before + file.bytes);
         }
         Ok(())
     }
 
-    fn file(&mut self, path: &Path, begun: Instant) -> anyhow::Result<Result<(), Stopped>> {
+    fn file(&mut self, file: &Named, begun: Instant) -> anyhow::Result<Result<(), Stopped>> {
+        let path = file.path.as_path();
         let mut rows = Rows::open(path, &self.mapping, self.import.clone())?.growing(!self.complete);
         let is_rejects = |rejects: &PathBuf| identity(rejects) == identity(path);
         if !rows.were_kept() && self.rejects.as_ref().is_some_and(is_rejects) {
             let what = "--rejects would put rejected rows in the place of this log: name another file";
             return Err(UsageError(format!("{}: {what}", path.display())).into());
+        }
+        if file.was_replaced() {
+            let what = "it was rotated or written anew since the import began; import it again, and the file that its rows were moved to";
+            self.bad_file(format_args!("{}: {what}", path.display()))?;
         }
         let read = self.rows(&mut rows, path, begun);
         if rows.were_kept() && matches!(read, Ok(Ok(()))) {
@@ -169,17 +167,15 @@ impl Reader {
         }
         self.counts.add_passed_over(&rows);
         if let Some(what) = super::without_row(path, &rows).filter(|_| matches!(read, Ok(Ok(())))) {
-            let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
-            problems.files += 1;
-            problems.say(what)?;
+            self.bad_file(what)?;
         }
         read
     }
 
     fn rows(&mut self, rows: &mut Rows, path: &Path, begun: Instant) -> anyhow::Result<Result<(), Stopped>> {
         let (header, is_kept) = (rows.header().to_vec(), rows.were_kept());
-        let (writing, is_container_s) = (rows.writing(), rows.is_container_s());
-        let source = Arc::new(Source { file: path.to_owned(), header, writing, is_container_s });
+        let is_container_s = rows.is_container_s();
+        let source = Arc::new(Source { file: path.to_owned(), header, is_container_s });
         let before = self.bar.position();
         // The next row of a pipe may be written in hours.
         let is_live = !std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file());
@@ -191,7 +187,7 @@ impl Reader {
                 let per_second = u128::from(self.counts.rows) * 1_000 / begun.elapsed().as_millis().max(1);
                 self.bar.set_message(format!("{per_second} rows/s"));
             }
-            let found = match row {
+            match row {
                 Ok(mut row) => {
                     if let Some(id) = row.refused_id.take() {
                         self.recogniser.key.name_exchange(&mut row.record, &id);
@@ -203,8 +199,8 @@ impl Reader {
                             break;
                         }
                     }
-                    let text = if self.rejects.is_some() { rows.to_keep() } else { Vec::new() };
-                    self.recogniser.take(row, rows.digest(), text, rows.remark())?
+                    let text = self.text(rows)?;
+                    self.recogniser.take(row, rows.digest(), text, rows.remark())?;
                 }
                 Err(IntakeError::Row(error)) => {
                     if matches!(error.fault, RowFault::Rest) {
@@ -220,8 +216,8 @@ impl Reader {
                     }
                     return Err(error.into());
                 }
-            };
-            if let Err(stopped) = self.send(found, &source)? {
+            }
+            if let Err(stopped) = self.send(&source)? {
                 return Ok(Err(stopped));
             }
             if is_live && self.hand_on().is_err() {
@@ -231,10 +227,21 @@ impl Reader {
         self.last(&source)
     }
 
+    /// The text of the row read last, if rejected rows are kept.
+    fn text(&mut self, rows: &Rows) -> anyhow::Result<Option<RowText>> {
+        if self.rejects.is_none() {
+            return Ok(None);
+        }
+        let row = rows.to_keep();
+        let text =
+            self.spool.put(&row).with_context(|| format!("keep a row in {}", self.spool.dir().display()))?;
+        Ok(Some(RowText { writing: rows.writing().of_row(&row), text }))
+    }
+
     fn last(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
-        let found = self.recogniser.end()?;
+        self.recogniser.end()?;
         self.name_held(source)?;
-        if let Err(stopped) = self.send(found, source)? {
+        if let Err(stopped) = self.send(source)? {
             return Ok(Err(stopped));
         }
         // The next file may be a pipe that says nothing for hours.
@@ -254,7 +261,7 @@ impl Reader {
                 | RowFault::LongRow { .. }
                 | RowFault::FarTooLarge
         );
-        let text = (is_whole && self.rejects.is_some()).then(|| rows.to_keep());
+        let text = if is_whole { self.text(rows)? } else { None };
         if self.strict || rows.were_kept() {
             if let RowFault::LongRow { .. } = error.fault {
                 // The file stays as it is: nothing else has the rows within.
@@ -262,11 +269,10 @@ impl Reader {
             }
             self.unreadable(&error)?;
             let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
-            return text.map_or(Ok(()), |text| problems.keep(source, rows.remark(), &text));
+            return problems.keep(source, rows.remark(), text.as_ref());
         }
         self.held.push(Held { error, digest: rows.digest(), text });
-        let bytes: usize = self.held.iter().flat_map(|held| &held.text).map(Vec::len).sum();
-        if self.recogniser.knows_places() || bytes > HELD_BYTES_MAX || self.held.len() > HELD_MAX {
+        if self.recogniser.knows_places() || self.held.len() > HELD_MAX {
             self.name_held(source)?;
         }
         Ok(())
@@ -279,12 +285,17 @@ impl Reader {
                 continue;
             }
             self.unreadable(&error)?;
-            if let Some(text) = text {
-                let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
-                problems.keep(source, &self.recogniser.remark(&digest), &text)?;
-            }
+            let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
+            problems.keep(source, &self.recogniser.remark(&digest), text.as_ref())?;
         }
         Ok(())
+    }
+
+    /// Names a file of which rows were not read.
+    fn bad_file(&self, what: impl Display) -> anyhow::Result<()> {
+        let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
+        problems.files += 1;
+        problems.say(what)
     }
 
     /// Names a row that is no record.
@@ -301,13 +312,13 @@ impl Reader {
     fn doubtful(&self, found: &Found, source: &Source) -> anyhow::Result<()> {
         let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
         problems.doubtful += 1;
-        problems.say(format_args!("{}: line {}: {DOUBT}", source.file.display(), found.line))?;
-        problems.keep(source, &self.recogniser.remark_of(found.origin), &found.text)
+        problems.say(format_args!("{}: {}: {DOUBT}", source.file.display(), found.at))?;
+        problems.keep(source, &self.recogniser.remark_of(found.origin), found.text.as_ref())
     }
 
     /// Sends the records that the ledger does not have.
-    fn send(&mut self, found: Vec<Found>, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
-        for mut found in found {
+    fn send(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
+        while let Some(mut found) = self.recogniser.next_certain()? {
             match (found.presence, self.equal_rows) {
                 (Presence::Known, _) => {
                     self.counts.known += 1;
@@ -320,7 +331,7 @@ impl Reader {
                 }
                 _ if found.is_unfinished => {
                     let file = source.file.display().to_string();
-                    self.unreadable(&RowError::unfinished(&file, found.line))?;
+                    self.unreadable(&RowError::unfinished(&file, found.at))?;
                     continue;
                 }
                 (Presence::Absent, _) => {}
@@ -340,13 +351,10 @@ impl Reader {
                 }
             }
             let blind = self.recogniser.place(&mut found)?;
-            let Found { record, line, text, origin, .. } = found;
+            let Found { record, at, text, origin, .. } = found;
             let prepared = self.client.prepare_with(record, blind)?;
-            let bytes =
-                u32::try_from(text.len()).map_or(TEXT_BYTES_AHEAD, |bytes| bytes.min(TEXT_BYTES_AHEAD));
-            let Ok(room) = self.room_for(bytes)? else { return Ok(Err(Stopped)) };
             let remark = self.recogniser.remark_of(origin);
-            let sent = Sent { source: Arc::clone(source), line, text, remark, room };
+            let sent = Sent { source: Arc::clone(source), at, text, remark };
             self.together.push(prepared);
             let is_stopped =
                 self.sent.send(sent).is_err() || self.together.len() >= TOGETHER && self.hand_on().is_err();
@@ -362,16 +370,5 @@ impl Reader {
             together if together.is_empty() => Ok(()),
             together => block_on(self.records.send(together)).map_err(|_| Stopped),
         }
-    }
-
-    /// Waits for room for a text of so many bytes. Records that were not handed on would never give theirs back.
-    fn room_for(&mut self, bytes: u32) -> anyhow::Result<Result<OwnedSemaphorePermit, Stopped>> {
-        if let Ok(room) = Arc::clone(&self.room).try_acquire_many_owned(bytes) {
-            return Ok(Ok(room));
-        }
-        if let Err(stopped) = self.hand_on() {
-            return Ok(Err(stopped));
-        }
-        Ok(Ok(block_on(Arc::clone(&self.room).acquire_many_owned(bytes))?))
     }
 }

@@ -8,20 +8,21 @@
 //! they share from the other one: whether they are the same accesses is as doubtful as with other equal rows of two files
 //! ([`super::moments`]).
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::path::Path;
 
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{Blind, Hash};
 use muniment_intake::event::{self, MADE};
-use muniment_intake::{Mapping, Row};
+use muniment_intake::{Mapping, Position, Row};
 
 use super::answers::Answers;
 use super::key::{ImportKey, Name};
 use super::known::Events;
 use super::moments::{Beside, Moments, Presence};
 use super::origin::{BEGINNING, Fingerprint, Origin, followed, seen, written};
+use super::problems::RowText;
 use super::tally::Tally;
 
 /// Rows without ids by which a file is told from others that begin alike: those that have more in common are one log.
@@ -45,9 +46,9 @@ pub(super) struct Recogniser {
     server: Name,
     file: u32,
     /// Rows that were kept, by their place in their log.
-    kept: HashSet<Name>,
+    kept: Tally<1>,
     /// Of each event that somebody corrected, which file it came from first.
-    corrected: HashMap<Name, Fingerprint>,
+    corrected: Tally<2>,
     /// Where the file's rows go.
     stream: String,
     /// Tells the file from others that begin alike.
@@ -59,17 +60,22 @@ pub(super) struct Recogniser {
     has_ids: bool,
     /// Digest of the file up to its first record.
     first_record: Option<Hash>,
+    /// Rows that are judged next, each with the one before it.
+    unjudged: VecDeque<(Found, Fingerprint)>,
     moments: Moments,
+    /// Whether `moments` is still to be told that the file has ended.
+    is_at_end: bool,
+    certain: VecDeque<Found>,
 }
 
 /// A row, and what was found of it.
 pub(super) struct Found {
     /// The row's record.
     pub(super) record: Record,
-    /// Its first line in its file.
-    pub(super) line: u64,
-    /// Its text.
-    pub(super) text: Vec<u8>,
+    /// Where it begins in its file.
+    pub(super) at: Position,
+    /// Its text, if rejected rows are kept.
+    pub(super) text: Option<RowText>,
     /// Whether the rest of it may still be to come.
     pub(super) is_unfinished: bool,
     /// Whether the ledger has it.
@@ -104,15 +110,18 @@ impl Recogniser {
             server: key.name(b"server", format!("{:?}", mapping.constants()).as_bytes()),
             key,
             file: 0,
-            kept: HashSet::new(),
-            corrected: HashMap::new(),
+            kept: Tally::temporary(dir)?,
+            corrected: Tally::temporary(dir)?,
             stream: String::new(),
             branch: Name::default(),
             beside: Beside::Log,
             first: None,
             has_ids: false,
             first_record: None,
+            unjudged: VecDeque::new(),
             moments: Moments::default(),
+            is_at_end: false,
+            certain: VecDeque::new(),
         })
     }
 
@@ -173,17 +182,16 @@ impl Recogniser {
         self.has(&written(self.fingerprint(digest), &self.key.event(row.record.clone())))
     }
 
-    /// Takes a row with the digest of its file up to it and, if it was kept, what its file says of it. Hands on those about which it is
-    /// certain now, in their order among those with ids and those without.
+    /// Takes a row with the digest of its file up to it and, if it was kept, what its file says of it.
     pub(super) fn take(
         &mut self,
         row: Row,
         digest: Hash,
-        text: Vec<u8>,
+        text: Option<RowText>,
         remark: &[u8],
-    ) -> io::Result<Vec<Found>> {
+    ) -> io::Result<()> {
         let origin = Origin::of_remark(remark, &self.server);
-        let Row { mut record, line, is_unfinished, .. } = row;
+        let Row { mut record, at, is_unfinished, .. } = row;
         let event = self.key.event(record.clone());
         if self.stream.is_empty() {
             self.stream = self.key.stream(&event);
@@ -194,26 +202,44 @@ impl Recogniser {
         let presence = Presence::Absent;
         let is_of_another = false;
         let mut found =
-            Found { record, line, text, is_unfinished, presence, is_of_another, event, digest, origin };
+            Found { record, at, text, is_unfinished, presence, is_of_another, event, digest, origin };
         if has_id {
             found.presence = if self.has(&event)? { Presence::Known } else { Presence::Absent };
-            return Ok(vec![found]);
+            self.certain.push_back(found);
+        } else if let Some(first) = &mut self.first {
+            first.push(found);
+            if first.len() == FIRST_ROWS {
+                self.settle()?;
+            }
+        } else {
+            self.unjudged.push_back((found, Fingerprint::default()));
         }
-        let Some(first) = &mut self.first else { return self.judge(found, Fingerprint::default()) };
-        first.push(found);
-        if first.len() < FIRST_ROWS { Ok(Vec::new()) } else { self.settle() }
+        Ok(())
     }
 
-    /// Ends a file: the rows that were held back.
-    pub(super) fn end(&mut self) -> io::Result<Vec<Found>> {
-        let mut certain = self.settle()?;
-        certain.extend(self.moments.end());
-        Ok(certain)
+    /// Ends a file: no row is held back any longer.
+    pub(super) fn end(&mut self) -> io::Result<()> {
+        self.is_at_end = true;
+        self.settle()
     }
 
-    /// Finds out which log it is, and judges its first rows.
-    fn settle(&mut self) -> io::Result<Vec<Found>> {
-        let Some(first) = self.first.take() else { return Ok(Vec::new()) };
+    /// The next row about which it is certain, in their order among those with ids and those without. None is judged sooner than it has to
+    /// be: it counts whether the equal ones before it were written.
+    pub(super) fn next_certain(&mut self) -> io::Result<Option<Found>> {
+        while self.certain.is_empty() {
+            let certain = match self.unjudged.pop_front() {
+                Some((found, before)) => self.judge(found, before)?,
+                None if std::mem::take(&mut self.is_at_end) => self.moments.end(),
+                None => break,
+            };
+            self.certain.extend(certain);
+        }
+        Ok(self.certain.pop_front())
+    }
+
+    /// Finds out which log it is, so that its first rows can be judged.
+    fn settle(&mut self) -> io::Result<()> {
+        let Some(first) = self.first.take() else { return Ok(()) };
         let mut shared = 0;
         while let Some(next) = self.parting(&first)? {
             self.branch = self.key.name(b"branch", &[&self.branch[..], &first[next].digest.0].concat());
@@ -221,14 +247,13 @@ impl Recogniser {
             shared = next;
         }
         self.moments = Moments::new(self.beside, shared);
-        let mut certain = Vec::new();
         let mut before = BEGINNING;
         for found in first {
             let row = self.fingerprint(&found.digest);
-            certain.extend(self.judge(found, before)?);
+            self.unjudged.push_back((found, before));
             before = row;
         }
-        Ok(certain)
+        Ok(())
     }
 
     /// The row by which a file parts from another one that the ledger has: after the last one that they share, that one goes on, too.
@@ -263,14 +288,15 @@ impl Recogniser {
         };
         found.is_of_another = ![0, self.file].contains(&self.written.get(&name)?[0]);
         // Of two nights' rejects that were joined, or came beside each other.
-        let is_repeated = was_kept && !self.kept.insert(place);
+        let is_repeated = was_kept && self.kept.set_once(&place, [1])?.is_some();
         if is_repeated {
             // Whether the ledger takes the first one is not known yet: nothing is remembered of its place.
             found.origin = None;
         }
         // Of a log and of an export of it.
+        let source = std::array::from_fn(|half| u32::from_be_bytes(origin.before.as_chunks().0[half]));
         let is_of_another = origin.was_mended()
-            && *self.corrected.entry(found.event).or_insert(origin.before) != origin.before;
+            && self.corrected.set_once(&found.event, source)?.is_some_and(|first| first != source);
         let [count, file, nth] = self.met(&found.event)?;
         let nth = if file == self.file { nth + 1 } else { 1 };
         self.met.set(&found.event, [count, self.file, nth])?;

@@ -22,8 +22,8 @@ const PAGE_BYTES: usize = 4_096;
 const PAGES: u64 = 16;
 /// Words of bits that say which names are in the file, at most: 4 MiB.
 const HINTS_MAX: u64 = 1 << 19;
-/// Changes that wait at most.
-const WAITING_MAX: usize = 1 << 16;
+/// Changes that wait at most: what a `HashMap` of 2^16 buckets holds before it doubles.
+const WAITING_MAX: usize = (1 << 16) / 8 * 7;
 const NAME_BYTES: usize = size_of::<Name>();
 
 type Page = [u8; PAGE_BYTES];
@@ -121,6 +121,7 @@ impl<const N: usize> Tally<N> {
     /// Marks the table as whole, once it is on disk. What a crash leaves has no mark and is not opened again.
     pub(super) fn finish(&mut self, mark: &Name, with: u64) -> io::Result<()> {
         self.write()?;
+        self.waiting = HashMap::new();
         self.file.sync_data()?;
         self.file.write_all_at(&self.head(mark, with), 0)?;
         self.file.sync_data()
@@ -157,6 +158,14 @@ impl<const N: usize> Tally<N> {
     pub(super) fn set(&mut self, name: &Name, numbers: [u32; N]) -> io::Result<()> {
         self.waiting.insert(*name, numbers);
         if self.waiting.len() < WAITING_MAX { Ok(()) } else { self.write() }
+    }
+
+    /// Sets the numbers of a name that is not there; else answers those that it has.
+    pub(super) fn set_once(&mut self, name: &Name, numbers: [u32; N]) -> io::Result<Option<[u32; N]>> {
+        match self.get(name)? {
+            none if none == [0; N] => self.set(name, numbers).map(|()| None),
+            found => Ok(Some(found)),
+        }
     }
 
     /// Calls `visit` with each name and its numbers, nearly in the order of the names.
@@ -202,8 +211,9 @@ impl<const N: usize> Tally<N> {
                     None => wanted = (wanted + 1) % self.pages,
                 }
             };
-            let bytes = numbers.map(u32::to_be_bytes).concat();
-            page[at..at + Self::SLOT_BYTES].copy_from_slice(&[&name[..], &bytes].concat());
+            let (slot_name, slot_numbers) = page[at..at + Self::SLOT_BYTES].split_at_mut(NAME_BYTES);
+            slot_name.copy_from_slice(&name);
+            slot_numbers.copy_from_slice(numbers.map(u32::to_be_bytes).as_flattened());
             let (word, bit) = hint(&name, self.hints.len());
             self.hints[word] |= bit;
             self.used += u64::from(before == [0; N]);

@@ -1,0 +1,139 @@
+//! An import that leaves a row out says which, and never ends with 0.
+
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use serde_json::json;
+
+use crate::import::{Logs, MAPPING, row, rows};
+use crate::ledger::{Ledger, json};
+use crate::muniment::ended;
+use crate::records::access;
+
+/// Opens a named pipe as soon as an import reads it.
+fn writer(pipe: &Path) -> File {
+    let (pipe, (opened, file)) = (pipe.to_owned(), std::sync::mpsc::channel());
+    std::thread::spawn(move || opened.send(File::create(pipe).unwrap()));
+    file.recv_timeout(Duration::from_secs(120)).expect("the import opens it")
+}
+
+/// `muniment record import LOG 2>&1 | head` ended at the first message that nobody read, with 0.
+#[test]
+fn an_import_whose_messages_nobody_reads_does_not_end_well() {
+    let logs = Logs::new(MAPPING);
+    logs.import(&[&logs.write("first.jsonl", row("unread", 0))]);
+    let file = logs.write("log.jsonl", row("unread", 0) + "bad\n" + &rows("unread", 0..5));
+    let (_, closed) = std::io::pipe().unwrap();
+    let code = ended(logs.command(&[&file], &[]).stderr(closed)).code;
+    assert_eq!(code, 141);
+}
+
+#[test]
+fn events_that_share_a_line_are_told_apart_in_messages() {
+    let logs = Logs::new(MAPPING.replace("json-lines", "json").leak());
+    let bad = |at| row("one-line", at).replace("org:clinic", "no identifier");
+    let list = format!("[{}]", [row("one-line", 0), bad(1), row("one-line-2", 2), bad(3)].join(","));
+    let said = logs.run(&[&logs.write("list.json", list.replace('\n', ""))], &[]).expect_code(2).stderr;
+    assert!(said.contains("line 1, event 2, field") && said.contains("line 1, event 4, field"), "{said}");
+}
+
+/// The ledger refuses a well-formed access only where its place in its stream holds too many others.
+#[test]
+fn rows_that_only_the_ledger_refuses_are_named_and_kept_and_cost_no_other() {
+    // A ledger of its own: other tests insist that nothing is flagged for its stream.
+    let (ledger, logs) = (Ledger::of_members("1"), Logs::new(MAPPING));
+    let (mapping, rejects) = (logs.write("mapping.toml", MAPPING), logs.dir.path().join("rejects"));
+    let import = |file| {
+        let mut command = ledger.command("hefei");
+        command.args(["record", "import", "-o", "json", "--mapping"]).args([&mapping, file]);
+        ended(command.arg("--rejects").arg(&rejects))
+    };
+    let first = logs.write("first.jsonl", rows("taken", 0..1));
+    let leaf = json(&import(&first).expect_code(0))["first_leaf"].to_string();
+    let written = json(&ledger.run("hefei", &["record", "get", &leaf, "-o", "json"]).expect_code(0));
+
+    let pipe = logs.dir.path().join("pipe");
+    ended(Command::new("mkfifo").arg(&pipe)).expect_code(0);
+    let imported = std::thread::scope(|scope| {
+        let importing = scope.spawn(|| import(&pipe));
+        // It opens when the import has read what the ledger has.
+        let mut log = writer(&pipe);
+        for number in 0..6 {
+            let mut other = access(&format!("other-{number}"));
+            other["stream"] = json!({"id": written["record"]["stream"]["id"], "sequence": 1 + number / 3});
+            ledger.submit("hefei", &other);
+        }
+        log.write_all(rows("taken", 0..4).as_bytes()).unwrap();
+        drop(log);
+        importing.join().unwrap().expect_code(2)
+    });
+    assert_eq!(json(&imported)["refused"], 2, "{}", imported.stderr);
+    for line in ["pipe: line 2: ", "pipe: line 3: ", "nothing was written"] {
+        assert!(imported.stderr.contains(line), "{}", imported.stderr);
+    }
+    assert_eq!(json(&import(&rejects).expect_code(0))["appended"], 2);
+    let whole = logs.write("whole.jsonl", rows("taken", 0..4));
+    assert_eq!(json(&import(&whole).expect_code(0))["duplicates"], 4);
+    ledger.end();
+}
+
+#[test]
+fn an_import_in_another_bureau_s_name_ends_at_once_and_says_why() {
+    let logs = Logs::new(MAPPING);
+    let contexts = fs::read_to_string(&logs.contexts).unwrap();
+    fs::write(&logs.contexts, contexts.replace("bureau = 3", "bureau = 2")).unwrap();
+    let said = logs.run(&[&logs.write("log.jsonl", rows("foreign", 0..50))], &[]).expect_code(6).stderr;
+    assert_eq!(said.matches("for which the caller's certificate speaks").count(), 1, "{said}");
+}
+
+#[test]
+fn a_log_that_is_rotated_before_its_turn_is_named_and_one_that_grows_is_not() {
+    let logs = Logs::new(MAPPING);
+    let [renamed, emptied, grown] =
+        ["renamed", "emptied", "grown"].map(|name| logs.write(name, rows(&format!("turn-{name}"), 0..3)));
+    let pipe = logs.dir.path().join("pipe");
+    ended(Command::new("mkfifo").arg(&pipe)).expect_code(0);
+    let imported = std::thread::scope(|scope| {
+        let importing = scope.spawn(|| logs.run(&[&pipe, &renamed, &emptied, &grown], &[]));
+        let first = writer(&pipe);
+        fs::rename(logs.write("next", rows("turn-next", 0..9)), &renamed).unwrap();
+        logs.write("emptied", "");
+        logs.write("grown", rows("turn-grown", 0..5));
+        drop(first);
+        importing.join().unwrap().expect_code(2)
+    });
+    for name in ["renamed", "emptied"] {
+        assert!(imported.stderr.contains(&format!("{name}: it was rotated")), "{}", imported.stderr);
+    }
+    let counts = json(&imported);
+    assert!(counts["bad_files"] == 2 && counts["appended"] == 14, "{counts}");
+}
+
+/// `zcat -f access.log*` puts the newest first. Of a row on each side of the rotation the ledger got three.
+#[test]
+fn logs_that_are_joined_newest_first_and_piped_come_in_once() {
+    let logs = Logs::new(MAPPING.replace("exchange = { field = \"id\" }", "").leak());
+    let second = |second: u64| row("", second * 1_000).replace("clinic", "newest-first");
+    let [old, new] = [1..=20, 20..=40].map(|seconds| seconds.map(second).collect::<String>());
+    assert_eq!(logs.import(&[&logs.write("old", &old)]), (20, 0));
+    let joined = logs.write("joined", new + &old);
+    assert_eq!(logs.import(&[&joined]), (21, 20));
+    let again = ended(logs.command(&["-".as_ref()], &[]).stdin(File::open(joined).unwrap()));
+    assert_eq!(json(&again.expect_code(0))["duplicates"], 41);
+}
+
+#[test]
+fn a_key_that_is_gone_is_not_replaced_unasked() {
+    let logs = Logs::new(MAPPING);
+    let log = logs.write("log.jsonl", rows("keyless", 0..2));
+    let made = logs.run(&[&log], &[]).expect_code(0).stderr;
+    let (key, _) = made.strip_prefix("made the import key ").unwrap().split_once(": ").unwrap();
+    fs::remove_file(key).unwrap();
+    let said = logs.run(&[&log], &[]).expect_code(2).stderr;
+    assert!(said.contains("put it back"), "{said}");
+    logs.forget();
+    assert_eq!(logs.import(&[&log]), (0, 2));
+}
