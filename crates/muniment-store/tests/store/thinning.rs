@@ -148,8 +148,10 @@ fn as_before_thinning(ledger: &Path) {
     let current = fs::read(ledger.join("CURRENT")).unwrap();
     let mut content = current[..current.len() - 32].to_vec();
     let entry = [&29_u32.to_be_bytes(), name.as_bytes()].concat();
-    assert_eq!(&content[content.len() - 8 - entry.len()..content.len() - 8], entry);
-    content.truncate(content.len() - 8 - entry.len());
+    // Behind its name stand its length and the count of closed files.
+    let name_end = content.len() - 8 - 4;
+    assert_eq!(&content[name_end - entry.len()..name_end], entry);
+    content.truncate(name_end - entry.len());
     let files = content.windows(8).position(|window| window == b"records/").unwrap() - 8;
     let count = u32::from_be_bytes(*content[files..].first_chunk().unwrap());
     content[files..files + 4].copy_from_slice(&(count - 1).to_be_bytes());
