@@ -1,6 +1,6 @@
 //! `munimentd serve` as its bureau runs it: what a service gets from three members, and how one stops.
 
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use muniment_client::{Class, Client, Options};
@@ -217,7 +217,13 @@ async fn a_ledger_begins_by_an_operator_s_command_and_never_by_a_start() {
     let mut ledger = Ledger::found();
     let configs = [0, 1, 2].map(|member| ledger.bureau_dir(member).join("munimentd.toml"));
     let init = |member: usize, flags: &[&str]| {
-        let output = program().arg("init").args(flags).arg("--config").arg(&configs[member]).output();
+        let output = program()
+            .stderr(Stdio::piped())
+            .arg("init")
+            .args(flags)
+            .arg("--config")
+            .arg(&configs[member])
+            .output();
         let output = output.expect("munimentd runs");
         output.status.success().then_some(()).ok_or(String::from_utf8_lossy(&output.stderr).into_owned())
     };
