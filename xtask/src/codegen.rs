@@ -10,6 +10,9 @@ use std::process::Command;
 use crate::part::{self, Outcome};
 use crate::tools;
 
+/// Where Go's programs go. By the slash at its end `go build` makes the directory.
+const GO_TOOLS: &str = "target/interop/bin/";
+
 /// A language's code.
 #[derive(Clone, Copy)]
 pub(crate) enum Language {
@@ -82,12 +85,15 @@ pub(crate) fn replace(root: &Path, language: Language) -> Result<(), String> {
 /// # Errors
 /// When they can't be built.
 pub(crate) fn go_tools(root: &Path) -> Result<PathBuf, String> {
-    let programs = root.join("target/interop/bin");
-    fs::create_dir_all(&programs).map_err(|error| format!("{}: {error}", programs.display()))?;
+    part::succeed(&mut go_tools_compiler(root))?;
+    Ok(root.join(GO_TOOLS))
+}
+
+/// What builds them.
+pub(crate) fn go_tools_compiler(root: &Path) -> Command {
     let mut go = Command::new("go");
-    go.args(["build", "-o"]).arg(&programs).arg("tool").current_dir(Language::Go.project(root));
-    part::succeed(&mut go)?;
-    Ok(programs)
+    go.args(["build", "-o"]).arg(root.join(GO_TOOLS)).arg("tool").current_dir(Language::Go.project(root));
+    go
 }
 
 /// protoc and its plugin, of the versions in pom.xml.

@@ -12,6 +12,16 @@ use crate::tools;
 /// How `can-run.sh` ends where the lab can't run.
 const CANNOT: i32 = 3;
 
+/// Where the lab lives. Its programs stay there: compiling them takes as long as all of ours.
+const LAB: &str = "target/kubernetes";
+
+/// What compiles the lab's programs.
+pub(crate) fn compiler(root: &Path) -> Command {
+    let mut compile = Command::new(root.join("tests/kubernetes/lab/compile.sh"));
+    compile.env("LAB", root.join(LAB));
+    compile
+}
+
 /// Runs members by the committed manifests, unit and documents.
 pub(crate) fn run(root: &Path) -> Outcome {
     let tests = root.join("tests/kubernetes");
@@ -28,8 +38,7 @@ pub(crate) fn run(root: &Path) -> Outcome {
         Ok(built) => built,
         Err(error) => return Outcome::broken(&error),
     };
-    // The lab's programs stay there: compiling them takes as long as all of ours.
-    let lab = root.join("target/kubernetes");
+    let lab = root.join(LAB);
     let run = |script: &str, arguments: &[&Path], start| {
         part::own_test(Command::new(tests.join(script)).args(arguments).env("LAB", &lab), start)
     };

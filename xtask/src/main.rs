@@ -5,6 +5,7 @@
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line speaks on its streams")]
 
+mod ahead;
 mod codegen;
 mod dev_ledger;
 mod image;
@@ -15,7 +16,9 @@ mod tools;
 mod verifier;
 
 use std::process::{Command, ExitCode};
+use std::time::Instant;
 
+use ahead::Ahead;
 use codegen::Language;
 use part::{Outcome, Part};
 
@@ -88,29 +91,16 @@ fn generate() -> ExitCode {
 
 /// Every part, cheapest first.
 const PARTS: &[Part] = &[
-    Part { name: "format", run: |_| part::check(&mut tools::cargo(&["fmt", "--all", "--check"])) },
-    Part {
-        name: "lints",
-        run: |_| {
-            part::check(&mut tools::cargo(&[
-                "clippy",
-                "--workspace",
-                "--all-targets",
-                "--quiet",
-                "--",
-                "-D",
-                "warnings",
-            ]))
-        },
-    },
-    Part { name: "licences", run: licences },
-    Part { name: "proto", run: proto },
-    Part { name: "rust", run: rust },
-    Part { name: "verifier", run: verifier::run },
-    Part { name: "c2sp", run: c2sp },
-    Part { name: "go", run: interop::go },
-    Part { name: "java", run: interop::java },
-    Part { name: "kubernetes", run: kubernetes::run },
+    Part::new("format", |_| part::check(&mut tools::cargo(&["fmt", "--all", "--check"]))),
+    Part::new("lints", lints),
+    Part::new("licences", licences),
+    Part::new("proto", proto),
+    Part::new("rust", rust),
+    Part::new("verifier", verifier::run),
+    Part::new("c2sp", c2sp),
+    Part { name: "go", run: interop::go, compiler: Some(codegen::go_tools_compiler) },
+    Part::new("java", interop::java),
+    Part { name: "kubernetes", run: kubernetes::run, compiler: Some(kubernetes::compiler) },
 ];
 
 /// Runs the parts named, or all, and prints a line for each at the end.
@@ -119,17 +109,46 @@ fn test(names: &[String]) -> ExitCode {
         eprintln!("unknown part {unknown:?}\n\n{USAGE}");
         return ExitCode::from(2);
     }
+    let (root, begun) = (tools::root(), Instant::now());
+    let parts = PARTS.iter().filter(|part| names.is_empty() || names.iter().any(|name| name == part.name));
+    // The first part has nothing to be ahead of.
+    let start = |(position, part): (usize, &'static Part)| {
+        (part, part.compiler.filter(|_| position > 0).and_then(|compiler| Ahead::start(&compiler(&root))))
+    };
+    let parts: Vec<_> = parts.enumerate().map(start).collect();
     let mut summary = Vec::new();
-    for part in PARTS.iter().filter(|part| names.is_empty() || names.iter().any(|name| name == part.name)) {
-        println!("\n=== {} ===", part.name);
-        summary.push((part.name, (part.run)(&tools::root())));
+    for (part, ahead) in parts {
+        println!("\n=== {} === at {}", part.name, minutes(begun));
+        if let Some(ahead) = ahead {
+            ahead.wait();
+        }
+        summary.push((part.name, (part.run)(&root)));
     }
-    println!();
+    println!("\n=== all parts took {} ===", minutes(begun));
     for (name, outcome) in &summary {
         println!("{name}: {outcome}");
     }
     let green = summary.iter().all(|(_, outcome)| outcome.is_green());
     if green { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Minutes and seconds since an instant.
+fn minutes(since: Instant) -> String {
+    let seconds = since.elapsed().as_secs();
+    format!("{} min {} s", seconds / 60, seconds % 60)
+}
+
+/// Clippy, on all code.
+fn lints(_: &std::path::Path) -> Outcome {
+    part::check(&mut tools::cargo(&[
+        "clippy",
+        "--workspace",
+        "--all-targets",
+        "--quiet",
+        "--",
+        "-D",
+        "warnings",
+    ]))
 }
 
 /// The tests of all crates. One of them gives a caller a wrong clock, and says SKIPPED where it can't.

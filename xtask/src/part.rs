@@ -12,6 +12,15 @@ pub(crate) struct Part {
     pub(crate) name: &'static str,
     /// Runs it in the project's root.
     pub(crate) run: fn(&Path) -> Outcome,
+    /// What compiles programs for it, and may do so while earlier parts run.
+    pub(crate) compiler: Option<fn(&Path) -> Command>,
+}
+
+impl Part {
+    /// A part for which nothing is compiled ahead.
+    pub(crate) const fn new(name: &'static str, run: fn(&Path) -> Outcome) -> Self {
+        Self { name, run, compiler: None }
+    }
 }
 
 /// How many checks of a part passed and failed.

@@ -12,6 +12,9 @@ esac
 bin=$LAB/bin keys=$LAB/keys run=$LAB/run log=$LAB/log
 mkdir -p "$bin" "$keys" "$run" "$log"
 
+# Whether the programs and their image are those of the sources.
+is_built() { [ -e "$bin/image.tar" ] && [ -z "$(find "$here"/{addons,crds,kubernetes} -type f -newer "$bin/image.tar")" ]; }
+
 # These addresses exist in the lab's own network namespaces alone, and nothing leads from there to the machine's network.
 control=10.90.0.1 node=10.90.0.2 pods=10.244.0.0/24 services=10.96.0.0/16 dns=10.96.0.10
 

@@ -14,30 +14,11 @@ install_packages() {
     "${packages[@]}" >"$log/apt.log" 9>&-
 }
 
-# module PATH: the folder of a Go module that go.mod in the current directory names.
-module() { go mod download "$1" && go list -m -f '{{.Dir}}' "$1"; }
-
 build() {
-  local image=$bin/image.tar version store
-  [ -e "$image" ] && [ -z "$(find "$here"/{addons,crds,kubernetes} -type f -newer "$image")" ] && return
+  local image=$bin/image.tar store
+  is_built && return
   say "compiling Kubernetes: some 15 minutes of processor time, but once only"
-  export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
-  # Compiling takes longer than all that the programs do afterwards: no inlining, and no debug information, which the linker would drop.
-  local go_build=(nice go build -gcflags 'all=-l -dwarf=false')
-
-  cd "$here/kubernetes"
-  version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
-  "${go_build[@]}" -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" -o "$bin/" .
-  cd "$here/addons"
-  "${go_build[@]}" -ldflags '-s -w' -o "$bin/" ./...
-
-  # Nothing of these two projects runs here. The definitions of their objects let the API server check ours.
-  cd "$here/crds"
-  mkdir -p "$bin/crds"
-  cp "$(module github.com/cert-manager/cert-manager)"/deploy/crds/cert-manager.io_*.yaml "$bin/crds/"
-  cp "$(module github.com/prometheus-operator/prometheus-operator)"/example/prometheus-operator-crd/*_{podmonitors,prometheusrules,servicemonitors}.yaml \
-    "$bin/crds/"
-
+  "$here/compile.sh"
   store=(--storage-driver vfs --root "$LAB/buildah/root" --runroot "$LAB/buildah/run")
   buildah "${store[@]}" build --quiet --tag localhost/muniment-lab:1 --file "$here/addons/Containerfile" "$bin" >/dev/null
   rm -f "$image.new"

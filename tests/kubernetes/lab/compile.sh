@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Compiles the lab's programs into LAB, where the lab can run. It changes nothing else, so that it may run long before up.sh, and beside other work.
+. "$(dirname "$0")/common.sh"
+"$here/can-run.sh"
+is_built && exit
+
+export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
+# Compiling takes longer than all that the programs do afterwards: no inlining, and no debug information, which the linker would drop.
+go_build=(nice go build -gcflags 'all=-l -dwarf=false')
+
+cd "$here/kubernetes"
+version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
+"${go_build[@]}" -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" -o "$bin/" .
+cd "$here/addons"
+"${go_build[@]}" -ldflags '-s -w' -o "$bin/" ./...
+
+# module PATH: the folder of a Go module that go.mod in the current directory names.
+module() { go mod download "$1" && go list -m -f '{{.Dir}}' "$1"; }
+
+# Nothing of these two projects runs here. The definitions of their objects let the API server check ours.
+cd "$here/crds"
+mkdir -p "$bin/crds"
+cp --force "$(module github.com/cert-manager/cert-manager)"/deploy/crds/cert-manager.io_*.yaml "$bin/crds/"
+cp --force "$(module github.com/prometheus-operator/prometheus-operator)"/example/prometheus-operator-crd/*_{podmonitors,prometheusrules,servicemonitors}.yaml \
+  "$bin/crds/"
