@@ -190,7 +190,7 @@ fn recover(disk: &SimDisk, entries: &[MadeUpEntry], known: &Known) -> Outcome<()
 
 fn check_sound(disk: &SimDisk, when: &str) -> Outcome<()> {
     let disk: Arc<dyn Disk> = Arc::new(disk.clone());
-    let report = said("fsck", fsck(&disk, Path::new(DATA), &made_up::check_leaf))?;
+    let report = said("fsck", fsck(&disk, Path::new(DATA), &made_up::check_leaves))?;
     match report.findings.first() {
         None => Ok(()),
         Some(finding) => Err(format!("fsck {when}: {finding}")),

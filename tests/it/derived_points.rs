@@ -22,7 +22,7 @@ use muniment_core::{Kind, NodeId, Suite, TreeSize};
 use muniment_raft::{Handle, Lane, NodeState, SystemEnvironment, Transport, Unreachable};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
-use muniment_store::fsck::{check_leaf, fsck};
+use muniment_store::fsck::{check_leaves, fsck};
 
 use crate::scene::{Scene, until};
 
@@ -74,7 +74,7 @@ async fn leave_behind(scene: &mut Scene, batches: usize) {
 /// Every evidence file that members hold alike, up to what was synced at shutdown.
 pub(crate) fn findings(dir: &Path) -> Vec<String> {
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
-    let report = fsck(&disk, dir, &check_leaf).expect("the directory is free");
+    let report = fsck(&disk, dir, &check_leaves).expect("the directory is free");
     report.findings.iter().map(ToString::to_string).collect()
 }
 

@@ -57,7 +57,7 @@ fn take_over(disk: &SimDisk) -> Result<(), StorageError> {
     let source = DirectorySource::new(theirs.disk(), &theirs.ledger_dir());
     let manifest = Manifest::describe(&*theirs.disk(), &theirs.ledger_dir())?;
     let expected = (manifest.size(), manifest.root());
-    install(&ours, &manifest, expected, &source, &made_up::check_leaf)
+    install(&ours, &manifest, expected, &source, &made_up::check_leaves)
 }
 
 fn prepared() -> SimDisk {
@@ -99,7 +99,7 @@ fn an_installation_crashed_anywhere_leaves_the_old_files_or_the_new() {
             }
             let disk: Arc<dyn Disk> = Arc::new(disk);
             made_up::make_log(&disk, &path(1)).expect("the disk is well");
-            let report = fsck(&disk, &path(1), &made_up::check_leaf).expect("it can be checked");
+            let report = fsck(&disk, &path(1), &made_up::check_leaves).expect("it can be checked");
             assert_eq!(report.findings, [], "operation {at}, seed {seed}");
         }
     }

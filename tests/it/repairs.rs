@@ -20,7 +20,7 @@ use muniment_raft::{
 use muniment_store::FileDisk;
 use muniment_store::StorageError;
 use muniment_store::disk::Disk;
-use muniment_store::fsck::{check_leaf, fsck};
+use muniment_store::fsck::{check_leaves, fsck};
 
 use crate::scene::{PATIENCE, Scene, until};
 
@@ -141,7 +141,7 @@ fn flip(path: &Path, at: usize) {
 
 fn findings(dir: &Path) -> Vec<String> {
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
-    let report = fsck(&disk, dir, &check_leaf).expect("the directory is free");
+    let report = fsck(&disk, dir, &check_leaves).expect("the directory is free");
     report.findings.iter().map(ToString::to_string).collect()
 }
 

@@ -16,11 +16,16 @@ use harness::cluster::ClusterOptions;
 use muniment_core::NodeId;
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_raft::{Lane, Transport, Unreachable};
+use tokio::time::{sleep, timeout};
 
+use crate::derived_points::derive;
 use crate::scene::{Scene, until};
 
 /// First byte of a question for a range of a file (`muniment-raft`, peer messages).
 const FILE_RANGE: u8 = 13;
+
+/// How long a point is kept for a member that no longer asks for it.
+const LEASE: Duration = Duration::from_secs(60);
 
 /// Ranges of files by name and offset, with how often and how many bytes of each were answered.
 type Ranges = BTreeMap<(String, u64), (u64, u64)>;
@@ -30,6 +35,8 @@ type Ranges = BTreeMap<(String, u64), (u64, u64)>;
 struct Meter {
     allowed: Arc<AtomicU64>,
     refused: Arc<AtomicU64>,
+    /// Seconds that each range takes.
+    slow_s: Arc<AtomicU64>,
     answered: Arc<Mutex<Ranges>>,
 }
 
@@ -71,6 +78,7 @@ impl Transport for Metered {
                 meter.refused.fetch_add(1, Ordering::SeqCst);
                 return Err(Unreachable { to, reason: "enough for now".to_owned() });
             }
+            sleep(Duration::from_secs(meter.slow_s.load(Ordering::SeqCst))).await;
             let bytes = answer.await?;
             let range = range(&request).expect("a question for a range");
             let mut answered = meter.answered.lock().expect("nobody panicked");
@@ -165,8 +173,8 @@ fn once(meter: &Meter, before: &Ranges) {
     assert!(after.len() > before.len(), "it did fetch the rest");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_member_stopped_while_it_catches_up_by_files_goes_on_where_it_was() {
+/// Three members, of which the third is stopped and needs files to come back.
+async fn left_behind() -> (Scene, Meter) {
     let (mut scene, meter) = begin(|options| {
         options.limits.log_segment_bytes = 256 * 1024;
         options.limits.log_keep_bytes = 0;
@@ -187,6 +195,32 @@ async fn a_member_stopped_while_it_catches_up_by_files_goes_on_where_it_was() {
     for node in scene.cluster.running() {
         until("the log is purged", || node.status().purged_index > last_known).await;
     }
+    (scene, meter)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_point_is_kept_for_as_long_as_a_member_fetches_it() {
+    let (mut scene, meter) = left_behind().await;
+    meter.allowed.store(u64::MAX, Ordering::SeqCst);
+    meter.slow_s.store(4, Ordering::SeqCst);
+    scene.start(3).await;
+    let (leader, node) = (scene.cluster.node(1), scene.cluster.node(3));
+    until("it fetches", || node.status().catching_up.is_some()).await;
+    let offered = leader.status().offered_size;
+    let size = scene.submit(2, 5).await;
+    leader.derive_point().await.expect("the leader is asked");
+    sleep(LEASE + Duration::from_secs(5)).await;
+    assert!(leader.status().derived_size >= size && node.status().catching_up.is_some(), "a void run");
+    assert_eq!(leader.status().offered_size, offered);
+    meter.slow_s.store(0, Ordering::SeqCst);
+    until("it has caught up", || node.status().size >= size).await;
+    once(&meter, &Ranges::new());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_stopped_while_it_catches_up_by_files_goes_on_where_it_was() {
+    let (mut scene, meter) = left_behind().await;
+    let node = scene.cluster.node(1);
     let size = scene.submit(2, 5).await;
     let before = interrupt(&mut scene, &meter, 9, "ledger.incoming").await;
     // Another point is made meanwhile: the one that is being fetched stays, and is still offered.
@@ -231,4 +265,12 @@ async fn a_member_stopped_while_it_repairs_goes_on_where_it_was() {
     once(&meter, &before);
     let size = scene.submit(3, 2).await;
     until("it signs", || node.status().signed_size >= size).await;
+    // It has not asked for a point: none is kept for it, which would keep the others' logs, too.
+    scene.stop(3).await;
+    let two_points = async {
+        derive(&scene).await;
+        sleep(LEASE / 6).await;
+        derive(&scene).await;
+    };
+    timeout(LEASE / 2, two_points).await.expect("newer points are offered");
 }

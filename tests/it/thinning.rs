@@ -13,7 +13,7 @@ use muniment_core::verify::{Outcome as Verified, verify};
 use muniment_core::{LeafIndex, TreeSize};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
-use muniment_store::fsck::{check_leaf, fsck};
+use muniment_store::fsck::{check_leaves, fsck};
 use muniment_store::ledger::{self, CheckpointAges};
 use muniment_store::{Identity, fsck::Report};
 
@@ -71,7 +71,7 @@ async fn check_receipts(scene: &Scene, size: TreeSize) {
 
 fn check_sound(dir: &Path) -> Report {
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
-    let report = fsck(&disk, dir, &check_leaf).expect("the directory is free");
+    let report = fsck(&disk, dir, &check_leaves).expect("the directory is free");
     assert_eq!(report.findings, [], "{}", dir.display());
     report
 }

@@ -114,7 +114,7 @@ fn check_notes(opened: &OpenLedger, known: &Known) -> Outcome<()> {
 fn check_sound(disk: &SimDisk, when: &str) -> Outcome<()> {
     let disk: Arc<dyn Disk> = Arc::new(disk.clone());
     said("make a log", made_up::make_log(&disk, Path::new(DATA)))?;
-    let report = said("fsck", fsck(&disk, Path::new(DATA), &made_up::check_leaf))?;
+    let report = said("fsck", fsck(&disk, Path::new(DATA), &made_up::check_leaves))?;
     report.findings.first().map_or(Ok(()), |finding| Err(format!("fsck {when}: {finding}")))
 }
 

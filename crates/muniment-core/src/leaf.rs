@@ -1,6 +1,9 @@
 //! A leaf with all that binds it: stub, record or its digests, inclusion path.
 
+mod together;
+
 use thiserror::Error;
+pub use together::{OpenLeaf, TOGETHER, check_each};
 
 use crate::canonical::CanonicalError;
 use crate::checkpoint::CheckpointBody;
@@ -48,13 +51,13 @@ pub struct LeafProof {
     pub path: Vec<Hash>,
 }
 
-/// What a leaf was found to hold.
+/// What a leaf was found to hold. `R` is what is kept of its record.
 #[derive(Clone, Debug, PartialEq)]
-pub struct CheckedLeaf {
+pub struct CheckedLeaf<R = v1::Record> {
     /// The stub.
     pub stub: Stub,
     /// The record, where its body is there and a submitter made it.
-    pub record: Option<v1::Record>,
+    pub record: Option<R>,
     /// H("muniment/v1/record" 00 blind record).
     pub record_digest: Hash,
     /// H("muniment/v1/terms" 00 salt term keys).
@@ -116,11 +119,7 @@ pub fn leaf_terms_digest(
     blind: &Blind,
     record: Option<&v1::Record>,
 ) -> Result<Hash, LeafError> {
-    let kind = Kind::from_number(stub.kind).ok_or(LeafError::UnknownKind(stub.kind))?;
-    let keys = match record {
-        Some(record) => term_keys(suite, &terms_of(record, kind), stub.verdict),
-        None => term_keys(suite, &[Term::kind(kind)], stub.verdict),
-    };
+    let keys = term_keys(suite, &terms_of_leaf(stub, record)?, stub.verdict);
     Ok(terms_digest(suite, Salt::of(suite, blind), &keys))
 }
 
@@ -130,23 +129,11 @@ impl LeafProof {
     /// # Errors
     /// [`LeafError`].
     pub fn check(&self, suite: Suite, ledger: &LedgerId) -> Result<CheckedLeaf, LeafError> {
-        let stub = Stub::decode(&self.stub)?;
-        let by_ledger = stub.submitter.0 == 0;
-        if by_ledger == (stub.kind < 200) {
-            return Err(LeafError::Mismatch("submitter"));
-        }
-        if by_ledger && (stub.occurred_at != stub.accepted_at || stub.imprecise) {
-            return Err(LeafError::Mismatch("occurred_at"));
-        }
+        let stub = check_stub(&self.stub)?;
         let (record, record_digest, terms_digest) = match &self.content {
             Content::Withheld { record_digest, terms_digest } => (None, *record_digest, *terms_digest),
             Content::Open { blind, record: bytes } => {
-                let record = if by_ledger {
-                    check_ledger_record(&stub, blind, bytes)?;
-                    None
-                } else {
-                    Some(check_record(&stub, ledger, bytes)?)
-                };
+                let record = check_body(&stub, ledger, blind, bytes)?;
                 let terms_digest = leaf_terms_digest(suite, &stub, blind, record.as_ref())?;
                 (record, record_digest(suite, blind, bytes), terms_digest)
             }
@@ -170,6 +157,39 @@ impl LeafProof {
     pub fn verify_inclusion(&self, body: &CheckpointBody) -> Result<(), ProofError> {
         let tree = TreeAt { suite: body.suite, tree: Tree::Ledger, size: body.size };
         tree.verify_inclusion(self.index, body.suite.leaf(Tree::Ledger, &self.stub), &self.path, body.root)
+    }
+}
+
+/// The terms of a leaf besides its flags.
+fn terms_of_leaf<'a>(stub: &Stub, record: Option<&'a v1::Record>) -> Result<Vec<Term<'a>>, LeafError> {
+    let kind = Kind::from_number(stub.kind).ok_or(LeafError::UnknownKind(stub.kind))?;
+    Ok(record.map_or_else(|| vec![Term::kind(kind)], |record| terms_of(record, kind)))
+}
+
+/// Reads a stub whose parts don't contradict each other.
+fn check_stub(bytes: &[u8; Stub::LENGTH]) -> Result<Stub, LeafError> {
+    let stub = Stub::decode(bytes)?;
+    let by_ledger = stub.submitter.0 == 0;
+    if by_ledger == (stub.kind < 200) {
+        return Err(LeafError::Mismatch("submitter"));
+    }
+    if by_ledger && (stub.occurred_at != stub.accepted_at || stub.imprecise) {
+        return Err(LeafError::Mismatch("occurred_at"));
+    }
+    Ok(stub)
+}
+
+/// Holds a record's bytes against what its stub says of them; answers the record, where a submitter made it.
+fn check_body(
+    stub: &Stub,
+    ledger: &LedgerId,
+    blind: &Blind,
+    bytes: &[u8],
+) -> Result<Option<v1::Record>, LeafError> {
+    if stub.submitter.0 == 0 {
+        check_ledger_record(stub, blind, bytes).map(|()| None)
+    } else {
+        check_record(stub, ledger, bytes).map(Some)
     }
 }
 

@@ -108,7 +108,15 @@ pub fn decode(bytes: &[u8], ledger: Option<&LedgerId>) -> Result<Record, RecordE
 /// # Errors
 /// [`RecordError`] as of [`decode`], save NOT_CANONICAL and LEDGER_ID_MISMATCH.
 pub fn encode(record: &Record) -> Result<Vec<u8>, RecordError> {
-    check(record, None)?;
+    encode_for(record, None)
+}
+
+/// As [`encode`]; where `ledger` is given, the record must be for this ledger.
+///
+/// # Errors
+/// [`RecordError`] as of [`decode`], save NOT_CANONICAL.
+pub fn encode_for(record: &Record, ledger: Option<&LedgerId>) -> Result<Vec<u8>, RecordError> {
+    check(record, ledger)?;
     let bytes = canonical::encode(record);
     within_size(bytes.len())?;
     Ok(bytes)

@@ -4,9 +4,11 @@
 //! term that a record carries can never be left out of an answer unseen. Fields are numbered once, append-only.
 
 mod field;
+mod memo;
 mod table;
 
 pub use field::Field;
+pub use memo::TermMemo;
 use table::Terms;
 
 use crate::limits::{IDENTIFIER_BYTES_MAX, TERMS_MAX};

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muniment_core::derived::Derived;
 use muniment_core::founding::Founding;
 use muniment_core::{Hash, LedgerId, terms};
 
@@ -39,6 +40,29 @@ impl Ledger {
     /// [`RestoreError`]: nothing was changed; restore another dump, or replay the log from the start.
     pub fn restore(founding: &Founding, dump: &[u8]) -> Result<Self, RestoreError> {
         Ok(Self::with_rules(founding, World::restore(founding, dump)?, Arc::new(V1)))
+    }
+
+    /// A ledger as another member's world dump left it, if that is the state of which members derived these values. Other bytes are only hashed.
+    ///
+    /// # Errors
+    /// [`RestoreError::NotDerived`] if it is another state, else as [`Ledger::restore`].
+    pub fn restore_derived(
+        founding: &Founding,
+        dump: &[u8],
+        derived: &Derived,
+    ) -> Result<Self, RestoreError> {
+        if World::digest_of_dump(founding, dump)? != derived.world_digest {
+            return Err(RestoreError::NotDerived("the world state"));
+        }
+        let ledger = Self::restore(founding, dump)?;
+        let world = ledger.view();
+        if world.members().digest(founding.suite) != derived.members_digest {
+            return Err(RestoreError::NotDerived("the member list"));
+        }
+        if world.head().rules != derived.rules {
+            return Err(RestoreError::NotDerived("the rules version"));
+        }
+        Ok(ledger)
     }
 
     /// This ledger under other rules than this build's own: an auditor's what-if, and tests of rules that fail.

@@ -14,7 +14,8 @@ use muniment_core::admission::{Admission, GroupRoots, Submission};
 use muniment_core::batch::{Batch, BatchError, BatchHeader, Part};
 use muniment_core::derived::DerivedStatement;
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
-use muniment_core::{Blind, Hash, Kind, LedgerId, Reason, RequestId, Suite, record, terms, v1};
+use muniment_core::terms::{TermMemo, terms_of};
+use muniment_core::{Blind, Hash, Kind, LedgerId, Reason, RequestId, Suite, Verdict, record, v1};
 
 use self::digests::{Digests, digest_all, record_digests};
 use crate::applied::{RecordBytes, Rejection};
@@ -108,17 +109,6 @@ pub(crate) struct VerifiedDerived {
 
 /// Checks the bytes of one record.
 type CheckRecord = fn(&VerifyContext, &mut TermMemo, &[u8]) -> Result<Box<CheckedRecord>, Rejection>;
-
-/// The terms of the record before and their keys, by position: records of one admission mostly share provider, consumer and data set.
-#[derive(Debug, Default)]
-struct TermMemo(Vec<KnownTerm>);
-
-#[derive(Debug)]
-struct KnownTerm {
-    field: terms::Field,
-    value: Vec<u8>,
-    key: Hash,
-}
 
 /// Verifies a whole batch on this thread.
 #[must_use]
@@ -221,7 +211,7 @@ impl DecodedBatch {
             Err(_) => return VerifiedAdmission::dropped(admission, fault(), true),
         };
         let mut is_fault = false;
-        let mut memo = TermMemo::default();
+        let mut memo = TermMemo::new(context.suite);
         let records = records.iter().zip(digests).map(|((blind, range), record_digest)| {
             let bytes = RecordBytes::within(Arc::clone(&self.bytes), range.clone());
             let content = guarded(|| check_record(context, &mut memo, &bytes)).unwrap_or_else(|_| {
@@ -271,25 +261,6 @@ impl VerifiedAdmission {
     }
 }
 
-impl TermMemo {
-    fn key(&mut self, suite: Suite, position: usize, term: &terms::Term<'_>) -> Hash {
-        match self.0.get_mut(position) {
-            Some(known) if known.field == term.field && known.value == term.value() => known.key,
-            Some(known) => {
-                (known.field, known.key) = (term.field, term.key(suite));
-                known.value.clear();
-                known.value.extend_from_slice(term.value());
-                known.key
-            }
-            None => {
-                let (field, value, key) = (term.field, term.value().to_vec(), term.key(suite));
-                self.0.push(KnownTerm { field, value, key });
-                key
-            }
-        }
-    }
-}
-
 fn check_admission(
     context: &VerifyContext,
     admission: &Admission,
@@ -314,12 +285,7 @@ fn check_record(
 ) -> Result<Box<CheckedRecord>, Rejection> {
     let record = record::decode(bytes, Some(&context.ledger_id))?;
     let kind = record::kind(&record).ok_or_else(fault)?;
-    let terms = terms::terms_of(&record, kind);
-    let terms = terms.iter().enumerate();
-    let mut term_keys: Vec<Hash> =
-        terms.map(|(position, term)| memo.key(context.suite, position, term)).collect();
-    term_keys.sort_unstable();
-    term_keys.dedup();
+    let term_keys = memo.keys(&terms_of(&record, kind), Verdict::NONE);
     Ok(Box::new(CheckedRecord { record, kind, term_keys, digests: Digests::PENDING }))
 }
 
@@ -353,19 +319,6 @@ mod tests {
     use muniment_core::{UnixMillis, digest};
 
     use super::*;
-
-    #[test]
-    fn a_known_term_gives_its_key_only_to_the_same_field_and_value() {
-        let mut memo = TermMemo::default();
-        let of = |field, value| terms::Term::bytes(field, value);
-        let (provider, consumer) = (terms::Field::Provider, terms::Field::Consumer);
-        let records = [[of(provider, b"a"), of(consumer, b"b")], [of(consumer, b"a"), of(consumer, b"b")]];
-        for terms in records.iter().chain(&records) {
-            for (position, term) in terms.iter().enumerate() {
-                assert_eq!(memo.key(Suite::Blake3, position, term), term.key(Suite::Blake3), "{term:?}");
-            }
-        }
-    }
 
     #[test]
     fn a_record_whose_check_panics_is_refused_and_its_neighbours_are_not() {

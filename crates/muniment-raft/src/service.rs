@@ -10,6 +10,7 @@ use futures::{FutureExt as _, StreamExt as _};
 use muniment_core::derived::DerivedStatement;
 use muniment_core::reader::Reader;
 use muniment_core::{LogIndex, NodeId, TreeSize};
+use openraft::AsyncRuntime as _;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::AppendEntriesResponse;
 use tokio::sync::oneshot;
@@ -171,6 +172,8 @@ impl<R: Environment> Service<R> {
     ) -> Result<Option<Bytes>, CodecError> {
         let (vote, log_id) = raft::read_snapshot_request(reader)?;
         reader.end()?;
+        // The leader pauses before it asks again. A question that waits here is answered the moment at which the files are.
+        R::Runtime::timeout(2 * core.timings.peer_call, core.points.catch_up.fetched()).await.ok();
         // openraft believes whoever installs: only the leader that the vote names may.
         let is_leader = vote.committed
             && vote.leader_id.voted_for == from.0

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use muniment_core::{LogIndex, TreeSize};
 use thiserror::Error;
 
-use crate::damaged::{DAMAGED, REPAIR, make_way, move_aside, new_directory};
+use crate::damaged::{DAMAGED, PLACING, REPAIR, make_way, move_aside, new_directory};
 use crate::disk::{Disk, DiskLock};
 use crate::error::{At, StorageError};
 use crate::identity::{IDENTITY_FILE, Identity, IdentityError};
@@ -15,6 +15,7 @@ use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::derived_point::{DERIVED_FILE, DERIVING_FILE};
 use crate::ledger::{EntryPosition, SyncPoint, dumps, list};
 use crate::put_in_place::{self, INCOMING};
+use crate::replace::remove_dir;
 use crate::side_files::SideFile;
 use crate::twice::{give_up, mend};
 
@@ -72,7 +73,7 @@ impl DataDir {
             other => other.at("lock", &lock_path)?,
         };
         let mut mended = Vec::new();
-        for name in [DAMAGED, INCOMING, REPAIR] {
+        for name in [DAMAGED, INCOMING, REPAIR, PLACING] {
             mended.extend(make_way(&*disk, &path.join(name))?);
         }
         mended.extend(mend(&*disk, path, IDENTITY_FILE, |_| ())?);
@@ -86,6 +87,8 @@ impl DataDir {
             mended.extend(give_up(&*disk, path, name)?);
         }
         put_in_place::recover(&*disk, path)?;
+        // What a repair did not put in place any more is found damaged again. If there is nothing, nobody else would clear up.
+        remove_dir(&*disk, &path.join(PLACING))?;
         mended.extend(insist_on_newest(&*disk, &path.join("ledger"))?);
         Ok(Self { disk, path: path.to_owned(), identity: identity.clone(), lock: lock.into(), mended })
     }

@@ -11,17 +11,18 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use muniment_core::{Hash, TreeSize};
 
 use crate::data_dir::DataDir;
 use crate::disk::{Disk, FileHandle};
 use crate::error::{At, StorageError};
-use crate::fsck::{CheckLeaf, LeafCheck, Report, check_beyond};
+use crate::fsck::{LeafCheck, Report, check_beyond};
 use crate::identity::Identity;
 use crate::ledger::current::Current;
-use crate::ledger::{check_dump, directories};
+use crate::ledger::cursor::Cursors;
+use crate::ledger::{WorldDumpRef, check_dump, directories};
 use crate::manifest::{FileSource, Manifest, ManifestFile, RANGE_BYTES, ranges};
 use crate::overlay::Overlay;
 use crate::put_in_place::{INCOMING, Plan, put_in_place};
@@ -43,6 +44,8 @@ pub struct Incoming {
     /// `ledger.incoming`.
     dir: PathBuf,
     plan: Plan,
+    /// Where the world dump says that the sequences end, once it was read.
+    dumped_ends: OnceLock<Cursors>,
 }
 
 /// One file on its way.
@@ -122,7 +125,7 @@ impl Incoming {
             disk.create_dir_all(&path).at("create", &path)?;
         }
         plan.store(&*disk, &dir)?;
-        Ok(Self { disk, identity, own, dir, plan })
+        Ok(Self { disk, identity, own, dir, plan, dumped_ends: OnceLock::new() })
     }
 
     /// The files of which something is to be fetched.
@@ -145,64 +148,78 @@ impl Incoming {
         IncomingFile::resume(&*self.disk, &self.dir, expected, self.plan.start(&expected.name))
     }
 
+    /// The ledger's own bytes of the world dump, once that file is here. Others may still be on their way.
+    ///
+    /// # Errors
+    /// [`StorageError::Corrupt`] if it is not the one that the manifest names: then all is fetched again. Else what the disk answers.
+    pub fn world(&self) -> Result<Vec<u8>, StorageError> {
+        let dump = check_dump(&self.joined(), &self.own, self.identity.ledger_id, self.dump());
+        let (ends, world) = self.given_up_if_corrupt(dump.map_err(|error| match error {
+            StorageError::Corrupt { offset, what, .. } => self.in_dump(offset, what),
+            other => other,
+        }))?;
+        self.dumped_ends.get_or_init(|| ends);
+        Ok(world)
+    }
+
     /// Checks every byte of what was taken in as `fsck` does, and that it continues this node's ledger up to the root that
-    /// members signed. `restore` is given the ledger's own bytes of the world dump, and answers by what the leaves are checked, or why
-    /// that state does not hold.
+    /// members signed. `state` is what [`Incoming::world`] was restored to, by which the leaves are checked, or why it does not hold.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] names the first file that is not what it should be: then all is fetched again. Else what the
     /// disk answers.
-    pub fn finish<C: CheckLeaf>(
-        self,
-        restore: impl FnOnce(&[u8]) -> Result<C, String>,
-    ) -> Result<Fetched, StorageError> {
-        match self.check(restore) {
-            Ok(()) => Ok(Fetched(self)),
-            Err(error) => {
-                if let StorageError::Corrupt { .. } = error {
-                    remove_dir(&*self.disk, &self.dir)?;
-                }
-                Err(error)
-            }
+    pub fn finish(self, state: Result<LeafCheck<'_>, String>) -> Result<Fetched, StorageError> {
+        if self.dumped_ends.get().is_none() {
+            self.world()?;
         }
+        let checked = state.map_err(|reason| self.in_dump(0, reason)).and_then(|state| self.check(state));
+        self.given_up_if_corrupt(checked)?;
+        Ok(Fetched(self))
     }
 
-    fn check<C: CheckLeaf>(
-        &self,
-        restore: impl FnOnce(&[u8]) -> Result<C, String>,
-    ) -> Result<(), StorageError> {
-        let Plan { base, manifest } = &self.plan;
-        let current = &manifest.current;
-        let replaced = self.files().into_iter().map(|file| {
-            let start = self.plan.start(&file.name);
-            (PathBuf::from(file.name), start)
-        });
-        let joined = Overlay {
-            disk: Arc::clone(&self.disk),
-            dir: self.own.clone(),
-            replacements: self.dir.clone(),
-            replaced: replaced.collect(),
-        };
-        let about = current.point.dump.as_ref().expect("`begin` insists on a world dump");
-        let damaged = |offset, what: String| StorageError::corrupt(&about.path(&self.dir), offset, what);
-        let dump = check_dump(&joined, &self.own, self.identity.ledger_id, about);
-        let (cursors, world) = dump.map_err(|error| match error {
-            // It lies beside this node's own files until it is installed.
-            StorageError::Corrupt { offset, what, .. } => damaged(offset, what),
-            other => other,
-        })?;
-        let leaf_check = restore(&world).map_err(|reason| damaged(0, reason))?;
-        drop(world);
+    fn check(&self, leaf_check: LeafCheck<'_>) -> Result<(), StorageError> {
+        let Plan { base, manifest: Manifest { current } } = &self.plan;
         let mut report = Report::default();
-        check_beyond(&joined, &self.own, &self.identity, (base, current), &leaf_check, &mut report)?;
+        check_beyond(&self.joined(), &self.own, &self.identity, (base, current), leaf_check, &mut report)?;
         if let Some(finding) = report.findings.first() {
             let path = self.dir.join(&finding.file);
             return Err(StorageError::corrupt(&path, finding.offset, finding.what.as_str()));
         }
-        if cursors != current.cursors {
-            return Err(damaged(0, "the world dump has other ends than the sync point".to_owned()));
+        if self.dumped_ends.get() != Some(&current.cursors) {
+            return Err(self.in_dump(0, "the world dump has other ends than the sync point".to_owned()));
         }
         Ok(())
+    }
+
+    /// This node's files with the fetched bytes behind them.
+    fn joined(&self) -> Overlay {
+        let replaced = self.files().into_iter().map(|file| {
+            let start = self.plan.start(&file.name);
+            (PathBuf::from(file.name), start)
+        });
+        Overlay {
+            disk: Arc::clone(&self.disk),
+            dir: self.own.clone(),
+            replacements: self.dir.clone(),
+            replaced: replaced.collect(),
+        }
+    }
+
+    fn dump(&self) -> &WorldDumpRef {
+        self.plan.manifest.current.point.dump.as_ref().expect("`begin` insists on a world dump")
+    }
+
+    /// Damage of the world dump, which lies beside this node's own files until it is installed.
+    fn in_dump(&self, offset: u64, what: String) -> StorageError {
+        StorageError::corrupt(&self.dump().path(&self.dir), offset, what)
+    }
+
+    /// Removes all that was fetched if some of it is wrong: the next attempt would go on with it.
+    fn given_up_if_corrupt<T>(&self, checked: Result<T, StorageError>) -> Result<T, StorageError> {
+        if let Err(StorageError::Corrupt { .. }) = checked {
+            remove_dir(&*self.disk, &self.dir)?;
+        }
+        checked
     }
 }
 
@@ -330,7 +347,7 @@ pub fn install(
         }
         file.finish()?;
     }
-    incoming.finish(|_| Ok(leaf_check))?.install(data_dir)
+    incoming.finish(Ok(leaf_check))?.install(data_dir)
 }
 
 /// Removes the files below `dir` that are not named, or longer than named; answers the bytes of the others.

@@ -17,7 +17,7 @@ use std::sync::Arc;
 use muniment_core::tree::{ProveError, TreeAt};
 use muniment_core::{Hash, Tree, TreeSize};
 
-use crate::damaged::{REPAIR, move_aside, new_directory};
+use crate::damaged::{PLACING, REPAIR, move_aside, new_directory};
 use crate::data_dir::DataDir;
 use crate::disk::Disk;
 use crate::error::{At, StorageError};
@@ -309,13 +309,18 @@ impl SoundRepair {
     /// What the disk answers.
     pub fn put_in_place(self) -> Result<Option<PathBuf>, StorageError> {
         let Repair { disk, data_dir, copied, own, .. } = &self.0;
-        let (ledger, copies) = (self.0.ledger_dir(), self.0.copies_dir());
+        let (ledger, fetched, copies) = (self.0.ledger_dir(), self.0.copies_dir(), data_dir.join(PLACING));
         if copied.is_empty() {
-            remove_dir(&**disk, &copies)?;
+            remove_dir(&**disk, &fetched)?;
             return Ok(None);
         }
         // The copies' bytes are durable since they were fetched; now their names are.
-        sync_dirs(&**disk, &copies)?;
+        sync_dirs(&**disk, &fetched)?;
+        // An attempt that failed here may have left its own.
+        remove_dir(&**disk, &copies)?;
+        disk.sync_dir(data_dir).at("flush the names of", data_dir)?;
+        disk.rename(&fetched, &copies).at("rename", &fetched)?;
+        disk.sync_dir(data_dir).at("flush the names of", data_dir)?;
         let found: String = own.iter().map(|finding| format!("{finding}\n")).collect();
         let kept = new_directory(&**disk, data_dir, &found)?;
         for file in copied {

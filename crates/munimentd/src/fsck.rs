@@ -8,7 +8,7 @@ use std::sync::Arc;
 use clap::Args;
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
-use muniment_store::fsck::{Finding, Report, check_leaf, fsck};
+use muniment_store::fsck::{Finding, Report, check_leaves, fsck};
 use serde_json::json;
 
 /// Arguments of `munimentd fsck`.
@@ -30,7 +30,7 @@ pub(crate) fn run(arguments: &Arguments) -> ExitCode {
         return not_checked(&format!("{} is no directory", arguments.dir.display()));
     }
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
-    let report = match fsck(&disk, &arguments.dir, &check_leaf) {
+    let report = match fsck(&disk, &arguments.dir, &check_leaves) {
         Ok(report) => report,
         Err(error) => return not_checked(&error.to_string()),
     };

@@ -9,6 +9,7 @@ use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
 use muniment_core::cosignature::CosigningKey;
 use muniment_core::digest::{content_digest, record_digest};
 use muniment_core::keys::SigningKey;
+use muniment_core::leaf::OpenLeaf;
 use muniment_core::{
     Blind, BureauNumber, Hash, RequestId, RetentionClass, RulesVersion, Stub, Suite, TreeSize, UnixMillis,
     Verdict,
@@ -153,17 +154,13 @@ pub fn make_log(disk: &Arc<dyn Disk>, data_dir: &Path) -> Result<(), StorageErro
     log.sync()
 }
 
-/// Checks a made-up record against its stub, as `muniment_store::fsck::check_leaf` checks a real one.
-///
-/// # Errors
-/// When they don't belong together.
-pub fn check_leaf(
-    identity: &Identity,
-    stub: &[u8; Stub::LENGTH],
-    blind: &Blind,
-    record: &[u8],
-) -> Result<Hash, String> {
-    let digest = record_digest(identity.suite, blind, record);
-    let content = content_digest(identity.suite, &digest, &Hash([0; 32]));
-    if content.0 == stub[32..] { Ok(digest) } else { Err("its content digest differs".to_owned()) }
+/// Checks made-up records against their stubs, as `muniment_store::fsck::check_leaves` checks real ones.
+#[must_use]
+pub fn check_leaves(identity: &Identity, leaves: &[OpenLeaf<'_>]) -> Vec<Result<Hash, String>> {
+    let check = |&OpenLeaf { stub, blind, record }: &OpenLeaf<'_>| {
+        let digest = record_digest(identity.suite, blind, record);
+        let content = content_digest(identity.suite, &digest, &Hash([0; 32]));
+        if content.0 == stub[32..] { Ok(digest) } else { Err("its content digest differs".to_owned()) }
+    };
+    leaves.iter().map(check).collect()
 }

@@ -15,6 +15,12 @@ impl HashInputs {
         Self { bytes: Vec::new(), ends: Vec::new() }
     }
 
+    /// No inputs, and room for so many of so many bytes in all.
+    #[must_use]
+    pub fn with_capacity(inputs: usize, bytes: usize) -> Self {
+        Self { bytes: Vec::with_capacity(bytes), ends: Vec::with_capacity(inputs) }
+    }
+
     /// Adds an input: the concatenated parts.
     pub fn push<'a>(&mut self, parts: impl IntoIterator<Item = &'a [u8]>) {
         parts.into_iter().for_each(|part| self.bytes.extend_from_slice(part));

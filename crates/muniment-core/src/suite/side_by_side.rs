@@ -66,9 +66,8 @@ pub(super) fn keyed_hash_blocks(key: &Bytes, inputs: &[[u8; BLOCK_LEN]]) -> Vec<
 /// Hashes inputs of `HEAD` bytes and one more block, which may be short.
 fn hash_chains<const HEAD: usize>(platform: Platform, inputs: &[(usize, &[u8])], hashes: &mut [Hash]) {
     for inputs in inputs.chunks(LANES) {
-        let head = |(_, input): &(usize, &'_ [u8])| input.first_chunk::<HEAD>().copied();
-        let heads: Vec<[u8; HEAD]> = inputs.iter().filter_map(head).collect();
-        let chaining = through_lanes(platform, heads.iter(), &IV, 0, 0);
+        let heads = inputs.iter().filter_map(|(_, input)| input.first_chunk::<HEAD>());
+        let chaining = through_lanes(platform, heads, &IV, 0, 0);
         for ((position, input), chaining) in inputs.iter().zip(chaining) {
             let last = &input[HEAD..];
             let mut block = [0; BLOCK_LEN];
@@ -89,10 +88,11 @@ fn through_lanes<'a, const LENGTH: usize>(
     flags: u8,
     flags_end: u8,
 ) -> [Bytes; LANES] {
-    let inputs: Vec<&[u8; LENGTH]> = inputs.collect();
+    let mut lanes = Vec::with_capacity(LANES);
+    lanes.extend(inputs);
     let mut out = [[0; OUT_LEN]; LANES];
     platform.hash_many(
-        &inputs,
+        &lanes,
         key,
         0,
         IncrementCounter::No,

@@ -8,5 +8,6 @@ mod hostile;
 mod ledger;
 mod receipt;
 mod tampering;
+mod together;
 mod tree;
 mod vectors;

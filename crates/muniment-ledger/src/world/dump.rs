@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use muniment_core::LedgerId;
 use muniment_core::founding::Founding;
 use muniment_core::members::{MemberList, MembersError};
 use muniment_core::reader::{Reader, ShapeError};
+use muniment_core::tree::root_of;
+use muniment_core::{Hash, LedgerId, Tree};
 use thiserror::Error;
 
 use super::World;
@@ -62,10 +63,16 @@ pub enum RestoreError {
     /// The member list.
     #[error("world dump: {0}")]
     Members(#[from] MembersError),
+    /// It is not the state that members signed for.
+    #[error("world dump: {0} is not the one that members derived")]
+    NotDerived(&'static str),
     /// The objects contradict each other.
     #[error("world dump: {0}")]
     Contradiction(&'static str),
 }
+
+/// Bytes of an exchange's side in a dump: two lengths, prefix, name, number, content.
+const SIDE_BYTES: usize = 4 + 4 + 1 + 16 + 8 + 16;
 
 /// What a dump is collected into.
 struct Collected {
@@ -85,15 +92,8 @@ impl World {
     /// # Errors
     /// [`RestoreError`] says what is wrong and in which bucket.
     pub fn restore(founding: &Founding, dump: &[u8]) -> Result<Self, RestoreError> {
-        let mut reader = Reader::new(dump);
-        if reader.take(DUMP_TITLE.len())? != DUMP_TITLE {
-            return Err(RestoreError::Title);
-        }
-        let (found, expected) = (LedgerId(reader.array()?), founding.ledger_id());
-        if found != expected {
-            return Err(RestoreError::OtherLedger { found, expected });
-        }
-        let mut collected = Collected::new(founding);
+        let mut reader = behind_head(founding, dump)?;
+        let mut collected = Collected::new(founding, dump.len());
         for bucket in 0..BUCKETS {
             let mut before: Option<&[u8]> = None;
             for _ in 0..reader.u32()? {
@@ -108,10 +108,40 @@ impl World {
         reader.end()?;
         collected.finish(founding)
     }
+
+    /// The [`digest`](super::WorldView::digest) of the state that a dump holds, if it holds one. A dump has the digest's inputs in their order, so
+    /// that nothing is restored for it.
+    ///
+    /// # Errors
+    /// [`RestoreError`] if the bytes are not in the shape of a dump of this ledger.
+    pub(crate) fn digest_of_dump(founding: &Founding, dump: &[u8]) -> Result<Hash, RestoreError> {
+        let mut reader = behind_head(founding, dump)?;
+        let mut leaves = Vec::with_capacity(BUCKETS);
+        for _ in 0..BUCKETS {
+            let objects = reader.u32()?;
+            let mut bucket = reader.clone();
+            for _ in 0..2 * u64::from(objects) {
+                reader.block()?;
+            }
+            leaves.push(founding.suite.leaf(Tree::World, bucket.take(bucket.left() - reader.left())?));
+        }
+        reader.end()?;
+        Ok(root_of(founding.suite, Tree::World, leaves))
+    }
+}
+
+/// Reads a dump of this ledger up to its first bucket.
+fn behind_head<'a>(founding: &Founding, dump: &'a [u8]) -> Result<Reader<'a>, RestoreError> {
+    let mut reader = Reader::new(dump);
+    if reader.take(DUMP_TITLE.len())? != DUMP_TITLE {
+        return Err(RestoreError::Title);
+    }
+    let (found, expected) = (LedgerId(reader.array()?), founding.ledger_id());
+    if found == expected { Ok(reader) } else { Err(RestoreError::OtherLedger { found, expected }) }
 }
 
 impl Collected {
-    fn new(founding: &Founding) -> Self {
+    fn new(founding: &Founding, dump_bytes: usize) -> Self {
         Self {
             head: None,
             members: None,
@@ -119,7 +149,8 @@ impl Collected {
             objects: Objects::new(founding.suite),
             requests: RequestWindow::new(),
             contents: BTreeSet::new(),
-            sides: Vec::new(),
+            // Most of a large dump.
+            sides: Vec::with_capacity(dump_bytes / SIDE_BYTES),
             streams: Streams::default(),
         }
     }
@@ -180,10 +211,8 @@ impl Collected {
         if too_many || gaps {
             return Err(RestoreError::Contradiction("the exchange sides are not one window"));
         }
-        let mut exchanges = ExchangeWindow::starting_at(first);
-        for (name, side) in self.sides {
-            exchanges.note(SideUse { name, content: side.content });
-        }
+        let sides = self.sides.into_iter().map(|(name, side)| SideUse { name, content: side.content });
+        let exchanges = ExchangeWindow::restored(first, sides);
         Ok(World {
             suite: founding.suite,
             head,

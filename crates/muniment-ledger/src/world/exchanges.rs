@@ -127,8 +127,14 @@ impl ExchangeWindow {
         Self::starting_at(0)
     }
 
-    /// An empty window whose first side gets this number: what a restored dump begins with.
-    pub(crate) fn starting_at(number: u64) -> Self {
+    /// A window of these sides, of which the first has this number. Each has another name.
+    pub(crate) fn restored(first: u64, sides: impl ExactSizeIterator<Item = SideUse>) -> Self {
+        let mut window = Self { lookup: HashTable::with_capacity(sides.len()), ..Self::starting_at(first) };
+        sides.for_each(|side| window.note(side));
+        window
+    }
+
+    fn starting_at(number: u64) -> Self {
         let log = ExchangeLog::starting_at(number);
         Self { log, lookup: HashTable::new(), sides_max: EXCHANGE_SIDES_MAX }
     }

@@ -6,7 +6,7 @@ use muniment_core::batch::{BatchHeader, Part, SealMark, encode_batch};
 use muniment_core::derived::DerivedStatement;
 use muniment_core::founding::Founding;
 use muniment_core::v1::{self, Record, Stream};
-use muniment_core::{LeafIndex, LogIndex, RaftTerm, RequestId, Suite, Tree, UnixMillis};
+use muniment_core::{Hash, LeafIndex, LogIndex, RaftTerm, RequestId, Suite, Tree, UnixMillis};
 use muniment_ledger::{EntryPosition, Ledger, WorldView, verify_batch};
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -189,7 +189,8 @@ proptest! {
             let bytes = dump(&founding, &view);
             views.push((view, bytes));
             let before = dump(&founding, &restored.view());
-            restored = Ledger::restore(&founding, &before).unwrap();
+            let derived = restored.view().derived(Hash([0; 32]));
+            restored = Ledger::restore_derived(&founding, &before, &derived).unwrap();
             prop_assert_eq!(dump(&founding, &restored.view()), before, "a dump restores to itself");
             prop_assert_eq!(&apply(&mut restored, log_index, entry), &expected);
         }
@@ -222,6 +223,8 @@ proptest! {
         let mut bad = good.clone();
         let place = place.index(bad.len());
         bad[place] ^= flip;
+        let derived = scene.ledger.view().derived(Hash([0; 32]));
+        prop_assert!(Ledger::restore_derived(&scene.founding, &bad, &derived).is_err(), "byte {}", place);
         if let Ok(other) = Ledger::restore(&scene.founding, &bad) {
             prop_assert_eq!(dump(&scene.founding, &other.view()), bad, "byte {}: one dump a state", place);
             prop_assert_ne!(other.view().digest(), scene.ledger.view().digest());

@@ -1,6 +1,7 @@
 //! Restoring a dump: what is no dump of this ledger is refused with what is wrong, and where.
 
-use muniment_core::{RequestId, Suite, UnixMillis};
+use muniment_core::derived::Derived;
+use muniment_core::{Hash, RequestId, RulesVersion, Suite, UnixMillis};
 use muniment_ledger::{Ledger, RestoreError};
 
 use crate::fixture::*;
@@ -129,4 +130,22 @@ fn a_dump_of_another_ledger_or_of_something_else_is_refused() {
     assert_eq!(refused, RestoreError::OtherLedger { found, expected });
     let something = [b'x'; 100];
     assert_eq!(Ledger::restore(&other, &something).map(|_| ()), Err(RestoreError::Title));
+}
+
+/// Whoever hands a state over could name another key as a bureau's, or forget a revocation.
+#[test]
+fn no_other_state_is_restored_than_the_one_that_members_derived() {
+    let mut scene = Scene::new(Suite::Blake3);
+    let earlier = scene.dump();
+    scene.granted();
+    let derived = scene.ledger.view().derived(Hash([0; 32]));
+    let restore = |dump: &[u8], derived| Ledger::restore_derived(&scene.founding, dump, &derived).map(|_| ());
+    assert_eq!(restore(&scene.dump(), derived), Ok(()));
+    assert_eq!(restore(&earlier, derived), Err(RestoreError::NotDerived("the world state")));
+    for (what, derived) in [
+        ("the member list", Derived { members_digest: Hash([1; 32]), ..derived }),
+        ("the rules version", Derived { rules: RulesVersion(9), ..derived }),
+    ] {
+        assert_eq!(restore(&scene.dump(), derived), Err(RestoreError::NotDerived(what)));
+    }
 }

@@ -103,7 +103,7 @@ pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> 
             return Err(StartError::LogLost(upto));
         }
         let ages = options.timings.checkpoints;
-        open_machine(data_dir, &options.founding, options.rules.as_ref(), &tail, ages)
+        open_machine(data_dir, &options.founding, options.rules.as_ref(), &tail, ages, None)
     };
     let machine = match open(&data_dir) {
         // The log may lead on from an older state, or from the beginning. Else another member has one.
@@ -187,7 +187,7 @@ pub(crate) fn damage_behind(data_dir: &DataDir, error: &StartError) -> Option<Fi
         .filter(|found| found.is_of_common_file() || found.file == "CURRENT")
 }
 
-/// Opens the evidence files and brings the state to their sync point.
+/// Opens the evidence files and brings the state to their sync point. `restored` spares restoring their world dump, if it is the state of that one's entry.
 ///
 /// [`StartError::NoState`] if the log begins behind what every world dump that is left leads on to.
 pub(crate) fn open_machine(
@@ -196,6 +196,7 @@ pub(crate) fn open_machine(
     rules: Option<&Arc<dyn Rules>>,
     tail: &LogTail,
     ages: CheckpointAges,
+    restored: Option<Ledger>,
 ) -> Result<(Machine, Checkpoints), StartError> {
     let (disk, ledger_dir) = (data_dir.disk(), data_dir.ledger_dir());
     let purged = tail.purged().map(|log_id| LogIndex(log_id.index));
@@ -215,9 +216,10 @@ pub(crate) fn open_machine(
         let path = ledger_dir.join("CURRENT");
         return Err(StartError::NoState(StorageError::Corrupt { path, offset: 0, what }));
     }
-    let ledger = match &world {
-        Some(dumped) => Ledger::restore(founding, &dumped.world)?,
-        None => Ledger::found(founding),
+    let ledger = match (world, restored) {
+        (Some(_), Some(ledger)) if Some(ledger.world().head().log_index) == dumped_at => ledger,
+        (Some(dumped), _) => Ledger::restore(founding, &dumped.world)?,
+        (None, _) => Ledger::found(founding),
     };
     let ledger = match rules {
         Some(rules) => ledger.judged_by(Arc::clone(rules)),

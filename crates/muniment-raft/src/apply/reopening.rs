@@ -3,8 +3,9 @@
 use std::sync::{Arc, PoisonError};
 
 use muniment_core::founding::Founding;
+use muniment_ledger::Ledger;
 use muniment_ledger::judge::Rules;
-use muniment_store::fsck::check_leaf;
+use muniment_store::fsck::check_leaves;
 use muniment_store::ledger::{CheckpointAges, Checkpoints};
 use muniment_store::manifest::{DirectorySource, Manifest};
 use muniment_store::{DataDir, install};
@@ -15,7 +16,7 @@ use crate::apply::recovery::{damage_behind, open_machine};
 use crate::apply::start_error::StartError;
 use crate::lifecycle::Lifecycle;
 use crate::log::log_tail::LogTail;
-use crate::log::snapshot::{CurrentSnapshot, SnapshotData, SnapshotFiles};
+use crate::log::snapshot::{CurrentSnapshot, FetchedPoint, SnapshotData, SnapshotFiles};
 use crate::messages::{Missing, RepairOrder};
 
 /// What it takes to open the evidence files again. The apply worker owns it: nobody else may write to them meanwhile.
@@ -33,8 +34,8 @@ pub(crate) struct Reopening {
 impl Reopening {
     /// Puts another node's files in the place of this node's, and opens them.
     pub(crate) fn install(&self, data: &SnapshotData) -> Result<(Machine, Checkpoints), String> {
-        put_in_place(&self.data_dir, &data.0)?;
-        self.open().map_err(|error| error.to_string())
+        let restored = put_in_place(&self.data_dir, &data.0)?;
+        self.open(restored).map_err(|error| error.to_string())
     }
 
     /// Has what is missing brought here, and opens the files; `None` if the node is over.
@@ -42,7 +43,7 @@ impl Reopening {
         loop {
             let all_checked = self.repair(missing).await?;
             missing = Missing::Bytes;
-            let error = match self.open() {
+            let error = match self.open(None) {
                 Ok(opened) => return Some(opened),
                 Err(error) => error,
             };
@@ -67,26 +68,32 @@ impl Reopening {
         }
     }
 
-    fn open(&self) -> Result<(Machine, Checkpoints), StartError> {
-        let opened =
-            open_machine(&self.data_dir, &self.founding, self.rules.as_ref(), &self.tail, self.ages)?;
+    fn open(&self, restored: Option<Ledger>) -> Result<(Machine, Checkpoints), StartError> {
+        let opened = open_machine(
+            &self.data_dir,
+            &self.founding,
+            self.rules.as_ref(),
+            &self.tail,
+            self.ages,
+            restored,
+        )?;
         self.lifecycle.tell_mended(opened.0.files.mended());
         Ok(opened)
     }
 }
 
-/// Another node's files in the place of this node's.
-fn put_in_place(data_dir: &DataDir, files: &SnapshotFiles) -> Result<(), String> {
+/// Another node's files in the place of this node's. Answers their state, if it is at hand.
+fn put_in_place(data_dir: &DataDir, files: &SnapshotFiles) -> Result<Option<Ledger>, String> {
     let installed = match files {
         SnapshotFiles::Lying { disk, ledger_dir, expected } => Manifest::describe(&**disk, ledger_dir)
             .and_then(|manifest| {
                 let source = DirectorySource::new(Arc::clone(disk), ledger_dir);
-                install::install(data_dir, &manifest, *expected, &source, &check_leaf)
+                install::install(data_dir, &manifest, *expected, &source, &check_leaves).map(|()| None)
             }),
         SnapshotFiles::Fetched(fetched) => {
             let taken = fetched.lock().unwrap_or_else(PoisonError::into_inner).take();
-            let fetched = taken.ok_or("the fetched files were installed before")?;
-            fetched.install(data_dir)
+            let FetchedPoint { files, state } = taken.ok_or("the fetched files were installed before")?;
+            files.install(data_dir).map(|()| Some(state))
         }
     };
     installed.map_err(|error| error.to_string())

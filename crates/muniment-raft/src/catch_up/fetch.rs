@@ -1,9 +1,10 @@
 //! Catching up by files, when the leader's log no longer reaches back to what this node has.
 //!
 //! openraft's leader asks us to install its snapshot and carries no bytes. We answer nothing yet, fetch from any members what the
-//! point's files have beyond our own, check it, and let openraft install it when the leader asks again. Fetching never holds up
+//! point's files have beyond our own, check it, and let openraft install it in answer to the leader's next question. Fetching never holds up
 //! votes or heartbeats.
 
+use std::convert::Infallible;
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -16,17 +17,18 @@ use futures::stream::FuturesOrdered;
 use muniment_core::founding::Founding;
 use muniment_core::{NodeId, TreeSize};
 use muniment_ledger::Ledger;
-use muniment_store::StorageError;
-use muniment_store::install::{Fetched, Incoming, IncomingFile, fetched_name};
-use muniment_store::manifest::{DirectorySource, FileSource as _};
+use muniment_store::fsck::LeafCheck;
+use muniment_store::install::{Incoming, IncomingFile, fetched_name};
+use muniment_store::manifest::{DirectorySource, FileSource as _, ManifestFile};
+use muniment_store::{DataDir, StorageError};
 use openraft::AsyncRuntime;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
-use crate::catch_up::offer::{CheckedOffer, Offer};
+use crate::catch_up::offer::{CheckedOffer, Offer, OfferError};
 use crate::catch_up::point_server::range_question;
 use crate::environment::Environment;
 use crate::log::codec::put_block;
-use crate::log::snapshot::{RaftSnapshot, RaftSnapshotMeta, SnapshotData};
+use crate::log::snapshot::{FetchedPoint, RaftSnapshot, RaftSnapshotMeta, SnapshotData};
 use crate::messages::Order;
 use crate::peers::peer_messages::Kind;
 use crate::peers::point_leases::LEASE;
@@ -120,8 +122,8 @@ pub(crate) async fn run<R: Environment>(
         let source = core.peers.iter().copied().cycle().skip_while(|peer| *peer != from).nth(failures);
         let wanted = log_id.index..=log_id.index;
         let state = match fetch_point(&core, &founding, (from, source.unwrap_or(from)), wanted).await {
-            Ok((meta, fetched)) => {
-                CatchUpState::Ready(Box::new(RaftSnapshot { meta, snapshot: SnapshotData::fetched(fetched) }))
+            Ok((meta, point)) => {
+                CatchUpState::Ready(Box::new(RaftSnapshot { meta, snapshot: SnapshotData::fetched(point) }))
             }
             Err(reason) => {
                 failures = (failures + 1) % core.peers.len().max(1);
@@ -140,7 +142,7 @@ pub(crate) async fn fetch_point<R: Environment>(
     founding: &Founding,
     (from, source): (NodeId, NodeId),
     wanted: RangeInclusive<u64>,
-) -> Result<(RaftSnapshotMeta, Fetched), String> {
+) -> Result<(RaftSnapshotMeta, FetchedPoint), String> {
     let held = core.published.view().files.sync_point();
     let question = point_question(held.size, *wanted.start());
     let offer = ask_for_offer(core, from, &question).await?;
@@ -149,64 +151,95 @@ pub(crate) async fn fetch_point<R: Environment>(
         return Err("it offers another point than the one that is needed; trying again".to_owned());
     }
     let (manifest, expected) = (offer.manifest.clone(), (offer.manifest.size(), offer.manifest.root()));
-    let ended = || FetchError::Over.to_string();
-    let begun = core.files.run(move |data| Incoming::begin(data, manifest, expected)).await;
-    let incoming = Arc::new(begun.ok_or_else(ended)?.map_err(|error| error.to_string())?);
-    let mut meter = Meter::begin(core, expected.0, incoming.bytes());
-    for about in incoming.files() {
-        let (incoming, expected) = (Arc::clone(&incoming), about.clone());
-        let begun = core.files.run(move |_| incoming.file(&expected)).await;
-        let file = begun.ok_or_else(ended)?.map_err(|error| error.to_string())?;
-        meter.find(file.fetched_bytes());
-        let fetched =
-            fetch_file(core, Source::Peers(source), &about.name, file, |bytes| meter.take(bytes)).await;
-        fetched.map_err(|error| error.to_string())?;
+    let begun = on_disk(core, move |data| Incoming::begin(data, manifest, expected)).await;
+    let incoming = begun.map_err(|error| error.to_string())?;
+    let taking = std::pin::pin!(take_in(core, founding, source, &offer, incoming));
+    match futures::future::select(taking, std::pin::pin!(keep_lease(core, from, question))).await {
+        Either::Left((Ok(point), _)) => Ok((offer.meta.clone(), point)),
+        Either::Left((Err(error), _)) => Err(refusal(core, error).await),
+        Either::Right((never, _)) => match never {},
     }
-    let (founding, checked) = (founding.clone(), offer.clone());
-    let incoming = Arc::into_inner(incoming).ok_or("a file is still being written")?;
-    let finished = core.files.run(move |_| finish(incoming, &founding, &checked));
-    let fetched = keep_lease(core, from, question, finished).await.ok_or_else(ended)?;
-    let fetched = match fetched {
-        Err(StorageError::Corrupt { path, offset, what }) => {
-            let name = fetched_name(&core.data_dir, &path);
-            suspect(core, &name).await;
-            return Err(format!(
-                "{name} as it was fetched is damaged at byte {offset}: {what}. The members look at theirs, and it is fetched again"
-            ));
-        }
-        fetched => fetched.map_err(|error| error.to_string())?,
-    };
-    Ok((offer.meta, fetched))
 }
 
-/// Waits for something, and asks the peer again and again meanwhile, so that it keeps its point and the log behind it.
-async fn keep_lease<R: Environment, T>(
+/// Why the files of an offer were not taken, in words. Of damaged ones the other members are told.
+async fn refusal<R: Environment>(core: &Core<R>, error: FetchError) -> String {
+    let FetchError::Storage(StorageError::Corrupt { path, offset, what }) = error else {
+        return error.to_string();
+    };
+    let name = fetched_name(&core.data_dir, &path);
+    suspect(core, &name).await;
+    format!(
+        "{name} as it was fetched is damaged at byte {offset}: {what}. The members look at theirs, and it is fetched again"
+    )
+}
+
+/// Fetches the files of an offer that holds, and checks them. The world dump comes first, and is restored while the others arrive.
+async fn take_in<R: Environment>(
     core: &Core<R>,
-    from: NodeId,
-    question: Bytes,
-    work: impl Future<Output = T>,
-) -> T {
-    let mut work = std::pin::pin!(work);
-    loop {
-        let pause = std::pin::pin!(R::Runtime::sleep(LEASE / 4));
-        match futures::future::select(work, pause).await {
-            Either::Left((done, _)) => return done,
-            Either::Right(((), rest)) => work = rest,
+    founding: &Founding,
+    source: NodeId,
+    offer: &CheckedOffer,
+    incoming: Incoming,
+) -> Result<FetchedPoint, FetchError> {
+    let incoming = Arc::new(incoming);
+    let mut meter = Meter::begin(core, offer.manifest.size(), incoming.bytes());
+    let mut fetch = async |files: Vec<ManifestFile>| {
+        for about in files {
+            let (incoming, name) = (Arc::clone(&incoming), about.name.clone());
+            let file = on_disk(core, move |_| incoming.file(&about)).await?;
+            meter.find(file.fetched_bytes());
+            fetch_file(core, Source::Peers(source), &name, file, |bytes| meter.take(bytes)).await?;
         }
+        Ok(())
+    };
+    let dump = offer.manifest.dump_name();
+    let (dump, evidence) = incoming.files().into_iter().partition(|file| Some(&file.name) == dump.as_ref());
+    fetch(dump).await?;
+    let reading = Arc::clone(&incoming);
+    let restored = restore(core, founding, offer, on_disk(core, move |_| reading.world()).await?);
+    fetch(evidence).await?;
+    let restored = restored.await.map_err(|_| FetchError::Over)?;
+    let incoming = Arc::into_inner(incoming).expect("every job that had it has ended");
+    on_disk(core, move |_| {
+        let check = restored.as_ref().map(|state| StateCheck(state.view()));
+        let files = incoming
+            .finish(check.as_ref().map(|check| check as LeafCheck<'_>).map_err(ToString::to_string))?;
+        Ok(FetchedPoint { files, state: restored.expect("files are not taken without their state") })
+    })
+    .await
+}
+
+/// Restores the state of an offer's world dump on a worker of its own, which touches no file.
+fn restore<R: Environment>(
+    core: &Core<R>,
+    founding: &Founding,
+    offer: &CheckedOffer,
+    world: Vec<u8>,
+) -> oneshot::Receiver<Result<Ledger, OfferError>> {
+    let (done, restored) = oneshot::channel();
+    let (founding, offer) = (founding.clone(), offer.clone());
+    // An attempt that failed meanwhile has nobody to tell.
+    let work = async move { drop(done.send(offer.restore(&founding, &world))) };
+    core.environment.spawn_worker("restore", core.lifecycle.clone().guard("restore", work));
+    restored
+}
+
+/// What a job of the files' worker answers.
+async fn on_disk<R: Environment, T: Send + 'static>(
+    core: &Core<R>,
+    job: impl FnOnce(&DataDir) -> Result<T, StorageError> + Send + 'static,
+) -> Result<T, FetchError> {
+    core.files.run(job).await.ok_or(FetchError::Over)?.map_err(FetchError::Storage)
+}
+
+/// Asks a peer for its offer again and again, so that it keeps its point and the log behind it.
+async fn keep_lease<R: Environment>(core: &Core<R>, from: NodeId, question: Bytes) -> Infallible {
+    loop {
+        R::Runtime::sleep(LEASE / 4).await;
         let call = core.transport.call(from, Lane::Bulk, question.clone());
         // One that does not answer is asked again.
-        drop(R::Runtime::timeout(core.timings.peer_call, call).await);
+        drop(R::Runtime::timeout(core.timings.peer_call * 5, call).await);
     }
-}
-
-/// The state that the files restore to, then every byte of them.
-fn finish(incoming: Incoming, founding: &Founding, offer: &CheckedOffer) -> Result<Fetched, StorageError> {
-    let restore = |world: &[u8]| {
-        let state = Ledger::restore(founding, world).map_err(|error| error.to_string())?.view();
-        offer.check_world(founding.suite, &state).map_err(|error| error.to_string())?;
-        Ok(StateCheck(state))
-    };
-    incoming.finish(restore)
 }
 
 /// Has the other members check a file of which damaged bytes came: whose they were is not known.
@@ -275,12 +308,10 @@ pub(crate) async fn fetch_file<R: Environment>(
         // All that is under way shares the line: what came too late came beside too much else.
         at_once = if tries == 1 { (at_once + 1).min(RANGES_IN_FLIGHT_MAX) } else { 1 };
         let length = bytes.len() as u64;
-        let written = core.files.run(move |_| file.write(&bytes).map(|()| file)).await;
-        file = written.ok_or(FetchError::Over)?.map_err(FetchError::Storage)?;
+        file = on_disk(core, move |_| file.write(&bytes).map(|()| file)).await?;
         arrived(length);
     }
-    let finished = core.files.run(move |_| file.finish()).await;
-    finished.ok_or(FetchError::Over)?.map_err(FetchError::Storage)
+    on_disk(core, move |_| file.finish()).await
 }
 
 /// One range, and how many were asked for it: below a point the files are the same on all.

@@ -5,14 +5,15 @@
 //! leaf and point alike. The peer that hands it over is trusted with nothing.
 
 use muniment_core::derived::Derived;
+use muniment_core::founding::Founding;
 use muniment_core::index::root_of_no_runs;
 use muniment_core::leaf::Content;
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_core::receipt::Receipt;
 use muniment_core::tree::TreeAt;
 use muniment_core::trust::TrustFile;
-use muniment_core::{Hash, Kind, Suite, Tree, TreeSize, verify};
-use muniment_ledger::WorldView;
+use muniment_core::{Hash, Kind, Tree, TreeSize, verify};
+use muniment_ledger::{Ledger, RestoreError};
 use muniment_store::StorageError;
 use muniment_store::ledger::EntryPosition;
 use muniment_store::manifest::Manifest;
@@ -57,6 +58,9 @@ pub(crate) enum OfferError {
     /// The manifest.
     #[error("{0}")]
     Manifest(#[from] StorageError),
+    /// The world dump.
+    #[error("{0}")]
+    Dump(#[from] RestoreError),
     /// It does not prove what it claims.
     #[error("{0}")]
     Unproven(String),
@@ -151,22 +155,16 @@ fn read_path(reader: &mut Reader<'_>) -> Result<Vec<Hash>, OfferError> {
 }
 
 impl CheckedOffer {
-    /// Checks the state that the fetched world dump restores to.
-    pub(crate) fn check_world(&self, suite: Suite, world: &WorldView) -> Result<(), OfferError> {
+    /// The state of the fetched world dump, if it is the one that members derived.
+    pub(crate) fn restore(&self, founding: &Founding, dump: &[u8]) -> Result<Ledger, OfferError> {
+        let ledger = Ledger::restore_derived(founding, dump, &self.derived)?;
         let voters: std::collections::BTreeSet<u64> =
             self.meta.last_membership.membership().get_joint_config().iter().flatten().copied().collect();
-        let members = world.members();
-        let holds = [
-            ("the world state", world.digest() == self.derived.world_digest),
-            ("the member list", members.digest(suite) == self.derived.members_digest),
-            ("the rules version", world.head().rules == self.derived.rules),
-            ("the set of Raft voters", members.members.iter().map(|member| member.node_id.0).eq(voters)),
-        ];
-        match holds.into_iter().find(|(_, holds)| !holds) {
-            None => Ok(()),
-            Some((what, _)) => {
-                Err(OfferError::Unproven(format!("{what} is not the one that members derived")))
-            }
+        if !ledger.view().members().members.iter().map(|member| member.node_id.0).eq(voters) {
+            return Err(OfferError::Unproven(
+                "the set of Raft voters is not the one that members derived".to_owned(),
+            ));
         }
+        Ok(ledger)
     }
 }

@@ -108,7 +108,7 @@ impl<R: Environment> Core<R> {
         }
     }
 
-    /// A range of an evidence file or world dump: name, offset u64, length u32.
+    /// A range of an evidence file or world dump: name, offset u64, length u32. Nothing is kept for who asks: it may only be repairing its own.
     pub(crate) async fn file_range(
         &self,
         to: NodeId,
@@ -121,7 +121,6 @@ impl<R: Environment> Core<R> {
             self.points.leases.release(to);
             return Ok(None);
         }
-        self.points.leases.lease(to, self.clock.now_ms());
         // Nothing that is known to be damaged leaves this node. An empty answer says so: the rest of the range can be had.
         if self.has_damage(&name, offset, length) {
             return Ok(Some(Bytes::new()));

@@ -20,6 +20,7 @@ use tokio::sync::mpsc;
 
 use crate::catch_up::fetch::{FetchError, Source, fetch_file, fetch_point};
 use crate::environment::Environment;
+use crate::log::snapshot::FetchedPoint;
 use crate::messages::{Missing, RepairOrder};
 use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
@@ -124,9 +125,9 @@ async fn take_point<R: Environment>(
     for from in &core.peers {
         let fetched = fetch_point(core, founding, (*from, *from), from_entry.0..=u64::MAX).await;
         let installed = match fetched {
-            Ok((_, fetched)) => {
-                let size = fetched.manifest().size();
-                let installed = core.files.run(move |data| fetched.install(data)).await;
+            Ok((_, FetchedPoint { files, .. })) => {
+                let size = files.manifest().size();
+                let installed = core.files.run(move |data| files.install(data)).await;
                 Ok((size, installed.ok_or(RepairError::Over)?))
             }
             Err(reason) => Err(reason),

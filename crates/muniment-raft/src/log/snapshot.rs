@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use muniment_core::{Hash, TreeSize};
+use muniment_ledger::Ledger;
 use muniment_store::StorageError;
 use muniment_store::disk::Disk;
 use muniment_store::install::Fetched;
@@ -33,11 +34,19 @@ pub(crate) enum SnapshotFiles {
         expected: (TreeSize, Hash),
     },
     /// Fetched from members and checked; installed once.
-    Fetched(Arc<Mutex<Option<Fetched>>>),
+    Fetched(Arc<Mutex<Option<FetchedPoint>>>),
+}
+
+/// Another member's derived point, checked and not yet installed.
+#[derive(Debug)]
+pub(crate) struct FetchedPoint {
+    pub(crate) files: Fetched,
+    /// What their world dump was restored to for the check.
+    pub(crate) state: Ledger,
 }
 
 impl SnapshotData {
-    pub(crate) fn fetched(fetched: Fetched) -> Self {
+    pub(crate) fn fetched(fetched: FetchedPoint) -> Self {
         Self(SnapshotFiles::Fetched(Arc::new(Mutex::new(Some(fetched)))))
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use muniment_core::NodeId;
 
-/// How long a point is kept for a peer after its last question. While it checks what it fetched it goes on asking.
+/// How long a point is kept for a peer after it last asked for the offer. It goes on asking while it fetches and checks.
 pub(crate) const LEASE: Duration = Duration::from_secs(60);
 
 /// Until when each peer is taken to be fetching, in milliseconds of the node's life. Cheap to clone.

@@ -108,6 +108,7 @@ pub struct CatchUpProgress {
 #[derive(Clone)]
 pub(crate) struct CatchUp {
     state: Arc<Mutex<CatchUpState>>,
+    changed: Arc<Notify>,
     orders: mpsc::UnboundedSender<Order>,
 }
 
@@ -124,7 +125,7 @@ pub(crate) enum CatchUpState {
 
 impl CatchUp {
     pub(crate) fn new(orders: mpsc::UnboundedSender<Order>) -> Self {
-        Self { state: Arc::new(Mutex::new(CatchUpState::Idle(None))), orders }
+        Self { state: Arc::new(Mutex::new(CatchUpState::Idle(None))), changed: Arc::default(), orders }
     }
 
     /// The fetched and checked snapshot of `log_id`, if it is there; else fetching begins, unless it is under way.
@@ -147,6 +148,18 @@ impl CatchUp {
         None
     }
 
+    /// Waits until nothing is being fetched or checked.
+    pub(crate) async fn fetched(&self) {
+        loop {
+            // Before the look, so that no change after it is missed.
+            let changed = self.changed.notified();
+            if !matches!(*self.lock(), CatchUpState::Fetching(_)) {
+                return;
+            }
+            changed.await;
+        }
+    }
+
     /// What was taken is installed, or never will be.
     pub(crate) fn end(&self) {
         self.set(CatchUpState::Idle(None));
@@ -162,6 +175,7 @@ impl CatchUp {
 
     pub(crate) fn set(&self, state: CatchUpState) {
         *self.lock() = state;
+        self.changed.notify_waiters();
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, CatchUpState> {

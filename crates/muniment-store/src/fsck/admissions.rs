@@ -1,7 +1,5 @@
 //! Admissions: each holds, and its root covers its records.
 
-use std::collections::BTreeMap;
-
 use muniment_core::admission::{Admission, GroupRoots, KeptAdmission};
 use muniment_core::derived::DerivedStatement;
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
@@ -45,13 +43,13 @@ struct Covered {
     /// Root that was signed, and the kept roots of its groups; `None` for a derived statement.
     roots: Option<(Hash, GroupRoots)>,
     /// Record digests by position, as far as known.
-    digests: BTreeMap<u32, Hash>,
+    digests: Vec<Option<Hash>>,
     /// Who signed it, until that is found to be wrong; none for a derived statement.
     signer: Option<[u8; PUBLIC_KEY_LENGTH]>,
+    /// The bureau for which the signer was last found to sign.
+    signs_for: Option<BureauNumber>,
     /// Positions that leaves may still take, ascending.
     free: std::vec::IntoIter<u32>,
-    /// Whether a leaf's record could not be read: then the root can't be told.
-    unknown: bool,
 }
 
 impl<'a> Admissions<'a> {
@@ -88,9 +86,8 @@ impl<'a> Admissions<'a> {
     pub(super) fn fill(&mut self, seat: Seat, digest: Option<Hash>) {
         let covered = self.open.as_mut().and_then(|open| open.covered.as_mut());
         let (Some(covered), Seat::At(_, position)) = (covered, seat) else { return };
-        match digest {
-            Some(digest) => drop(covered.digests.insert(position, digest)),
-            None => covered.unknown = true,
+        if let Some(seated) = covered.digests.get_mut(position as usize) {
+            *seated = digest;
         }
     }
 
@@ -104,7 +101,9 @@ impl<'a> Admissions<'a> {
     ) {
         let Some(Open { place, covered: Some(covered) }) = &mut self.open else { return };
         let Some(signer) = &covered.signer else { return };
-        if let Err(what) = leaf_check.signer(leaf, submitter, signer) {
+        if covered.signs_for.replace(submitter) != Some(submitter)
+            && let Err(what) = leaf_check.signer(leaf, submitter, signer)
+        {
             covered.signer = None;
             let place = *place;
             self.report(place, what, report);
@@ -149,8 +148,10 @@ impl<'a> Admissions<'a> {
             self.report(open.place, "records of it are neither leaves nor named as none".to_owned(), report);
             return;
         }
-        let Some((root, groups)) = covered.roots.filter(|_| !covered.unknown) else { return };
-        let found = GroupRoots::over(self.suite, covered.digests.into_values());
+        // Where a record could not be read, the root can't be told.
+        let digests: Option<Vec<Hash>> = covered.digests.into_iter().collect();
+        let Some(((root, groups), digests)) = covered.roots.zip(digests) else { return };
+        let found = GroupRoots::over(self.suite, digests);
         if found.root(self.suite) != root {
             self.report(open.place, "the signed root does not cover its records".to_owned(), report);
         } else if found != groups {
@@ -192,11 +193,14 @@ impl<'a> Admissions<'a> {
     ) -> Result<Covered, String> {
         admission.verify_signature(self.suite, self.origin).map_err(|error| error.to_string())?;
         let count = u32::try_from(admission.record_count()).map_err(|error| error.to_string())?;
-        let digests: BTreeMap<u32, Hash> = absent.into_iter().collect();
-        let free: Vec<u32> = (0..count).filter(|position| !digests.contains_key(position)).collect();
+        let mut digests = vec![None; count as usize];
+        for (position, digest) in absent {
+            digests[position as usize] = Some(digest);
+        }
+        let free: Vec<u32> = (0..count).filter(|position| digests[*position as usize].is_none()).collect();
         let roots = Some((admission.root, groups));
         let signer = Some(admission.public_key);
-        Ok(Covered { roots, digests, signer, free: free.into_iter(), unknown: false })
+        Ok(Covered { roots, digests, signer, signs_for: None, free: free.into_iter() })
     }
 
     fn derived(&self, statement: &DerivedStatement) -> Result<Covered, String> {
@@ -205,6 +209,6 @@ impl<'a> Admissions<'a> {
             verified.map_err(|error| error.to_string())?;
         }
         let free = vec![0].into_iter();
-        Ok(Covered { roots: None, digests: BTreeMap::new(), signer: None, free, unknown: false })
+        Ok(Covered { roots: None, digests: Vec::new(), signer: None, signs_for: None, free })
     }
 }

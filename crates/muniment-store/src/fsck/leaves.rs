@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use muniment_core::digest::record_digest;
+use muniment_core::leaf::{OpenLeaf, TOGETHER};
 use muniment_core::{Blind, Hash, LeafIndex, RetentionClass, Stub};
-use rayon::iter::{IntoParallelRefIterator as _, ParallelIterator as _};
+use rayon::iter::ParallelIterator as _;
+use rayon::slice::ParallelSlice as _;
 
 use super::admissions::{Admissions, Seat};
 use super::frames::{Frames, Item};
@@ -22,8 +24,8 @@ use crate::ledger::address::{ADDRESS_LENGTH, Address};
 use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::cursor::{Cursor, Cursors, Sequence};
 
-/// Bytes of records that are read before they are held against their stubs together.
-const TOGETHER_BYTES: usize = 16 << 20;
+/// Bytes of records that are read before they are held against their stubs: they are still in a processor's cache then.
+const AHEAD_BYTES: usize = 2 << 20;
 
 /// Checks the leaves of a ledger directory, all of them or those behind a sync point.
 pub(super) struct Leaves<'a> {
@@ -130,7 +132,8 @@ impl<'a> Leaves<'a> {
         let (identity, leaf_check) = (self.identity, self.leaf_check);
         let (mut before, mut leaves) = ((Vec::new(), Vec::new()), self.read_some(report)?);
         while !leaves.is_empty() {
-            let judge = || leaves.par_iter().map(|found| found.judge(identity, leaf_check)).collect();
+            let judge =
+                || leaves.par_chunks(TOGETHER).map(|some| judge(some, identity, leaf_check)).collect();
             let (judged, following) = rayon::join(judge, || {
                 self.settle_all(&before, report)?;
                 self.read_some(report)
@@ -143,21 +146,28 @@ impl<'a> Leaves<'a> {
 
     fn settle_all(
         &mut self,
-        (leaves, judged): &(Vec<Found>, Vec<Judged>),
+        (leaves, judged): &(Vec<Found>, Vec<Vec<Judged>>),
         report: &mut Report,
     ) -> Result<(), StorageError> {
         report.counts.leaves += leaves.len() as u64;
+        let judged = judged.iter().flatten();
         leaves.iter().zip(judged).try_for_each(|(found, judged)| self.settle(found, judged, report))
     }
 
-    /// Reads the next leaves; none at the end.
+    /// Reads the next leaves, and checks their places in the tree; none at the end.
     fn read_some(&mut self, report: &mut Report) -> Result<Vec<Found>, StorageError> {
-        let (mut leaves, mut bytes) = (Vec::new(), 0);
-        while self.next < self.size && bytes < TOGETHER_BYTES {
-            let found = self.read(LeafIndex(self.next), report)?;
-            self.next += 1;
-            bytes += Stub::LENGTH + found.item.as_ref().map_or(0, |item| item.place.length as usize);
-            leaves.push(found);
+        let left = usize::try_from(self.size.saturating_sub(self.next)).unwrap_or(usize::MAX);
+        let (mut leaves, mut bytes) = (Vec::with_capacity(left.min(AHEAD_BYTES / size_of::<Found>())), 0);
+        while self.next < self.size && bytes < AHEAD_BYTES {
+            let stubs = (self.next..self.size).take(TOGETHER).map(|_| self.stubs.next());
+            let stubs = stubs.collect::<Result<Vec<_>, _>>()?;
+            let states = self.tree.leaves(&stubs, |index| self.stubs.place(index), report)?;
+            for (stub, state) in stubs.into_iter().zip(states) {
+                let found = self.read(stub, state, report)?;
+                bytes +=
+                    size_of::<Found>() + found.item.as_ref().map_or(0, |item| item.place.length as usize);
+                leaves.push(found);
+            }
         }
         Ok(leaves)
     }
@@ -178,16 +188,21 @@ impl<'a> Leaves<'a> {
         }
     }
 
-    /// Reads the next leaf, and checks its place in the tree.
-    fn read(&mut self, index: LeafIndex, report: &mut Report) -> Result<Found, StorageError> {
-        let (stub_bytes, row) = (self.stubs.next()?, self.addresses.next()?);
-        let stub_place = self.stubs.place(index.0);
-        let state = self.tree.leaf(&stub_bytes, stub_place, report)?;
+    /// Reads what else lies in the files for the next leaf.
+    fn read(
+        &mut self,
+        stub_bytes: [u8; Stub::LENGTH],
+        state: StubState,
+        report: &mut Report,
+    ) -> Result<Found, StorageError> {
+        let (index, row) = (LeafIndex(self.next), self.addresses.next()?);
+        self.next += 1;
         let stub = match Stub::decode(&stub_bytes) {
             _ if state == StubState::Damaged => None,
             Ok(stub) => Some(stub),
             Err(error) => {
-                report.find(stub_place.0.relative(), stub_place.1, Stub::LENGTH as u64, error.to_string());
+                let (file, offset) = self.stubs.place(index.0);
+                report.find(file.relative(), offset, Stub::LENGTH as u64, error.to_string());
                 None
             }
         };
@@ -264,16 +279,29 @@ impl<'a> Leaves<'a> {
 }
 
 impl Found {
-    /// Holds the record against its stub.
-    fn judge(&self, identity: &Identity, leaf_check: LeafCheck<'_>) -> Judged {
-        let content = self.item.as_ref().and_then(|item| item.content.as_ref());
-        let Some((kind, payload)) = content else { return Judged::default() };
-        let Some((blind, record)) = payload.split_first_chunk().filter(|_| *kind == FrameKind::Record) else {
-            return Judged { digest: None, wrong: Some("no record lies here".to_owned()) };
+    /// The blind and the record in its frame, if that holds and is a record's.
+    fn record(&self) -> Option<(Blind, &[u8])> {
+        let (kind, payload) = self.item.as_ref()?.content.as_ref()?;
+        let (blind, record) = payload.split_first_chunk().filter(|_| *kind == FrameKind::Record)?;
+        Some((Blind(*blind), record))
+    }
+}
+
+/// Holds records against their stubs.
+fn judge(leaves: &[Found], identity: &Identity, leaf_check: LeafCheck<'_>) -> Vec<Judged> {
+    let records: Vec<_> = leaves.iter().map(Found::record).collect();
+    let whole = leaves.iter().zip(&records).filter_map(|(found, record)| {
+        let (blind, record) = record.as_ref().filter(|_| found.stub.is_some())?;
+        Some(OpenLeaf { stub: &found.stub_bytes, blind, record })
+    });
+    let mut checked = leaf_check.records(identity, &whole.collect::<Vec<_>>()).into_iter();
+    let judged = leaves.iter().zip(&records).map(|(found, record)| {
+        let Some((blind, record)) = record else {
+            let holds = found.item.as_ref().is_some_and(|item| item.content.is_some());
+            return Judged { digest: None, wrong: holds.then(|| "no record lies here".to_owned()) };
         };
-        let blind = Blind(*blind);
-        let digest = || Some(record_digest(identity.suite, &blind, record));
-        match self.stub.map(|_| leaf_check.record(identity, &self.stub_bytes, &blind, record)) {
+        let digest = || Some(record_digest(identity.suite, blind, record));
+        match found.stub.map(|_| checked.next().expect("each leaf that is asked about is answered")) {
             None => Judged { digest: digest(), wrong: None },
             Some(Ok(digest)) => Judged { digest: Some(digest), wrong: None },
             Some(Err(what)) => {
@@ -281,7 +309,8 @@ impl Found {
                 Judged { digest: digest(), wrong: Some(wrong) }
             }
         }
-    }
+    });
+    judged.collect()
 }
 
 impl Records<'_> {

@@ -19,6 +19,6 @@ pub use crate::ledger::damage::Finding;
 pub use check::fsck;
 pub(crate) use check::{check_beyond, check_ledger, notes_of};
 pub(crate) use copies::{CopyCheck, counterpart};
-pub use leaf_check::{CheckLeaf, LeafCheck, check_leaf};
+pub use leaf_check::{CheckLeaf, LeafCheck, check_leaves};
 pub use report::{Counts, Report};
 pub use single::{check_file, newest_files, synced_files};

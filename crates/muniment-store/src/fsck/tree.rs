@@ -59,34 +59,30 @@ impl<'a> TreeCheck<'a> {
         Ok(Self { suite, size, root: point.root, frontier, levels })
     }
 
-    /// Takes in the next leaf and reports what does not agree, in the stub's file or the tree's.
-    pub(super) fn leaf(
+    /// Takes in the next leaves and reports what does not agree, in the tree's files or in those of the stubs, whose places `place` tells.
+    pub(super) fn leaves(
         &mut self,
-        stub: &[u8; 64],
-        stub_place: (LedgerFile, u64),
+        stubs: &[[u8; 64]],
+        place: impl Fn(u64) -> (LedgerFile, u64),
         report: &mut Report,
-    ) -> Result<StubState, StorageError> {
-        let index = self.frontier.size().0;
-        let (computed, stored) = (self.suite.leaf(Tree::Ledger, stub), Hash(self.levels[0].next()?));
-        let (hash, state) = if computed == stored {
-            (computed, StubState::Sound)
-        } else {
-            self.settle(index, computed, stored, stub_place, report)?
-        };
-        let mut completed = Vec::with_capacity(2);
-        self.frontier.push(hash, |level, row, hash| completed.push((level, row, hash)));
-        for (level, row, hash) in completed {
-            report.counts.nodes += 1;
-            if level == 0 {
-                continue;
-            }
-            let rows = &mut self.levels[usize::from(level)];
-            if rows.next()? != hash.0 {
-                let (file, offset) = rows.place(row);
-                report.find(file.relative(), offset, 32, "the hash is not the one of its two children");
+    ) -> Result<Vec<StubState>, StorageError> {
+        let mut hashes = self.suite.leaves(Tree::Ledger, stubs);
+        let mut states = vec![StubState::Sound; stubs.len()];
+        for (position, index) in (0..stubs.len()).zip(self.frontier.size().0..) {
+            let (computed, stored) = (hashes[position], Hash(self.levels[0].next()?));
+            if computed != stored {
+                (hashes[position], states[position]) =
+                    self.settle(&hashes[..position], computed, stored, place(index), report)?;
             }
         }
-        Ok(state)
+        let mut compared = Ok(());
+        self.frontier.extend(hashes, |level, first, hashes| {
+            report.counts.nodes += hashes.len() as u64;
+            if level > 0 && compared.is_ok() {
+                compared = compare(&mut self.levels[usize::from(level)], first, hashes, report);
+            }
+        });
+        compared.map(|()| states)
     }
 
     /// The root must be the one of the sync point.
@@ -98,18 +94,19 @@ impl<'a> TreeCheck<'a> {
         }
     }
 
-    /// Stub and leaf hash differ: the parent's hash, or the root for a leaf without sibling, says which is damaged.
+    /// Stub and leaf hash differ: the parent's hash, or the root for a leaf without sibling, says which is damaged. `before`
+    /// are the leaves between the frontier and this one.
     fn settle(
         &self,
-        index: u64,
+        before: &[Hash],
         computed: Hash,
         stored: Hash,
         (stub_file, stub_offset): (LedgerFile, u64),
         report: &mut Report,
     ) -> Result<(Hash, StubState), StorageError> {
-        let stub_is_right = self.leads_on(index, computed)?;
-        let stored_is_right = self.leads_on(index, stored)?;
-        let (file, offset) = self.levels[0].place(index);
+        let stub_is_right = self.leads_on(before, computed)?;
+        let stored_is_right = self.leads_on(before, stored)?;
+        let (file, offset) = self.levels[0].place(self.frontier.size().0 + before.len() as u64);
         if !stored_is_right {
             report.find(file.relative(), offset, 32, "the leaf hash is not the one of its stub");
         }
@@ -120,11 +117,12 @@ impl<'a> TreeCheck<'a> {
     }
 
     /// Whether a leaf hash leads to what is stored above it.
-    fn leads_on(&self, index: u64, hash: Hash) -> Result<bool, StorageError> {
+    fn leads_on(&self, before: &[Hash], hash: Hash) -> Result<bool, StorageError> {
+        let index = self.frontier.size().0 + before.len() as u64;
         let sibling = index ^ 1;
         if sibling >= self.size {
             let mut frontier = self.frontier.clone();
-            frontier.push(hash, |_, _, _| ());
+            frontier.extend([before, &[hash]].concat(), |_, _, _| ());
             return Ok(frontier.root() == self.root);
         }
         let sibling = Hash(self.levels[0].at(sibling)?);
@@ -132,4 +130,20 @@ impl<'a> TreeCheck<'a> {
         let parent = self.levels[1].at(index >> 1)?;
         Ok(self.suite.node(Tree::Ledger, &left, &right).0 == parent)
     }
+}
+
+/// Holds inner nodes, from row `first` on, against the next ones that are stored.
+fn compare(
+    stored: &mut Rows<'_, 32>,
+    first: u64,
+    nodes: &[Hash],
+    report: &mut Report,
+) -> Result<(), StorageError> {
+    for (row, node) in (first..).zip(nodes) {
+        if stored.next()? != node.0 {
+            let (file, offset) = stored.place(row);
+            report.find(file.relative(), offset, 32, "the hash is not the one of its two children");
+        }
+    }
+    Ok(())
 }

@@ -11,7 +11,7 @@ use muniment_store::fsck::{Finding, Report, fsck};
 use muniment_store::raft_log::{self, Frame, Options};
 use muniment_store::{DataDir, FileDisk, OpenError, ledger};
 
-use crate::support::{append, batch, check_all, check_leaf, identity, purged, sync_point};
+use crate::support::{append, batch, check_all, check_leaves, identity, purged, sync_point};
 
 const SUITE: Suite = Suite::Blake3;
 
@@ -21,7 +21,7 @@ fn check(dir: &Path) -> Report {
 
 fn try_check(dir: &Path) -> Result<Report, OpenError> {
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
-    fsck(&disk, dir, &check_leaf)
+    fsck(&disk, dir, &check_leaves)
 }
 
 /// A data directory with 24 batches, the last of them beyond the sync point if `unsynced`.

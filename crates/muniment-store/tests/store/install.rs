@@ -6,13 +6,14 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-use muniment_core::{Blind, BureauNumber, Hash, LeafIndex, NodeId, Suite, TreeSize};
+use muniment_core::leaf::OpenLeaf;
+use muniment_core::{BureauNumber, Hash, LeafIndex, NodeId, Suite, TreeSize};
 use muniment_store::fsck::CheckLeaf;
 use muniment_store::install::install;
 use muniment_store::manifest::{DirectorySource, FileSource, Manifest};
 use muniment_store::{DataDir, FileDisk, Identity, StorageError, ledger};
 
-use crate::support::{append, batch, check_leaf, identity, signer, sync_point, world_after};
+use crate::support::{append, batch, check_leaves, identity, signer, sync_point, world_after};
 
 const SUITE: Suite = Suite::Blake3;
 
@@ -69,7 +70,7 @@ fn what_a_peer_has_beyond_is_installed_and_the_own_checkpoints_stay() {
     let own = |name: &str| fs::metadata(our_node.ledger_dir().join(name)).map_or(0, |about| about.len());
     let held: BTreeMap<String, u64> =
         manifest.files().into_iter().map(|file| (file.name.clone(), own(&file.name))).collect();
-    install(&our_node, &manifest, head, &source, &check_leaf).unwrap();
+    install(&our_node, &manifest, head, &source, &check_leaves).unwrap();
     let asked = source.asked.into_inner();
     assert!(asked.iter().any(|(_, offset)| *offset > 0), "{asked:?}");
     assert!(
@@ -91,11 +92,11 @@ fn no_damaged_file_and_no_other_root_is_installed() {
     let manifest = Manifest::describe(&FileDisk, &their_node.ledger_dir()).unwrap();
     for file in manifest.files() {
         let damaging = Damaging::new(&their_node, &file.name);
-        let error = install(&our_node, &manifest, head, &damaging, &check_leaf).unwrap_err();
+        let error = install(&our_node, &manifest, head, &damaging, &check_leaves).unwrap_err();
         assert!(error.to_string().contains(&file.name), "{}: {error}", file.name);
     }
     let source = DirectorySource::new(their_node.disk(), &their_node.ledger_dir());
-    let error = install(&our_node, &manifest, (head.0, Hash([0; 32])), &source, &check_leaf).unwrap_err();
+    let error = install(&our_node, &manifest, (head.0, Hash([0; 32])), &source, &check_leaves).unwrap_err();
     assert!(matches!(error, StorageError::Refused { .. }), "{error}");
     let opened = ledger::open(our_node.disk(), &our_node.ledger_dir(), our_node.identity()).unwrap();
     assert_eq!(opened.view.tree_head(), before, "the own files are untouched");
@@ -133,24 +134,18 @@ fn a_sync_point_that_would_make_the_writer_go_on_elsewhere_is_refused() {
         let digest = blake3::hash(&lying[..content]);
         lying[content..].copy_from_slice(digest.as_bytes());
         let manifest = Manifest::decode(&lying).unwrap();
-        let error = install(&our_node, &manifest, head, &source, &check_leaf).unwrap_err();
+        let error = install(&our_node, &manifest, head, &source, &check_leaves).unwrap_err();
         assert!(error.to_string().contains(&format!("end of segment sequence {end}")), "{end}: {error}");
     }
-    install(&our_node, &manifest, head, &source, &check_leaf).unwrap();
+    install(&our_node, &manifest, head, &source, &check_leaves).unwrap();
 }
 
 /// Knows whose key is whose.
 struct SignedBy([u8; 32]);
 
 impl CheckLeaf for SignedBy {
-    fn record(
-        &self,
-        identity: &Identity,
-        stub: &[u8; 64],
-        blind: &Blind,
-        record: &[u8],
-    ) -> Result<Hash, String> {
-        check_leaf(identity, stub, blind, record)
+    fn records(&self, identity: &Identity, leaves: &[OpenLeaf<'_>]) -> Vec<Result<Hash, String>> {
+        check_leaves(identity, leaves)
     }
 
     fn signer(&self, leaf: LeafIndex, _: BureauNumber, public_key: &[u8; 32]) -> Result<(), String> {

@@ -14,7 +14,7 @@ use muniment_store::{DataDir, FileDisk, Identity, StorageError, ledger};
 use tempfile::TempDir;
 
 use crate::faulty::FaultyDisk;
-use crate::support::{Batch, append, batch, check_all, check_leaf, identity, sync_point};
+use crate::support::{Batch, append, batch, check_all, check_leaves, identity, sync_point};
 
 const SUITE: Suite = Suite::Blake3;
 
@@ -85,7 +85,7 @@ impl Pair {
     fn repair(&self, damage: impl Fn(&mut Vec<u8>)) -> Result<Option<PathBuf>, StorageError> {
         let mut repair = Repair::begin(&self.node)?;
         for _ in 0..5 {
-            let findings = match repair.check(&check_leaf)? {
+            let findings = match repair.check(&check_leaves)? {
                 Checked::Sound(sound) => {
                     let (size, root) = sound.tree_head();
                     if sound.root_at(size)? != root {
@@ -130,7 +130,7 @@ impl Pair {
                 copy.write(&bytes[usize::try_from(copy.offset()).unwrap()..])?;
                 copy.finish()?;
             }
-            match repair.check_copies(&known, &check_leaf)? {
+            match repair.check_copies(&known, &check_leaves)? {
                 Checked::Sound(sound) => return Ok(Some(sound)),
                 Checked::Damaged(damaged, findings) => {
                     repair = damaged;
@@ -459,6 +459,31 @@ fn a_crash_at_any_point_of_a_repair_leaves_files_that_the_next_start_repairs() {
     assert!(changes > 20, "{changes} changes are fewer than a repair makes");
 }
 
+/// A member was killed when its last copy was in place. Nothing was damaged any more, so no repair came that would have removed the other copies.
+#[test]
+fn a_crash_at_the_end_of_a_repair_leaves_no_copies_behind() {
+    for changes in 0.. {
+        let pair = pair();
+        flip(&pair.path("stubs/0000"), 70);
+        let disk = FaultyDisk::default();
+        disk.set_available(u64::MAX);
+        let node = pair.node.through(Arc::new(disk.clone()));
+        let sound =
+            pair.mend_known(&node, pair.found_at_start(), |_, _| ()).unwrap().expect("the copies hold");
+        disk.stop_after(changes);
+        let is_done = sound.put_in_place().is_ok();
+        let (is_repaired, identity) = (pair.found_at_start().is_empty(), node.identity().clone());
+        drop((node, pair.node));
+        DataDir::open(Arc::new(FileDisk), pair.ours.path(), &identity).unwrap();
+        let names = fs::read_dir(pair.ours.path()).unwrap().map(|entry| entry.unwrap().file_name());
+        let left: Vec<_> = names.filter(|name| name.to_str().unwrap().starts_with("ledger.")).collect();
+        assert!(!is_repaired || left.is_empty(), "{left:?} after {changes} changes");
+        if is_done {
+            return assert!(is_repaired && changes > 3, "{changes} changes are fewer than it takes");
+        }
+    }
+}
+
 #[test]
 fn the_check_of_the_newest_files_alone_finds_a_byte_of_any_of_them() {
     let pair = pair();
@@ -522,7 +547,7 @@ fn read_for_repair(dir: &Path, disk: &FaultyDisk) -> BTreeMap<String, u64> {
         copy.write(&whole).unwrap();
         copy.finish().unwrap();
     }
-    let checked = repair.check_copies(&known, &check_leaf).unwrap();
+    let checked = repair.check_copies(&known, &check_leaves).unwrap();
     let Checked::Sound(sound) = checked else { panic!("{checked:?}") };
     sound.put_in_place().unwrap().expect("it was replaced");
     assert_eq!(fs::read(&path).unwrap(), whole);

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use muniment_core::admission::{Admission, GroupRoots, KeptAdmission, Submission};
 use muniment_core::digest::{Salt, content_digest, record_digest, terms_digest};
 use muniment_core::keys::SigningKey;
+use muniment_core::leaf::OpenLeaf;
 use muniment_core::{
     Blind, BureauNumber, Hash, LedgerId, LogIndex, NodeId, RaftTerm, RequestId, RetentionClass, RulesVersion,
     Stub, Suite, UnixMillis, Verdict,
@@ -30,7 +31,7 @@ pub(crate) fn check_all(dir: &Path) -> Report {
         log.write_group(&[frame]).unwrap();
         log.sync().unwrap();
     }
-    fsck(&disk, dir, &check_leaf).unwrap()
+    fsck(&disk, dir, &check_leaves).unwrap()
 }
 
 /// Says that the log once held entries up to this one.
@@ -189,14 +190,12 @@ pub(crate) fn open(dir: &Path, suite: Suite) -> OpenLedger {
 }
 
 /// Stands for the check of real records, which the store does not look into.
-pub(crate) fn check_leaf(
-    identity: &Identity,
-    stub: &[u8; 64],
-    blind: &Blind,
-    record: &[u8],
-) -> Result<Hash, String> {
+pub(crate) fn check_leaves(identity: &Identity, leaves: &[OpenLeaf<'_>]) -> Vec<Result<Hash, String>> {
     let suite = identity.suite;
-    let digest = record_digest(suite, blind, record);
-    let content = content_digest(suite, &digest, &terms_of(suite, record));
-    if content.0 == stub[32..] { Ok(digest) } else { Err("content".to_owned()) }
+    let check = |&OpenLeaf { stub, blind, record }: &OpenLeaf<'_>| {
+        let digest = record_digest(suite, blind, record);
+        let content = content_digest(suite, &digest, &terms_of(suite, record));
+        if content.0 == stub[32..] { Ok(digest) } else { Err("content".to_owned()) }
+    };
+    leaves.iter().map(check).collect()
 }

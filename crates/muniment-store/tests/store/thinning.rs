@@ -15,7 +15,9 @@ use muniment_store::manifest::{DirectorySource, Manifest};
 use muniment_store::repair::{Checked, Repair};
 use muniment_store::{DataDir, FileDisk, ledger};
 
-use crate::support::{ORIGIN, append, batch, check_all, check_leaf, identity, meta, sync_point, world_after};
+use crate::support::{
+    ORIGIN, append, batch, check_all, check_leaves, identity, meta, sync_point, world_after,
+};
 
 const SUITE: Suite = Suite::Blake3;
 const AGES: CheckpointAges = CheckpointAges { all_s: 60, minute_s: 10, minutes_s: 600, hour_s: 100 };
@@ -315,7 +317,7 @@ fn notes_that_were_thinned_stay_over_an_installation_of_a_peers_files() {
     let head = opened.view.tree_head();
     let manifest = Manifest::describe(&FileDisk, &their_node.ledger_dir()).unwrap();
     let source = DirectorySource::new(their_node.disk(), &their_node.ledger_dir());
-    install(&our_node, &manifest, head, &source, &check_leaf).unwrap();
+    install(&our_node, &manifest, head, &source, &check_leaves).unwrap();
     let opened = open(&our_node);
     assert_eq!(opened.view.tree_head(), head);
     assert_eq!(sizes(&opened), kept);
@@ -325,7 +327,7 @@ fn notes_that_were_thinned_stay_over_an_installation_of_a_peers_files() {
     assert!(Tier::ALL.into_iter().all(|tier| {
         named.iter().any(|file| matches!(file, LedgerFile::Checkpoints(of, _) if *of == tier))
     }));
-    let Checked::Sound(sound) = Repair::begin(&our_node).unwrap().check(&check_leaf).unwrap() else {
+    let Checked::Sound(sound) = Repair::begin(&our_node).unwrap().check(&check_leaves).unwrap() else {
         panic!("nothing is damaged")
     };
     assert_eq!(sound.newest_note().unwrap(), Some((TreeSize(700), note_of(700))));

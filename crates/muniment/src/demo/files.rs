@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, bail};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
-use muniment_store::fsck::{check_leaf, fsck};
+use muniment_store::fsck::{check_leaves, fsck};
 
 use super::compare::compare;
 use super::stage::Stage;
@@ -32,7 +32,7 @@ fn check_each(stage: &mut Stage) -> anyhow::Result<usize> {
     for member in 0..stage.processes.len() {
         let data_dir = stage.processes.data_dir(member);
         let report =
-            fsck(&disk, &data_dir, &check_leaf).with_context(|| format!("check {}", data_dir.display()))?;
+            fsck(&disk, &data_dir, &check_leaves).with_context(|| format!("check {}", data_dir.display()))?;
         for finding in &report.findings {
             let file = data_dir.join(&finding.file);
             console::note(format_args!("{}: offset {}: {}", file.display(), finding.offset, finding.what))?;

@@ -54,7 +54,7 @@ impl Step {
             Self::PutsInPlace
         } else if data.join("ledger.incoming").exists() {
             Self::Fetches
-        } else if data.join("ledger.repair").exists() {
+        } else if data.join("ledger.repair").exists() || data.join("ledger.placing").exists() {
             Self::Repairs
         } else {
             Self::Opens
@@ -83,7 +83,7 @@ impl Bulk {
         let others = || (0..3).filter(|member| *member != absent);
         let before: Vec<BTreeSet<_>> = others().map(|member| segments(&ledger.data_dir(member))).collect();
         let client = ledger.client((absent + 1) % 3);
-        // Each keeps its log for a minute after the last question of a member that fetched, or repaired itself, and was killed since.
+        // Each keeps its log for a minute after the last question of a member that fetched, and was killed since.
         let deadline = Instant::now() + 3 * PATIENCE;
         while others().zip(&before).any(|(member, old)| !old.is_disjoint(&segments(&ledger.data_dir(member))))
         {
