@@ -2,8 +2,9 @@
 
 use std::collections::VecDeque;
 
-use futures::Stream;
+use futures::future::RemoteHandle;
 use futures::stream::try_unfold;
+use futures::{FutureExt as _, Stream};
 use muniment_core::LeafIndex;
 use muniment_core::checkpoint::CheckpointBody;
 use muniment_proto::header::Freshness;
@@ -35,11 +36,16 @@ pub struct ListOptions {
     pub page_size: Option<u32>,
 }
 
+/// A page as a member answered it.
+type Page = Result<Answered<v1::ListRecordsResponse>, Error>;
+
 /// Where a list is.
 struct Pages {
     client: Client,
     request: v1::ListRecordsRequest,
     page: VecDeque<LedgerRecord>,
+    /// The page behind it, if that was asked for already. Dropping it ends the call.
+    ahead: Option<RemoteHandle<Page>>,
     /// The first leaf that may come next.
     next: LeafIndex,
     /// Size that all pages reflect.
@@ -49,7 +55,8 @@ struct Pages {
 
 impl Client {
     /// Records, ascending by leaf, each checked against its stub, and proven under a checkpoint where one covers it; all pages
-    /// reflect one tree size. Nothing is asked for before the first is wanted. An error ends it.
+    /// reflect one tree size. Nothing is asked for before the first is wanted; from the second page on, the next one is asked for
+    /// ahead. An error ends it.
     ///
     /// Without a filter the list is complete: it has every leaf of its range up to that size, which is at least that of the last
     /// checkpoint that this client verified before (with [`Freshness::StaleOk`] the size is the member's word). With a filter each
@@ -74,6 +81,7 @@ impl Client {
             client: self.clone(),
             request,
             page: VecDeque::new(),
+            ahead: None,
             next: options.from,
             pinned: None,
             is_last: false,
@@ -96,11 +104,19 @@ impl Pages {
     /// Gets the next page and checks it.
     async fn turn(&mut self) -> Result<(), Error> {
         let known = if self.pinned.is_none() { self.client.pinned()? } else { None };
-        let answered =
-            self.client.call(CALL, Purpose::Read, self.request.clone(), |mut ledger, request| async move {
-                ledger.list_records(request).await
-            });
-        let Answered { answer, member } = answered.await?;
+        let Answered { answer, member } = match self.ahead.take() {
+            Some(asked) => asked.await?,
+            None => self.ask().await?,
+        };
+        let is_first = self.pinned.is_none();
+        self.is_last = answer.next_page_token.is_empty();
+        self.request.page_token = answer.next_page_token;
+        if !self.is_last && !is_first {
+            // Who wants a second page wants more, most likely: the member reads the next one while this one is checked.
+            let (asking, asked) = self.ask().remote_handle();
+            tokio::spawn(asking);
+            self.ahead = Some(asked);
+        }
         let endpoint = &member.address;
         self.client.header(CALL, endpoint, answer.header)?;
         if *self.pinned.get_or_insert(answer.pinned_size) != answer.pinned_size {
@@ -111,7 +127,7 @@ impl Pages {
             check_size(&self.request, &known.body, answer.pinned_size)
                 .map_err(|fault| refuted(CALL, endpoint, fault))?;
         }
-        let mut records = Vec::with_capacity(answer.records.len());
+        let mut page = Vec::with_capacity(answer.records.len());
         for stored in answer.records {
             let stored = StoredRecord::try_from(stored).map_err(|fault| broken(CALL, endpoint, fault))?;
             let found = stored.leaf;
@@ -121,18 +137,29 @@ impl Pages {
                 return Err(refuted(CALL, endpoint, fault));
             }
             self.next = LeafIndex(found.0.saturating_add(1));
-            let record = self.client.verifier().record(stored);
-            records.push(record.map_err(|fault| refuted(CALL, endpoint, fault))?);
+            page.push(stored);
         }
-        self.is_last = answer.next_page_token.is_empty();
+        let mut records =
+            self.client.verifier().records(page).map_err(|fault| refuted(CALL, endpoint, fault))?;
         if self.is_last {
             check_end(&self.request, self.next, answer.pinned_size)
                 .map_err(|fault| refuted(CALL, endpoint, fault))?;
         }
         self.client.prove_page(CALL, endpoint, &mut records, answer.proof).await?;
-        self.page.extend(records);
-        self.request.page_token = answer.next_page_token;
+        self.page = records.into();
         Ok(())
+    }
+
+    /// Asks for the page that the request names.
+    fn ask(&self) -> impl Future<Output = Page> + Send + use<> {
+        let (client, request) = (self.client.clone(), self.request.clone());
+        async move {
+            client
+                .call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+                    ledger.list_records(request).await
+                })
+                .await
+        }
     }
 }
 

@@ -73,8 +73,7 @@ impl Client {
         if record.submitter == 0 {
             record.submitter = self.bureau().map_or(0, |bureau| bureau.0);
         }
-        record::check(&record, Some(&self.trust().ledger_id))?;
-        let bytes = Bytes::from(record::encode(&record)?);
+        let bytes = Bytes::from(record::encode_for(&record, Some(&self.trust().ledger_id))?);
         let digest = record_digest(self.trust().suite, &blind, &bytes);
         Ok((NewRecord { blind, bytes }, digest))
     }

@@ -1,7 +1,9 @@
 //! What is checked, against the trust file: checkpoints, receipts, records, paths.
 
+use std::convert::identity;
+
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
-use muniment_core::leaf::{LeafError, LeafProof};
+use muniment_core::leaf::{CheckedLeaf, Content, LeafError, LeafProof, OpenLeaf, TOGETHER, check_each};
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::tree::{ProofError, TreeAt};
 use muniment_core::trust::TrustFile;
@@ -67,15 +69,34 @@ impl Verifier {
         let StoredRecord { leaf, stub, content } = stored;
         let proof = LeafProof { index: leaf, stub: stub.encode(), content, path: Vec::new() };
         let checked = proof.check(self.trust().suite, &self.trust().ledger_id);
-        let checked = checked.map_err(|error: LeafError| EvidenceError::Record { leaf, error })?;
-        Ok(LedgerRecord {
-            leaf,
-            stub,
-            record_digest: checked.record_digest,
-            content: proof.content,
-            record: checked.record,
-            included_in: None,
-        })
+        ledger_record(leaf, proof.content, checked)
+    }
+
+    /// The same of each record of a page, which is faster than one by one.
+    pub(crate) fn records(&self, page: Vec<StoredRecord>) -> Result<Vec<LedgerRecord>, EvidenceError> {
+        let mut records = Vec::with_capacity(page.len());
+        let mut page = page.into_iter();
+        while page.len() > 0 {
+            let some = &page.as_slice()[..page.len().min(TOGETHER)];
+            let stubs: Vec<_> = some.iter().map(|stored| stored.stub.encode()).collect();
+            let open = some.iter().zip(&stubs).filter_map(|(stored, stub)| match &stored.content {
+                Content::Open { blind, record } => Some(OpenLeaf { stub, blind, record }),
+                Content::Withheld { .. } => None,
+            });
+            let open: Vec<OpenLeaf<'_>> = open.collect();
+            let mut checked =
+                check_each(self.trust().suite, &self.trust().ledger_id, &open, identity).into_iter();
+            for stored in page.by_ref().take(stubs.len()) {
+                records.push(match stored.content {
+                    Content::Withheld { .. } => self.record(stored)?,
+                    Content::Open { .. } => {
+                        let checked = checked.next().expect("each open leaf is answered");
+                        ledger_record(stored.leaf, stored.content, checked)?
+                    }
+                });
+            }
+        }
+        Ok(records)
     }
 
     /// Verifies that several leaves, ascending, are in the tree of a verified checkpoint.
@@ -86,8 +107,9 @@ impl Verifier {
         checkpoint: &CheckpointBody,
     ) -> Result<(), EvidenceError> {
         let suite = self.trust().suite;
-        let leaves: Vec<(LeafIndex, Hash)> =
-            records.iter().map(|record| (record.leaf, record.stub.leaf_hash(suite))).collect();
+        let stubs: Vec<_> = records.iter().map(|record| record.stub.encode()).collect();
+        let leaves = records.iter().map(|record| record.leaf).zip(suite.leaves(Tree::Ledger, &stubs));
+        let leaves: Vec<(LeafIndex, Hash)> = leaves.collect();
         let tree = TreeAt { suite, tree: Tree::Ledger, size: checkpoint.size };
         let leaf = leaves.first().map_or(LeafIndex(0), |(leaf, _)| *leaf);
         let verified = tree.verify_multiproof(&leaves, hashes, checkpoint.root);
@@ -120,6 +142,17 @@ impl Verifier {
     }
 }
 
+/// A leaf as its check found it; nothing says yet that it is in the tree.
+fn ledger_record(
+    leaf: LeafIndex,
+    content: Content,
+    checked: Result<CheckedLeaf, LeafError>,
+) -> Result<LedgerRecord, EvidenceError> {
+    let CheckedLeaf { stub, record, record_digest, .. } =
+        checked.map_err(|error| EvidenceError::Record { leaf, error })?;
+    Ok(LedgerRecord { leaf, stub, record_digest, content, record, included_in: None })
+}
+
 /// Two checkpoints of one size that are not the same.
 pub(crate) fn forked(pinned: &CheckpointBody, offered: &CheckpointBody, why: String) -> EvidenceError {
     EvidenceError::Forked { pinned: Summary::from(pinned), offered: Summary::from(offered), why }
@@ -136,7 +169,7 @@ pub(crate) fn rolled_back(pinned: &CheckpointBody, found: Option<u64>) -> Eviden
 mod tests {
     use harness::ledger::{access, founding};
     use muniment_core::digest::content_digest;
-    use muniment_core::leaf::{Content, leaf_terms_digest};
+    use muniment_core::leaf::leaf_terms_digest;
     use muniment_core::tree::MemoryTree;
     use muniment_core::{
         Blind, BureauNumber, LedgerId, RetentionClass, RulesVersion, Suite, UnixMillis, Verdict, digest,
@@ -169,6 +202,32 @@ mod tests {
         let content = content_digest(SUITE, &digest::record_digest(SUITE, &blind, &record), &terms);
         let stub = Stub { content, ..stub };
         StoredRecord { leaf: LeafIndex(leaf), stub, content: Content::Open { blind, record } }
+    }
+
+    #[test]
+    fn each_record_of_a_page_is_held_against_its_own_stub_also_between_withheld_ones() {
+        let founding = founding(SUITE, 1);
+        let (verifier, ledger_id) = (Verifier::new(TrustFile::of_founding(&founding)), founding.ledger_id());
+        let page = (0..300).map(|leaf| {
+            let StoredRecord { leaf, stub, content } = stored(&ledger_id, leaf, leaf);
+            let mut proof = LeafProof { index: leaf, stub: stub.encode(), content, path: Vec::new() };
+            if leaf.0 % 3 == 1 {
+                proof.withhold(&proof.check(SUITE, &ledger_id).expect("it fits its stub"));
+            }
+            StoredRecord { leaf, stub, content: proof.content }
+        });
+        let page: Vec<StoredRecord> = page.collect();
+        let one_by_one = page.iter().map(|stored| verifier.record(stored.clone()).expect("it fits its stub"));
+        assert_eq!(verifier.records(page.clone()).expect("all fit"), one_by_one.collect::<Vec<_>>());
+        for changed in [0, 1, 127, 128, 129, 299] {
+            let mut page = page.clone();
+            page[changed].content = page[(changed + 3) % 300].content.clone();
+            let error = verifier.records(page).expect_err("it has another one's content");
+            assert!(
+                matches!(error, EvidenceError::Record { leaf, .. } if leaf.0 == changed as u64),
+                "{error}"
+            );
+        }
     }
 
     /// A member can answer a record that fits its own stub, as good as any. It is not the one that was signed for.

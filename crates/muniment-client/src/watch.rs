@@ -178,7 +178,7 @@ impl Watch {
     async fn take(&mut self, member: &Member, message: v1::WatchRecordsResponse) -> Result<(), Error> {
         let endpoint = &member.address;
         self.client.header(CALL, endpoint, message.header)?;
-        let mut records = Vec::with_capacity(message.records.len());
+        let mut page = Vec::with_capacity(message.records.len());
         for stored in message.records {
             let stored = StoredRecord::try_from(stored).map_err(|fault| broken(CALL, endpoint, fault))?;
             let found = stored.leaf;
@@ -187,10 +187,11 @@ impl Watch {
                 let fault = EvidenceError::Sequence { expected: self.next, found };
                 return Err(refuted(CALL, endpoint, fault));
             }
-            let record = self.client.verifier().record(stored);
-            records.push(record.map_err(|fault| refuted(CALL, endpoint, fault))?);
+            page.push(stored);
             self.next = LeafIndex(found.0.saturating_add(1));
         }
+        let mut records =
+            self.client.verifier().records(page).map_err(|fault| refuted(CALL, endpoint, fault))?;
         self.client.prove_page(CALL, endpoint, &mut records, message.proof).await?;
         if let Some(unproven) = records.iter().find(|record| record.included_in.is_none()) {
             return Err(refuted(CALL, endpoint, EvidenceError::Unproven(unproven.leaf)));

@@ -1,8 +1,9 @@
 //! Times as logs write them: numbers with a unit, and words.
 
 use std::fmt::Write as _;
+use std::sync::LazyLock;
 
-use chrono::format::{Fixed, Item, Numeric, StrftimeItems};
+use chrono::format::{Fixed, Item, Numeric, Parsed, StrftimeItems, parse};
 use chrono::{
     DateTime, Datelike as _, Days, FixedOffset, MappedLocalTime, Months, NaiveDate, NaiveDateTime, NaiveTime,
     TimeDelta, TimeZone as _, Timelike as _, Utc,
@@ -29,6 +30,9 @@ const ZONED: &[&str] = &[
     "%Y-%m-%dT%H:%M%#z",
     "%Y-%m-%d %H:%M %#z",
 ];
+/// The same patterns, read once: that takes longer than to read a time by them.
+static ZONED_ITEMS: LazyLock<Vec<(Vec<Item<'static>>, Precision)>> =
+    LazyLock::new(|| ZONED.iter().map(|pattern| items(pattern)).collect());
 /// Times without.
 const LOCAL: &[&str] = &[
     "%Y-%m-%d %H:%M:%S%.f",
@@ -108,6 +112,11 @@ fn precision(pattern: &str) -> Precision {
         numeric || matches!(item, Item::Fixed(Fixed::RFC2822 | Fixed::RFC3339))
     };
     if StrftimeItems::new(pattern).any(has_seconds) { Precision::Millisecond } else { Precision::Minute }
+}
+
+/// The parts of a pattern, and how exact a time is that it reads.
+fn items(pattern: &str) -> (Vec<Item<'_>>, Precision) {
+    (StrftimeItems::new(pattern).collect(), precision(pattern))
 }
 
 impl TimeRule {
@@ -194,18 +203,25 @@ impl TimeRule {
 
     fn words(&self, text: &str) -> Result<Told, RowFault> {
         let own = self.pattern.as_deref();
-        let (zoned, local, dates) = match own.as_slice() {
-            [] => (ZONED, LOCAL, DATES),
-            own => (own, own, own),
+        let (local, dates) = match own.as_slice() {
+            [] => (LOCAL, DATES),
+            own => (own, own),
         };
         if let Some(time) = DateTime::parse_from_rfc3339(text).ok().filter(|_| own.is_none()) {
             return Ok(Told { time, precision: Precision::Millisecond, or_later: TimeDelta::zero() });
         }
-        let with_zone = |pattern: &&str| {
-            let time = DateTime::parse_from_str(text, pattern).ok()?;
-            Some(Told { time, precision: precision(pattern), or_later: TimeDelta::zero() })
+        let with_zone = |(items, precision): &(Vec<Item<'_>>, Precision)| {
+            let mut parsed = Parsed::new();
+            parse(&mut parsed, text, items.iter()).ok()?;
+            Some(Told {
+                time: parsed.to_datetime().ok()?,
+                precision: *precision,
+                or_later: TimeDelta::zero(),
+            })
         };
-        if let Some(told) = zoned.iter().find_map(with_zone) {
+        if let Some(told) =
+            own.map_or_else(|| ZONED_ITEMS.iter().find_map(with_zone), |own| with_zone(&items(own)))
+        {
             return Ok(told);
         }
         let local = local.iter().find_map(|pattern| {

@@ -41,9 +41,11 @@ impl ImportKey {
     }
 
     /// Names the event that a record reports, whatever its place and whoever made its id: equal rows have equal names.
-    pub(super) fn event(&self, mut record: Record) -> Name {
+    ///
+    /// The record loses both: its place in a stream, and what an importer made of its id.
+    pub(super) fn event(&self, record: &mut Record) -> Name {
         record.stream = None;
-        if let Some(exchange) = event::exchange(&mut record).filter(|exchange| exchange.starts_with(MADE)) {
+        if let Some(exchange) = event::exchange(record).filter(|exchange| exchange.starts_with(MADE)) {
             exchange.truncate(MADE.len());
         }
         self.name(b"event", &record.encode_to_vec())

@@ -1,8 +1,8 @@
 //! What the ledger has of a bureau's events, as the ledger itself says: read once, and kept on disk. The file may be deleted: it is
 //! made again.
 
-use std::collections::HashMap;
 use std::fs::{self, File, TryLockError};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -10,6 +10,7 @@ use futures::TryStreamExt as _;
 use indicatif::ProgressBar;
 use muniment_client::{Client, ListOptions};
 use muniment_core::leaf::Content;
+use muniment_core::v1::Stream;
 use muniment_core::{BureauNumber, LeafIndex};
 use muniment_intake::event;
 use muniment_proto::v1::RecordFilter;
@@ -94,8 +95,8 @@ impl Known {
             ..ListOptions::default()
         };
         let mut records = std::pin::pin!(client.list(options));
-        // Most records follow another one of their stream.
-        let mut sequences = HashMap::new();
+        // Most records follow another one of their stream: only the last of such a run is noted.
+        let mut last: Option<Stream> = None;
         let ended = loop {
             let found = match records.try_next().await {
                 Ok(Some(found)) => found,
@@ -105,13 +106,16 @@ impl Known {
             next = found.leaf.0 + 1;
             // What was pruned can't be recognised.
             if let Some(mut record) = found.record {
-                if let Some(stream) = &record.stream {
-                    let next = u32::try_from(stream.sequence.saturating_add(1)).unwrap_or(u32::MAX);
-                    let last = sequences.entry(self.key.name(b"next", stream.id.as_bytes())).or_default();
-                    *last = next.max(*last);
+                if let Some(stream) = record.stream.take() {
+                    match &mut last {
+                        Some(last) if last.id == stream.id => {
+                            last.sequence = last.sequence.max(stream.sequence)
+                        }
+                        _ => self.note_end(last.replace(stream), &mut events).with_context(using)?,
+                    }
                 }
                 let has_id = event::has_id(&mut record);
-                let event = self.key.event(record);
+                let event = self.key.event(&mut record);
                 if let Content::Open { blind, .. } = found.content {
                     let origin = Origin::read(&blind, &self.key, &event);
                     if !has_id || origin.was_mended() {
@@ -124,13 +128,18 @@ impl Known {
             }
             bar.inc(1);
         };
-        for (name, next) in sequences {
-            let [before] = events.get(&name).with_context(using)?;
-            events.set(&name, [next.max(before)]).with_context(using)?;
-        }
+        self.note_end(last, &mut events).with_context(using)?;
         // What was read stays, also when the ledger was lost on the way.
         events.finish(&self.mark, next).with_context(using)?;
         ended?;
         Ok(events)
+    }
+
+    /// Notes that a stream goes on behind this place, at the earliest.
+    fn note_end(&self, place: Option<Stream>, events: &mut Events) -> io::Result<()> {
+        let Some(Stream { id, sequence }) = place else { return Ok(()) };
+        let name = self.key.name(b"next", id.as_bytes());
+        let [before] = events.get(&name)?;
+        events.set(&name, [before.max(u32::try_from(sequence.saturating_add(1)).unwrap_or(u32::MAX))])
     }
 }

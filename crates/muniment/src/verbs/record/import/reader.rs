@@ -352,9 +352,9 @@ impl Reader {
             }
             let blind = self.recogniser.place(&mut found)?;
             let Found { record, at, text, origin, .. } = found;
-            let prepared = self.client.prepare_with(record, blind)?;
-            let remark = self.recogniser.remark_of(origin);
-            let sent = Sent { source: Arc::clone(source), at, text, remark };
+            let prepared = self.client.prepare_with(*record, blind)?;
+            let sent =
+                Sent { source: Arc::clone(source), at, text, remark: self.recogniser.remark_of(origin) };
             self.together.push(prepared);
             let is_stopped =
                 self.sent.send(sent).is_err() || self.together.len() >= TOGETHER && self.hand_on().is_err();

@@ -70,8 +70,8 @@ pub(super) struct Recogniser {
 
 /// A row, and what was found of it.
 pub(super) struct Found {
-    /// The row's record.
-    pub(super) record: Record,
+    /// The row's record. It is large, and the row passes through many queues.
+    pub(super) record: Box<Record>,
     /// Where it begins in its file.
     pub(super) at: Position,
     /// Its text, if rejected rows are kept.
@@ -179,7 +179,7 @@ impl Recogniser {
 
     /// Whether the ledger has a row without an id from a file that has this digest up to it.
     pub(super) fn has_at(&self, digest: &Hash, row: &Row) -> io::Result<bool> {
-        self.has(&written(self.fingerprint(digest), &self.key.event(row.record.clone())))
+        self.has(&written(self.fingerprint(digest), &self.key.event(&mut row.record.clone())))
     }
 
     /// Takes a row with the digest of its file up to it and, if it was kept, what its file says of it.
@@ -191,8 +191,9 @@ impl Recogniser {
         remark: &[u8],
     ) -> io::Result<()> {
         let origin = Origin::of_remark(remark, &self.server);
-        let Row { mut record, at, is_unfinished, .. } = row;
-        let event = self.key.event(record.clone());
+        let Row { record, at, is_unfinished, .. } = row;
+        let mut record = Box::new(record);
+        let event = self.key.event(&mut record);
         if self.stream.is_empty() {
             self.stream = self.key.stream(&event);
         }

@@ -3,12 +3,13 @@
 //! Changes wait in memory and are written together in the order of the file, where many of them share a page. A process that is killed
 //! loses them, and leaves a file without its mark, which nobody opens again.
 
-use std::collections::HashMap;
+use std::cell::RefCell;
 use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
+use foldhash::{HashMap, HashMapExt as _};
 use muniment_core::Suite;
 
 use super::key::Name;
@@ -44,6 +45,8 @@ pub(super) struct Tally<const N: usize> {
     waiting: HashMap<Name, [u32; N]>,
     /// A bit for each of many names, set if one of them is in the file: most names that are asked for are new, and cost no read.
     hints: Vec<u64>,
+    /// The page that a name was last looked for in, with its number: names that are asked for in their order share pages.
+    last: RefCell<(Option<u64>, Box<Page>)>,
 }
 
 impl<const N: usize> Tally<N> {
@@ -81,7 +84,8 @@ impl<const N: usize> Tally<N> {
         // 8 to 16 bits for each name.
         let hints = (pages * Self::PAGE_SLOTS / 8).next_power_of_two().min(HINTS_MAX);
         let hints = vec![0; usize::try_from(hints).unwrap_or_default()];
-        Self { file, path, dir: dir.to_owned(), pages, used: 0, sum: 0, waiting: HashMap::new(), hints }
+        let last = RefCell::new((None, Box::new([0; PAGE_BYTES])));
+        Self { file, path, dir: dir.to_owned(), pages, used: 0, sum: 0, waiting: HashMap::new(), hints, last }
     }
 
     /// Opens a table that [`Self::finish`] left with this mark, and takes the mark away until it is finished again. Answers the
@@ -143,11 +147,14 @@ impl<const N: usize> Tally<N> {
         if self.hints[word] & bit == 0 {
             return Ok([0; N]);
         }
-        let mut page = [0; PAGE_BYTES];
+        let (held, page) = &mut *self.last.borrow_mut();
         let mut number = self.page_of(name);
         loop {
-            self.file.read_exact_at(&mut page, place(number))?;
-            match find(&page, name) {
+            if held.take() != Some(number) {
+                self.file.read_exact_at(&mut page[..], place(number))?;
+            }
+            *held = Some(number);
+            match find(page, name) {
                 Some((_, numbers)) => return Ok(numbers),
                 None => number = (number + 1) % self.pages,
             }
@@ -189,8 +196,9 @@ impl<const N: usize> Tally<N> {
         if self.waiting.is_empty() {
             return Ok(());
         }
+        self.last.get_mut().0 = None;
         let mut waiting: Vec<_> = self.waiting.drain().collect();
-        waiting.sort_unstable();
+        waiting.sort_unstable_by_key(|(name, _)| u128::from_be_bytes(*name));
         let needed = self.used + waiting.len() as u64;
         if needed > self.room() {
             self.grow(needed)?;
@@ -300,6 +308,17 @@ mod tests {
         let mut name = [0; 16];
         name.copy_from_slice(&Suite::Blake3.hash(&[&number.to_be_bytes()]).0[..16]);
         name
+    }
+
+    #[test]
+    fn a_page_that_was_read_is_read_again_once_it_has_changed() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut tally = Tally::<1>::temporary(dir.path()).unwrap();
+        for number in 1..4 {
+            tally.set(&name(0), [number]).unwrap();
+            tally.write().unwrap();
+            assert_eq!(tally.get(&name(0)).unwrap(), [number]);
+        }
     }
 
     #[test]
