@@ -276,6 +276,14 @@ impl<R: Environment> Handle<R> {
         self.core.lifecycle.leave();
     }
 
+    /// Makes a task one that the node can't do without: a panic in it fails the node, which names it.
+    pub fn guard<F>(&self, name: &'static str, task: F) -> impl Future<Output = ()> + Send + use<R, F>
+    where
+        F: Future<Output = ()> + Send,
+    {
+        self.core.lifecycle.clone().guard(name, task)
+    }
+
     /// What the node says about itself.
     #[must_use]
     pub fn status(&self) -> Status {

@@ -117,6 +117,11 @@ pub(crate) fn check_clock(service: &Service, id: RequestId, record: &records::Re
     Ok(())
 }
 
+/// Whether a request id is so old that apply may refuse it, when it gets there.
+pub(crate) fn may_expire(service: &Service, id: RequestId) -> bool {
+    id.time().0.saturating_add(REQUEST_ID_WINDOW_MS / 2) < ledger_time(service).0
+}
+
 /// Whoever signs: the node for clients of its own bureau, others for themselves. The records are decoded already.
 ///
 /// # Errors

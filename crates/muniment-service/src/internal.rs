@@ -36,7 +36,8 @@ pub(crate) fn routes(internal: Internal) -> Router {
 }
 
 async fn livez(State(internal): State<Internal>, request: Request) -> Response {
-    answer(&[liveness(&internal.service.pulse.beat())], is_verbose(&request))
+    // Not by the last look: the task that looks may be what has failed.
+    answer(&[liveness(&internal.service.node.status().state)], is_verbose(&request))
 }
 
 async fn readyz(State(internal): State<Internal>, request: Request) -> Response {

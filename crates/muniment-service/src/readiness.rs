@@ -23,8 +23,8 @@ impl Check {
 }
 
 /// Whether the process and its disk work: never whether there is a quorum, else a lost majority would restart its members.
-pub(crate) fn liveness(beat: &Beat) -> Check {
-    let fault = match &beat.status.state {
+pub(crate) fn liveness(state: &NodeState) -> Check {
+    let fault = match state {
         NodeState::Failed(reason) => Some(reason.clone()),
         NodeState::Recovering
         | NodeState::Running

@@ -58,14 +58,29 @@ impl Refused {
         let is_ahead = *reason == Reason::Expired && client_time > ledger_time;
         let reason = if is_ahead { Reason::ClientClock } else { *reason };
         let subject = if field.is_empty() { "record" } else { field };
-        let report = ErrorReport::new(reason, format!("{subject}: {detail}")).violating(subject, detail);
-        match reason {
-            Reason::Expired | Reason::ClientClock => report
-                .with(metadata::CLIENT_TIME_MS, client_time)
-                .with(metadata::LEDGER_TIME_MS, ledger_time)
-                .into(),
-            _ => report.into(),
-        }
+        let report = |message| ErrorReport::new(reason, message).violating(subject, detail);
+        let (what, advice) = match reason {
+            Reason::ClientClock => ("ahead of", "set the client's clock, or go by the ledger's time"),
+            Reason::Expired => (
+                "behind",
+                "if the client's clock says so now, set it, or go by the ledger's time. Submit under a new id only what no earlier try wrote",
+            ),
+            _ => return report(format!("{subject}: {detail}")).into(),
+        };
+        let seconds = client_time.0.abs_diff(ledger_time.0) / 1_000;
+        let times = format!("{client_time} against {ledger_time} ms since 1970");
+        let message = format!("{subject}: its time is {seconds} s {what} the ledger's ({times}): {advice}");
+        report(message)
+            .with(metadata::CLIENT_TIME_MS, client_time)
+            .with(metadata::LEDGER_TIME_MS, ledger_time)
+            .into()
+    }
+
+    /// With one more sentence behind its message.
+    #[must_use]
+    pub(crate) fn saying(mut self, sentence: &str) -> Self {
+        self.0.message = format!("{}. {sentence}", self.0.message);
+        self
     }
 
     /// What goes into the result of one record of a call.

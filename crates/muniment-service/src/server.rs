@@ -9,6 +9,7 @@ use muniment_core::NodeId;
 use muniment_peer::tls::{AcceptOptions, ConnectionInfo, ServerPolicy, accept, server_config};
 use muniment_proto::admin::v1::cluster_service_server::ClusterServiceServer;
 use muniment_proto::v1::ledger_service_server::LedgerServiceServer;
+use muniment_raft::{Handle, SystemEnvironment};
 use thiserror::Error;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -122,8 +123,8 @@ impl Server {
         let incoming = accept(public_listener, config, tls.trust, options);
         let closed = incoming.closed();
         let end = ended(stopping_seen.clone());
-        let server = transport(&limits).add_routes(routes);
-        let public = tokio::spawn(logged("public", server.serve_with_incoming_shutdown(incoming, end)));
+        let serving = transport(&limits).add_routes(routes).serve_with_incoming_shutdown(incoming, end);
+        let public = spawn(&node, "the port for clients", logged("public", serving));
 
         let inside = Internal {
             service: Arc::clone(&service),
@@ -134,8 +135,8 @@ impl Server {
         let plain = Routes::from(internal::routes(inside)).add_service(health);
         let incoming = TcpIncoming::from(internal_listener).with_nodelay(Some(true));
         let end = ended(stopping_seen.clone());
-        let server = transport(&limits).add_routes(plain);
-        let internal = tokio::spawn(logged("internal", server.serve_with_incoming_shutdown(incoming, end)));
+        let serving = transport(&limits).add_routes(plain).serve_with_incoming_shutdown(incoming, end);
+        let internal = spawn(&node, "the internal port", logged("internal", serving));
 
         let (ready, ready_seen) = watch::channel(false);
         let watched = service.lookups.clone();
@@ -144,10 +145,10 @@ impl Server {
             watched.watch_over();
         };
         let tasks = vec![
-            tokio::spawn(follow(node.clone(), doorbell, stopping_seen.clone())),
-            tokio::spawn(follow_seals(node.clone(), sealed, stopping_seen.clone())),
-            tokio::spawn(pulse.run(node, stopping_seen, look)),
-            tokio::spawn(report_health(reporter, ready_seen)),
+            spawn(&node, "following views", follow(node.clone(), doorbell, stopping_seen.clone())),
+            spawn(&node, "following seals", follow_seals(node.clone(), sealed, stopping_seen.clone())),
+            spawn(&node, "watching the status", pulse.run(node.clone(), stopping_seen, look)),
+            spawn(&node, "reporting health", report_health(reporter, ready_seen)),
         ];
         Ok(RunningServer {
             public_address,
@@ -189,6 +190,15 @@ impl RunningServer {
             tracing::error!(%error, "stop the look-ups");
         }
     }
+}
+
+/// Starts a task that runs as long as the server. A panic in it fails the node, which names it.
+fn spawn(
+    node: &Handle<SystemEnvironment>,
+    name: &'static str,
+    task: impl Future<Output = ()> + Send + 'static,
+) -> JoinHandle<()> {
+    tokio::spawn(node.guard(name, task))
 }
 
 /// All that the public port serves, behind its gate.

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use muniment_core::digest::record_digest;
+use muniment_core::record::NewRecord;
 use muniment_core::{LeafIndex, Reason, RequestId, Stub, TreeSize};
 use muniment_ledger::Outcome;
 use muniment_proto::submission::{Level, Submission};
@@ -15,6 +17,7 @@ use crate::admit::{self, Candidates};
 use crate::caller::Caller;
 use crate::deadline::Deadline;
 use crate::gate::Call;
+use crate::lookup::Query;
 use crate::proofs;
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
@@ -63,13 +66,12 @@ pub(crate) async fn submit_batch(
     let (id, wait_for) = (submission.request_id, submission.wait_for);
     let path = |position| format!("records[{position}]");
     let outcome = write(service, &call.caller, submission, path, call.deadline).await?;
-    refuse_whole(&outcome, id)?;
     let ids = std::iter::repeat_n(id, outcome.outcomes.len());
     let results = results(service, ids, &outcome, wait_for, call.deadline).await;
     Ok(v1::SubmitBatchResponse { header: Some(service.header()), results })
 }
 
-/// Checks a submission and has it written.
+/// Checks a submission and has it written, unless its request id is refused.
 async fn write(
     service: &Arc<Service>,
     caller: &Caller,
@@ -86,9 +88,45 @@ async fn write(
     if let Some(record) = decoded.iter().find(|record| record.stream.is_none()) {
         admit::check_clock(service, request_id, record)?;
     }
+    let late = admit::may_expire(service, request_id).then(|| records.clone());
     let candidates = Candidates { submissions: vec![(request_id, records)], admission, wait_for };
     let admitted = admit::admit(service, caller, candidates)?;
-    admit::deliver(service, admitted, in_flight, deadline).await
+    let outcome = admit::deliver(service, admitted, in_flight, deadline).await?;
+    match (refuse_whole(&outcome, request_id), late) {
+        (Err(refused), Some(records)) if refused.reason() == Reason::Expired => {
+            Err(refused.saying(&earlier_try(service, &records, &outcome, deadline).await))
+        }
+        (refused, _) => refused.map(|()| outcome),
+    }
+}
+
+/// Says which records of a submission the ledger had when it was refused for its age.
+async fn earlier_try(
+    service: &Service,
+    records: &[NewRecord],
+    refused: &SubmissionOutcome,
+    deadline: Deadline,
+) -> String {
+    let look_up = async {
+        let view = service.node.wait_applied(refused.log_index).await.ok()?;
+        let mut leaves = Vec::new();
+        for NewRecord { blind, bytes } in records {
+            let digest = Query::Digest(record_digest(service.suite(), blind, bytes));
+            leaves.extend(service.lookups.find(digest, &view, deadline).await.ok()?);
+        }
+        Some(leaves)
+    };
+    let leaves = tokio::time::timeout_at(deadline.soft, look_up).await.ok().flatten();
+    match (leaves.as_deref(), records.len()) {
+        (None, _) => {
+            "This member can't tell now what is in the ledger: look each record up by its digest".to_owned()
+        }
+        (Some([]), _) => "Nothing of it is in the ledger".to_owned(),
+        (Some([leaf]), 1) => format!("The record is in the ledger, as leaf {leaf}"),
+        (Some(leaves), all) => {
+            format!("{} of its {all} records are in the ledger: look each up by its digest", leaves.len())
+        }
+    }
 }
 
 /// What concerns the request id concerns the call, not one record of it.

@@ -111,6 +111,9 @@ async fn probes_say_what_is_wrong_and_metrics_count_calls_and_refusals() {
     let (code, answer) = cluster.get("/readyz").await;
     assert!(code == 503 && answer.contains("[-]draining failed"), "{answer}");
     assert_eq!(cluster.get("/livez").await.0, 200, "it lives on");
+    cluster.node(1).guard("a task", async { panic!("as planted") }).await;
+    let (code, answer) = cluster.get("/livez").await;
+    assert!(code == 503 && answer.contains("a task panicked: as planted"), "{answer}");
     cluster.stop().await;
 }
 

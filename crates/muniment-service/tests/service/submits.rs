@@ -135,7 +135,7 @@ async fn a_request_id_is_used_once_and_within_its_time() {
     let second = with_id(&access(&ledger_id, 1));
     let (name, report) = refusal(client.submit(second.clone()).await);
     assert_eq!((name.as_str(), report.leaf()), ("REQUEST_ID_REUSED", Some(LeafIndex(1))));
-    let retry = client.submit(second).await.expect("its retry is a duplicate").into_inner();
+    let retry = client.submit(second.clone()).await.expect("its retry is a duplicate").into_inner();
     assert!(retry.submitted.expect("it is there").duplicate);
 
     let at = |time| v1::SubmitRequest { request_id: request_id_at(time), ..submit(&access(&ledger_id, 1)) };
@@ -146,6 +146,19 @@ async fn a_request_id_is_used_once_and_within_its_time() {
     let (name, report) = refusal(client.submit(at(UnixMillis(now().0 - 600_000))).await);
     assert_eq!(name, "EXPIRED");
     assert!(report.number("client_time_ms") < report.number("ledger_time_ms"), "{report:?}");
+    for said in
+        ["s behind the ledger's", &report.metadata["ledger_time_ms"], "Nothing of it is in the ledger"]
+    {
+        assert!(report.message.contains(said), "{said}: {report:?}");
+    }
+    let old = request_id_at(UnixMillis(now().0 - 600_000));
+    let late = v1::SubmitRequest { request_id: old.clone(), ..second.clone() };
+    let (_, report) = refusal(client.submit(late).await);
+    assert!(report.message.ends_with("The record is in the ledger, as leaf 1"), "{report:?}");
+    let mut late = v1::SubmitBatchRequest { request_id: old, ..batch(&[access(&ledger_id, 1)]) };
+    late.records.extend(second.record);
+    let (_, report) = refusal(client.submit_batch(late).await);
+    assert!(report.message.contains("1 of its 2 records are in the ledger"), "{report:?}");
     assert_eq!(cluster.node(1).read_index().await.expect("a majority").size.0, 2, "two contents, no more");
     cluster.stop().await;
 }
