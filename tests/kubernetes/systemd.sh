@@ -126,6 +126,19 @@ runbooks() {
   done
 }
 
+# What the documents have their reader type in the middle of a sentence, as far as it changes nothing and needs no other member.
+asked_in_passing() {
+  local command count=0
+  local commands='munimentd config (default|\w+ --config)|muniment (context list|record list|cluster status)|curl -s'
+  while read -r command; do
+    command=${command//FILE//etc/muniment/munimentd.toml} command=${command//TIME/$(date +%F --date yesterday)}
+    echo "$command"
+    server env MUNIMENT_CONTEXT=hefei-admin bash -euo pipefail -c "cd; $command" </dev/null || return 1
+    count=$((count + 1))
+  done < <(grep --recursive --only-matching --no-filename --perl-regexp "\`\\K($commands)[^\`]*" "$root/docs/operate" | sort --unique)
+  ((count >= 8))
+}
+
 of_service() { server systemctl show --property "$1" --value muniment; }
 ready() {
   eventually 30 server curl --silent --show-error --fail http://127.0.0.1:7445/readyz && server systemctl is-active muniment
@@ -204,6 +217,7 @@ check "the first record is written, and its receipt verifies" typed found.md che
 check "the process is killed: systemd starts it again, on the same files" kill_process
 check "the server loses its power: the member starts with it" eval 'cut_power && start_server && goes_on'
 check "every runbook's first command works" runbooks
+check "  and so do the commands within sentences" asked_in_passing
 check "a reload leaves the process alone" reload
 check "the documented restart" restart
 check "a new certificate is used without a restart" rotate

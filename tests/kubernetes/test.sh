@@ -191,6 +191,16 @@ kill_process() {
   eventually 60 eval "[ \"\$(restarts hefei)\" -gt $before ]"
   goes_on
 }
+# What the documents have their reader ask Kubernetes in the middle of a sentence. The member has been restarted once.
+asked_in_passing() {
+  local command count=0
+  while read -r command; do
+    echo "$command"
+    NAMESPACE=hefei bash -euo pipefail -c "kubectl --namespace hefei ${command//POD/muniment-0}" </dev/null
+    count=$((count + 1))
+  done < <(grep --recursive --only-matching --no-filename --perl-regexp '`kubectl \K(?!port-forward)[^`]*' "$root/docs/operate" | sort --unique)
+  ((count >= 5))
+}
 delete_pods() { # BUREAU...
   local code before=()
   for code; do before+=("$(identity "$code")"); done
@@ -297,6 +307,24 @@ rotate() {
   goes_on
 }
 
+revoke() {
+  local overlay=$work/bozhou/revoking
+  echo REVOKED=service.pem >>"$work/bozhou/member.env"
+  typed run.md revoke bozhou
+  kubectl --namespace bozhou create configmap muniment-crls --from-file "$work/bozhou/bozhou.crl"
+  mkdir "$overlay"
+  cat >"$overlay/kustomization.yaml" <<END
+resources: [../next]
+configMapGenerator:
+  - { name: muniment-settings, namespace: bozhou, behavior: merge, literals: [MUNIMENT_CRLS=2=/etc/muniment/crls/bozhou.crl] }
+END
+  echo "OVERLAY=$overlay" >>"$work/bozhou/member.env"
+  muniment --context bozhou record get 0
+  typed run.md upgrade bozhou
+  eventually 30 muniment --context bozhou-admin cluster status
+  refused certificate muniment --context bozhou record get 0
+}
+
 waits_to_begin() { get "$1" muniment-0 7445 '/readyz?verbose' | grep 'the ledger has not begun: if it is new'; }
 unbegun() { # every member has reached all others, and none was told to begin
   local code
@@ -345,6 +373,9 @@ prometheus() {
   kubectl --namespace monitoring create configmap rules --from-file "$work/rules.yaml"
   kubectl --namespace monitoring wait --for=condition=Ready pod/prometheus --timeout=60s
   eventually 60 holds 'count(up{job="muniment"} == 1) == 3'
+  local query
+  query=$(awk '/^```promql/ { on = 1; next } /^```/ { on = 0 } on' "$root"/docs/operate/runbooks/*.md)
+  get monitoring prometheus 9090 /api/v1/query --get --data-urlencode "query=${query:?}" | grep '"status":"success"'
 }
 holds() { # EXPRESSION: Prometheus has something to answer
   get monitoring prometheus 9090 /api/v1/query --get --data-urlencode "query=$1" | grep --quiet '"value"'
@@ -352,7 +383,10 @@ holds() { # EXPRESSION: Prometheus has something to answer
 lose_majority() {
   local code before
   before=$(restarts hefei)
-  for code in bozhou wuhu; do kubectl --namespace "$code" scale statefulset/muniment --replicas 0; done
+  kubectl --namespace wuhu scale statefulset/muniment --replicas 0
+  kubectl --namespace wuhu wait --for=delete pod/muniment-0 --timeout=60s
+  eventually 30 refused "which is no majority" muniment --context hefei-admin cluster drain hefei
+  kubectl --namespace bozhou scale statefulset/muniment --replicas 0
   kubectl --namespace hefei wait --for=condition=Ready=false pod/muniment-0 --timeout=60s
   get hefei muniment-0 7445 '/readyz?verbose' | grep quorum
   eventually 120 holds 'ALERTS{alertname="MunimentMajorityLost", alertstate="firing", instance="hefei"}'
@@ -392,6 +426,7 @@ check "a Prometheus finds and scrapes the members" prometheus
 check "a lost majority is told everywhere, and ends without a hand" lose_majority
 check "a second replica, which would be the same member twice, never starts" second_replica
 check "a process is killed: the member comes back" kill_process
+check "  what the runbooks ask Kubernetes about it is answered" asked_in_passing
 check "a pod is deleted: the member comes back on its volume" delete_pods wuhu
 check "a pod is evicted, as when its node is emptied" evict bozhou
 check "all pods are deleted at once, and have new addresses" new_addresses
@@ -401,6 +436,7 @@ check "one after another gets a new image while records come in" roll
 check "  and every one of these records is there" nothing_lost
 check "the documented restart" typed run.md restart bozhou
 check "a volume is lost: the member gets every record back" lose_volume
+check "a certificate is revoked by a list in a ConfigMap" revoke
 check "all volumes are lost: no second ledger begins" lose_all_volumes
 echo "kubernetes: $passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -17,7 +17,7 @@ install_packages() {
 build() {
   local image=$bin/image.tar store
   is_built && return
-  say "compiling Kubernetes: some 15 minutes of processor time, but once only"
+  say "compiling Kubernetes: some 15 minutes of processor time, unless compile.sh has run before"
   "$here/compile.sh"
   store=(--storage-driver vfs --root "$LAB/buildah/root" --runroot "$LAB/buildah/run")
   buildah "${store[@]}" build --quiet --tag localhost/muniment-lab:1 --file "$here/addons/Containerfile" "$bin" >/dev/null
@@ -62,7 +62,7 @@ fi
 mkdir -p "$keys" "$run" "$log"
 echo $$ >"$run/owner"
 
-# Every process of the lab has this file open, from this one to the last compiler, and down.sh knows them by that.
+# Every process of the lab has this file open, from this one to the last compiler that it starts, and down.sh knows them by that.
 exec 9>"$run/mark"
 
 install_packages

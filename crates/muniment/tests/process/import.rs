@@ -184,7 +184,7 @@ fn a_known_log_is_not_written_again_whatever_happened_to_it() {
     packed.write_all(content.as_bytes()).unwrap();
     let packed = logs.write("access.log.2.gz", packed.finish().unwrap());
     assert_eq!(logs.import(&[&packed]), (0, 500));
-    logs.forget();
+    fs::remove_dir_all(&logs.state).unwrap();
     assert_eq!(logs.import(&[&logs.write("rotated", &content)]), (0, 500));
     // Grown, and with its first rows cut off.
     let grown = rows("known", 100..510);

@@ -157,6 +157,21 @@ fn records_are_asked_for_by_when_they_happened_in_local_time_and_by_names() {
     assert!(table.stderr.contains("A01: no authorisation is cited"), "{}", table.stderr);
     let accepted = ["record", "list", "--accepted", "--until", "2020-03-02", "-o", "json"];
     assert_eq!(json(&run_in_china(&accepted).expect_code(0)), json!([]));
+    let accepted = [
+        "record",
+        "list",
+        "--accepted",
+        "--since",
+        "2020-03-03",
+        "--submitter",
+        "bozhou",
+        "--limit",
+        "100000",
+        "-o",
+        "json",
+    ];
+    let accepted = json(&run_in_china(&accepted).expect_code(0));
+    assert!(accepted.as_array().unwrap().iter().any(|record| exchange(record) == "march-too-early"));
     run_in_china(&["record", "list", "--since", "2020-03-02", "--until", "2020-03-01"]).expect_code(2);
     let unknown = run_in_china(&["record", "list", "--submitter", "atlantis"]).expect_code(2);
     assert!(unknown.stderr.contains("hefei, bozhou, wuhu"), "{}", unknown.stderr);

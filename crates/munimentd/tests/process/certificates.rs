@@ -399,12 +399,15 @@ async fn a_member_whose_certificate_expired_is_back_with_a_new_one_and_never_tak
     let ready = ledger.ask(2, "/readyz?verbose").await.expect("it answers");
     assert!(ready.contains("[-]certificate failed: every client refuses"), "{ready}");
 
-    // Another bureau's: what is in use stays, though it has expired.
-    ledger.rotate(2, &ledger.issue(1, "foreign", &wanted));
-    tokio::time::sleep(Duration::from_secs(5)).await;
-    assert!((ledger.metric(2, EXPIRY).await - expiry).abs() < 0.5, "the bad certificate is not taken");
+    // Another bureau's, and one with another name: what is in use stays, though it has expired.
+    let misnamed = Wanted::named(&ledger.uri(2, "client"));
     let is_refused = async || ledger.metric(2, REFUSED).await == 1.0;
-    assert!(is_refused().await, "and somebody can be told before the next restart");
+    for bad in [ledger.issue(1, "foreign", &wanted), ledger.issue(2, "misnamed", &misnamed)] {
+        ledger.rotate(2, &bad);
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        assert!((ledger.metric(2, EXPIRY).await - expiry).abs() < 0.5, "the bad certificate is not taken");
+        assert!(is_refused().await, "and somebody can be told before the next restart");
+    }
 
     ledger.rotate(2, &ledger.issue(2, "good", &wanted));
     until(async || (ledger.metric(2, EXPIRY).await > expiry + 1e6).then_some(())).await;
