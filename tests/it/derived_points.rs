@@ -2,10 +2,11 @@
 //! away past it comes back without believing anybody.
 
 use std::fs;
+use std::ops::Range;
 use std::os::unix::fs::symlink;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -28,6 +29,8 @@ use crate::scene::{Scene, until};
 
 /// First byte of a question for a range of a file (`muniment-raft`, peer messages).
 const FILE_RANGE: u8 = 13;
+/// The same of a question for an offer.
+const POINT: u8 = 12;
 type Node = Handle<SystemEnvironment>;
 
 /// Three members with small log segments that keep no more log than they must.
@@ -364,6 +367,74 @@ async fn damaged_files_of_peers_are_named_and_never_installed() {
     is_on.store(false, Ordering::SeqCst);
     until("it has caught up", || node.status().size >= size).await;
     scene.submit(3, 1).await;
+}
+
+/// Changes one byte of each offer that a member is answered: that which `place` finds in it.
+struct Lying {
+    inner: Arc<dyn Transport>,
+    place: Arc<Mutex<Option<PlaceInOffer>>>,
+}
+
+/// Given where an offer's receipt lies, and its length.
+type PlaceInOffer = fn(Range<usize>, usize) -> usize;
+
+impl Transport for Lying {
+    fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
+        let place = self.place.lock().expect("nobody panicked").filter(|_| request.first() == Some(&POINT));
+        let answer = self.inner.call(to, lane, request);
+        let Some(place) = place else { return answer };
+        async move {
+            let mut offer = answer.await?.to_vec();
+            let mut reader = Reader::new(&offer);
+            let [_, receipt] = [(); 2].map(|()| reader.block().expect("manifest and receipt").len());
+            let end = offer.len() - reader.left();
+            let at = place(end - receipt..end, offer.len());
+            offer[at] ^= 1;
+            Ok(offer.into())
+        }
+        .boxed()
+    }
+
+    fn stream(
+        &self,
+        to: NodeId,
+        requests: BoxStream<'static, Bytes>,
+    ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
+        self.inner.stream(to, requests)
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nothing_is_fetched_for_an_offer_that_proves_less_than_it_must() {
+    let place = Arc::new(Mutex::new(None));
+    let handed = Arc::clone(&place);
+    let mut scene = begin(move |options| {
+        options.transport = Arc::new(move |_, inner| Arc::new(Lying { inner, place: Arc::clone(&handed) }));
+    })
+    .await;
+    leave_behind(&mut scene, 8).await;
+    let size = scene.submit(2, 5).await;
+    let lies: [(PlaceInOffer, &str); 3] = [
+        (|receipt, _| receipt.start.midpoint(receipt.end), "receipt of the derived leaf"),
+        // Behind the number of the first path's hashes.
+        (|receipt, _| receipt.end + 4, "consistency of the point's root"),
+        (|_, length| length - 1, "leaves are the beginning of the ledger"),
+    ];
+    for (lie, told) in lies {
+        *place.lock().expect("nobody panicked") = Some(lie);
+        scene.start(3).await;
+        let node = scene.cluster.node(3);
+        until(told, || node.status().alarms.iter().any(|alarm| alarm.contains(told))).await;
+        assert!(
+            node.status().size <= TreeSize(20) && !scene.dir(3).join("ledger.incoming").exists(),
+            "{told}"
+        );
+        drop(node);
+        scene.stop(3).await;
+    }
+    *place.lock().expect("nobody panicked") = None;
+    scene.start(3).await;
+    until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
 }
 
 /// Whoever fetched from it raised an alarm about itself, and the damaged member knew of nothing until its files were checked in turn.

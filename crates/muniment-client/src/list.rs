@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use futures::future::RemoteHandle;
+use futures::future::{OptionFuture, RemoteHandle};
 use futures::stream::try_unfold;
 use futures::{FutureExt as _, Stream};
 use muniment_core::LeafIndex;
@@ -44,7 +44,7 @@ struct Pages {
     client: Client,
     request: v1::ListRecordsRequest,
     page: VecDeque<LedgerRecord>,
-    /// The page behind it, if that was asked for already. Dropping it ends the call.
+    /// The next page, if that was asked for already. Dropping it ends the call.
     ahead: Option<RemoteHandle<Page>>,
     /// The first leaf that may come next.
     next: LeafIndex,
@@ -104,9 +104,10 @@ impl Pages {
     /// Gets the next page and checks it.
     async fn turn(&mut self) -> Result<(), Error> {
         let known = if self.pinned.is_none() { self.client.pinned()? } else { None };
-        let Answered { answer, member } = match self.ahead.take() {
-            Some(asked) => asked.await?,
-            None => self.ask().await?,
+        let Answered { answer, member } = match OptionFuture::from(self.ahead.take()).await {
+            Some(Ok(page)) => page,
+            // What failed when it was asked ahead may have passed by now.
+            Some(Err(_)) | None => self.ask().await?,
         };
         let is_first = self.pinned.is_none();
         self.is_last = answer.next_page_token.is_empty();

@@ -10,7 +10,7 @@ use crate::replace::{is_dir, replace_file};
 pub(crate) const DAMAGED: &str = "damaged";
 /// Where copies of damaged files are fetched to, beside it.
 pub(crate) const REPAIR: &str = "ledger.repair";
-/// The same once they are checked, while they are put in place. A start removes it.
+/// The same once they are checked, while they are put in place.
 pub(crate) const PLACING: &str = "ledger.placing";
 /// What was found, beside the files that it was found in.
 const FINDINGS_FILE: &str = "findings.txt";

@@ -14,8 +14,7 @@ use crate::identity::{IDENTITY_FILE, Identity, IdentityError};
 use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::derived_point::{DERIVED_FILE, DERIVING_FILE};
 use crate::ledger::{EntryPosition, SyncPoint, dumps, list};
-use crate::put_in_place::{self, INCOMING};
-use crate::replace::remove_dir;
+use crate::put_in_place::{self, INCOMING, clear_placing};
 use crate::side_files::SideFile;
 use crate::twice::{give_up, mend};
 
@@ -87,8 +86,7 @@ impl DataDir {
             mended.extend(give_up(&*disk, path, name)?);
         }
         put_in_place::recover(&*disk, path)?;
-        // What a repair did not put in place any more is found damaged again. If there is nothing, nobody else would clear up.
-        remove_dir(&*disk, &path.join(PLACING))?;
+        clear_placing(&*disk, path)?;
         mended.extend(insist_on_newest(&*disk, &path.join("ledger"))?);
         Ok(Self { disk, path: path.to_owned(), identity: identity.clone(), lock: lock.into(), mended })
     }

@@ -1,15 +1,16 @@
-//! Putting fetched bytes behind this node's own evidence files, also after a crash.
+//! Putting fetched bytes behind this node's own evidence files, also after a crash; and what a crash leaves of a repair's.
 
 use std::path::Path;
 
 use muniment_core::TreeSize;
 use muniment_core::reader::Reader;
 
+use crate::damaged::{PLACING, REPAIR};
 use crate::disk::Disk;
 use crate::error::{At, StorageError};
-use crate::ledger::LedgerFile;
 use crate::ledger::current::{CURRENT_FILE, Current, write_block};
 use crate::ledger::derived_point::{DERIVED_FILE, DERIVING_FILE};
+use crate::ledger::{LedgerFile, list};
 use crate::manifest::{Manifest, ManifestFile, ranges};
 use crate::replace::{exists, read_file, remove_dir, replace_file, sync_dirs};
 use crate::twice::remove_both;
@@ -131,4 +132,20 @@ pub(crate) fn recover(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageErr
         }
     }
     remove_dir(disk, &incoming)
+}
+
+/// Clears up after a repair that ended while it put its checked copies in place.
+///
+/// Where a damaged file was moved aside and its copy is not there yet, another repair is sure to come, and gets the copies back: they may have
+/// bytes that no other member has whole. Otherwise none may come that would remove them, and what is still damaged is fetched again.
+pub(crate) fn clear_placing(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
+    let (placing, ledger, repair) = (data_dir.join(PLACING), data_dir.join(LEDGER), data_dir.join(REPAIR));
+    for file in list(disk, &placing)?.into_keys() {
+        if !exists(disk, &file.path(&ledger))? {
+            remove_dir(disk, &repair)?;
+            disk.rename(&placing, &repair).at("rename", &placing)?;
+            return disk.sync_dir(data_dir).at("flush the names of", data_dir);
+        }
+    }
+    remove_dir(disk, &placing)
 }

@@ -28,6 +28,7 @@ use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::{LedgerFile, row_place};
 use crate::manifest::{ManifestFile, ranges};
 use crate::overlay::Overlay;
+use crate::put_in_place::clear_placing;
 use crate::replace::{remove_dir, sync_dirs};
 
 /// A repair under way; nothing is changed yet.
@@ -64,6 +65,7 @@ impl Repair {
     /// [`StorageError::Corrupt`] if `CURRENT` is damaged, which no peer has; else what the disk answers.
     pub fn begin(data_dir: &DataDir) -> Result<Self, StorageError> {
         let (disk, ledger_dir) = (data_dir.disk(), data_dir.ledger_dir());
+        clear_placing(&*disk, data_dir.path())?;
         let Some(current) = Current::load(&*disk, &ledger_dir)? else {
             return Err(StorageError::corrupt(&ledger_dir.join(CURRENT_FILE), 0, "it is missing"));
         };
@@ -316,9 +318,7 @@ impl SoundRepair {
         }
         // The copies' bytes are durable since they were fetched; now their names are.
         sync_dirs(&**disk, &fetched)?;
-        // An attempt that failed here may have left its own.
-        remove_dir(&**disk, &copies)?;
-        disk.sync_dir(data_dir).at("flush the names of", data_dir)?;
+        // By this name a start knows copies that no repair may come for.
         disk.rename(&fetched, &copies).at("rename", &fetched)?;
         disk.sync_dir(data_dir).at("flush the names of", data_dir)?;
         let found: String = own.iter().map(|finding| format!("{finding}\n")).collect();

@@ -149,7 +149,7 @@ impl Collected {
             objects: Objects::new(founding.suite),
             requests: RequestWindow::new(),
             contents: BTreeSet::new(),
-            // Most of a large dump.
+            // A large dump holds little else than sides.
             sides: Vec::with_capacity(dump_bytes / SIDE_BYTES),
             streams: Streams::default(),
         }

@@ -187,7 +187,7 @@ pub(crate) fn damage_behind(data_dir: &DataDir, error: &StartError) -> Option<Fi
         .filter(|found| found.is_of_common_file() || found.file == "CURRENT")
 }
 
-/// Opens the evidence files and brings the state to their sync point. `restored` spares restoring their world dump, if it is the state of that one's entry.
+/// Opens the evidence files and brings the state to their sync point. Where `restored` is the state at the entry of their world dump, the dump is not restored again.
 ///
 /// [`StartError::NoState`] if the log begins behind what every world dump that is left leads on to.
 pub(crate) fn open_machine(

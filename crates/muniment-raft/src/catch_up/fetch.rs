@@ -197,8 +197,11 @@ async fn take_in<R: Environment>(
     fetch(dump).await?;
     let reading = Arc::clone(&incoming);
     let restored = restore(core, founding, offer, on_disk(core, move |_| reading.world()).await?);
-    fetch(evidence).await?;
-    let restored = restored.await.map_err(|_| FetchError::Over)?;
+    let fetched = fetch(evidence).await;
+    // Also where fetching failed: the next attempt would begin to restore beside this one, and each holds a whole state.
+    let restored = restored.await;
+    fetched?;
+    let restored = restored.map_err(|_| FetchError::Over)?;
     let incoming = Arc::into_inner(incoming).expect("every job that had it has ended");
     on_disk(core, move |_| {
         let check = restored.as_ref().map(|state| StateCheck(state.view()));
@@ -218,7 +221,7 @@ fn restore<R: Environment>(
 ) -> oneshot::Receiver<Result<Ledger, OfferError>> {
     let (done, restored) = oneshot::channel();
     let (founding, offer) = (founding.clone(), offer.clone());
-    // An attempt that failed meanwhile has nobody to tell.
+    // A task that is gone belongs to a node that is over.
     let work = async move { drop(done.send(offer.restore(&founding, &world))) };
     core.environment.spawn_worker("restore", core.lifecycle.clone().guard("restore", work));
     restored
@@ -232,13 +235,20 @@ async fn on_disk<R: Environment, T: Send + 'static>(
     core.files.run(job).await.ok_or(FetchError::Over)?.map_err(FetchError::Storage)
 }
 
-/// Asks a peer for its offer again and again, so that it keeps its point and the log behind it.
+/// Asks a peer for its offer again and again, so that it keeps its point and the log behind it. The leader is asked, too, if that is another
+/// member by now: the point is installed only while the leader has it.
 async fn keep_lease<R: Environment>(core: &Core<R>, from: NodeId, question: Bytes) -> Infallible {
     loop {
         R::Runtime::sleep(LEASE / 4).await;
-        let call = core.transport.call(from, Lane::Bulk, question.clone());
+        let leader = core.router.leader().filter(|leader| ![from, core.me].contains(leader));
+        let calls = std::iter::once(from).chain(leader).map(|peer| {
+            R::Runtime::timeout(
+                core.timings.peer_call * 5,
+                core.transport.call(peer, Lane::Bulk, question.clone()),
+            )
+        });
         // One that does not answer is asked again.
-        drop(R::Runtime::timeout(core.timings.peer_call * 5, call).await);
+        drop(futures::future::join_all(calls).await);
     }
 }
 

@@ -41,6 +41,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, syncs: mpsc::Unbound
             ask_at = now + ASK_AGAIN;
         }
         let view = core.published.view();
+        core.points.catch_up.forget_up_to(view.log_index);
         let size = view.world.head().derived_size;
         if size != confirmed && !core.must_keep_point() {
             confirmed = size;

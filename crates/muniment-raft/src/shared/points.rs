@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use muniment_core::{NodeId, TreeSize};
+use muniment_core::{LogIndex, NodeId, TreeSize};
 use muniment_store::ledger::LedgerFile;
 use tokio::sync::{Notify, mpsc};
 
@@ -157,6 +157,16 @@ impl CatchUp {
                 return;
             }
             changed.await;
+        }
+    }
+
+    /// Lets go of a fetched point, which holds a whole state, if the log has brought this node as far meanwhile: nobody will ask for it.
+    pub(crate) fn forget_up_to(&self, applied: Option<LogIndex>) {
+        let mut state = self.lock();
+        if let CatchUpState::Ready(snapshot) = &*state
+            && snapshot.meta.last_log_id.map(|log_id| LogIndex(log_id.index)) <= applied
+        {
+            *state = CatchUpState::Idle(None);
         }
     }
 

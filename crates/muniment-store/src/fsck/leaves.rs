@@ -24,7 +24,7 @@ use crate::ledger::address::{ADDRESS_LENGTH, Address};
 use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::cursor::{Cursor, Cursors, Sequence};
 
-/// Bytes of records that are read before they are held against their stubs: they are still in a processor's cache then.
+/// Memory for the leaves that are read before their records are held against their stubs: they are still in a processor's cache then.
 const AHEAD_BYTES: usize = 2 << 20;
 
 /// Checks the leaves of a ledger directory, all of them or those behind a sync point.

@@ -461,7 +461,8 @@ fn a_crash_at_any_point_of_a_repair_leaves_files_that_the_next_start_repairs() {
 
 /// A member was killed when its last copy was in place. Nothing was damaged any more, so no repair came that would have removed the other copies.
 #[test]
-fn a_crash_at_the_end_of_a_repair_leaves_no_copies_behind() {
+fn a_crash_at_the_end_of_a_repair_leaves_copies_behind_only_for_the_next_one() {
+    let mut kept = 0;
     for changes in 0.. {
         let pair = pair();
         flip(&pair.path("stubs/0000"), 70);
@@ -473,13 +474,18 @@ fn a_crash_at_the_end_of_a_repair_leaves_no_copies_behind() {
         disk.stop_after(changes);
         let is_done = sound.put_in_place().is_ok();
         let (is_repaired, identity) = (pair.found_at_start().is_empty(), node.identity().clone());
+        let is_missing = !pair.path("stubs/0000").exists();
         drop((node, pair.node));
         DataDir::open(Arc::new(FileDisk), pair.ours.path(), &identity).unwrap();
         let names = fs::read_dir(pair.ours.path()).unwrap().map(|entry| entry.unwrap().file_name());
         let left: Vec<_> = names.filter(|name| name.to_str().unwrap().starts_with("ledger.")).collect();
         assert!(!is_repaired || left.is_empty(), "{left:?} after {changes} changes");
+        if is_missing {
+            assert!(pair.ours.path().join("ledger.repair/stubs/0000").exists(), "after {changes} changes");
+            kept += 1;
+        }
         if is_done {
-            return assert!(is_repaired && changes > 3, "{changes} changes are fewer than it takes");
+            return assert!(is_repaired && kept > 0, "no crash fell between the two renames");
         }
     }
 }

@@ -42,7 +42,7 @@ impl ImportKey {
 
     /// Names the event that a record reports, whatever its place and whoever made its id: equal rows have equal names.
     ///
-    /// The record loses both: its place in a stream, and what an importer made of its id.
+    /// It changes `record`: its place in a stream is taken out, and an id that an importer made is cut back to [`MADE`].
     pub(super) fn event(&self, record: &mut Record) -> Name {
         record.stream = None;
         if let Some(exchange) = event::exchange(record).filter(|exchange| exchange.starts_with(MADE)) {
