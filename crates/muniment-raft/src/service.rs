@@ -173,7 +173,7 @@ impl<R: Environment> Service<R> {
         let (vote, log_id) = raft::read_snapshot_request(reader)?;
         reader.end()?;
         // The leader pauses before it asks again. So its question waits here for a fetch that is under way, and installing begins when that ends.
-        R::Runtime::timeout(2 * core.timings.peer_call, core.points.catch_up.fetched()).await.ok();
+        R::Runtime::timeout(4 * core.timings.peer_call, core.points.catch_up.fetched()).await.ok();
         // openraft believes whoever installs: only the leader that the vote names may.
         let is_leader = vote.committed
             && vote.leader_id.voted_for == from.0

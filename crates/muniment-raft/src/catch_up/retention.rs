@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use muniment_core::{LogIndex, NodeId, TreeSize};
 use openraft::AsyncRuntime;
+use openraft::async_runtime::WatchReceiver as _;
 use tokio::sync::{Notify, mpsc};
 
 use crate::environment::Environment;
@@ -40,8 +41,9 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, syncs: mpsc::Unbound
         if now >= ask_at && !is_fetching && core.lacks_point() && core.ask_for_point().await {
             ask_at = now + ASK_AGAIN;
         }
+        let committed = core.raft.metrics().borrow_watched().local_committed;
+        core.points.catch_up.forget_up_to(committed);
         let view = core.published.view();
-        core.points.catch_up.forget_up_to(view.log_index);
         let size = view.world.head().derived_size;
         if size != confirmed && !core.must_keep_point() {
             confirmed = size;

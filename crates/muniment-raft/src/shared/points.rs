@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use muniment_core::{LogIndex, NodeId, TreeSize};
+use muniment_core::{NodeId, TreeSize};
 use muniment_store::ledger::LedgerFile;
 use tokio::sync::{Notify, mpsc};
 
@@ -160,11 +160,12 @@ impl CatchUp {
         }
     }
 
-    /// Lets go of a fetched point, which holds a whole state, if the log has brought this node as far meanwhile: nobody will ask for it.
-    pub(crate) fn forget_up_to(&self, applied: Option<LogIndex>) {
+    /// Lets go of a fetched point, which holds a whole state, if Raft has come as far meanwhile: the leader will not ask for it. How far the files
+    /// have come does not tell: a node that lost its log may have them, and Raft still needs the point.
+    pub(crate) fn forget_up_to(&self, committed: Option<RaftLogId>) {
         let mut state = self.lock();
         if let CatchUpState::Ready(snapshot) = &*state
-            && snapshot.meta.last_log_id.map(|log_id| LogIndex(log_id.index)) <= applied
+            && snapshot.meta.last_log_id <= committed
         {
             *state = CatchUpState::Idle(None);
         }
