@@ -241,7 +241,7 @@ pub(crate) async fn run(client: &Client, import_key: &Path, verb: RecordVerb) ->
         RecordVerb::List(arguments) => read::list(client, &arguments).await,
         RecordVerb::Watch(arguments) => read::watch(client, &arguments).await,
         RecordVerb::Explain(arguments) => explain::explain(client, &arguments).await,
-        RecordVerb::Import(arguments) => import::import(client, import_key, arguments).await,
+        RecordVerb::Import(arguments) => Box::pin(import::import(client, import_key, arguments)).await,
     }
 }
 

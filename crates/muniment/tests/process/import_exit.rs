@@ -1,16 +1,16 @@
 //! An import that leaves a row out says which, and never ends with 0.
 
 use std::fs::{self, File};
-use std::io::Write as _;
-use std::path::Path;
-use std::process::Command;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use serde_json::json;
 
 use crate::import::{Logs, MAPPING, row, rows};
-use crate::ledger::{Ledger, json};
-use crate::muniment::ended;
+use crate::ledger::{Ledger, json, munimentd};
+use crate::muniment::{copy_dir, ended};
 use crate::records::access;
 
 /// Opens a named pipe as soon as an import reads it.
@@ -136,4 +136,62 @@ fn a_key_that_is_gone_is_not_replaced_unasked() {
     assert!(said.contains("put it back"), "{said}");
     logs.forget();
     assert_eq!(logs.import(&[&log]), (0, 2));
+}
+
+/// Runs a ledger of one member in a directory, which stays, for as long as `work` takes.
+fn while_running(dir: &Path, work: impl FnOnce()) {
+    let mut ledger = Command::new("sh")
+        .args(["-c", r#""$0" dev --nodes 1 --data "$1" & read -r gone; kill $!; wait"#])
+        .args([munimentd().as_path(), dir])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(ledger.stdout.take().unwrap()).lines();
+    assert!(lines.any(|line| line.unwrap() == "Ctrl-C ends it."), "the ledger is up");
+    work();
+    ledger.wait().unwrap();
+}
+
+/// A ledger was put back from a backup, and grew past what the importer had read. Rows that it had lost "were there", with exit code 0.
+#[test]
+fn rows_that_a_ledger_lost_with_a_backup_are_not_taken_to_be_there() {
+    let logs = Logs::new(MAPPING);
+    let (dir, mapping) = (logs.dir.path().join("ledger"), logs.write("mapping.toml", MAPPING));
+    let (data, backup, state) = (dir.join("hefei/data"), dir.join("backup"), dir.join("state/hefei"));
+    let import = |name: &str, count| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
+        command.arg("--config").arg(dir.join("contexts.toml")).args([
+            "record",
+            "import",
+            "-o",
+            "json",
+            "--mapping",
+        ]);
+        ended(command.args([&mapping, &logs.write(name, rows(name, 0..count))]))
+    };
+    let appended = |name, count| json(&import(name, count).expect_code(0))["appended"].clone();
+    while_running(&dir, || assert_eq!(appended("kept", 5), 5));
+    copy_dir(&data, &backup);
+    while_running(&dir, || assert_eq!(appended("lost", 5), 5));
+    let is_pin = |path: &PathBuf| path.extension().is_some_and(|end| end == "checkpoint");
+    let pin = fs::read_dir(&state).unwrap().map(|entry| entry.unwrap().path()).find(is_pin).unwrap();
+    let (pinned, cache) = (fs::read(&pin).unwrap(), fs::read(state.join("import.cache")).unwrap());
+    // Once the ledger is smaller than what was read, once larger.
+    for others in [1, 20] {
+        fs::remove_dir_all(&data).unwrap();
+        copy_dir(&backup, &data);
+        while_running(&dir, || {
+            fs::remove_dir_all(&state).unwrap();
+            assert_eq!(appended("others", others), others);
+            fs::write(state.join("import.cache"), &cache).unwrap();
+            fs::write(&pin, &pinned).unwrap();
+            import("lost", 5).expect_code(3);
+            // Whoever gives the pin up has taken note of it.
+            fs::write(state.join("import.cache"), &cache).unwrap();
+            fs::remove_file(&pin).unwrap();
+            assert_eq!((appended("lost", 5), appended("kept", 5)), (5.into(), 0.into()));
+        });
+    }
 }

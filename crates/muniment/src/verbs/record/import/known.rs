@@ -11,7 +11,7 @@ use indicatif::ProgressBar;
 use muniment_client::{Client, ListOptions};
 use muniment_core::leaf::Content;
 use muniment_core::v1::Stream;
-use muniment_core::{BureauNumber, LeafIndex};
+use muniment_core::{BureauNumber, LeafIndex, Stub};
 use muniment_intake::event;
 use muniment_proto::v1::RecordFilter;
 
@@ -83,8 +83,20 @@ impl Known {
     pub(super) async fn read(&self, client: &Client, bar: &ProgressBar) -> anyhow::Result<Events> {
         let path = self.dir.join(CACHE);
         let using = || format!("use {}", path.display());
-        let (mut events, mut next) = match Events::open(&path, &self.dir, &self.mark).with_context(using)? {
-            Some(found) => found,
+        let mut cached = Events::open(&path, &self.dir, &self.mark).with_context(using)?;
+        if let Some((events, next)) = &mut cached {
+            match self.still_holds(client, events, *next).await {
+                Ok(true) => {}
+                Ok(false) => cached = None,
+                Err(error) => {
+                    // A ledger that does not answer says nothing against it.
+                    events.finish(&self.mark, *next).with_context(using)?;
+                    return Err(error);
+                }
+            }
+        }
+        let (mut events, mut next) = match cached {
+            Some(cached) => cached,
             None => (Events::create(&path, &self.dir).with_context(using)?, 0),
         };
         let filter = RecordFilter { submitter: Some(self.bureau.0), ..RecordFilter::default() };
@@ -97,6 +109,7 @@ impl Known {
         let mut records = std::pin::pin!(client.list(options));
         // Most records follow another one of their stream: only the last of such a run is noted.
         let mut last: Option<Stream> = None;
+        let mut newest = None;
         let ended = loop {
             let found = match records.try_next().await {
                 Ok(Some(found)) => found,
@@ -104,6 +117,7 @@ impl Known {
                 Err(error) => break Err(error),
             };
             next = found.leaf.0 + 1;
+            newest = Some((found.leaf, found.stub));
             // What was pruned can't be recognised.
             if let Some(mut record) = found.record {
                 if let Some(stream) = record.stream.take() {
@@ -129,10 +143,28 @@ impl Known {
             bar.inc(1);
         };
         self.note_end(last, &mut events).with_context(using)?;
+        if let Some((leaf, stub)) = newest {
+            events.set(&self.read_up_to(leaf, &stub), [1]).with_context(using)?;
+        }
         // What was read stays, also when the ledger was lost on the way.
         events.finish(&self.mark, next).with_context(using)?;
         ended?;
         Ok(events)
+    }
+
+    /// Whether the ledger still has the last leaf that was read into `events`, before `next`. One that was put back from a backup has not: it lacks
+    /// rows that `events` has.
+    async fn still_holds(&self, client: &Client, events: &Events, next: u64) -> anyhow::Result<bool> {
+        let Some(last) = next.checked_sub(1) else { return Ok(true) };
+        let options =
+            ListOptions { from: LeafIndex(last), until: Some(LeafIndex(next)), ..ListOptions::default() };
+        let Some(found) = std::pin::pin!(client.list(options)).try_next().await? else { return Ok(false) };
+        Ok(events.get(&self.read_up_to(found.leaf, &found.stub)).context("read the import's cache")? != [0])
+    }
+
+    /// Names the leaf with which reading has ended.
+    fn read_up_to(&self, leaf: LeafIndex, stub: &Stub) -> Name {
+        self.key.name(b"read", &[&leaf.0.to_be_bytes()[..], &stub.encode()].concat())
     }
 
     /// Notes that a stream goes on behind this place, at the earliest.
