@@ -6,7 +6,7 @@
 //! that of the applying thread, freeing what a batch took included; files are synced on another, as in a node. Making
 //! the batches is not counted. Then one node of such a ledger is stopped and started again, and one of three members after
 //! a million records that it missed. `-- sha256` measures one suite alone, `-- sha256 10000000` lets the node have so many
-//! records (8 GB of disk for 10^7), and `-- away` measures one of the three parts alone: `member`, `restart`, `away`.
+//! records (8 GB of disk for 10^7), and `-- away` measures one of the parts alone: `member`, `restart`, `away`, `log`.
 
 #![expect(clippy::print_stdout, reason = "a benchmark's result is what it prints")]
 #![expect(clippy::cast_precision_loss, reason = "printed figures are not exact to the last digit")]
@@ -147,7 +147,7 @@ impl Member {
 }
 
 /// What is measured, each alone if it is named.
-const PARTS: [&str; 4] = ["member", "restart", "away", "files"];
+const PARTS: [&str; 4] = ["member", "restart", "away", "log"];
 
 fn main() -> Outcome<()> {
     let wanted = std::env::args().skip(1).find_map(|name| Suite::from_name(&name));
@@ -166,10 +166,10 @@ fn main() -> Outcome<()> {
             restart::measure(suite, &dir.join("node"), records)?;
         }
         if is_wanted("away") {
-            away::measure(suite, &dir.join("members"), records, Way::Log)?;
+            away::measure(suite, &dir.join("members"), records, Way::Default)?;
         }
-        if is_wanted("files") {
-            away::measure(suite, &dir.join("members"), records, Way::Files)?;
+        if is_wanted("log") {
+            away::measure(suite, &dir.join("by-log"), records, Way::Log)?;
         }
         std::fs::remove_dir_all(&dir)?;
     }

@@ -149,6 +149,36 @@ async fn a_member_that_was_away_past_the_purge_catches_up_by_files() {
     }
 }
 
+/// Nobody asks for a point here, and the log may be kept for a gigabyte.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_that_is_back_sooner_by_files_gets_them_though_the_log_could_be_kept() {
+    const SHORT: u64 = 256 * 1024;
+    let mut scene = Scene::begin(|options| {
+        (options.limits.log_segment_bytes, options.limits.short_log_bytes) = (SHORT, SHORT);
+        options.timings.world_dump = Duration::from_secs(1);
+    })
+    .await;
+    let leader = scene.cluster.node(1);
+    until("all have answered", || leader.status().carriers.len() == 3).await;
+    for _ in 0..12 {
+        scene.submit(1, 300).await;
+    }
+    scene.submit(3, 1).await;
+    assert_eq!(leader.status().derived_size, TreeSize(0), "no point is made while all are there");
+    scene.stop(3).await;
+    let last_known = leader.status().last_log_index;
+    until("it is missed", || leader.status().silent == [NodeId(3)]).await;
+    for _ in 0..36 {
+        scene.submit(1, 300).await;
+    }
+    for node in scene.cluster.running() {
+        until("the log is purged", || node.status().purged_index > last_known).await;
+    }
+    let size = scene.submit(2, 5).await;
+    scene.start(3).await;
+    until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
+}
+
 /// No member has another one's log, but each has what its entries led to.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_comes_back_from_damage_in_its_log_before_the_newest_segment() {

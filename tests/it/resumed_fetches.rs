@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -37,6 +37,11 @@ struct Meter {
     refused: Arc<AtomicU64>,
     /// Seconds that each range takes.
     slow_s: Arc<AtomicU64>,
+    /// The node id of a member that takes questions for ranges and never answers them.
+    frozen: Arc<AtomicU64>,
+    asked_in_vain: Arc<AtomicU64>,
+    /// Whether the tree's hashes come with a wrong byte.
+    spoils_tree: Arc<AtomicBool>,
     answered: Arc<Mutex<Ranges>>,
 }
 
@@ -73,20 +78,27 @@ impl Transport for Metered {
         if request.first() != Some(&FILE_RANGE) {
             return answer;
         }
+        if meter.frozen.load(Ordering::SeqCst) == to.0 {
+            meter.asked_in_vain.fetch_add(1, Ordering::SeqCst);
+            return std::future::pending().boxed();
+        }
         async move {
             if !meter.allows() {
                 meter.refused.fetch_add(1, Ordering::SeqCst);
                 return Err(Unreachable { to, reason: "enough for now".to_owned() });
             }
             sleep(Duration::from_secs(meter.slow_s.load(Ordering::SeqCst))).await;
-            let bytes = answer.await?;
+            let mut bytes = answer.await?.to_vec();
             let range = range(&request).expect("a question for a range");
+            if range.0.starts_with("tree/03") && meter.spoils_tree.load(Ordering::SeqCst) {
+                bytes[0] ^= 1;
+            }
             let mut answered = meter.answered.lock().expect("nobody panicked");
             let (times, sum) = answered.entry(range).or_default();
             *times += 1;
             *sum += bytes.len() as u64;
             drop(answered);
-            Ok(bytes)
+            Ok(bytes.into())
         }
         .boxed()
     }
@@ -145,17 +157,15 @@ async fn interrupt(scene: &mut Scene, meter: &Meter, ranges: u64, dir: &str) -> 
         meter.refused.load(Ordering::SeqCst) > 0 && bytes_below(&dir) == meter.bytes()
     })
     .await;
-    // A repair has no such figures.
-    if dir == scene.dir(3).join("ledger.incoming") {
-        let node = scene.cluster.node(3);
-        until("it says how far it is", || {
-            let progress = node.status().catching_up;
-            progress.is_some_and(|progress| {
-                progress.fetched_bytes == meter.bytes() && progress.bytes > progress.fetched_bytes
-            })
+    let node = scene.cluster.node(3);
+    until("it says how far it is", || {
+        let status = node.status();
+        let progress = if dir.ends_with("ledger.repair") { status.repairing } else { status.catching_up };
+        progress.is_some_and(|progress| {
+            progress.fetched_bytes == meter.bytes() && progress.bytes > progress.fetched_bytes
         })
-        .await;
-    }
+    })
+    .await;
     scene.stop(3).await;
     let before = meter.answered();
     assert_eq!(before.len() as u64, ranges, "{before:?}");
@@ -218,6 +228,35 @@ async fn a_point_is_kept_for_as_long_as_a_member_fetches_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_member_that_hands_out_no_files_any_more_is_waited_for_once() {
+    let (mut scene, meter) = left_behind().await;
+    let size = scene.submit(2, 5).await;
+    meter.allowed.store(u64::MAX, Ordering::SeqCst);
+    meter.frozen.store(scene.cluster.node(1).status().leader.expect("one leads").0, Ordering::SeqCst);
+    scene.start(3).await;
+    until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
+    assert_eq!(meter.asked_in_vain.load(Ordering::SeqCst), 1);
+}
+
+/// A check that ends in a finding stays in the status until the next attempt, which is long enough to look at it.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_says_how_many_of_the_fetched_leaves_it_has_checked() {
+    let (mut scene, meter) = left_behind().await;
+    meter.allowed.store(u64::MAX, Ordering::SeqCst);
+    meter.spoils_tree.store(true, Ordering::SeqCst);
+    scene.start(3).await;
+    let node = scene.cluster.node(3);
+    until("it has checked some", || {
+        let status = node.status();
+        status.catching_up.is_some_and(|progress| {
+            let is_beyond_own = progress.leaves == progress.size.0 - status.sync_point_size.0;
+            is_beyond_own && progress.checked_leaves > 0 && progress.left.is_some()
+        })
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_member_stopped_while_it_catches_up_by_files_goes_on_where_it_was() {
     let (mut scene, meter) = left_behind().await;
     let node = scene.cluster.node(1);
@@ -259,7 +298,7 @@ async fn a_member_stopped_while_it_repairs_goes_on_where_it_was() {
     let node = scene.cluster.node(3);
     until("it is repaired", || {
         let status = node.status();
-        status.damaged.is_empty() && status.signs
+        status.damaged.is_empty() && status.signs && status.repairing.is_none()
     })
     .await;
     once(&meter, &before);

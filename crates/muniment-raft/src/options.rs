@@ -137,8 +137,10 @@ pub struct Limits {
     pub derived_leaves: u64,
     /// Record bytes between derived points.
     pub derived_bytes: u64,
-    /// Bytes of Raft log kept behind the newest world dump and derived point.
+    /// Bytes of Raft log kept behind the newest world dump and derived point, at most.
     pub log_keep_bytes: u64,
+    /// Bytes of Raft log that a member works off as soon as it fetches files, however small the state is.
+    pub short_log_bytes: u64,
     /// Bytes of Raft log kept for a member that takes over the derived point before them.
     pub log_keep_for_peer_bytes: u64,
     /// Bytes of one Raft log segment.
@@ -161,6 +163,7 @@ impl Default for Limits {
             derived_leaves: 1 << 20,
             derived_bytes: 1024 * MIB,
             log_keep_bytes: 1024 * MIB,
+            short_log_bytes: 16 * MIB,
             log_keep_for_peer_bytes: 8 * 1024 * MIB,
             log_segment_bytes: 64 * MIB,
             bureau_rates: RateLimits::default(),

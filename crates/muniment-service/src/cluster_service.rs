@@ -127,10 +127,12 @@ fn node_status(status: NodeStatus) -> v1::NodeStatus {
         cosigned_size: status.cosigned_size.0,
         sync_point_size: status.sync_point_size.0,
         alarms: status.alarms,
-        catch_up: status.catching_up.map(|progress| v1::CatchUp {
+        catch_up: status.catching_up.or(status.repairing).map(|progress| v1::CatchUp {
             tree_size: progress.size.0,
             fetched_bytes: progress.fetched_bytes,
             bytes: progress.bytes,
+            checked_leaves: progress.checked_leaves,
+            leaves: progress.leaves,
             seconds_left: progress.left.map(|left| left.as_secs()),
         }),
     }

@@ -79,6 +79,12 @@ impl Repair {
         })
     }
 
+    /// Leaves of the files that are repaired.
+    #[must_use]
+    pub const fn size(&self) -> TreeSize {
+        self.current.point.size
+    }
+
     /// Checks what the copies change, as it would be with them in place. That is enough if no other files than those with
     /// copies are damaged. If there are others, or a copy is wrong, the answer is [`Checked::Damaged`]; `known` is what the
     /// copies were fetched for.

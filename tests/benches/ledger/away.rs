@@ -26,16 +26,18 @@ const TOGETHER: u64 = 1_000;
 const CONCURRENT: usize = 16;
 /// While it comes back: so many records, so often.
 const GOING_ON: (u64, Duration) = (15, Duration::from_millis(10));
+/// After the records were written at full speed: the last dump and derived point slow down neither the copy nor the member.
+const SETTLE: Duration = Duration::from_secs(5);
 /// A member that lacks fewer records than this is back: they are on their way at any time.
 const BACK_WITHIN: u64 = 1_500;
 
 /// What the member comes back by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
-    /// The Raft log, as far as it is kept.
+    /// What the default settings lead to: files up to the newest derived point, and the Raft log from there.
+    Default,
+    /// The Raft log alone, as far as it is ever kept.
     Log,
-    /// Evidence files: the log is kept no longer than it has to be.
-    Files,
 }
 
 /// Stops one of three members, writes `records`, and starts it again.
@@ -46,9 +48,8 @@ pub(crate) fn measure(suite: Suite, dir: &Path, records: u64, way: Way) -> Outco
 
 async fn come_back(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<()> {
     let mut options = ClusterOptions::new(suite, 3);
-    if way == Way::Files {
-        options.limits.log_keep_bytes = 0;
-        options.limits.derived_leaves = records / 8;
+    if way == Way::Log {
+        options.limits.short_log_bytes = u64::MAX;
     }
     options.limits.bureau_rates =
         RateLimits { records_per_second: u64::MAX, bytes_per_second: u64::MAX, ..RateLimits::default() };
@@ -76,6 +77,7 @@ async fn come_back(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<
     };
     submit(0, 1).await?;
     cluster.remove(away).ok_or("it runs")?.shutdown().await;
+    let begun = Instant::now();
     let first_after = records.div_ceil(TOGETHER) + 1;
     let mut written =
         stream::iter(1..first_after).map(|serial| submit(serial, TOGETHER)).buffer_unordered(CONCURRENT);
@@ -83,6 +85,9 @@ async fn come_back(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<
         outcome?;
     }
     drop(written);
+    let written = begun.elapsed().as_secs_f64();
+    sleep(SETTLE).await;
+    let point = leader.status().offered_size;
     let (bytes, copied) = copy_and_hash(suite, &dir_of(NodeId(1)).join("ledger"), &dir.join("copy"))?;
 
     let start = Instant::now();
@@ -95,9 +100,13 @@ async fn come_back(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<
         next += 1;
     }
     let taken = start.elapsed().as_secs_f64();
+    let point = point.map_or(0, |size| size.0);
+    println!(
+        "{suite}: two members wrote them in {written:.1} s, and offered a derived point of {point} leaves"
+    );
     let went_on = (next - first_after) * GOING_ON.0;
     println!(
-        "{suite}: a member that was away for {records} records is back by {way:?} after {taken:.1} s, while {went_on} went on; copying \
+        "{suite}: a member that was away for {records} records is back by the {way:?} way after {taken:.1} s, while {went_on} went on; copying \
          and hashing their {} MB takes {copied:.1} s, {:.0} % of that",
         bytes / 1_000_000,
         100.0 * copied / taken

@@ -8,6 +8,7 @@ use std::convert::Infallible;
 use std::fmt;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -24,6 +25,7 @@ use muniment_store::{DataDir, StorageError};
 use openraft::AsyncRuntime;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::catch_up::meter::{Meter, Purpose};
 use crate::catch_up::offer::{CheckedOffer, Offer, OfferError};
 use crate::catch_up::point_server::range_question;
 use crate::environment::Environment;
@@ -34,8 +36,7 @@ use crate::peers::peer_messages::Kind;
 use crate::peers::point_leases::LEASE;
 use crate::peers::transport::Lane;
 use crate::shared::core::Core;
-use crate::shared::points::{CatchUpProgress, CatchUpState};
-use crate::shared::state_check::StateCheck;
+use crate::shared::points::CatchUpState;
 
 /// Ranges asked for at once, at most. One alone arrives in time over 1 Mbit/s; eight fill a fast line.
 const RANGES_IN_FLIGHT_MAX: usize = 8;
@@ -45,49 +46,8 @@ const RANGE_TRIES: usize = 6;
 const ASK_AGAIN: Duration = Duration::from_millis(500);
 /// Questions for an offer before the attempt ends. Another member may lead by then, and asks for the next one.
 const OFFER_TRIES: usize = 5;
-/// Between two lines in the log about how far it is.
-const TELL_AGAIN: Duration = Duration::from_secs(10);
-
-/// Counts what arrives, for whoever wants to know how far it is.
-struct Meter<'a, R: Environment> {
-    core: &'a Core<R>,
-    progress: CatchUpProgress,
-    /// Bytes that were here when it began.
-    before: u64,
-    begun: Duration,
-    told: Duration,
-}
-
-impl<'a, R: Environment> Meter<'a, R> {
-    fn begin(core: &'a Core<R>, size: TreeSize, bytes: u64) -> Self {
-        let now = core.clock.elapsed();
-        let progress = CatchUpProgress { size, fetched_bytes: 0, bytes, left: None };
-        Self { core, progress, before: 0, begun: now, told: now }
-    }
-
-    /// These were here before.
-    fn find(&mut self, bytes: u64) {
-        self.before += bytes;
-        self.take(bytes);
-    }
-
-    fn take(&mut self, bytes: u64) {
-        self.progress.fetched_bytes += bytes;
-        let CatchUpProgress { size, fetched_bytes, bytes: all, .. } = self.progress;
-        let (now, come) = (self.core.clock.elapsed(), fetched_bytes - self.before);
-        let took = now.saturating_sub(self.begun).as_millis();
-        self.progress.left = (come > 0).then(|| {
-            let left = u128::from(all.saturating_sub(fetched_bytes)) * took / u128::from(come);
-            Duration::from_millis(u64::try_from(left).unwrap_or(u64::MAX))
-        });
-        self.core.points.catch_up.set(CatchUpState::Fetching(Some(self.progress)));
-        if now.saturating_sub(self.told) >= TELL_AGAIN {
-            self.told = now;
-            let seconds_left = self.progress.left.map(|left| left.as_secs());
-            tracing::info!(size = size.0, fetched_bytes, bytes = all, seconds_left, "catching up by files");
-        }
-    }
-}
+/// After an attempt that failed: the leader asks for the next one at once.
+const PAUSE: Duration = Duration::from_secs(1);
 
 /// Why a file did not arrive.
 pub(crate) enum FetchError {
@@ -128,6 +88,7 @@ pub(crate) async fn run<R: Environment>(
             Err(reason) => {
                 failures = (failures + 1) % core.peers.len().max(1);
                 core.lifecycle.alarm(format!("catch up by files from node {from}: {reason}"));
+                R::Runtime::sleep(PAUSE).await;
                 CatchUpState::Idle(core.points.catch_up.progress())
             }
         };
@@ -153,7 +114,8 @@ pub(crate) async fn fetch_point<R: Environment>(
     let (manifest, expected) = (offer.manifest.clone(), (offer.manifest.size(), offer.manifest.root()));
     let begun = on_disk(core, move |data| Incoming::begin(data, manifest, expected)).await;
     let incoming = begun.map_err(|error| error.to_string())?;
-    let taking = std::pin::pin!(take_in(core, founding, source, &offer, incoming));
+    let source = Source::peers(source);
+    let taking = std::pin::pin!(take_in(core, founding, &source, &offer, (held.size, incoming)));
     match futures::future::select(taking, std::pin::pin!(keep_lease(core, from, question))).await {
         Either::Left((Ok(point), _)) => Ok((offer.meta.clone(), point)),
         Either::Left((Err(error), _)) => Err(refusal(core, error).await),
@@ -177,18 +139,19 @@ async fn refusal<R: Environment>(core: &Core<R>, error: FetchError) -> String {
 async fn take_in<R: Environment>(
     core: &Core<R>,
     founding: &Founding,
-    source: NodeId,
+    source: &Source,
     offer: &CheckedOffer,
-    incoming: Incoming,
+    (held, incoming): (TreeSize, Incoming),
 ) -> Result<FetchedPoint, FetchError> {
     let incoming = Arc::new(incoming);
-    let mut meter = Meter::begin(core, offer.manifest.size(), incoming.bytes());
+    let size = offer.manifest.size();
+    let mut meter = Meter::new(core, Purpose::CatchUp, size);
+    meter.begin_fetch(incoming.bytes());
     let mut fetch = async |files: Vec<ManifestFile>| {
         for about in files {
             let (incoming, name) = (Arc::clone(&incoming), about.name.clone());
             let file = on_disk(core, move |_| incoming.file(&about)).await?;
-            meter.find(file.fetched_bytes());
-            fetch_file(core, Source::Peers(source), &name, file, |bytes| meter.take(bytes)).await?;
+            fetch_file(core, source, &name, file, &mut meter).await?;
         }
         Ok(())
     };
@@ -203,13 +166,13 @@ async fn take_in<R: Environment>(
     fetched?;
     let restored = restored.map_err(|_| FetchError::Over)?;
     let incoming = Arc::into_inner(incoming).expect("every job that had it has ended");
-    on_disk(core, move |_| {
-        let check = restored.as_ref().map(|state| StateCheck(state.view()));
-        let files = incoming
-            .finish(check.as_ref().map(|check| check as LeafCheck<'_>).map_err(ToString::to_string))?;
+    let check = restored.as_ref().map(|state| meter.state_check(state.view())).map_err(ToString::to_string);
+    let checked = on_disk(core, move |_| {
+        let files =
+            incoming.finish(check.as_ref().map(|check| check as LeafCheck<'_>).map_err(Clone::clone))?;
         Ok(FetchedPoint { files, state: restored.expect("files are not taken without their state") })
-    })
-    .await
+    });
+    meter.follow(size.0.saturating_sub(held.0), checked).await
 }
 
 /// Restores the state of an offer's world dump on a worker of its own, which touches no file.
@@ -290,59 +253,85 @@ async fn ask_for_offer<R: Environment>(
     Err("it has nothing to offer".to_owned())
 }
 
-/// Who has the bytes of a file.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Source {
+/// Who is asked for the bytes of files.
+pub(crate) struct Source {
+    /// The member that is asked first. One that answers takes the place of one that does not: to find a member frozen takes seconds each time.
+    first: AtomicU64,
+    /// Whether this node's own bytes do where no member hands out any.
+    or_own: bool,
+}
+
+impl Source {
     /// This member, or others where it does not answer.
-    Peers(NodeId),
-    /// The same and, where none of them answers, this node itself: of files that are damaged in other places on each member.
-    PeersOrSelf(NodeId),
+    pub(crate) const fn peers(first: NodeId) -> Self {
+        Self { first: AtomicU64::new(first.0), or_own: false }
+    }
+
+    /// The same and, where none of them answers, this node itself: for files that are damaged in other places on each member.
+    pub(crate) const fn peers_or_own(first: NodeId) -> Self {
+        Self { first: AtomicU64::new(first.0), or_own: true }
+    }
 }
 
 /// Fetches what is missing of one file, range by range.
 pub(crate) async fn fetch_file<R: Environment>(
     core: &Core<R>,
-    source: Source,
+    source: &Source,
     name: &str,
     mut file: IncomingFile,
-    mut arrived: impl FnMut(u64),
+    meter: &mut Meter<'_, R>,
 ) -> Result<(), FetchError> {
+    meter.find(file.fetched_bytes());
     let mut missing = file.missing();
     let (mut under_way, mut at_once) = (FuturesOrdered::new(), 1_usize);
     loop {
         let free = at_once.saturating_sub(under_way.len());
-        let next = missing.by_ref().take(free);
-        under_way.extend(next.map(|(offset, length)| fetch_range(core, source, name, offset, length)));
-        let Some(answered) = under_way.next().await else { break };
-        let (bytes, tries) = answered.map_err(FetchError::Unanswered)?;
-        // All that is under way shares the line: what came too late came beside too much else.
-        at_once = if tries == 1 { (at_once + 1).min(RANGES_IN_FLIGHT_MAX) } else { 1 };
+        under_way.extend(missing.by_ref().take(free).map(|(offset, length)| async move {
+            let asked = core.clock.elapsed();
+            let answered = fetch_range(core, source, name, offset, length).await;
+            (answered, core.clock.elapsed().saturating_sub(asked))
+        }));
+        let Some((answered, took)) = under_way.next().await else { break };
+        let bytes = answered.map_err(FetchError::Unanswered)?;
+        // All that is under way shares the line, and an answer that is given up still takes its share. So fewer are asked for before one is late.
+        let is_quick = took < range_time_out(core) / 4;
+        at_once = if is_quick { (at_once + 1).min(RANGES_IN_FLIGHT_MAX) } else { at_once.div_ceil(2) };
         let length = bytes.len() as u64;
         file = on_disk(core, move |_| file.write(&bytes).map(|()| file)).await?;
-        arrived(length);
+        meter.take(length);
     }
     on_disk(core, move |_| file.finish()).await
 }
 
-/// One range, and how many were asked for it: below a point the files are the same on all.
+fn range_time_out<R: Environment>(core: &Core<R>) -> Duration {
+    core.timings.peer_call * 5
+}
+
+/// One range, from whichever member answers: below a point the files are the same on all.
 ///
 /// Nobody hands out a range with a damaged byte. Where each member has one, its halves are asked for, until each byte comes from one that
 /// has it whole.
 async fn fetch_range<R: Environment>(
     core: &Core<R>,
-    source: Source,
+    source: &Source,
     name: &str,
     offset: u64,
     length: u64,
-) -> Result<(Bytes, usize), String> {
-    let (Source::Peers(from) | Source::PeersOrSelf(from)) = source;
+) -> Result<Bytes, String> {
+    let from = NodeId(source.first.load(Ordering::Relaxed));
     let others = core.peers.iter().copied().filter(|peer| *peer != from);
     let sources: Vec<NodeId> = std::iter::once(from).chain(others).collect();
     let mut is_damaged = false;
     for (tries, peer) in (1..).zip(sources.iter().cycle().take(RANGE_TRIES.max(sources.len()))) {
         let call = core.transport.call(*peer, Lane::Bulk, range_question(name, offset, length));
-        match R::Runtime::timeout(core.timings.peer_call * 5, call).await {
-            Ok(Ok(bytes)) if bytes.len() as u64 == length => return Ok((bytes, tries)),
+        match R::Runtime::timeout(range_time_out(core), call).await {
+            Ok(Ok(bytes)) if bytes.len() as u64 == length => {
+                // One that says a range is damaged does answer, and is asked for the next one.
+                if tries > 1 && !is_damaged {
+                    source.first.store(peer.0, Ordering::Relaxed);
+                }
+                return Ok(bytes);
+            }
             Ok(Ok(bytes)) => is_damaged |= bytes.is_empty(),
             Ok(Err(_)) | Err(_) => {}
         }
@@ -350,18 +339,18 @@ async fn fetch_range<R: Environment>(
             break;
         }
     }
-    if matches!(source, Source::PeersOrSelf(_))
+    if source.or_own
         && let Some(bytes) = own_range(core, name, offset, length).await
     {
-        return Ok((bytes, 1));
+        return Ok(bytes);
     }
     if !is_damaged || length < 2 || core.lifecycle.is_over() {
         return Err(format!("no member answered {length} bytes at {offset} of {name}"));
     }
     let half = length / 2;
-    let (first, _) = Box::pin(fetch_range(core, source, name, offset, half)).await?;
-    let (second, _) = Box::pin(fetch_range(core, source, name, offset + half, length - half)).await?;
-    Ok(([first, second].concat().into(), 1))
+    let first = Box::pin(fetch_range(core, source, name, offset, half)).await?;
+    let second = Box::pin(fetch_range(core, source, name, offset + half, length - half)).await?;
+    Ok([first, second].concat().into())
 }
 
 /// This node's own bytes, unless they are known to be damaged. Whoever uses them checks them like others.

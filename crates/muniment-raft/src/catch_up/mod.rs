@@ -2,6 +2,7 @@
 
 pub(crate) mod derive;
 pub(crate) mod fetch;
+pub(crate) mod meter;
 pub(crate) mod offer;
 pub(crate) mod point_server;
 pub(crate) mod retention;

@@ -77,10 +77,11 @@ impl<R: Environment> Core<R> {
     }
 
     /// The last entry that the log may lose: behind the offered point, behind the world dump that a restart replays from if the newest is
-    /// damaged, and further back than what is kept for members that were away for a while.
+    /// damaged, and further back than what a member that was away gets sooner by the log than by files.
     fn purgeable(&self) -> Option<LogIndex> {
         let limits = &self.limits;
-        let kept = self.tail.first_index_kept(limits.log_keep_bytes, limits.log_segment_bytes)?;
+        let keep_bytes = limits.log_keep_bytes.min(self.quick_log_bytes());
+        let kept = self.tail.first_index_kept(keep_bytes, limits.log_segment_bytes)?;
         let needless = self.published.view().files.needless_log()?;
         let upto = LogIndex(kept.0.checked_sub(1)?).min(needless).min(self.snapshot_index()?);
         let purged = self.tail.purged().map(|log_id| LogIndex(log_id.index));

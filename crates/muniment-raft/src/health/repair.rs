@@ -19,12 +19,12 @@ use thiserror::Error;
 use tokio::sync::mpsc;
 
 use crate::catch_up::fetch::{FetchError, Source, fetch_file, fetch_point};
+use crate::catch_up::meter::{Meter, Purpose};
 use crate::environment::Environment;
 use crate::log::snapshot::FetchedPoint;
 use crate::messages::{Missing, RepairOrder};
 use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
-use crate::shared::state_check::StateCheck;
 
 /// Between two attempts.
 const AGAIN: Duration = Duration::from_secs(2);
@@ -79,7 +79,9 @@ pub(crate) async fn run<R: Environment>(
     while let Some(RepairOrder { missing, done }) = core.lifecycle.next(&mut orders).await {
         core.abstain(Abstention::Damaged, true);
         hand_over(&core).await;
-        if let Some(all_checked) = repair(&core, &founding, missing).await {
+        let repaired = repair(&core, &founding, missing).await;
+        core.points.set_repair(None);
+        if let Some(all_checked) = repaired {
             core.abstain(Abstention::Damaged, false);
             // A worker that is gone belongs to a node that is over.
             done.send(all_checked).ok();
@@ -211,16 +213,15 @@ async fn fetch_known<R: Environment>(
 ) -> Result<Option<SoundRepair>, RepairError> {
     let mut known = core.lifecycle.damage();
     let mut repair = core.files.run(Repair::begin).await.ok_or(RepairError::Over)??;
+    let mut meter = Meter::new(core, Purpose::Repair, repair.size());
     loop {
         let suspects = repair.suspects(&known)?;
         if suspects.is_empty() {
             core.files.run(|_| repair.discard()).await.ok_or(RepairError::Over)??;
             return Ok(None);
         }
-        for file in suspects {
-            repair = fetch(core, from, repair, file).await?;
-        }
-        let (places, by_state) = (known.clone(), StateCheck(core.published.view().world.clone()));
+        repair = fetch(core, from, repair, suspects, &mut meter).await?;
+        let (places, by_state) = (known.clone(), meter.state_check(core.published.view().world.clone()));
         let checked = core.files.run(move |_| repair.check_copies(&places, &by_state));
         match checked.await.ok_or(RepairError::Over)?? {
             Checked::Sound(sound) => return Ok(Some(sound)),
@@ -235,11 +236,12 @@ async fn fetch_known<R: Environment>(
 /// Checks everything, fetches what is damaged, checks everything again, and puts the copies in place.
 async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
     let mut repair = core.files.run(Repair::begin).await.ok_or(RepairError::Over)??;
-    let mut found = String::new();
+    let (size, mut found) = (repair.size(), String::new());
+    let mut meter = Meter::new(core, Purpose::Repair, size);
     for round in 0..CHECKS_FOR_EACH_PEER * core.peers.len().max(1) {
-        let by_state = StateCheck(core.published.view().world.clone());
-        let checked = core.files.run(move |_| repair.check(&by_state)).await.ok_or(RepairError::Over)??;
-        let findings = match checked {
+        let by_state = meter.state_check(core.published.view().world.clone());
+        let checked = meter.follow(size.0, core.files.run(move |_| repair.check(&by_state)));
+        let findings = match checked.await.ok_or(RepairError::Over)?? {
             Checked::Sound(sound) => return put_in_place(core, sound).await,
             Checked::Damaged(damaged, findings) => {
                 repair = damaged;
@@ -254,9 +256,7 @@ async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
         found = findings.first().map(ToString::to_string).unwrap_or_default();
         let needed = repair.needed(&findings)?;
         let Some(from) = core.peers.get(round / CHECKS_FOR_EACH_PEER) else { break };
-        for file in needed {
-            repair = fetch(core, *from, repair, file).await?;
-        }
+        repair = fetch(core, *from, repair, needed, &mut meter).await?;
     }
     core.files.run(|_| repair.discard()).await.ok_or(RepairError::Over)??;
     Err(RepairError::NotYet(format!(
@@ -264,17 +264,23 @@ async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
     )))
 }
 
-/// Fetches a copy of one file.
+/// Fetches copies of files.
 async fn fetch<R: Environment>(
     core: &Core<R>,
     from: NodeId,
     mut repair: Repair,
-    about: ManifestFile,
+    files: Vec<ManifestFile>,
+    meter: &mut Meter<'_, R>,
 ) -> Result<Repair, RepairError> {
-    let expected = about.clone();
-    let begun = core.files.run(move |_| repair.copy(&expected).map(|copy| (repair, copy))).await;
-    let (repair, copy) = begun.ok_or(RepairError::Over)??;
-    fetch_file(core, Source::PeersOrSelf(from), &about.name, copy, |_| ()).await?;
+    let source = Source::peers_or_own(from);
+    meter.begin_fetch(files.iter().map(|file| file.bytes).sum());
+    for about in files {
+        let name = about.name.clone();
+        let begun = core.files.run(move |_| repair.copy(&about).map(|copy| (repair, copy))).await;
+        let copy;
+        (repair, copy) = begun.ok_or(RepairError::Over)??;
+        fetch_file(core, &source, &name, copy, meter).await?;
+    }
     Ok(repair)
 }
 
@@ -294,7 +300,7 @@ async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Res
                 if sound.root_at(signed_size)? != checkpoint.body.root {
                     return Err(unproven(&"its root is not the one that the files lead to"));
                 }
-                format!("the root that q bureaus signed at size {signed_size}")
+                format!("the root that the members signed at size {signed_size}")
             }
         };
         // Checked up to a root that is signed: only now a file of this node changes.

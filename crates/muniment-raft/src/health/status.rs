@@ -65,6 +65,8 @@ pub struct Status {
     pub offered_size: Option<TreeSize>,
     /// How far it is with fetching files that its log no longer reaches.
     pub catching_up: Option<CatchUpProgress>,
+    /// How far it is with repairing damaged files.
+    pub repairing: Option<CatchUpProgress>,
     /// What of its evidence files is damaged and not yet repaired: not read, not handed to peers.
     pub damaged: Vec<Finding>,
     /// Whether it signs what it computes. It does not before its newest files are checked, while anything is damaged, or

@@ -5,6 +5,7 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::task::Poll;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures::{Stream, StreamExt as _};
@@ -12,7 +13,7 @@ use muniment_core::NodeId;
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable as RaftUnreachable};
 use openraft::impls::EmptyNode;
-use openraft::network::RPCOption;
+use openraft::network::{Backoff, RPCOption};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError, StreamAppendResult,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
@@ -32,6 +33,9 @@ use crate::peers::promises::Promises;
 use crate::peers::raft_messages as messages;
 use crate::peers::transport::{Lane, Transport};
 
+/// Between two questions to a member whether it has fetched the files of a point.
+const ASK_AGAIN: Duration = Duration::from_millis(100);
+
 /// Makes clients for openraft; making one never connects.
 pub(crate) struct NetworkFactory<R> {
     transport: Arc<dyn Transport>,
@@ -49,6 +53,8 @@ pub(crate) struct PeerClient<R> {
     leases: PointLeases,
     lags: Lags,
     promises: Promises,
+    /// Whether openraft uses this client to have a snapshot installed.
+    installs: bool,
     environment: PhantomData<fn() -> R>,
 }
 
@@ -69,8 +75,8 @@ impl<R: Environment> NetworkFactory<R> {
 
     fn client(&self, target: u64) -> PeerClient<R> {
         let (transport, leases, lags) = (Arc::clone(&self.transport), self.leases.clone(), self.lags.clone());
-        let promises = self.promises.clone();
-        PeerClient { to: NodeId(target), transport, leases, lags, promises, environment: PhantomData }
+        let (to, promises) = (NodeId(target), self.promises.clone());
+        PeerClient { to, transport, leases, lags, promises, installs: false, environment: PhantomData }
     }
 }
 
@@ -315,6 +321,7 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
         _: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<Config<R>>, StreamingError<Config<R>>> {
+        self.installs = true;
         let mut bytes = Kind::Snapshot.message();
         messages::put_snapshot_request(&mut bytes, &vote, snapshot.meta.last_log_id.as_ref());
         let own = vote.leader_id.term;
@@ -326,6 +333,12 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
         let vote = vote.map_err(StreamingError::Unreachable)?;
         self.leases.release(self.to);
         Ok(SnapshotResponse::new(vote))
+    }
+
+    /// The question to install is a few bytes, and a member that is back does nothing before it comes. Each try to send entries reads the log, and
+    /// waits for up to a second, as openraft has it.
+    fn backoff(&self) -> Option<Backoff> {
+        self.installs.then(|| Backoff::new(std::iter::repeat(ASK_AGAIN)))
     }
 
     async fn transfer_leader(
@@ -342,8 +355,6 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use futures::future::BoxFuture as Boxed;
     use openraft_rt_tokio::TokioRuntime;
     use tokio::sync::mpsc;

@@ -122,6 +122,18 @@ impl<R: Environment> Core<R> {
         *self.refused_term.lock().unwrap_or_else(PoisonError::into_inner) = Some(raft_term);
     }
 
+    /// Bytes of Raft log up to which a member that lacks them is back sooner by the log than by files. Checking files is quicker than judging
+    /// their records again, but a whole state has to be fetched and restored with them: that takes about as long as a log of its size.
+    pub(crate) fn quick_log_bytes(&self) -> u64 {
+        let dump_bytes = self.published.view().files.sync_point().dump.map_or(0, |dump| dump.bytes);
+        dump_bytes.max(self.limits.short_log_bytes)
+    }
+
+    /// Whether another member did not answer when it was last asked.
+    pub(crate) fn misses_member(&self) -> bool {
+        self.carriers.accounts(self.clock.now_ms()).len() < self.peers.len()
+    }
+
     /// Starts one of the node's tasks.
     pub(crate) fn spawn(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static) {
         drop(R::Runtime::spawn(self.lifecycle.clone().guard(name, work)));

@@ -25,6 +25,8 @@ pub(crate) struct Points {
     pub(crate) log_is_gone: Arc<AtomicBool>,
     /// World dump of a point that was offered and is damaged, by its name.
     damaged: Arc<Mutex<Option<String>>>,
+    /// How far the repair of damaged files is.
+    repair: Arc<Mutex<Option<CatchUpProgress>>>,
 }
 
 impl Points {
@@ -40,7 +42,16 @@ impl Points {
             suspects: Suspects::default(),
             log_is_gone: Arc::default(),
             damaged: Arc::default(),
+            repair: Arc::default(),
         }
+    }
+
+    pub(crate) fn repair(&self) -> Option<CatchUpProgress> {
+        *self.repair.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn set_repair(&self, progress: Option<CatchUpProgress>) {
+        *self.repair.lock().unwrap_or_else(PoisonError::into_inner) = progress;
     }
 
     /// Hands a world dump to nobody any more.
@@ -91,8 +102,8 @@ impl Suspects {
     }
 }
 
-/// How far a node is that fetches files which its log no longer reaches.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// How far a node is that fetches and checks files: those that its log no longer reaches, or copies of damaged ones.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CatchUpProgress {
     /// Leaves that it will have.
     pub size: TreeSize,
@@ -100,7 +111,11 @@ pub struct CatchUpProgress {
     pub fetched_bytes: u64,
     /// Bytes to fetch in all.
     pub bytes: u64,
-    /// How long the rest takes, going by what came so far; `None` before anything did.
+    /// Leaves that are checked.
+    pub checked_leaves: u64,
+    /// Leaves to check in all; 0 while bytes are fetched, and for the short check of what a repair's copies change.
+    pub leaves: u64,
+    /// How long the rest of fetching, or of checking, takes at the pace so far; `None` at the beginning of each.
     pub left: Option<Duration>,
 }
 

@@ -1,5 +1,8 @@
 //! The check of leaves that another member hands over: by themselves, and against a state that says whose keys are whose.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
 use muniment_core::leaf::OpenLeaf;
 use muniment_core::{BureauNumber, Hash, LeafIndex};
@@ -8,10 +11,15 @@ use muniment_store::Identity;
 use muniment_store::fsck::{CheckLeaf, check_leaves};
 
 /// Checks leaves against a state, which may be older than they are.
-pub(crate) struct StateCheck(pub(crate) WorldView);
+pub(crate) struct StateCheck {
+    pub(crate) world: WorldView,
+    /// Grows as the check goes on.
+    pub(crate) checked_leaves: Arc<AtomicU64>,
+}
 
 impl CheckLeaf for StateCheck {
     fn records(&self, identity: &Identity, leaves: &[OpenLeaf<'_>]) -> Vec<Result<Hash, String>> {
+        self.checked_leaves.fetch_add(leaves.len() as u64, Ordering::Relaxed);
         check_leaves(identity, leaves)
     }
 
@@ -21,6 +29,6 @@ impl CheckLeaf for StateCheck {
         submitter: BureauNumber,
         public_key: &[u8; PUBLIC_KEY_LENGTH],
     ) -> Result<(), String> {
-        self.0.insist_on_signer(leaf, submitter, public_key)
+        self.world.insist_on_signer(leaf, submitter, public_key)
     }
 }

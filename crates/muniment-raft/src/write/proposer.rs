@@ -303,9 +303,13 @@ impl<R: Environment> Proposer<R> {
         let view = self.published.view();
         let derived_size = view.world.head().derived_size;
         let leaves = view.size.0.saturating_sub(derived_size.0);
+        let bytes = self.gauges.since_point_bytes();
+        // A member that is away will get by the log what follows the newest point, and that is the slower way.
+        let is_for_member = bytes >= self.core.quick_log_bytes() && self.core.misses_member();
         let is_wanted = self.gauges.is_point_wanted()
             || leaves >= self.limits.derived_leaves
-            || self.gauges.since_point_bytes() >= self.limits.derived_bytes;
+            || bytes >= self.limits.derived_bytes
+            || is_for_member;
         let now = self.clock.elapsed();
         let over =
             |(last, size)| derived_size > size || now.saturating_sub(last) >= self.timings.derive_again;

@@ -311,6 +311,19 @@ fn list(codes: &[String]) -> String {
     if codes.is_empty() { "nobody".to_owned() } else { codes.join(", ") }
 }
 
+/// How far a member is that fetches and checks files.
+fn how_far(progress: CatchUp) -> String {
+    let CatchUp { fetched_bytes, bytes, checked_leaves, leaves, seconds_left, .. } = progress;
+    let (here, all) = (HumanBytes(fetched_bytes), HumanBytes(bytes));
+    match seconds_left {
+        Some(left) if leaves > 0 => format!("has checked {checked_leaves} of {leaves} leaves, {left} s left"),
+        None if leaves > 0 => format!("checks {leaves} leaves"),
+        _ if fetched_bytes == bytes => format!("checks {all} of files"),
+        Some(left) => format!("has {here} of {all} of files, {left} s left"),
+        None => format!("fetches {all} of files"),
+    }
+}
+
 fn cells(endpoint: &str, status: &GetStatusResponse) -> Vec<String> {
     let node = status.node.clone().unwrap_or_default();
     let short = |name: &str, prefix: &str| name.strip_prefix(prefix).unwrap_or(name).to_lowercase();
@@ -318,13 +331,8 @@ fn cells(endpoint: &str, status: &GetStatusResponse) -> Vec<String> {
     if !node.state_reason.is_empty() {
         state = format!("{state}: {}", node.state_reason);
     }
-    if let Some(CatchUp { fetched_bytes, bytes, seconds_left, .. }) = node.catch_up {
-        let (here, all) = (HumanBytes(fetched_bytes), HumanBytes(bytes));
-        state = match seconds_left {
-            _ if fetched_bytes == bytes => format!("{state}: checks {all} of files"),
-            Some(left) => format!("{state}: has {here} of {all} of files, {left} s left"),
-            None => format!("{state}: fetches {all} of files"),
-        };
+    if let Some(progress) = node.catch_up {
+        state = format!("{state}: {}", how_far(progress));
     }
     if let Some(QuorumLost { seconds, missing_node_ids }) = &node.quorum_lost {
         let missing: Vec<String> = missing_node_ids.iter().map(ToString::to_string).collect();
@@ -376,15 +384,22 @@ mod tests {
 
     #[test]
     fn a_member_that_fetches_files_says_how_far_it_is() {
-        let shown = |fetched_bytes, seconds_left| {
-            let catch_up = Some(CatchUp { tree_size: 9, fetched_bytes, bytes: 3 << 20, seconds_left });
+        let shown = |fetched_bytes, (checked_leaves, leaves), seconds_left| {
+            let bytes = 3 << 20;
+            let catch_up =
+                Some(CatchUp { tree_size: 9, fetched_bytes, bytes, seconds_left, checked_leaves, leaves });
             let node = NodeStatus { state: NodeState::Recovering.into(), catch_up, ..NodeStatus::default() };
             let status = GetStatusResponse { node: Some(node), ..GetStatusResponse::default() };
             cells("localhost:7443", &status).swap_remove(2)
         };
-        assert_eq!(shown(0, None), "recovering: fetches 3.00 MiB of files");
-        assert_eq!(shown(1 << 20, Some(40)), "recovering: has 1.00 MiB of 3.00 MiB of files, 40 s left");
-        assert_eq!(shown(3 << 20, Some(0)), "recovering: checks 3.00 MiB of files");
+        assert_eq!(shown(0, (0, 0), None), "recovering: fetches 3.00 MiB of files");
+        assert_eq!(
+            shown(1 << 20, (0, 0), Some(40)),
+            "recovering: has 1.00 MiB of 3.00 MiB of files, 40 s left"
+        );
+        assert_eq!(shown(3 << 20, (0, 0), Some(0)), "recovering: checks 3.00 MiB of files");
+        assert_eq!(shown(3 << 20, (0, 9), None), "recovering: checks 9 leaves");
+        assert_eq!(shown(3 << 20, (3, 9), Some(2)), "recovering: has checked 3 of 9 leaves, 2 s left");
     }
 
     #[test]

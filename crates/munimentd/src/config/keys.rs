@@ -140,7 +140,7 @@ pub(crate) const KEYS: &[Key] = &[
         "disk.log_keep_bytes",
         Form::Number,
         Some("1073741824"),
-        "Bytes of Raft log kept for members that were away; who missed more fetches files.",
+        "Bytes of Raft log kept for members that were away, at most; who missed more, or is back sooner that way, fetches files.",
     ),
     key(
         "rate.records_per_second",

@@ -353,7 +353,7 @@ type NodeStatus struct {
 	SyncPointSize uint64 `protobuf:"varint,14,opt,name=sync_point_size,json=syncPointSize,proto3" json:"sync_point_size,omitempty"`
 	// What an operator must look at, oldest first, at most 64. Never record content.
 	Alarms []string `protobuf:"bytes,15,rep,name=alarms,proto3" json:"alarms,omitempty"`
-	// Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+	// Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
 	CatchUp *CatchUp `protobuf:"bytes,16,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
 	// Set while nothing that is written through this node reaches a majority.
 	QuorumLost *QuorumLost `protobuf:"bytes,17,opt,name=quorum_lost,json=quorumLost,proto3" json:"quorum_lost,omitempty"`
@@ -594,7 +594,7 @@ func (x *QuorumLost) GetMissingNodeIds() []uint64 {
 	return nil
 }
 
-// How far a node is that fetches evidence files.
+// How far a node is that fetches and checks evidence files.
 type CatchUp struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Leaves that it will have.
@@ -603,8 +603,12 @@ type CatchUp struct {
 	FetchedBytes uint64 `protobuf:"varint,2,opt,name=fetched_bytes,json=fetchedBytes,proto3" json:"fetched_bytes,omitempty"`
 	// Bytes to fetch in all.
 	Bytes uint64 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	// Seconds that the rest takes, going by what came so far. Absent = nothing did yet.
-	SecondsLeft   *uint64 `protobuf:"varint,4,opt,name=seconds_left,json=secondsLeft,proto3,oneof" json:"seconds_left,omitempty"`
+	// Seconds that the rest of fetching, or of checking, takes at the pace so far. Absent at the beginning of each.
+	SecondsLeft *uint64 `protobuf:"varint,4,opt,name=seconds_left,json=secondsLeft,proto3,oneof" json:"seconds_left,omitempty"`
+	// Leaves that are checked.
+	CheckedLeaves uint64 `protobuf:"varint,5,opt,name=checked_leaves,json=checkedLeaves,proto3" json:"checked_leaves,omitempty"`
+	// Leaves to check in all. 0 while bytes are fetched, and for the short check of what a repair's copies change.
+	Leaves        uint64 `protobuf:"varint,6,opt,name=leaves,proto3" json:"leaves,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -663,6 +667,20 @@ func (x *CatchUp) GetBytes() uint64 {
 func (x *CatchUp) GetSecondsLeft() uint64 {
 	if x != nil && x.SecondsLeft != nil {
 		return *x.SecondsLeft
+	}
+	return 0
+}
+
+func (x *CatchUp) GetCheckedLeaves() uint64 {
+	if x != nil {
+		return x.CheckedLeaves
+	}
+	return 0
+}
+
+func (x *CatchUp) GetLeaves() uint64 {
+	if x != nil {
+		return x.Leaves
 	}
 	return 0
 }
@@ -899,12 +917,14 @@ const file_muniment_admin_v1_cluster_service_proto_rawDesc = "" +
 	"\n" +
 	"QuorumLost\x12\x18\n" +
 	"\aseconds\x18\x01 \x01(\x04R\aseconds\x12(\n" +
-	"\x10missing_node_ids\x18\x02 \x03(\x04R\x0emissingNodeIds\"\x9a\x01\n" +
+	"\x10missing_node_ids\x18\x02 \x03(\x04R\x0emissingNodeIds\"\xd9\x01\n" +
 	"\aCatchUp\x12\x1b\n" +
 	"\ttree_size\x18\x01 \x01(\x04R\btreeSize\x12#\n" +
 	"\rfetched_bytes\x18\x02 \x01(\x04R\ffetchedBytes\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x04R\x05bytes\x12&\n" +
-	"\fseconds_left\x18\x04 \x01(\x04H\x00R\vsecondsLeft\x88\x01\x01B\x0f\n" +
+	"\fseconds_left\x18\x04 \x01(\x04H\x00R\vsecondsLeft\x88\x01\x01\x12%\n" +
+	"\x0echecked_leaves\x18\x05 \x01(\x04R\rcheckedLeaves\x12\x16\n" +
+	"\x06leaves\x18\x06 \x01(\x04R\x06leavesB\x0f\n" +
 	"\r_seconds_left\"\x90\x01\n" +
 	"\n" +
 	"MemberList\x12\x14\n" +

@@ -7,7 +7,7 @@ package example.muniment.admin.v1;
 
 /**
  * <pre>
- * How far a node is that fetches evidence files.
+ * How far a node is that fetches and checks evidence files.
  * </pre>
  *
  * Protobuf type {@code muniment.admin.v1.CatchUp}
@@ -102,7 +102,7 @@ private static final long serialVersionUID = 0L;
   private long secondsLeft_ = 0L;
   /**
    * <pre>
-   * Seconds that the rest takes, going by what came so far. Absent = nothing did yet.
+   * Seconds that the rest of fetching, or of checking, takes at the pace so far. Absent at the beginning of each.
    * </pre>
    *
    * <code>optional uint64 seconds_left = 4 [json_name = "secondsLeft"];</code>
@@ -114,7 +114,7 @@ private static final long serialVersionUID = 0L;
   }
   /**
    * <pre>
-   * Seconds that the rest takes, going by what came so far. Absent = nothing did yet.
+   * Seconds that the rest of fetching, or of checking, takes at the pace so far. Absent at the beginning of each.
    * </pre>
    *
    * <code>optional uint64 seconds_left = 4 [json_name = "secondsLeft"];</code>
@@ -123,6 +123,36 @@ private static final long serialVersionUID = 0L;
   @java.lang.Override
   public long getSecondsLeft() {
     return secondsLeft_;
+  }
+
+  public static final int CHECKED_LEAVES_FIELD_NUMBER = 5;
+  private long checkedLeaves_ = 0L;
+  /**
+   * <pre>
+   * Leaves that are checked.
+   * </pre>
+   *
+   * <code>uint64 checked_leaves = 5 [json_name = "checkedLeaves"];</code>
+   * @return The checkedLeaves.
+   */
+  @java.lang.Override
+  public long getCheckedLeaves() {
+    return checkedLeaves_;
+  }
+
+  public static final int LEAVES_FIELD_NUMBER = 6;
+  private long leaves_ = 0L;
+  /**
+   * <pre>
+   * Leaves to check in all. 0 while bytes are fetched, and for the short check of what a repair's copies change.
+   * </pre>
+   *
+   * <code>uint64 leaves = 6 [json_name = "leaves"];</code>
+   * @return The leaves.
+   */
+  @java.lang.Override
+  public long getLeaves() {
+    return leaves_;
   }
 
   private byte memoizedIsInitialized = -1;
@@ -151,6 +181,12 @@ private static final long serialVersionUID = 0L;
     if (((bitField0_ & 0x00000001) != 0)) {
       output.writeUInt64(4, secondsLeft_);
     }
+    if (checkedLeaves_ != 0L) {
+      output.writeUInt64(5, checkedLeaves_);
+    }
+    if (leaves_ != 0L) {
+      output.writeUInt64(6, leaves_);
+    }
     getUnknownFields().writeTo(output);
   }
   private int computeSerializedSize_0() {
@@ -170,6 +206,14 @@ private static final long serialVersionUID = 0L;
     if (((bitField0_ & 0x00000001) != 0)) {
       size += com.google.protobuf.CodedOutputStream
         .computeUInt64Size(4, secondsLeft_);
+    }
+    if (checkedLeaves_ != 0L) {
+      size += com.google.protobuf.CodedOutputStream
+        .computeUInt64Size(5, checkedLeaves_);
+    }
+    if (leaves_ != 0L) {
+      size += com.google.protobuf.CodedOutputStream
+        .computeUInt64Size(6, leaves_);
     }
     return size;
   }
@@ -206,6 +250,10 @@ private static final long serialVersionUID = 0L;
       if (getSecondsLeft()
           != other.getSecondsLeft()) return false;
     }
+    if (getCheckedLeaves()
+        != other.getCheckedLeaves()) return false;
+    if (getLeaves()
+        != other.getLeaves()) return false;
     if (!getUnknownFields().equals(other.getUnknownFields())) return false;
     return true;
   }
@@ -231,6 +279,12 @@ private static final long serialVersionUID = 0L;
       hash = (53 * hash) + com.google.protobuf.Internal.hashLong(
           getSecondsLeft());
     }
+    hash = (37 * hash) + CHECKED_LEAVES_FIELD_NUMBER;
+    hash = (53 * hash) + com.google.protobuf.Internal.hashLong(
+        getCheckedLeaves());
+    hash = (37 * hash) + LEAVES_FIELD_NUMBER;
+    hash = (53 * hash) + com.google.protobuf.Internal.hashLong(
+        getLeaves());
     hash = (29 * hash) + getUnknownFields().hashCode();
     memoizedHashCode = hash;
     return hash;
@@ -330,7 +384,7 @@ private static final long serialVersionUID = 0L;
   }
   /**
    * <pre>
-   * How far a node is that fetches evidence files.
+   * How far a node is that fetches and checks evidence files.
    * </pre>
    *
    * Protobuf type {@code muniment.admin.v1.CatchUp}
@@ -370,6 +424,8 @@ private static final long serialVersionUID = 0L;
       fetchedBytes_ = 0L;
       bytes_ = 0L;
       secondsLeft_ = 0L;
+      checkedLeaves_ = 0L;
+      leaves_ = 0L;
       return this;
     }
 
@@ -417,6 +473,12 @@ private static final long serialVersionUID = 0L;
         result.secondsLeft_ = secondsLeft_;
         to_bitField0_ |= 0x00000001;
       }
+      if (((from_bitField0_ & 0x00000010) != 0)) {
+        result.checkedLeaves_ = checkedLeaves_;
+      }
+      if (((from_bitField0_ & 0x00000020) != 0)) {
+        result.leaves_ = leaves_;
+      }
       result.bitField0_ |= to_bitField0_;
     }
 
@@ -443,6 +505,12 @@ private static final long serialVersionUID = 0L;
       }
       if (other.hasSecondsLeft()) {
         setSecondsLeft(other.getSecondsLeft());
+      }
+      if (other.getCheckedLeaves() != 0L) {
+        setCheckedLeaves(other.getCheckedLeaves());
+      }
+      if (other.getLeaves() != 0L) {
+        setLeaves(other.getLeaves());
       }
       this.mergeUnknownFields(other.getUnknownFields());
       onChanged();
@@ -488,6 +556,16 @@ private static final long serialVersionUID = 0L;
               bitField0_ |= 0x00000008;
               break;
             } // case 32
+            case 40: {
+              checkedLeaves_ = input.readUInt64();
+              bitField0_ |= 0x00000010;
+              break;
+            } // case 40
+            case 48: {
+              leaves_ = input.readUInt64();
+              bitField0_ |= 0x00000020;
+              break;
+            } // case 48
             default: {
               if (!super.parseUnknownField(input, extensionRegistry, tag)) {
                 done = true; // was an endgroup tag
@@ -640,7 +718,7 @@ private static final long serialVersionUID = 0L;
     private long secondsLeft_ ;
     /**
      * <pre>
-     * Seconds that the rest takes, going by what came so far. Absent = nothing did yet.
+     * Seconds that the rest of fetching, or of checking, takes at the pace so far. Absent at the beginning of each.
      * </pre>
      *
      * <code>optional uint64 seconds_left = 4 [json_name = "secondsLeft"];</code>
@@ -652,7 +730,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Seconds that the rest takes, going by what came so far. Absent = nothing did yet.
+     * Seconds that the rest of fetching, or of checking, takes at the pace so far. Absent at the beginning of each.
      * </pre>
      *
      * <code>optional uint64 seconds_left = 4 [json_name = "secondsLeft"];</code>
@@ -664,7 +742,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Seconds that the rest takes, going by what came so far. Absent = nothing did yet.
+     * Seconds that the rest of fetching, or of checking, takes at the pace so far. Absent at the beginning of each.
      * </pre>
      *
      * <code>optional uint64 seconds_left = 4 [json_name = "secondsLeft"];</code>
@@ -680,7 +758,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Seconds that the rest takes, going by what came so far. Absent = nothing did yet.
+     * Seconds that the rest of fetching, or of checking, takes at the pace so far. Absent at the beginning of each.
      * </pre>
      *
      * <code>optional uint64 seconds_left = 4 [json_name = "secondsLeft"];</code>
@@ -689,6 +767,94 @@ private static final long serialVersionUID = 0L;
     public Builder clearSecondsLeft() {
       bitField0_ = (bitField0_ & ~0x00000008);
       secondsLeft_ = 0L;
+      onChanged();
+      return this;
+    }
+
+    private long checkedLeaves_ ;
+    /**
+     * <pre>
+     * Leaves that are checked.
+     * </pre>
+     *
+     * <code>uint64 checked_leaves = 5 [json_name = "checkedLeaves"];</code>
+     * @return The checkedLeaves.
+     */
+    @java.lang.Override
+    public long getCheckedLeaves() {
+      return checkedLeaves_;
+    }
+    /**
+     * <pre>
+     * Leaves that are checked.
+     * </pre>
+     *
+     * <code>uint64 checked_leaves = 5 [json_name = "checkedLeaves"];</code>
+     * @param value The checkedLeaves to set.
+     * @return This builder for chaining.
+     */
+    public Builder setCheckedLeaves(long value) {
+
+      checkedLeaves_ = value;
+      bitField0_ |= 0x00000010;
+      onChanged();
+      return this;
+    }
+    /**
+     * <pre>
+     * Leaves that are checked.
+     * </pre>
+     *
+     * <code>uint64 checked_leaves = 5 [json_name = "checkedLeaves"];</code>
+     * @return This builder for chaining.
+     */
+    public Builder clearCheckedLeaves() {
+      bitField0_ = (bitField0_ & ~0x00000010);
+      checkedLeaves_ = 0L;
+      onChanged();
+      return this;
+    }
+
+    private long leaves_ ;
+    /**
+     * <pre>
+     * Leaves to check in all. 0 while bytes are fetched, and for the short check of what a repair's copies change.
+     * </pre>
+     *
+     * <code>uint64 leaves = 6 [json_name = "leaves"];</code>
+     * @return The leaves.
+     */
+    @java.lang.Override
+    public long getLeaves() {
+      return leaves_;
+    }
+    /**
+     * <pre>
+     * Leaves to check in all. 0 while bytes are fetched, and for the short check of what a repair's copies change.
+     * </pre>
+     *
+     * <code>uint64 leaves = 6 [json_name = "leaves"];</code>
+     * @param value The leaves to set.
+     * @return This builder for chaining.
+     */
+    public Builder setLeaves(long value) {
+
+      leaves_ = value;
+      bitField0_ |= 0x00000020;
+      onChanged();
+      return this;
+    }
+    /**
+     * <pre>
+     * Leaves to check in all. 0 while bytes are fetched, and for the short check of what a repair's copies change.
+     * </pre>
+     *
+     * <code>uint64 leaves = 6 [json_name = "leaves"];</code>
+     * @return This builder for chaining.
+     */
+    public Builder clearLeaves() {
+      bitField0_ = (bitField0_ & ~0x00000020);
+      leaves_ = 0L;
       onChanged();
       return this;
     }

@@ -42,7 +42,7 @@ public interface CatchUpOrBuilder extends
 
   /**
    * <pre>
-   * Seconds that the rest takes, going by what came so far. Absent = nothing did yet.
+   * Seconds that the rest of fetching, or of checking, takes at the pace so far. Absent at the beginning of each.
    * </pre>
    *
    * <code>optional uint64 seconds_left = 4 [json_name = "secondsLeft"];</code>
@@ -51,11 +51,31 @@ public interface CatchUpOrBuilder extends
   boolean hasSecondsLeft();
   /**
    * <pre>
-   * Seconds that the rest takes, going by what came so far. Absent = nothing did yet.
+   * Seconds that the rest of fetching, or of checking, takes at the pace so far. Absent at the beginning of each.
    * </pre>
    *
    * <code>optional uint64 seconds_left = 4 [json_name = "secondsLeft"];</code>
    * @return The secondsLeft.
    */
   long getSecondsLeft();
+
+  /**
+   * <pre>
+   * Leaves that are checked.
+   * </pre>
+   *
+   * <code>uint64 checked_leaves = 5 [json_name = "checkedLeaves"];</code>
+   * @return The checkedLeaves.
+   */
+  long getCheckedLeaves();
+
+  /**
+   * <pre>
+   * Leaves to check in all. 0 while bytes are fetched, and for the short check of what a repair's copies change.
+   * </pre>
+   *
+   * <code>uint64 leaves = 6 [json_name = "leaves"];</code>
+   * @return The leaves.
+   */
+  long getLeaves();
 }

@@ -107,34 +107,36 @@ public final class ClusterServiceProto extends com.google.protobuf.GeneratedFile
       "\n\024_committed_log_indexB\024\n\022_applied_log_i" +
       "ndex\"P\n\nQuorumLost\022\030\n\007seconds\030\001 \001(\004R\007sec" +
       "onds\022(\n\020missing_node_ids\030\002 \003(\004R\016missingN" +
-      "odeIds\"\232\001\n\007CatchUp\022\033\n\ttree_size\030\001 \001(\004R\010t" +
+      "odeIds\"\331\001\n\007CatchUp\022\033\n\ttree_size\030\001 \001(\004R\010t" +
       "reeSize\022#\n\rfetched_bytes\030\002 \001(\004R\014fetchedB" +
       "ytes\022\024\n\005bytes\030\003 \001(\004R\005bytes\022&\n\014seconds_le" +
-      "ft\030\004 \001(\004H\000R\013secondsLeft\210\001\001B\017\n\r_seconds_l" +
-      "eft\"\220\001\n\nMemberList\022\024\n\005epoch\030\001 \001(\004R\005epoch" +
-      "\022\033\n\tfrom_size\030\002 \001(\004R\010fromSize\022\014\n\001q\030\003 \001(\r" +
-      "R\001q\022\014\n\001f\030\004 \001(\rR\001f\0223\n\007members\030\005 \003(\0132\031.mun" +
-      "iment.admin.v1.MemberR\007members\"\322\001\n\006Membe" +
-      "r\022\026\n\006number\030\001 \001(\rR\006number\022\022\n\004code\030\002 \001(\tR" +
-      "\004code\022\026\n\006region\030\003 \001(\tR\006region\022\027\n\007node_id" +
-      "\030\004 \001(\004R\006nodeId\022%\n\016client_address\030\005 \001(\tR\r" +
-      "clientAddress\022!\n\014peer_address\030\006 \001(\tR\013pee" +
-      "rAddress\022!\n\014trust_domain\030\007 \001(\tR\013trustDom" +
-      "ain*\240\001\n\tNodeState\022\032\n\026NODE_STATE_UNSPECIF" +
-      "IED\020\000\022\031\n\025NODE_STATE_RECOVERING\020\001\022\026\n\022NODE" +
-      "_STATE_RUNNING\020\002\022\025\n\021NODE_STATE_HALTED\020\003\022" +
-      "\025\n\021NODE_STATE_FAILED\020\004\022\026\n\022NODE_STATE_STO" +
-      "PPED\020\005*\233\001\n\010RaftRole\022\031\n\025RAFT_ROLE_UNSPECI" +
-      "FIED\020\000\022\024\n\020RAFT_ROLE_LEADER\020\001\022\026\n\022RAFT_ROL" +
-      "E_FOLLOWER\020\002\022\027\n\023RAFT_ROLE_CANDIDATE\020\003\022\025\n" +
-      "\021RAFT_ROLE_LEARNER\020\004\022\026\n\022RAFT_ROLE_SHUTDO" +
-      "WN\020\0052h\n\016ClusterService\022V\n\tGetStatus\022#.mu" +
-      "niment.admin.v1.GetStatusRequest\032$.munim" +
-      "ent.admin.v1.GetStatusResponseB\226\001\n\031examp" +
-      "le.muniment.admin.v1B\023ClusterServiceProt" +
-      "oP\001\242\002\003MAX\252\002\021Muniment.Admin.V1\312\002\021Muniment" +
-      "\\Admin\\V1\342\002\035Muniment\\Admin\\V1\\GPBMetadat" +
-      "a\352\002\023Muniment::Admin::V1b\006proto3"
+      "ft\030\004 \001(\004H\000R\013secondsLeft\210\001\001\022%\n\016checked_le" +
+      "aves\030\005 \001(\004R\rcheckedLeaves\022\026\n\006leaves\030\006 \001(" +
+      "\004R\006leavesB\017\n\r_seconds_left\"\220\001\n\nMemberLis" +
+      "t\022\024\n\005epoch\030\001 \001(\004R\005epoch\022\033\n\tfrom_size\030\002 \001" +
+      "(\004R\010fromSize\022\014\n\001q\030\003 \001(\rR\001q\022\014\n\001f\030\004 \001(\rR\001f" +
+      "\0223\n\007members\030\005 \003(\0132\031.muniment.admin.v1.Me" +
+      "mberR\007members\"\322\001\n\006Member\022\026\n\006number\030\001 \001(\r" +
+      "R\006number\022\022\n\004code\030\002 \001(\tR\004code\022\026\n\006region\030\003" +
+      " \001(\tR\006region\022\027\n\007node_id\030\004 \001(\004R\006nodeId\022%\n" +
+      "\016client_address\030\005 \001(\tR\rclientAddress\022!\n\014" +
+      "peer_address\030\006 \001(\tR\013peerAddress\022!\n\014trust" +
+      "_domain\030\007 \001(\tR\013trustDomain*\240\001\n\tNodeState" +
+      "\022\032\n\026NODE_STATE_UNSPECIFIED\020\000\022\031\n\025NODE_STA" +
+      "TE_RECOVERING\020\001\022\026\n\022NODE_STATE_RUNNING\020\002\022" +
+      "\025\n\021NODE_STATE_HALTED\020\003\022\025\n\021NODE_STATE_FAI" +
+      "LED\020\004\022\026\n\022NODE_STATE_STOPPED\020\005*\233\001\n\010RaftRo" +
+      "le\022\031\n\025RAFT_ROLE_UNSPECIFIED\020\000\022\024\n\020RAFT_RO" +
+      "LE_LEADER\020\001\022\026\n\022RAFT_ROLE_FOLLOWER\020\002\022\027\n\023R" +
+      "AFT_ROLE_CANDIDATE\020\003\022\025\n\021RAFT_ROLE_LEARNE" +
+      "R\020\004\022\026\n\022RAFT_ROLE_SHUTDOWN\020\0052h\n\016ClusterSe" +
+      "rvice\022V\n\tGetStatus\022#.muniment.admin.v1.G" +
+      "etStatusRequest\032$.muniment.admin.v1.GetS" +
+      "tatusResponseB\226\001\n\031example.muniment.admin" +
+      ".v1B\023ClusterServiceProtoP\001\242\002\003MAX\252\002\021Munim" +
+      "ent.Admin.V1\312\002\021Muniment\\Admin\\V1\342\002\035Munim" +
+      "ent\\Admin\\V1\\GPBMetadata\352\002\023Muniment::Adm" +
+      "in::V1b\006proto3"
     };
     descriptor = com.google.protobuf.Descriptors.FileDescriptor
       .internalBuildGeneratedFileFrom(descriptorData,
@@ -170,7 +172,7 @@ public final class ClusterServiceProto extends com.google.protobuf.GeneratedFile
     internal_static_muniment_admin_v1_CatchUp_fieldAccessorTable = new
       com.google.protobuf.GeneratedMessage.FieldAccessorTable(
         internal_static_muniment_admin_v1_CatchUp_descriptor,
-        new java.lang.String[] { "TreeSize", "FetchedBytes", "Bytes", "SecondsLeft", });
+        new java.lang.String[] { "TreeSize", "FetchedBytes", "Bytes", "SecondsLeft", "CheckedLeaves", "Leaves", });
     internal_static_muniment_admin_v1_MemberList_descriptor =
       getDescriptor().getMessageType(5);
     internal_static_muniment_admin_v1_MemberList_fieldAccessorTable = new

@@ -418,7 +418,7 @@ private static final long serialVersionUID = 0L;
   private example.muniment.admin.v1.CatchUp catchUp_;
   /**
    * <pre>
-   * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+   * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
    * </pre>
    *
    * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -430,7 +430,7 @@ private static final long serialVersionUID = 0L;
   }
   /**
    * <pre>
-   * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+   * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
    * </pre>
    *
    * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -442,7 +442,7 @@ private static final long serialVersionUID = 0L;
   }
   /**
    * <pre>
-   * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+   * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
    * </pre>
    *
    * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -2455,7 +2455,7 @@ private static final long serialVersionUID = 0L;
         example.muniment.admin.v1.CatchUp, example.muniment.admin.v1.CatchUp.Builder, example.muniment.admin.v1.CatchUpOrBuilder> catchUpBuilder_;
     /**
      * <pre>
-     * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+     * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
      * </pre>
      *
      * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -2466,7 +2466,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+     * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
      * </pre>
      *
      * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -2481,7 +2481,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+     * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
      * </pre>
      *
      * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -2499,7 +2499,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+     * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
      * </pre>
      *
      * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -2517,7 +2517,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+     * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
      * </pre>
      *
      * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -2542,7 +2542,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+     * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
      * </pre>
      *
      * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -2559,7 +2559,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+     * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
      * </pre>
      *
      * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -2571,7 +2571,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+     * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
      * </pre>
      *
      * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -2586,7 +2586,7 @@ private static final long serialVersionUID = 0L;
     }
     /**
      * <pre>
-     * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+     * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
      * </pre>
      *
      * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>

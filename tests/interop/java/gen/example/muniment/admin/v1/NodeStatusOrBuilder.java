@@ -248,7 +248,7 @@ public interface NodeStatusOrBuilder extends
 
   /**
    * <pre>
-   * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+   * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
    * </pre>
    *
    * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -257,7 +257,7 @@ public interface NodeStatusOrBuilder extends
   boolean hasCatchUp();
   /**
    * <pre>
-   * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+   * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
    * </pre>
    *
    * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
@@ -266,7 +266,7 @@ public interface NodeStatusOrBuilder extends
   example.muniment.admin.v1.CatchUp getCatchUp();
   /**
    * <pre>
-   * Set while it fetches evidence files from others, because the log no longer reaches back to what it has.
+   * Set while it fetches or checks evidence files: the log no longer reaches back to what it has, or its own are damaged.
    * </pre>
    *
    * <code>.muniment.admin.v1.CatchUp catch_up = 16 [json_name = "catchUp"];</code>
