@@ -1,9 +1,11 @@
 //! Dialling one node, with back-off.
 
 use std::io;
+use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use hyper_util::rt::TokioIo;
 use rustls::ClientConfig;
 use rustls_pki_types::ServerName;
@@ -40,6 +42,8 @@ pub(crate) enum DialError {
     /// This process refuses the node's certificate.
     #[error("{0}")]
     Refused(String),
+    #[error("the dial panicked, by a fault of this build: report it with the log")]
+    Panicked,
     #[error("the last dial failed, the next waits: {0}")]
     Pausing(Box<Self>),
 }
@@ -98,16 +102,14 @@ impl Dialler {
         {
             return Err(DialError::Pausing(Box::new(error.clone())));
         }
-        let dialled = timeout(self.limit, self.connect()).await;
-        let dialled = dialled.unwrap_or(Err(DialError::TimedOut(self.limit)));
+        let dialled = attempt(self.limit, self.connect()).await;
         self.note(dialled.as_ref().err());
         dialled
     }
 
     /// Shows a node the certificate in use, beside the connection that may be open.
     pub(crate) async fn introduce(&self) -> Result<(), DialError> {
-        let dialled = timeout(self.limit, self.connect()).await;
-        dialled.unwrap_or(Err(DialError::TimedOut(self.limit))).map(drop)
+        attempt(self.limit, self.connect()).await.map(drop)
     }
 
     async fn connect(&self) -> Result<Dialled, DialError> {
@@ -151,5 +153,25 @@ impl Dialler {
     // Held to look and to note, never while dialling.
     fn failures(&self) -> std::sync::MutexGuard<'_, Failures> {
         self.failures.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// One dial. A panic ends that dial alone: it runs in the task that tonic keeps for a peer, which nobody would start again.
+async fn attempt<T>(
+    limit: Duration,
+    connect: impl Future<Output = Result<T, DialError>>,
+) -> Result<T, DialError> {
+    let dialled = timeout(limit, AssertUnwindSafe(connect).catch_unwind()).await;
+    dialled.map_err(|_| DialError::TimedOut(limit))?.unwrap_or(Err(DialError::Panicked))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_dial_that_panics_is_a_dial_that_failed() {
+        let dialled = attempt::<()>(PAUSE_MAX, async { panic!("no such certificate") }).await;
+        assert!(matches!(dialled, Err(DialError::Panicked)), "{dialled:?}");
     }
 }

@@ -72,8 +72,8 @@ impl Introductions {
         Introduced { failed, hindrances }
     }
 
-    /// Shows each certificate to all peers until they have taken it, and notes whether one refuses it.
-    pub(crate) async fn run(self, credentials: Arc<Credentials>) {
+    /// Shows each certificate to all peers until they have taken it, and notes whether one refuses it. Never ends.
+    pub async fn run(self, credentials: Arc<Credentials>) {
         let mut shown = Vec::new();
         // What each peer said last, if it said anything.
         let mut answers: BTreeMap<NodeId, Result<(), String>> = BTreeMap::new();

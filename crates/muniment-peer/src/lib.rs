@@ -16,6 +16,7 @@ mod refused;
 mod request_gate;
 mod runtime;
 mod server;
+mod supervisor;
 mod tcp;
 pub mod tls;
 mod transport;
@@ -25,6 +26,7 @@ pub use lanes::LaneLimits;
 pub use peers::{Peer, Peers};
 pub use runtime::PeerRuntime;
 pub use server::{PeerServer, PeerServerError, PeerServerOptions};
+pub use supervisor::Supervisor;
 pub use transport::{GrpcTransport, TransportError, TransportOptions, TransportTimings};
 
 /// Bytes of one message between nodes, at most.

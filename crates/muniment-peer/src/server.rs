@@ -24,6 +24,7 @@ use tonic::{Request, Response, Status, Streaming};
 use crate::lanes::{LaneLimits, Lanes};
 use crate::peers::Peers;
 use crate::refused::Refused;
+use crate::supervisor::Supervisor;
 use crate::tls::{
     AcceptOptions, ClosedCounts, ConnectionInfo, Credentials, Cutter, Identity, Port, Role, ServerPolicy,
     Trust, accept, server_config,
@@ -69,6 +70,8 @@ pub struct PeerServerOptions {
     pub listen: SocketAddr,
     /// What messages go to: `muniment_raft::Handle::service`.
     pub service: Arc<dyn PeerService>,
+    /// Who starts its tasks: the node.
+    pub supervisor: Arc<dyn Supervisor>,
     /// Where it runs: [`crate::PeerRuntime::handle`].
     pub runtime: Handle,
     /// Bounds of its accept loop.
@@ -126,7 +129,7 @@ impl PeerServer {
         let address = listener.local_addr().map_err(fault)?;
         let (stop, stopped) = watch::channel(false);
         let cutters = Arc::new(Mutex::new(Vec::new()));
-        let mut incoming = accept(listener, config, trust, options.accept);
+        let mut incoming = accept(listener, config, trust, options.accept, &*options.supervisor);
         let (port, closed) = (incoming.port(), incoming.closed());
         let listed = Arc::clone(&cutters);
         let incoming = incoming.inspect(move |connection| {
@@ -153,12 +156,13 @@ impl PeerServer {
                     .max_decoding_message_size(FRAME_BYTES_MAX)
                     .max_encoding_message_size(FRAME_BYTES_MAX),
             );
-        let task = tokio::spawn(async move {
+        let serving = async move {
             let served = server.serve_with_incoming_shutdown(incoming, end(stopped)).await;
             if let Err(error) = served {
                 tracing::error!(%error, "the peers' server ended");
             }
-        });
+        };
+        let task = options.supervisor.spawn("the port for peers", Box::pin(serving));
         Ok(Self { address, stop, cutters, port, closed, task })
     }
 

@@ -15,7 +15,6 @@ use muniment_raft::{Lane, Transport, Unreachable};
 use rustls_pki_types::ServerName;
 use thiserror::Error;
 use tokio::runtime::Handle;
-use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tonic::Streaming;
 use tonic::transport::{Channel, Endpoint};
@@ -112,8 +111,6 @@ pub enum TransportError {
 pub struct GrpcTransport {
     route: BTreeMap<NodeId, Link>,
     introductions: Introductions,
-    /// [`Introductions::run`]; ends with the transport.
-    introducing: JoinHandle<()>,
     ledger_id: LedgerId,
     me: NodeId,
     timings: TransportTimings,
@@ -143,11 +140,10 @@ impl GrpcTransport {
             })
             .collect();
         let route: BTreeMap<NodeId, Link> = links?;
-        let TransportOptions { ledger_id, me, timings, credentials, .. } = options;
+        let TransportOptions { ledger_id, me, timings, .. } = options;
         let diallers = route.iter().map(|(id, link)| (*id, Arc::clone(&link.dialler))).collect();
         let introductions = Introductions::new(diallers);
-        let introducing = tokio::spawn(introductions.clone().run(credentials));
-        Ok(Arc::new(Self { route, introductions, introducing, ledger_id, me, timings }))
+        Ok(Arc::new(Self { route, introductions, ledger_id, me, timings }))
     }
 
     /// The way to the same peers for new connections.
@@ -168,12 +164,6 @@ impl GrpcTransport {
     fn route_to(&self, to: NodeId) -> pb::Route {
         let ledger_id = Bytes::copy_from_slice(&self.ledger_id.0);
         pb::Route { ledger_id, from_node_id: self.me.0, to_node_id: to.0 }
-    }
-}
-
-impl Drop for GrpcTransport {
-    fn drop(&mut self) {
-        self.introducing.abort();
     }
 }
 

@@ -10,6 +10,7 @@ mod open;
 mod rows;
 mod tail;
 
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
@@ -92,7 +93,7 @@ struct Shared {
 }
 
 impl Lookups {
-    /// Opens the look-ups and fills them, on a thread of its own.
+    /// Opens the look-ups and fills them, on a thread of its own. A panic there fails the node.
     pub(crate) fn start(
         dir: Option<PathBuf>,
         block_leaves: u64,
@@ -117,10 +118,18 @@ impl Lookups {
             doorbell,
             ended: Mutex::new(ended),
         });
-        let filler = Filler::new(Arc::clone(&shared), node, rings);
+        let filler = Filler::new(Arc::clone(&shared), node.clone(), rings);
+        let filled = Arc::clone(&shared);
+        let filling = node.guard("the look-ups", async move {
+            if let Err(panic) = catch_unwind(AssertUnwindSafe(|| filler.run())) {
+                // Before the node fails: a damaged database would else end each start in the same way.
+                filled.suspect("their thread panicked");
+                resume_unwind(panic);
+            }
+        });
         let thread = std::thread::Builder::new().name("muniment-lookup".to_owned());
         let started = thread.spawn(move || {
-            filler.run();
+            futures::executor::block_on(filling);
             drop(running);
         });
         if let Err(error) = started {

@@ -120,7 +120,7 @@ impl Server {
         let age = limits.connection_age.saturating_add(limits.drain);
         let options = AcceptOptions { age_max: Some(age), ..tls.accept };
         let (credentials, shown) = (Arc::clone(&tls.credentials), tls.credentials);
-        let incoming = accept(public_listener, config, tls.trust, options);
+        let incoming = accept(public_listener, config, tls.trust, options, &node);
         let closed = incoming.closed();
         let end = ended(stopping_seen.clone());
         let serving = transport(&limits).add_routes(routes).serve_with_incoming_shutdown(incoming, end);

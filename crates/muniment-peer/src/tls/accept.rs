@@ -26,6 +26,7 @@ use super::connection::{Connection, ConnectionInfo};
 use super::connections::{Closed, ClosedCounts, Connections, Full, Handshake, Watcher};
 use super::trust::{Purpose, Refusal, Trust};
 use super::verifier::handshake_fault;
+use crate::supervisor::Supervisor;
 use crate::tcp;
 
 /// Connections that are shaken but not yet taken by the server.
@@ -132,11 +133,12 @@ pub fn accept(
     config: Arc<ServerConfig>,
     trust: Arc<Trust>,
     options: AcceptOptions,
+    supervisor: &dyn Supervisor,
 ) -> Incoming {
     let (sender, connections) = mpsc::channel(WAITING_MAX);
     let open = Connections::new(options);
     let counts = open.counts().clone();
-    tokio::spawn(sweep(open.watcher(), Arc::downgrade(&trust)));
+    supervisor.spawn("ending old connections", Box::pin(sweep(open.watcher(), Arc::downgrade(&trust))));
     let lingering = Semaphore::new(LINGERING_MAX);
     let accepting = Loop {
         acceptor: TlsAcceptor::from(config),
@@ -146,7 +148,7 @@ pub fn accept(
         lingering,
         logged: Mutex::default(),
     };
-    let port = Port(tokio::spawn(Arc::new(accepting).run(listener)));
+    let port = Port(supervisor.spawn("accepting connections", Box::pin(Arc::new(accepting).run(listener))));
     Incoming { connections, port: Some(port), counts }
 }
 

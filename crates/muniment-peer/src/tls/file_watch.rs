@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::task::JoinHandle;
+use tokio::task::{JoinError, JoinHandle};
 use tokio::time::sleep;
 
 use super::credentials::Credentials;
 use super::trust::Trust;
+use crate::supervisor::Supervisor;
 
 /// Between two looks at the files: a list that revokes somebody is in force, and has cut open connections, within 5 s.
 const LOOK: Duration = Duration::from_secs(2);
@@ -45,28 +46,26 @@ struct Watched {
 impl FileWatch {
     /// Begins to look every 2 s. Needs a tokio runtime; files are read where blocking is allowed.
     #[must_use]
-    pub fn start(trust: &Arc<Trust>, credentials: &[Arc<Credentials>]) -> Self {
+    pub fn start(trust: &Arc<Trust>, credentials: &[Arc<Credentials>], supervisor: &dyn Supervisor) -> Self {
         let shown = credentials.iter().cloned().map(Source::Credentials);
         let sources = shown.chain([Source::Revocations(Arc::clone(trust))]);
-        let watched = sources.map(Watched::new).collect();
-        Self(tokio::spawn(Self::run(watched)))
+        let mut watched: Vec<Watched> = sources.map(Watched::new).collect();
+        let look = move || watched.iter_mut().for_each(Watched::look);
+        Self(supervisor.spawn("watching certificates", Box::pin(Self::run(look))))
     }
 
-    async fn run(mut watched: Vec<Watched>) {
+    async fn run(mut look: impl FnMut() + Send + 'static) {
         loop {
             sleep(LOOK).await;
             let looked = tokio::task::spawn_blocking(move || {
-                watched.iter_mut().for_each(Watched::look);
-                watched
+                look();
+                look
             });
-            watched = match looked.await {
-                Ok(watched) => watched,
+            look = match looked.await.map_err(JoinError::try_into_panic) {
+                Ok(look) => look,
+                Err(Ok(panic)) => std::panic::resume_unwind(panic),
                 // The runtime ends.
-                Err(error) if error.is_cancelled() => return,
-                Err(error) => {
-                    tracing::error!(%error, "changed certificates are read on SIGHUP only from now on");
-                    return;
-                }
+                Err(Err(_)) => return,
             };
         }
     }
@@ -158,4 +157,16 @@ impl Source {
 fn see(file: &Path) -> Seen {
     let of = std::fs::metadata(file).ok()?;
     Some((of.dev(), of.ino(), of.size(), of.mtime(), of.mtime_nsec(), of.ctime(), of.ctime_nsec()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// It was logged once, and no revocation list was taken up any more.
+    #[tokio::test]
+    async fn a_panic_while_files_are_read_is_one_of_the_task_that_is_supervised() {
+        let ended = tokio::spawn(FileWatch::run(|| panic!("no such list"))).await;
+        assert!(ended.is_err_and(|error| error.is_panic()));
+    }
 }

@@ -11,7 +11,7 @@ use tokio::io::AsyncReadExt as _;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use crate::authority::Wanted;
-use crate::bench::{Bench, PATIENCE, eventually};
+use crate::bench::{Bench, PATIENCE, Started, eventually};
 
 const ONE: NodeId = NodeId(1);
 
@@ -114,7 +114,7 @@ async fn a_bureau_and_a_crowd_without_certificates_have_caps_of_their_own() {
         connections_max: 5,
         ..AcceptOptions::default()
     };
-    let mut incoming = accept(listener, config, trust, options);
+    let mut incoming = accept(listener, config, trust, options, &Started::default());
     let counts = incoming.closed();
     let client =
         |number: usize| Some(bench.authority(number).issue(&Wanted::named(&bench.uri(number, "client"))));

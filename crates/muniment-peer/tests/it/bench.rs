@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -17,8 +17,8 @@ use muniment_core::founding::Founding;
 use muniment_core::{BureauNumber, LedgerId, NodeId, Suite};
 use muniment_peer::tls::{AcceptOptions, Credentials, SpiffeId, Trust, client_config};
 use muniment_peer::{
-    GrpcTransport, LaneLimits, PeerRuntime, PeerServer, PeerServerOptions, Peers, TransportOptions,
-    TransportTimings,
+    GrpcTransport, LaneLimits, PeerRuntime, PeerServer, PeerServerOptions, Peers, Supervisor,
+    TransportOptions, TransportTimings,
 };
 use muniment_proto::peer::v1::peer_service_client::PeerServiceClient;
 use muniment_raft::PeerService;
@@ -28,6 +28,7 @@ use rustls::sign::CertifiedKey;
 use rustls_pki_types::ServerName;
 use tempfile::TempDir;
 use tokio::net::TcpStream;
+use tokio::task::JoinHandle;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tonic::transport::{Channel, Endpoint};
@@ -43,6 +44,17 @@ pub(crate) struct Bench {
     pub(crate) authorities: Vec<Authority>,
     pub(crate) dir: TempDir,
     pub(crate) runtime: PeerRuntime,
+}
+
+/// Stands in for the node that starts tasks, and keeps their names.
+#[derive(Default)]
+pub(crate) struct Started(pub(crate) Mutex<Vec<&'static str>>);
+
+impl Supervisor for Started {
+    fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) -> JoinHandle<()> {
+        self.0.lock().expect("no panic").push(name);
+        tokio::spawn(task)
+    }
 }
 
 /// Answers a message with itself. Its first byte may ask for something else.
@@ -160,6 +172,7 @@ impl Bench {
             credentials: Arc::clone(&credentials),
             listen: SocketAddr::from(([127, 0, 0, 1], 0)),
             service: echo.clone(),
+            supervisor: Arc::new(Started::default()),
             runtime: self.runtime.handle(),
             accept: AcceptOptions::default(),
             lanes: LaneLimits::default(),

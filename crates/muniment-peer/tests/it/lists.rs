@@ -194,6 +194,7 @@ async fn a_new_certificate_that_a_peer_refuses_is_told_before_a_restart() {
     let shown = Arc::clone(&credentials);
     let transport =
         bench.transport_with(2, &node, served.server.address(), |options| options.credentials = shown);
+    tokio::spawn(transport.introductions().run(Arc::clone(&credentials)));
     transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.expect("it is let in");
     // The peer has no list of the authority that is new.
     let new = between(&bench, "new");

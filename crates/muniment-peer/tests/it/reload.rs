@@ -12,7 +12,7 @@ use muniment_raft::{Lane, Transport as _};
 use rcgen::{CrlDistributionPoint, CrlIssuingDistributionPoint, CrlScope, date_time_ymd};
 
 use crate::authority::{Authority, Issued, Wanted, in_seconds};
-use crate::bench::{Bench, PATIENCE};
+use crate::bench::{Bench, PATIENCE, Started};
 
 const ONE: NodeId = NodeId(1);
 
@@ -55,12 +55,24 @@ async fn a_revoked_caller_loses_its_open_stream_and_gets_no_new_one() {
     renewed.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.expect("a new certificate is good");
 }
 
+/// A panic in one of them went unnoticed: the port was dead, or nobody was revoked any more, and `/livez` said that all was well.
+#[tokio::test]
+async fn every_task_that_lives_as_long_as_the_node_is_started_by_it() {
+    let (bench, started) = (Bench::new(), Arc::new(Started::default()));
+    let served = bench.serve_with(1, bench.trust(), |options| options.supervisor = started.clone()).await;
+    let _watch = FileWatch::start(&served.trust, &[], &*started);
+    assert_eq!(
+        *started.0.lock().expect("no panic"),
+        ["ending old connections", "accepting connections", "the port for peers", "watching certificates"]
+    );
+}
+
 #[tokio::test]
 async fn files_that_change_on_disk_are_used_without_being_asked_for() {
     let bench = Bench::new();
     let (trust, list) = bench.trust_with_list(2, bench.authority(2).revoke(1, 2100, &[]).as_bytes());
     let served = bench.serve_with(1, Arc::clone(&trust), |_| {}).await;
-    let _watch = FileWatch::start(&trust, &[Arc::clone(&served.credentials)]);
+    let _watch = FileWatch::start(&trust, &[Arc::clone(&served.credentials)], &Started::default());
     let address = served.server.address();
     let revoked = bench.node(2);
     let transport = bench.transport(2, &revoked, address);
@@ -352,7 +364,7 @@ async fn a_holder_whose_own_certificate_is_revoked_is_told() {
     let id = chain.identity(&trust, Purpose::Server).expect("it holds").spiffe_id();
     let holder = Holder { trust: Arc::clone(&trust), id, purposes: &[Purpose::Server] };
     let own = Credentials::load_for(&certificate, &key, Some(holder)).expect("credentials");
-    let _watch = FileWatch::start(&trust, &[Arc::clone(&own)]);
+    let _watch = FileWatch::start(&trust, &[Arc::clone(&own)], &Started::default());
     std::fs::write(&file, authority.revoke(2, 2100, &[node.serial])).expect("write the list");
     let since = Instant::now();
     while !own.was_refused() {

@@ -35,7 +35,7 @@ pub(super) fn open(
     remove_aside(dir).map_err(|error| error.to_string())?;
     let suspect = suspect_file(dir);
     if suspect.exists() {
-        move_aside(dir, "the last run found them stuck").map_err(|error| error.to_string())?;
+        move_aside(dir, "the last run gave them up").map_err(|error| error.to_string())?;
         std::fs::remove_file(&suspect).map_err(|error| error.to_string())?;
     }
     match try_open(dir, suite, ledger_id, view) {

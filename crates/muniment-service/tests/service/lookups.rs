@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use muniment_core::digest::record_digest;
 use muniment_core::{Blind, Suite};
+use muniment_peer::Supervisor as _;
 use muniment_proto::v1;
 use muniment_proto::v1::get_record_request::Name;
 use muniment_service::ServiceLimits;
@@ -119,6 +120,55 @@ async fn deleted_damaged_or_another_ledger_s_they_are_rebuilt_and_give_the_same_
     cluster.running().await;
     check(&cluster, 2, &questions, "after another ledger's were put in their place").await;
     other.stop().await;
+    cluster.stop().await;
+}
+
+/// Waits until member 1 says that it does not live, and answers what it says.
+async fn failed(cluster: &Cluster) -> String {
+    let deadline = tokio::time::Instant::now() + Duration::from_secs(20);
+    loop {
+        let (code, told) = cluster.get("/livez?verbose").await;
+        if code != 200 {
+            return told;
+        }
+        assert!(tokio::time::Instant::now() < deadline, "it lives on: {told}");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+}
+
+/// The thread ended, the member refused look-ups for ever, and `/livez` said that all was well.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_panic_over_damaged_ones_fails_the_node_and_the_next_start_makes_them_anew() {
+    let mut cluster = cluster().await;
+    let questions = questions(&cluster).await;
+    check(&cluster, 1, &questions, "at first").await;
+    cluster.stop_member(1).await;
+    // In a copy: the database gives up its lock only some time after it was dropped.
+    let (dir, damaged) = (cluster.data_dir(1).join("lookup"), tempfile::tempdir().expect("a directory"));
+    copy(&dir, damaged.path());
+    let db = sled::open(damaged.path()).expect("it is whole");
+    let watermarks = db.open_tree("watermarks-00000000").expect("it is whole");
+    let (size, mut counts) = watermarks.last().expect("it is whole").expect("a block was written");
+    // The count of the only submitter, which the leaf behind the last block makes overflow.
+    let end = counts.len() - 8;
+    counts[end - 8..end].fill(0xff);
+    watermarks.insert(size, counts).and_then(|_| db.flush()).expect("written");
+    std::fs::remove_dir_all(&dir).expect("deleted");
+    copy(damaged.path(), &dir);
+
+    cluster.start_member(1).await;
+    let told = failed(&cluster).await;
+    assert!(told.contains("the look-ups panicked"), "{told}");
+    cluster.stop_member(1).await;
+    cluster.start_member(1).await;
+    cluster.running().await;
+    check(&cluster, 1, &questions, "after the panic").await;
+    assert_eq!(cluster.get("/livez").await.0, 200);
+
+    // So it is with the tasks of the ports.
+    cluster.node(1).spawn("accepting", Box::pin(async { panic!("no such port") })).await.expect("caught");
+    let told = failed(&cluster).await;
+    assert!(told.contains("accepting panicked: no such port"), "{told}");
     cluster.stop().await;
 }
 

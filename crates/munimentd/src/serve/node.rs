@@ -116,6 +116,7 @@ impl Running {
             credentials: Arc::clone(&peer),
             listen: config.peer.listen,
             service: handle.service(),
+            supervisor: Arc::new(handle.clone()),
             runtime: runtime.handle(),
             accept: AcceptOptions::default(),
             lanes: LaneLimits::default(),
@@ -139,9 +140,12 @@ impl Running {
             internal_address: config.internal,
         })
         .await?;
-        let beginning = tokio::spawn(begin(config.data.clone(), handle.clone()));
+        let beginning =
+            tokio::spawn(handle.guard("beginning the ledger", begin(config.data.clone(), handle.clone())));
+        let introducing = transport.introductions().run(Arc::clone(&peer));
+        runtime.handle().spawn(handle.guard("showing the certificate to peers", introducing));
         let credentials = [client, peer];
-        let watch = FileWatch::start(&trust, &credentials);
+        let watch = FileWatch::start(&trust, &credentials, &handle);
         Ok(Self { handle, public, peer: server, runtime, trust, credentials, beginning, _watch: watch })
     }
 

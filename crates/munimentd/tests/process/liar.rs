@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::StreamExt as _;
+use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use muniment_peer::Supervisor;
 use muniment_peer::tls::{AcceptOptions, ServerPolicy, Trust, accept, server_config};
 use muniment_proto::v1;
 use muniment_proto::v1::ledger_service_client::LedgerServiceClient;
 use muniment_proto::v1::ledger_service_server::{LedgerService, LedgerServiceServer};
 use tokio::net::TcpListener;
+use tokio::task::JoinHandle;
 use tonic::transport::{Channel, Server};
 use tonic::{Request, Response, Status, Streaming};
 
@@ -33,6 +36,15 @@ struct Liar {
     lie: Lie,
 }
 
+/// A liar has no node that a panic could fail.
+struct NoNode;
+
+impl Supervisor for NoNode {
+    fn spawn(&self, _: &'static str, task: BoxFuture<'static, ()>) -> JoinHandle<()> {
+        tokio::spawn(task)
+    }
+}
+
 /// Starts a liar with Hefei's node's certificate; answers its address.
 pub(crate) async fn liar(ledger: &Ledger, lie: impl Fn(Saying<'_>) + Send + Sync + 'static) -> String {
     let trust = Trust::of_founding(&ledger.founding, &BTreeMap::new()).expect("CAs");
@@ -42,7 +54,7 @@ pub(crate) async fn liar(ledger: &Ledger, lie: impl Fn(Saying<'_>) + Send + Sync
         server_config(&trust, &ledger.credentials(0, "node"), ServerPolicy::clients(false)).expect("TLS 1.3");
     let listener = TcpListener::bind(("127.0.0.1", 0)).await.expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
-    let incoming = accept(listener, config, trust, AcceptOptions::default());
+    let incoming = accept(listener, config, trust, AcceptOptions::default(), &NoNode);
     let service = LedgerServiceServer::new(Liar { real, lie: Arc::new(lie) });
     tokio::spawn(Server::builder().add_service(service).serve_with_incoming(incoming));
     address

@@ -1,0 +1,18 @@
+//! Who answers for the tasks that run as long as a node.
+
+use futures::future::BoxFuture;
+use muniment_raft::{Environment, Handle};
+use tokio::task::JoinHandle;
+
+/// Starts the tasks that a node can't do without. A task that serves one connection is none of them.
+pub trait Supervisor: Send + Sync {
+    /// Starts a task on the caller's tokio runtime.
+    fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) -> JoinHandle<()>;
+}
+
+/// A panic in the task fails the node, which names it.
+impl<R: Environment> Supervisor for Handle<R> {
+    fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) -> JoinHandle<()> {
+        tokio::spawn(self.guard(name, task))
+    }
+}
