@@ -1,5 +1,6 @@
 //! The check of a data directory, or of a ledger directory in it, as a whole.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -27,6 +28,8 @@ use crate::twice::{COPY_INSTEAD, copy_of, fault_of, has_damaged_copy};
 
 /// What a node makes below its data directory when it first starts, and when it first promises something.
 const WRITTEN: [&str; 4] = ["ledger", "raft", "VOTE", "PROMISES"];
+/// What is said of a file that is not there.
+const MISSING: &str = "it is missing";
 
 /// Checks a node's data directory. It must not be in use.
 ///
@@ -57,7 +60,11 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
         );
         return Ok(report);
     }
-    let ledger = check_ledger(&**disk, &ledger_dir, &identity, leaf_check)?;
+    let mut ledger = check_ledger(&**disk, &ledger_dir, &identity, leaf_check)?;
+    // Each header and row of a missing file is found wrong, too, which tells nothing more.
+    let missing = ledger.findings.iter().filter(|found| found.what == MISSING);
+    let missing: BTreeSet<String> = missing.map(|found| found.file.clone()).collect();
+    ledger.findings.retain(|found| found.what == MISSING || !missing.contains(&found.file));
     check_small_files(&**disk, data_dir, &mut report)?;
     report.counts = ledger.counts;
     report.notes = ledger.notes;
@@ -108,7 +115,7 @@ fn load_identity(
 ) -> Result<Option<Identity>, OpenError> {
     let (offset, what) = match Identity::load_from(disk, &data_dir.join(IDENTITY_FILE)) {
         Ok(Some(identity)) => return Ok(Some(identity)),
-        Ok(None) => (0, "it is missing".to_owned()),
+        Ok(None) => (0, MISSING.to_owned()),
         Err(IdentityError::Storage(StorageError::Corrupt { what, offset, .. })) => (offset, what),
         Err(error) => return Err(error.into()),
     };
@@ -128,7 +135,7 @@ pub(crate) fn check_ledger(
     let mut report = Report::default();
     let Some(current) = load_point(disk, dir, identity, CURRENT_FILE, &mut report)? else {
         if report.is_sound() {
-            report.find(CURRENT_FILE, 0, 0, "it is missing");
+            report.find(CURRENT_FILE, 0, 0, MISSING);
         }
         return Ok(report);
     };
@@ -165,7 +172,7 @@ fn load_point(
     let (offset, what) = match Current::load_from(disk, &path) {
         Ok(Some(current)) if current.ledger_id == identity.ledger_id => return Ok(Some(current)),
         Ok(Some(_)) => (10, "it belongs to another ledger".to_owned()),
-        Ok(None) => (0, "it is missing".to_owned()),
+        Ok(None) => (0, MISSING.to_owned()),
         Err(StorageError::Corrupt { offset, what, .. }) => (offset, what),
         Err(error) => return Err(error),
     };
@@ -214,7 +221,7 @@ fn check_world(
         Ok(_) => {}
         Err(StorageError::Corrupt { offset, what, .. }) => report.find(file, offset, about.bytes, what),
         Err(StorageError::Io { error, .. }) if error.kind() == io::ErrorKind::NotFound => {
-            report.find(file, 0, 0, "it is missing");
+            report.find(file, 0, 0, MISSING);
         }
         Err(error) => return Err(error),
     }
@@ -287,7 +294,9 @@ fn check_lengths(
     let found = list(disk, dir)?;
     for (file, synced) in &current.lengths {
         let length = found.get(file).copied().unwrap_or(0);
-        if length < *synced {
+        if length < *synced && !found.contains_key(file) {
+            report.find(file.relative(), 0, 0, MISSING);
+        } else if length < *synced {
             report.find(
                 file.relative(),
                 length,

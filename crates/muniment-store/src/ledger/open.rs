@@ -167,7 +167,10 @@ fn cut_back(disk: &dyn Disk, dir: &Path, current: &Current) -> Result<(), Storag
     for (file, synced) in current.lengths.iter().filter(|(file, _)| file.is_common()) {
         let length = found.get(file).copied().unwrap_or(0);
         if length < *synced {
-            let what = format!("{length} bytes are there, {synced} were synced");
+            let what = match found.contains_key(file) {
+                true => format!("{length} bytes are there, {synced} were synced"),
+                false => "it is missing".to_owned(),
+            };
             return Err(StorageError::corrupt(&file.path(dir), length, what));
         }
     }

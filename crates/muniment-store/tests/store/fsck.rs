@@ -179,12 +179,16 @@ fn removed_swapped_and_cut_files_are_found() {
         for damaged in
             [None, Some(Vec::new()), Some(bytes[..bytes.len() - 3].to_vec()), Some(vec![0; bytes.len()])]
         {
+            let is_removed = damaged.is_none();
             match damaged {
                 None => fs::remove_file(&path).unwrap(),
                 Some(damaged) => fs::write(&path, damaged).unwrap(),
             }
             let findings = check(dir.path()).findings;
-            assert!(findings.iter().any(|finding| finding.file.ends_with(name)), "{name}: {findings:?}");
+            let of_file = findings.iter().filter(|finding| finding.file.ends_with(name));
+            let told: Vec<&str> = of_file.map(|finding| finding.what.as_str()).collect();
+            assert!(!told.is_empty(), "{name}: {findings:?}");
+            assert_eq!(told == ["it is missing"], is_removed, "{name}: {findings:?}");
             fs::write(&path, &bytes).unwrap();
         }
     }
