@@ -76,6 +76,20 @@ async fn sound(scene: &Scene, id: u64, what: &str) {
     until(what, || node.status().state == NodeState::Running && node.status().damaged.is_empty()).await;
 }
 
+/// Its alarms called a file damaged that was not there, and its log said that evidence files were repaired.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_without_its_raft_directory_says_that_the_log_was_lost_and_when_it_is_back() {
+    let mut scene = Scene::begin(|_| {}).await;
+    scene.submit(3, 5).await;
+    stop_and_lose(&mut scene, 3, |dir| fs::remove_dir_all(dir.join("raft")).expect("removed")).await;
+    scene.start(3).await;
+    let alarms = || scene.cluster.node(3).status().alarms;
+    until("it says that it is done", || alarms().iter().any(|alarm| alarm.ends_with("that is done"))).await;
+    let alarms = alarms();
+    assert!(alarms.iter().any(|alarm| alarm.contains("raft is missing or empty")), "{alarms:?}");
+    assert!(!alarms.iter().any(|alarm| alarm.contains("damaged")), "{alarms:?}");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_that_lost_its_log_or_the_end_of_it_comes_back_with_all_of_its_evidence() {
     let mut scene = Scene::begin(small_segments).await;

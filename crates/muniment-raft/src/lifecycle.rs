@@ -74,6 +74,10 @@ struct Alarms {
 
 /// Alarms kept for `status`; the oldest go first.
 const ALARMS_MAX: usize = 64;
+/// What a finding names that is about the lost Raft log, and about no evidence file.
+pub(crate) const RAFT_DIR: &str = "raft";
+/// How an alarm begins that tells of a lost Raft log.
+pub(crate) const LOG_LOST: &str = "the Raft log was lost";
 
 impl fmt::Debug for Lifecycle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -183,15 +187,24 @@ impl Lifecycle {
     /// Says what is damaged. Until it is repaired nothing is signed and nothing of it is read.
     pub(crate) fn set_damage(&self, findings: Vec<Finding>) {
         for finding in &findings {
-            self.alarm(format!("damaged: {finding}; nothing is signed until it is repaired from a peer"));
+            self.alarm(if finding.file == RAFT_DIR {
+                format!("{}; nothing is signed until they are fetched from the leader", finding.what)
+            } else {
+                format!("damaged: {finding}; nothing is signed until it is repaired from a peer")
+            });
         }
         *self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner) = findings;
     }
 
     /// The files are repaired and open.
     pub(crate) fn clear_damage(&self) {
-        self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner).clear();
-        tracing::info!("evidence files are repaired");
+        let was = std::mem::take(&mut *self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner));
+        if was.iter().any(|finding| finding.file == RAFT_DIR) {
+            // Whoever read that it was lost reads this in the same place.
+            self.alarm(format!("{LOG_LOST}, and what this member lacked is fetched: that is done"));
+        } else {
+            tracing::info!("evidence files are repaired");
+        }
     }
 
     /// Why nothing is accepted, if nothing is.
@@ -278,9 +291,11 @@ impl Lifecycle {
 
     /// Tells which files of this member's own were damaged when they were opened, and what was done about it.
     pub(crate) fn tell_mended(&self, mended: &[String]) {
-        mended
-            .iter()
-            .for_each(|mended| self.alarm(format!("a file of this member's own was damaged: {mended}")));
+        for mended in mended {
+            let of =
+                if mended.starts_with(LOG_LOST) { "" } else { "a file of this member's own was damaged: " };
+            self.alarm(format!("{of}{mended}"));
+        }
     }
 
     /// The newest alarms, oldest first, and how many there were since the node started.

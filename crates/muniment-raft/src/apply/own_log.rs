@@ -12,6 +12,7 @@ use muniment_store::raft_log::{self, Frame, LogReader, LogWriter, Options};
 use muniment_store::{DataDir, SideFile, StorageError, insist_on_log_end};
 
 use crate::apply::start_error::StartError;
+use crate::lifecycle::LOG_LOST;
 use crate::log::codec::{decode_log_id, encode_log_id, encode_vote};
 use crate::log::kept_vote::{KeptVote, Lacks};
 use crate::log::log_tail::LogTail;
@@ -33,9 +34,19 @@ pub(crate) fn open_own_log(
 ) -> Result<OwnLog, StartError> {
     let options = Options { segment_bytes, ..Options::default() };
     let kept = data_dir.kept(SideFile::Vote)?.map(|bytes| KeptVote::decode(&bytes)).transpose()?;
+    // Looked at first: opening makes an empty log, and would blame a file that was never there.
+    let is_absent = match data_dir.disk().list(&data_dir.raft_dir()) {
+        Ok(entries) => entries.is_empty(),
+        Err(error) => error.kind() == std::io::ErrorKind::NotFound,
+    };
     let log = match open_whole(data_dir, options, kept, has_peers) {
         Err(StartError::Storage(damage)) if has_peers => {
             let found = Finding::of_failure(data_dir.path(), &damage).ok_or(damage)?;
+            let found = if is_absent {
+                format!("{LOG_LOST}: {} is missing or empty", data_dir.raft_dir().display())
+            } else {
+                format!("{found}. The whole Raft log is put aside")
+            };
             // With both gone only the others know how this node voted.
             let kept = kept.map_or_else(|| KeptVote::after_term(0, Lacks::Votes), KeptVote::after_loss);
             begin_anew(data_dir, options, kept, &found)?;
@@ -115,14 +126,14 @@ fn begin_anew(
     data_dir: &mut DataDir,
     options: Options,
     kept: KeptVote,
-    found: &Finding,
+    found: &str,
 ) -> Result<(), StartError> {
     // First of all: without it a log that is whole and short would pass for one that never had more.
     data_dir.keep(SideFile::Vote, &kept.encode())?;
     let raft_dir = data_dir.raft_dir();
     data_dir.put_aside(
         std::slice::from_ref(&raft_dir),
-        format!("{found}. The whole Raft log is put aside, and the leader sends its entries again"),
+        format!("{found}, and the leader sends its entries again"),
     )?;
     let derived = data_dir.derived_point()?;
     let behind = derived.map(|point| decode_raft_state(&point.membership)).transpose()?;

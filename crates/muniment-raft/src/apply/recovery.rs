@@ -18,6 +18,7 @@ use crate::apply::own_log::{OwnLog, open_own_log};
 use crate::apply::published::LedgerView;
 use crate::apply::start_error::StartError;
 use crate::apply::verify_stage::verify;
+use crate::lifecycle::RAFT_DIR;
 use crate::log::codec::CodecError;
 use crate::log::log_tail::LogTail;
 use crate::log::snapshot::decode_raft_state;
@@ -146,7 +147,7 @@ fn open_closed(
             (Finding::of_failure(&data_dir.ledger_dir(), lost), Missing::State)
         }
         StartError::LogLost(upto) => {
-            let (file, what) = ("raft".to_owned(), error.to_string());
+            let (file, what) = (RAFT_DIR.to_owned(), error.to_string());
             (Some(Finding { file, offset: 0, length: 0, what }), Missing::Log(*upto))
         }
         _ => (damage_behind(data_dir, &error), Missing::Bytes),

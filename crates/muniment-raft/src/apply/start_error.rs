@@ -5,6 +5,7 @@ use muniment_ledger::RestoreError;
 use muniment_store::{OpenError, StorageError};
 use thiserror::Error;
 
+use crate::lifecycle::LOG_LOST;
 use crate::log::codec::CodecError;
 
 /// Why a node does not start. Nothing was changed that the next start would not find again.
@@ -26,7 +27,7 @@ pub enum StartError {
     #[error(transparent)]
     NoState(StorageError),
     /// The log was lost, and what led to the sync point, up to this entry, is still to come from the leader.
-    #[error("the Raft log was lost, and its entries up to {0} are still to come")]
+    #[error("{LOG_LOST}, and its entries up to {0} are still to come")]
     LogLost(LogIndex),
     /// The log does not lead to the sync point.
     #[error("replay of this node's own log: {0}; keep the directory as it is: the other members go on")]
