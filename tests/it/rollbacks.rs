@@ -52,7 +52,7 @@ async fn refused(scene: &Scene, id: u64) -> (Status, String) {
     let status = scene.cluster.node(id).status();
     let text = status.state.to_string();
     assert!(
-        text.starts_with("DISK_ROLLED_BACK: ") && text.contains("put its newest directory back"),
+        text.starts_with("DISK_ROLLED_BACK: ") && text.contains("never a backup or another member's"),
         "{text}"
     );
     assert!(

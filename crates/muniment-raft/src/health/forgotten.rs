@@ -20,6 +20,8 @@ use crate::shared::core::Core;
 
 /// Between two looks at whether the node recovers again.
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
+/// When another data directory helps. An older copy lacks promises, too, and may lack some that this one has.
+const PUT_BACK: &str = "only if the data directory that this member last ran with still exists, stop the member and put that back, never a backup or another member's";
 
 /// The node runs when a leader has confirmed everything that its log held or had lost, and all of it is applied. One that forgot something recovers again.
 pub(crate) async fn recovery_end<R: Environment>(core: Arc<Core<R>>) {
@@ -101,7 +103,7 @@ impl<R: Environment> Core<R> {
         let awaited: Vec<String> = silent.into_iter().chain(lacking).collect();
         let awaited = if awaited.is_empty() { "they do".to_owned() } else { awaited.join(", ") };
         format!(
-            "{}; it neither votes nor signs until all other members have what they promised, and send it what it lacks: {awaited}. Or stop it, and put its newest directory back",
+            "{}; it neither votes nor signs until all other members have what they promised, and send it what it lacks: {awaited}. Bring those members up and leave this one running: it comes back by itself, also from an empty disk. If one of them stays away: {PUT_BACK}",
             heard.forgotten.clone().unwrap_or_default(),
         )
     }
@@ -112,7 +114,7 @@ impl<R: Environment> Core<R> {
         let size = self.published.view().size;
         if size < intent.size {
             self.lifecycle.roll_back(format!(
-                "this node signed a tree of {} leaves, and all that its log and its leader have makes {size}; it neither votes nor signs. Stop it and put its newest directory back",
+                "this node signed a tree of {} leaves, and all that its log and its leader have makes {size}; it neither votes nor signs, and does not come back by itself. Keep what is on all disks, and tell the other bureaus; {PUT_BACK}",
                 intent.size
             ));
             self.abstain(Abstention::Unconfirmed, true);
