@@ -39,6 +39,7 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
     if let Command::Record(RecordVerb::Example(arguments)) = &command {
         return record::example(arguments);
     }
+    let is_import = matches!(command, Command::Record(RecordVerb::Import(_)));
     let (options, import_key) = contexts::options(connection)?;
     let client = Client::new(&options)?;
     let runtime =
@@ -61,7 +62,8 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
                 "muniment: by this machine's clock it was {client}, by the ledger's {ledger}"
             ))?;
         }
-        console::note(format_args!("muniment: what to do: {}", error.advice()))?;
+        let advice = if is_import { record::import_advice(error) } else { error.advice().to_owned() };
+        console::note(format_args!("muniment: what to do: {advice}"))?;
     }
     done
 }

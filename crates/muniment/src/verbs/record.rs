@@ -10,6 +10,7 @@ mod write;
 pub(crate) use example::example;
 pub(super) use explain::meaning;
 pub(crate) use explain::revocation;
+pub(super) use import::advice as import_advice;
 
 use std::path::{Path, PathBuf};
 

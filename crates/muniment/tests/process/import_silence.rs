@@ -177,6 +177,10 @@ fn an_import_that_ends_early_leaves_the_rejects_as_they_were() {
     drop(more);
     let said = importing.join().unwrap().expect_code(5).stderr;
     assert!(said.contains("the import ended early"), "{said}");
+    assert!(
+        said.contains("no answer from ") && said.contains("safe to run the same command again"),
+        "{said}"
+    );
     assert_eq!(fs::read_to_string(&rejects).unwrap(), kept);
 }
 

@@ -23,7 +23,7 @@ use anyhow::{Context as _, anyhow};
 use futures::channel::mpsc;
 use futures::{StreamExt as _, stream};
 use indicatif::{ProgressBar, ProgressStyle};
-use muniment_client::{Answered, Class, Client, Prepared, StreamOptions, Submitted};
+use muniment_client::{Answered, Class, Client, Error, Prepared, StreamOptions, Submitted};
 use muniment_intake::{Import, Mapping, Rows};
 use muniment_proto::submission::Level;
 use serde_json::json;
@@ -134,6 +134,17 @@ pub(super) async fn import(
     }
     let is_whole = problems.unreadable + problems.refused + problems.doubtful + problems.files == 0;
     Ok(if is_whole { Exit::Ok } else { Exit::Malformed })
+}
+
+/// What to do about a call that ended an import.
+pub(crate) fn advice(error: &Error) -> String {
+    match error {
+        Error::Unreachable { last, .. } | Error::OutcomeUnknown { last, .. } => format!(
+            "an import writes through a member of its own bureau only, and got no answer from {last}. Check that address, and whether \
+             the member runs. It is safe to run the same command again later, with the same rows: what the ledger has is not written twice"
+        ),
+        error => error.advice().to_owned(),
+    }
 }
 
 /// The mapping for the logs of the server that the user names.
