@@ -16,6 +16,7 @@ pub(crate) mod record;
 mod sheet;
 pub(crate) mod shell;
 mod view;
+mod zone;
 
 pub(crate) use view::{cited, flags, flags_in_words, is_proposal, judged, what};
 

@@ -8,6 +8,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::{Flag, UnixMillis};
 use muniment_proto::v1::RecordFilter;
 
+use super::zone;
 use crate::exit::UsageError;
 
 /// How far a record's time may be ahead of the ledger's without a flag: twice what any rules version allows.
@@ -109,6 +110,9 @@ fn time(text: &str, choose: fn(IntoIter<i64>) -> Option<i64>) -> Result<UnixMill
     let zoned = ["%Y-%m-%dT%H:%M%:z", "%Y-%m-%d %H:%M%:z", "%Y-%m-%d %H:%M:%S%:z"];
     let zoned = zoned.iter().find_map(|pattern| DateTime::parse_from_str(text, pattern).ok());
     let time = DateTime::parse_from_rfc3339(text).ok().or(zoned).map(|time| time.timestamp_millis());
+    if time.is_none() {
+        zone::insist_on_known()?;
+    }
     let local = || {
         let day = || Some(NaiveDate::parse_from_str(text, "%Y-%m-%d").ok()?.and_time(NaiveTime::MIN));
         let time = LOCAL.iter().find_map(|pattern| NaiveDateTime::parse_from_str(text, pattern).ok());

@@ -131,6 +131,15 @@ fn run_in_china(arguments: &[&str]) -> Ended {
     ended(command.args(arguments))
 }
 
+/// It was taken for UTC, and records of other hours were listed.
+#[test]
+fn a_local_time_is_refused_where_the_zone_is_mistyped() {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
+    command.env("TZ", "Asia/Shangai").args(["record", "list", "--since", "2026-12-16"]);
+    let said = ended(&mut command).expect_code(2).stderr;
+    assert!(said.contains("TZ=Asia/Shangai names no time zone"), "{said}");
+}
+
 #[test]
 fn records_are_asked_for_by_when_they_happened_in_local_time_and_by_names() {
     let ledger = ledger();

@@ -1,0 +1,61 @@
+//! Whether `TZ` names a time zone: chrono takes another one without a word where it does not.
+
+use std::path::Path;
+
+/// Where chrono looks for a zone's file.
+const ZONE_DIRS: [&str; 4] =
+    ["/usr/share/zoneinfo", "/share/zoneinfo", "/etc/zoneinfo", "/usr/share/lib/zoneinfo"];
+
+/// Insists that local time is what `TZ` says, if it says anything.
+///
+/// # Errors
+/// What it says, and what to do.
+pub(super) fn insist_on_known() -> Result<(), String> {
+    let zone = std::env::var_os("TZ").unwrap_or_default();
+    if zone.to_str().is_some_and(is_known) {
+        return Ok(());
+    }
+    Err(format!(
+        "is a local time, and the environment variable TZ={} names no time zone that this machine knows: correct it, as in \
+         TZ=Asia/Shanghai, or write the time with its zone, as in 2026-12-16T09:30:00+08:00",
+        zone.display()
+    ))
+}
+
+fn is_known(zone: &str) -> bool {
+    let name = zone.strip_prefix(':').unwrap_or(zone);
+    // An absolute name takes the place of the directory.
+    let has_file =
+        |dir: &&str| std::fs::read(Path::new(dir).join(name)).is_ok_and(|bytes| bytes.starts_with(b"TZif"));
+    // These need no files of zones, which a container may lack.
+    matches!(name, "" | "UTC" | "Etc/UTC" | "localtime") || ZONE_DIRS.iter().any(has_file) || is_rule(zone)
+}
+
+/// Whether it has the outline of a rule (POSIX.1 8.3): a name and an offset, then nothing or the two dates of summer time.
+fn is_rule(zone: &str) -> bool {
+    let rest = match zone.strip_prefix('<').and_then(|quoted| quoted.split_once('>')) {
+        Some((_, rest)) => rest,
+        None => zone.trim_start_matches(|sign: char| sign.is_ascii_alphabetic()),
+    };
+    let offset = rest.strip_prefix(['+', '-']).unwrap_or(rest);
+    let summer = offset.trim_start_matches(|sign: char| sign.is_ascii_digit() || sign == ':');
+    let hours = offset.split(|sign: char| !sign.is_ascii_digit()).next().unwrap_or_default();
+    zone.len() - rest.len() >= 3
+        && hours.parse().is_ok_and(|hours: u8| hours < 24)
+        && (summer.is_empty() || summer.matches(',').count() == 2)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rules_are_zones_and_mistyped_names_are_none() {
+        for zone in ["", "UTC", "CST-8", "<+0530>-5:30", "EST5EDT,M3.2.0,M11.1.0"] {
+            assert!(is_known(zone), "{zone}");
+        }
+        for zone in ["Asia/Shangai", "Asia", "Beijing", "+08:00", "UTC+0800", "CST-8x", ":CST-8"] {
+            assert!(!is_known(zone), "{zone}");
+        }
+    }
+}
