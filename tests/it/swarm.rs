@@ -2,10 +2,11 @@
 
 #![expect(clippy::print_stdout, reason = "the figures are what these tests are run for")]
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::process::Command;
 
+use harness::swarm::landed::FaultKind;
 use harness::swarm::planted::Bug;
 use harness::swarm::run::{Run, Scenario};
 use harness::swarm::setup::Setup;
@@ -22,6 +23,8 @@ const FOUND: [u64; 2] = [71, 349];
 
 /// Seeds of a sweep.
 const SEEDS: u64 = 50;
+/// Of so many seeds one may be void.
+const SEEDS_PER_VOID: usize = 25;
 
 /// The seeds to run: `MUNIMENT_SEED=n` runs one alone and tells all that happened, `MUNIMENT_SEEDS=n` that many.
 fn seeds() -> Range<u64> {
@@ -44,16 +47,60 @@ fn tell(run: &Run) {
     }
 }
 
+/// What landed in the seeds of a sweep.
+#[derive(Default)]
+struct Landings {
+    /// Seeds that count as runs.
+    runs: usize,
+    /// Seeds that don't.
+    void: Vec<u64>,
+    /// In how many runs each kind of fault landed.
+    kinds: BTreeMap<FaultKind, usize>,
+}
+
+impl Landings {
+    fn add(&mut self, seed: u64, run: &Run) {
+        if run.is_void() {
+            self.void.push(seed);
+            return;
+        }
+        self.runs += 1;
+        run.landed.iter().for_each(|kind| *self.kinds.entry(*kind).or_default() += 1);
+    }
+
+    fn tell(&self) {
+        println!("runs in which each kind of fault landed: {:?}", self.kinds);
+        println!("{} runs, {} void seeds: {:?}", self.runs, self.void.len(), self.void);
+    }
+
+    /// A seed that is run alone may be void.
+    fn insist_on_few_void(&self) {
+        let allowed = (self.runs + self.void.len()).div_ceil(SEEDS_PER_VOID);
+        assert!(self.void.len() <= allowed, "more than {allowed} seeds are void: {:?}", self.void);
+    }
+
+    fn insist_on_every_kind(&self) {
+        let missing: Vec<_> = FaultKind::ALL.iter().filter(|kind| !self.kinds.contains_key(kind)).collect();
+        assert!(missing.is_empty(), "in {} runs these faults never landed: {missing:?}", self.runs);
+    }
+}
+
+/// Whether so many seeds are run that what is rare must happen in one of them.
+fn are_many() -> bool {
+    seeds().end - seeds().start >= SEEDS
+}
+
 #[test]
 fn a_swarm_of_faulty_runs_breaks_no_invariant() {
     let seeds = seeds();
     let (mut violations, mut faults, mut acknowledged, mut lost) = (0, 0, 0, 0);
-    let (mut reads, mut receipts) = (0, 0);
+    let (mut reads, mut receipts, mut landings) = (0, 0, Landings::default());
     for seed in seeds.clone() {
         let run = run(seed, |setup| setup);
         tell(&run);
-        let is_void = run.violations.is_empty() && run.is_void();
-        assert!(!is_void, "seed {seed} is void: no fault landed, or nothing was acknowledged");
+        let is_idle = run.violations.is_empty() && run.history.acknowledged_count() == 0;
+        assert!(!is_idle, "seed {seed}: nothing was acknowledged");
+        landings.add(seed, &run);
         violations += run.violations.len();
         faults += run.history.fault_count();
         acknowledged += run.history.acknowledged_count();
@@ -61,26 +108,34 @@ fn a_swarm_of_faulty_runs_breaks_no_invariant() {
         reads += run.history.read_count();
         receipts += run.history.receipt_count();
     }
-    println!("{faults} faults, {lost} messages lost");
+    println!("{faults} faults armed, {lost} messages lost");
     println!("{acknowledged} acknowledgements, {reads} linearizable reads, {receipts} receipts");
     println!("{} seeds, {violations} violations", seeds.end - seeds.start);
+    landings.tell();
     assert_eq!(violations, 0);
+    landings.insist_on_few_void();
+    if are_many() {
+        landings.insist_on_every_kind();
+    }
 }
 
 /// Crashes, partitions and wrong clocks while files are fetched, checked and put in place.
 #[test]
 fn members_that_catch_up_by_files_in_a_swarm_break_no_invariant() {
-    let (mut violations, mut caught_up) = (0, 0);
+    let (mut violations, mut caught_up, mut landings) = (0, 0, Landings::default());
     let is_sweep = seeds().start == 0;
     for seed in seeds().chain(FOUND.into_iter().filter(|_| is_sweep)) {
         let run = run(seed, |_| Setup::purging(voters(seed)));
         tell(&run);
         violations += run.violations.len();
+        landings.add(seed, &run);
         caught_up += run.history.catch_up_count();
     }
     println!("caught up by files {caught_up} times, {violations} violations");
+    landings.tell();
     assert_eq!(violations, 0);
-    assert!(caught_up > 0, "no member caught up by files: the runs are void");
+    landings.insist_on_few_void();
+    assert!(caught_up > 0 || !is_sweep, "no member caught up by files: the runs are void");
 }
 
 #[test]

@@ -36,6 +36,7 @@ struct State {
     /// Grows with each restart: handles of an earlier life answer errors.
     life: u64,
     operations: u64,
+    failures: u64,
     crashed: bool,
     faults: Vec<Fault>,
     lie: Lie,
@@ -81,6 +82,7 @@ impl SimDisk {
             locks: BTreeSet::new(),
             life: 0,
             operations: 0,
+            failures: 0,
             crashed: false,
             faults: Vec::new(),
             lie: Lie::None,
@@ -126,6 +128,18 @@ impl SimDisk {
     #[must_use]
     pub fn operations(&self) -> u64 {
         self.lock_state().operations
+    }
+
+    /// Operations that a [`Fault::Fail`] has made fail so far, in all lives.
+    #[must_use]
+    pub fn failures(&self) -> u64 {
+        self.lock_state().failures
+    }
+
+    /// Bytes of all files.
+    #[must_use]
+    pub fn used_bytes(&self) -> u64 {
+        self.lock_state().used
     }
 
     /// Whether a crash has come.
@@ -215,7 +229,10 @@ impl State {
             |fault| matches!(fault, Fault::Fail { at, operation: kind, .. } if *at <= number && *kind == operation),
         );
         match due.map(|position| self.faults.remove(position)) {
-            Some(Fault::Fail { error, .. }) => Ok(Fate::Fails(error)),
+            Some(Fault::Fail { error, .. }) => {
+                self.failures += 1;
+                Ok(Fate::Fails(error))
+            }
             _ => Ok(Fate::Done),
         }
     }

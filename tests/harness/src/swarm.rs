@@ -13,6 +13,7 @@ pub mod checker;
 pub mod cluster;
 pub mod final_state;
 pub mod history;
+pub mod landed;
 pub mod links;
 pub mod load;
 pub mod machine;

@@ -9,6 +9,7 @@ use muniment_core::NodeId;
 use crate::random::Random;
 use crate::swarm::cluster::SimCluster;
 use crate::swarm::history::Event;
+use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
 
 /// Between two looks at whether the moment has come: shorter than any message takes.
@@ -69,7 +70,9 @@ impl Ambush {
 
     fn cut_power(&self, nodes: &[NodeId]) {
         for node in nodes {
-            self.cluster.cut_power(*node);
+            if self.cluster.cut_power(*node) {
+                self.cluster.landed.note(FaultKind::PowerCut);
+            }
         }
     }
 

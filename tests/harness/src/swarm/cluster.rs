@@ -14,6 +14,7 @@ use crate::disk::{Fault, SimDisk};
 use crate::random::Random;
 use crate::swarm::bureaus::Bureaus;
 use crate::swarm::history::{Event, History};
+use crate::swarm::landed::{FaultKind, Landed};
 use crate::swarm::links::{LinkFaults, SimLinks};
 use crate::swarm::machine::{Machine, SimEnvironment, lock, now, sleep};
 use crate::swarm::machine_disk::MachineDisk;
@@ -32,6 +33,8 @@ pub struct SimCluster {
     pub bureaus: Bureaus,
     /// The network's links.
     pub links: Arc<SimLinks>,
+    /// The faults that something has met.
+    pub landed: Landed,
     setup: Setup,
     network: MemoryNetwork<SimEnvironment>,
     slots: Mutex<BTreeMap<NodeId, Slot>>,
@@ -62,7 +65,8 @@ impl SimCluster {
     #[must_use]
     pub fn new(setup: Setup, random: &Random) -> Arc<Self> {
         let bureaus = Bureaus::new(setup.suite, setup.voters);
-        let links = SimLinks::new(random.fork(1), setup.network_delay);
+        let landed = Landed::default();
+        let links = SimLinks::new(random.fork(1), setup.network_delay, landed.clone());
         let slots: BTreeMap<_, _> = bureaus.nodes().map(|node| (node, Slot::off(node))).collect();
         if setup.forgets_unsynced_log {
             slots
@@ -73,6 +77,7 @@ impl SimCluster {
             network: MemoryNetwork::new(Arc::clone(&links) as Arc<dyn muniment_raft::Links>),
             slots: Mutex::new(slots),
             links,
+            landed,
             history: Arc::default(),
             random: Mutex::new(random.fork(2)),
             bureaus,
@@ -173,7 +178,7 @@ impl SimCluster {
             return None;
         }
         slot.disk.restart(seed);
-        slot.machine = Machine::new(node, self.setup.flush);
+        slot.machine = Machine::new(node, self.setup.flush, self.landed.clone());
         (slot.is_starting, slot.noted, slot.is_reported) = (true, None, false);
         (slot.catches_up, slot.alarm) = (false, None);
         Some((slot.disk.clone(), Arc::clone(&slot.machine)))
@@ -253,6 +258,9 @@ impl SimCluster {
     pub fn replace_disk(&self, node: NodeId) {
         let mut slots = lock(&self.slots);
         let slot = slots.get_mut(&node).expect("a founding node");
+        if slot.disk.used_bytes() > 0 {
+            self.landed.note(FaultKind::Wipe);
+        }
         slot.disk = SimDisk::new();
         slot.begins_anew = true;
     }
@@ -295,6 +303,9 @@ impl SimCluster {
             slot.alarm = status.alarms.last().cloned();
             let text = slot.alarm.clone().unwrap_or_default();
             self.note(Event::Alarm { node, text });
+        }
+        if slot.machine.is_apply_stalled() && status.applied_index < status.committed_index {
+            self.landed.note(FaultKind::StalledApply);
         }
         let catches_up = status.catching_up.is_some();
         if catches_up && !slot.catches_up {
@@ -381,7 +392,7 @@ impl Slot {
     }
 
     fn off(node: NodeId) -> Self {
-        let machine = Machine::new(node, Duration::ZERO);
+        let machine = Machine::new(node, Duration::ZERO, Landed::default());
         machine.switch_off();
         let disk = SimDisk::new();
         Self {

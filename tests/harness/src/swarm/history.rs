@@ -171,7 +171,7 @@ pub enum Event {
         /// What it said.
         reason: String,
     },
-    /// A fault was brought about.
+    /// A fault was armed; whether anything met it is noted apart.
     Fault(String),
     /// All faults ended.
     Healed,
@@ -221,7 +221,7 @@ impl History {
         self.events.push((at, event));
     }
 
-    /// Faults brought about so far.
+    /// Faults armed so far, whether they landed or not.
     #[must_use]
     pub fn fault_count(&self) -> usize {
         self.events.iter().filter(|(_, event)| matches!(event, Event::Fault(_))).count()

@@ -8,6 +8,7 @@ use muniment_core::NodeId;
 use muniment_raft::{Links, Message, Transit};
 
 use crate::random::Random;
+use crate::swarm::landed::{FaultKind, Landed};
 use crate::swarm::machine::{lock, now};
 
 /// What is wrong with the links now.
@@ -27,6 +28,7 @@ pub struct LinkFaults {
 #[derive(Debug)]
 pub struct SimLinks {
     state: Mutex<State>,
+    landed: Landed,
 }
 
 #[derive(Debug)]
@@ -56,9 +58,9 @@ impl State {
 impl SimLinks {
     /// Links whose messages take `base` and up to a quarter more.
     #[must_use]
-    pub fn new(random: Random, base: Duration) -> Arc<Self> {
+    pub fn new(random: Random, base: Duration, landed: Landed) -> Arc<Self> {
         let state = State { faults: LinkFaults::default(), random, base, lost: 0, busy: BTreeMap::new() };
-        Arc::new(Self { state: Mutex::new(state) })
+        Arc::new(Self { state: Mutex::new(state), landed })
     }
 
     /// Changes what is wrong.
@@ -78,13 +80,21 @@ impl Links for SimLinks {
         let mut state = lock(&self.state);
         let (Message::Request(bytes) | Message::Answer(bytes)) = message;
         let loss_percent = state.faults.loss_percent;
-        if state.faults.cut.contains(&(from, to)) || state.random.chance(loss_percent) {
+        let is_cut = state.faults.cut.contains(&(from, to));
+        if is_cut || state.random.chance(loss_percent) {
+            self.landed.note(if is_cut { FaultKind::CutLink } else { FaultKind::LostMessage });
             state.lost += 1;
             return Transit::Lost;
         }
         let jitter = u64::try_from(state.base.as_nanos() / 4).unwrap_or(u64::MAX);
         let jitter = Duration::from_nanos(state.random.below(jitter.saturating_add(1)));
         let carrying = state.carrying((from, to), bytes.len());
+        if !carrying.is_zero() {
+            self.landed.note(FaultKind::SlowLink);
+        }
+        if !state.faults.delay.is_zero() {
+            self.landed.note(FaultKind::LateMessage);
+        }
         Transit::After(state.base + jitter + state.faults.delay + carrying)
     }
 }

@@ -13,6 +13,8 @@ use muniment_raft::Environment;
 use openraft::{AsyncRuntime, Instant as _};
 use openraft_rt_sim::{SimInstant, SimRuntime, SimSleep};
 
+use crate::swarm::landed::{FaultKind, Landed};
+
 /// The wall clock at the start of every run.
 pub const EPOCH: UnixMillis = UnixMillis(1_790_000_000_000);
 
@@ -25,6 +27,8 @@ const LOG: &str = "log";
 #[derive(Debug)]
 pub struct Machine {
     node: NodeId,
+    /// Where the faults are noted that it meets.
+    pub(crate) landed: Landed,
     is_off: AtomicBool,
     is_apply_stalled: AtomicBool,
     /// How far the wall clock is off, in milliseconds.
@@ -50,9 +54,10 @@ pub fn sleep(duration: Duration) -> SimSleep {
 impl Machine {
     /// A machine that is on.
     #[must_use]
-    pub fn new(node: NodeId, flush: Duration) -> Arc<Self> {
+    pub fn new(node: NodeId, flush: Duration, landed: Landed) -> Arc<Self> {
         Arc::new(Self {
             node,
+            landed,
             is_off: AtomicBool::new(false),
             is_apply_stalled: AtomicBool::new(false),
             clock_skew_ms: AtomicI64::new(0),
@@ -84,6 +89,12 @@ impl Machine {
     pub fn stall_apply(&self, stalled: bool) {
         self.is_apply_stalled.store(stalled, Ordering::Relaxed);
         self.wake_workers();
+    }
+
+    /// Whether the apply worker is stalled.
+    #[must_use]
+    pub fn is_apply_stalled(&self) -> bool {
+        self.is_apply_stalled.load(Ordering::Relaxed)
     }
 
     /// Puts the wall clock off by some milliseconds.
@@ -119,6 +130,9 @@ impl Environment for SimEnvironment {
     type Runtime = SimRuntime;
 
     fn now(&self) -> UnixMillis {
+        if self.machine.clock_skew_ms.load(Ordering::Relaxed) != 0 {
+            self.machine.landed.note(FaultKind::WrongClock);
+        }
         self.machine.wall_clock()
     }
 
@@ -149,7 +163,7 @@ impl Future for Worker {
             return Poll::Ready(());
         }
         lock(&self.machine.wakers).insert(self.number, context.waker().clone());
-        if self.name == APPLY && self.machine.is_apply_stalled.load(Ordering::Relaxed) {
+        if self.name == APPLY && self.machine.is_apply_stalled() {
             return Poll::Pending;
         }
         if self.name == LOG && !self.machine.flush.is_zero() {

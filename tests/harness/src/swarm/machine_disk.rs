@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use muniment_store::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
 
 use crate::disk::SimDisk;
+use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::Machine;
 
 /// Which flushes of the Raft log reach the disk. All others do: a lie is about one thing only.
@@ -63,8 +64,16 @@ impl MachineDisk {
         if self.machine.is_off() {
             return Err(io::Error::other("the power has failed"));
         }
+        let failures = self.inner.failures();
         let result = operation(&self.inner);
+        if self.inner.failures() > failures {
+            self.machine.landed.note(FaultKind::IoError);
+        }
+        if result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::StorageFull) {
+            self.machine.landed.note(FaultKind::FullDisk);
+        }
         if self.inner.has_crashed() {
+            self.machine.landed.note(FaultKind::PowerCutInAnOperation);
             self.machine.switch_off();
         }
         result

@@ -13,6 +13,7 @@ use crate::disk::{Fault, Operation};
 use crate::random::Random;
 use crate::swarm::cluster::SimCluster;
 use crate::swarm::history::Event;
+use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
 use crate::swarm::setup::RESERVE;
 
@@ -76,6 +77,7 @@ impl Nemesis {
     async fn crash(&mut self, victims: &[NodeId]) {
         let cut: Vec<NodeId> = victims.iter().copied().filter(|node| self.cluster.cut_power(*node)).collect();
         if !cut.is_empty() {
+            self.cluster.landed.note(FaultKind::PowerCut);
             self.note(format!("power cut at {cut:?}"));
         }
         self.wait(50..1_200).await;
@@ -90,7 +92,9 @@ impl Nemesis {
         self.wait(200..1_200).await;
         let in_an_operation = self.cluster.machine(victim).is_off();
         self.note(format!("power cut at {victim}, in a disk operation: {in_an_operation}"));
-        self.cluster.cut_power(victim);
+        if self.cluster.cut_power(victim) {
+            self.cluster.landed.note(FaultKind::PowerCut);
+        }
         self.wait(50..400).await;
         self.cluster.start(victim).await;
     }
@@ -220,6 +224,9 @@ impl Nemesis {
             disk.remove_dir_all(&log).and_then(|()| disk.sync_dir(data))
         };
         *has_lost_log = true;
+        if lost.is_ok() {
+            self.cluster.landed.note(FaultKind::LostLog);
+        }
         self.note(format!("the Raft log of {victim} is lost: {lost:?}"));
         self.cluster.start(victim).await;
     }

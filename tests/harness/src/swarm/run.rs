@@ -1,5 +1,6 @@
 //! One run: a cluster, its clients, its nemesis, its end, and what the checker says.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -16,6 +17,7 @@ use crate::swarm::bounded::{Ended, bounded};
 use crate::swarm::checker;
 use crate::swarm::cluster::SimCluster;
 use crate::swarm::history::{Event, History, Submitted};
+use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
 use crate::swarm::nemesis::Nemesis;
 use crate::swarm::reader::Reader;
@@ -72,6 +74,8 @@ pub struct Run {
     pub panics: Vec<String>,
     /// Messages lost.
     pub messages_lost: u64,
+    /// The kinds of fault that something met.
+    pub landed: BTreeSet<FaultKind>,
 }
 
 impl Scenario {
@@ -124,7 +128,7 @@ impl Run {
     /// Whether no fault landed or nothing was acknowledged: such a run says nothing.
     #[must_use]
     pub fn is_void(&self) -> bool {
-        self.history.fault_count() == 0 || self.history.acknowledged_count() == 0
+        self.landed.is_empty() || self.history.acknowledged_count() == 0
     }
 }
 
@@ -139,13 +143,13 @@ async fn run(scenario: Scenario, seed: u64) -> Run {
     }
     let (end, unreadable) = autopsy::examine(&cluster).await;
     let history = cluster.history(std::mem::take);
-    let messages_lost = cluster.links.lost();
+    let (messages_lost, landed) = (cluster.links.lost(), cluster.landed.kinds());
     let mut violations = checker::check(seed, &history, &end);
     violations.extend(unreadable.into_iter().map(|seen| {
         let expected = "every member's disk can be read at the end".to_owned();
         Violation { seed, invariant: Invariant::I12, expected, seen }
     }));
-    Run { history, end: Some(end.digest()), violations, panics: Vec::new(), messages_lost }
+    Run { history, end: Some(end.digest()), violations, panics: Vec::new(), messages_lost, landed }
 }
 
 /// Ground, then clients and nemesis side by side.

@@ -12,13 +12,14 @@ use muniment_core::record::NewRecord;
 use muniment_core::{Blind, BureauNumber, LeafIndex, NodeId, RequestId, UnixMillis, record, v1};
 use muniment_intake::generator::{self, Traffic};
 use muniment_ledger::Outcome;
-use muniment_raft::{SignedPart, Submission, SubmissionOutcome, Wait};
+use muniment_raft::{Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError, Wait};
 use openraft::AsyncRuntime as _;
 use openraft_rt_sim::SimRuntime;
 
 use crate::random::Random;
 use crate::swarm::cluster::SimCluster;
 use crate::swarm::history::{Event, SubmissionId, Submitted, Told};
+use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{EPOCH, now, sleep};
 
 /// How long a client waits for an answer.
@@ -75,7 +76,13 @@ impl Sender {
         let outcome = match answer {
             _ if machine.is_off() => Err("the node lost its power".to_owned()),
             Ok(Ok(outcome)) => Ok(outcome),
-            Ok(Err(error)) => Err(error.to_string()),
+            Ok(Err(error)) => {
+                // A node takes a disk that does not answer for a full one, so only a node with power counts.
+                if matches!(error, SubmitError::NotWritten(Refusal::StorageFull { .. })) {
+                    self.cluster.landed.note(FaultKind::FullDisk);
+                }
+                Err(error.to_string())
+            }
             Err(_) => Err("no answer in time".to_owned()),
         };
         let outcome = match outcome {
