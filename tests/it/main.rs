@@ -20,6 +20,8 @@ mod load;
 #[cfg(test)]
 mod lost_logs;
 #[cfg(test)]
+mod lost_workers;
+#[cfg(test)]
 mod misfits;
 #[cfg(test)]
 mod repairs;

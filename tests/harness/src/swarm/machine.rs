@@ -20,6 +20,8 @@ pub const EPOCH: UnixMillis = UnixMillis(1_790_000_000_000);
 
 /// Name of the worker that applies entries.
 const APPLY: &str = "apply";
+/// Name of the workers that verify batches for it.
+const VERIFY: &str = "verify";
 /// Name of the worker that flushes the Raft log.
 const LOG: &str = "log";
 
@@ -31,6 +33,8 @@ pub struct Machine {
     pub(crate) landed: Landed,
     is_off: AtomicBool,
     is_apply_stalled: AtomicBool,
+    /// The next verify worker that is polled ends instead.
+    loses_verify_worker: AtomicBool,
     /// How far the wall clock is off, in milliseconds.
     clock_skew_ms: AtomicI64,
     /// How long a flush of the Raft log takes.
@@ -60,6 +64,7 @@ impl Machine {
             landed,
             is_off: AtomicBool::new(false),
             is_apply_stalled: AtomicBool::new(false),
+            loses_verify_worker: AtomicBool::new(false),
             clock_skew_ms: AtomicI64::new(0),
             flush,
             workers: AtomicU64::new(0),
@@ -95,6 +100,12 @@ impl Machine {
     #[must_use]
     pub fn is_apply_stalled(&self) -> bool {
         self.is_apply_stalled.load(Ordering::Relaxed)
+    }
+
+    /// Ends one of the verify workers without a word, as if its thread had never started.
+    pub fn lose_verify_worker(&self) {
+        self.loses_verify_worker.store(true, Ordering::Relaxed);
+        self.wake_workers();
     }
 
     /// Puts the wall clock off by some milliseconds.
@@ -159,6 +170,10 @@ impl Future for Worker {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
         if self.machine.is_off() {
             // The power is gone: what the worker held is dropped here, half done or not.
+            self.work = None;
+            return Poll::Ready(());
+        }
+        if self.name == VERIFY && self.machine.loses_verify_worker.swap(false, Ordering::Relaxed) {
             self.work = None;
             return Poll::Ready(());
         }
