@@ -77,6 +77,67 @@ async fn a_leader_with_another_tree_than_the_majority_loses_its_office_and_halts
     assert!(matches!(scene.state(2), NodeState::Running) && matches!(scene.state(3), NodeState::Running));
 }
 
+/// What the others refuse is a term, not a member: else one that was repaired could not lead until they were started again.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_that_was_refused_for_its_tree_is_believed_again_in_a_later_term() {
+    let is_bent = Arc::new(AtomicBool::new(true));
+    let bends = Arc::clone(&is_bent);
+    let mut scene = Scene::begin(move |options| {
+        bend(options, 1);
+        options.rules = Arc::new(move |id| {
+            (id == NodeId(1) && bends.load(Ordering::SeqCst)).then(|| Arc::new(Bent) as Arc<dyn Rules>)
+        });
+    })
+    .await;
+    let others = [scene.cluster.node(2), scene.cluster.node(3)];
+    let follow_node_1 = || others.iter().all(|node| node.status().leader == Some(NodeId(1)));
+    until("node 1 leads", follow_node_1).await;
+    let refused_term = others[0].status().raft_term;
+    for _ in 0..2 {
+        // The second one may already find no quorum: its followers know.
+        drop(scene.try_submit(1, 2, Wait::Committed).await);
+    }
+    let other_leader = || others[0].status().leader.filter(|leader| *leader != NodeId(1));
+    until("another node leads", || other_leader().is_some()).await;
+    for node in &others {
+        let seen = format!("that of the leader of Raft term {refused_term} ");
+        until("it has seen the other tree", || {
+            node.status().alarms.iter().any(|alarm| alarm.contains(&seen))
+        })
+        .await;
+    }
+    let size = scene.try_submit(2, 1, Wait::Committed).await.expect("the others are a majority").size;
+    until("node 1 halts", || matches!(scene.state(1), NodeState::Halted(_))).await;
+
+    // It is repaired: the rules of this build, and an empty disk. The others run on.
+    scene.stop(1).await;
+    std::fs::remove_dir_all(scene.dir(1)).expect("removed");
+    is_bent.store(false, Ordering::SeqCst);
+    scene.start(1).await;
+    let repaired = scene.cluster.node(1);
+    until("node 1 is back", || {
+        let status = repaired.status();
+        status.state == NodeState::Running && status.signs && status.size >= size
+    })
+    .await;
+    let deadline = Instant::now() + PATIENCE;
+    while !follow_node_1() {
+        assert!(Instant::now() < deadline, "the others never follow node 1 again");
+        if let Some(leader) = other_leader() {
+            scene.cluster.node(leader.0).transfer_leader(NodeId(1)).await.expect("it runs");
+        }
+        // To hand over is a hint, which takes an election.
+        tokio::time::sleep(Timings::lan().election_max).await;
+    }
+    let term = repaired.status().raft_term;
+    assert!(term > refused_term);
+    let size = scene.try_submit(1, 1, Wait::Committed).await.expect("its entries are taken").size;
+    for node in &others {
+        until("it applies the entry of node 1", || node.status().size >= size).await;
+        assert_eq!(node.view().expect("it runs").raft_term, term, "the entry is of the term of node 1");
+    }
+}
+
 /// The others' signatures told it before its next entry could tell them. It led on, and wrote nothing for anybody.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_halts_lets_another_one_lead() {
