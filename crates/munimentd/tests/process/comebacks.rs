@@ -181,7 +181,7 @@ async fn members_that_are_killed_while_they_come_back_come_back() {
 }
 
 /// The largest file of records below `ledger/`, and its length.
-fn largest(ledger: &Path) -> (PathBuf, u64) {
+pub(crate) fn largest(ledger: &Path) -> (PathBuf, u64) {
     let classes = fs::read_dir(ledger.join("records")).expect("it has records").flatten();
     let files = classes.flat_map(|class| fs::read_dir(class.path()).expect("a directory").flatten());
     let sized = files.map(|file| (file.path(), file.metadata().expect("known").len()));

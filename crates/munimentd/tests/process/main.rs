@@ -40,7 +40,11 @@ mod metrics;
 #[cfg(test)]
 mod misuse;
 #[cfg(test)]
+mod narrow_line;
+#[cfg(test)]
 mod power_cuts;
+#[cfg(test)]
+mod proxy;
 #[cfg(test)]
 mod reads;
 #[cfg(test)]

@@ -1,55 +1,21 @@
 //! Members that reach each other through the test's proxies. Each way between two members has one connection for clocks and
 //! signatures, and one for Raft and forwarded writes; a firewall, or a certificate that expired, may end one and leave the other.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::PoisonError;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures::FutureExt as _;
-use futures::future::pending;
 use muniment_client::{Client, Options, RetryPolicy};
 use muniment_proto::admin::v1::RaftRole;
 use muniment_proto::submission::Level;
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::mpsc;
-use tokio::task::AbortHandle;
-use tokio::time::{Instant, sleep_until};
 
 use crate::ledger::{Ledger, until};
+use crate::proxy::{Way, addresses};
 
 /// Records of one call: about 150 KiB, far more than clocks and signatures come to meanwhile.
 const BATCH: u64 = 256;
-/// On a slow line: this many bytes, and a pause. 63 kB/s, half of what the slowest lines between bureaus have.
-const SLOW: (usize, Duration) = (1 << 13, Duration::from_millis(130));
 /// Records that are signed one after the other: about 15 KiB of signatures, far more than questions come to meanwhile.
 const SIGNED: u64 = 50;
-
-/// The way from one member to another.
-struct Way {
-    from: usize,
-    to: usize,
-    address: String,
-    connections: Arc<Mutex<Vec<Connection>>>,
-    /// No new connection is let in.
-    shut: Arc<AtomicBool>,
-    line: Arc<Line>,
-}
-
-/// What a way makes of bytes.
-#[derive(Default)]
-struct Line {
-    /// It carries few at a time.
-    slow: AtomicBool,
-    /// Each takes so long.
-    latency_ms: AtomicU64,
-}
-
-/// A connection that the proxy carries.
-struct Connection {
-    bytes: Arc<AtomicU64>,
-    task: AbortHandle,
-}
 
 /// All ways between three members.
 struct Ways(Vec<Way>);
@@ -61,103 +27,12 @@ enum Lane {
     Entries,
 }
 
-async fn pump(
-    mut from: impl AsyncRead + Unpin,
-    mut to: impl AsyncWrite + Unpin,
-    bytes: &AtomicU64,
-    line: &Line,
-) {
-    let (sent, mut on_the_way) = mpsc::unbounded_channel::<(Instant, Vec<u8>)>();
-    let take = async {
-        let sent = sent;
-        let mut buffer = vec![0; 1 << 16];
-        loop {
-            let is_slow = line.slow.load(Ordering::Relaxed);
-            let length = if is_slow { SLOW.0 } else { buffer.len() };
-            let Ok(read @ 1..) = from.read(&mut buffer[..length]).await else { return };
-            if is_slow {
-                tokio::time::sleep(SLOW.1).await;
-            }
-            bytes.fetch_add(read as u64, Ordering::Relaxed);
-            let latency = Duration::from_millis(line.latency_ms.load(Ordering::Relaxed));
-            if sent.send((Instant::now() + latency, buffer[..read].to_vec())).is_err() {
-                return;
-            }
-        }
-    };
-    let deliver = async {
-        while let Some((due, bytes)) = on_the_way.recv().await {
-            sleep_until(due).await;
-            if to.write_all(&bytes).await.is_err() {
-                return;
-            }
-        }
-    };
-    // What was taken is delivered, also after the last.
-    tokio::select! {
-        () = take.then(|()| pending()) => {}
-        () = deliver => {}
-    }
-}
-
-impl Way {
-    async fn open(from: usize, to: usize, target: String) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-        let address = listener.local_addr().expect("it is bound").to_string();
-        let connections = Arc::new(Mutex::new(Vec::new()));
-        let shut = Arc::new(AtomicBool::new(false));
-        let line = Arc::new(Line::default());
-        let (carried, is_shut, its_line) = (Arc::clone(&connections), Arc::clone(&shut), Arc::clone(&line));
-        drop(tokio::spawn(async move {
-            while let Ok((near, _)) = listener.accept().await {
-                let far = TcpStream::connect(&target).await;
-                let Some(far) = far.ok().filter(|_| !is_shut.load(Ordering::Relaxed)) else { continue };
-                let bytes = Arc::new(AtomicU64::new(0));
-                let (counted, line) = (Arc::clone(&bytes), Arc::clone(&its_line));
-                let carrying = tokio::spawn(async move {
-                    near.set_nodelay(true).and(far.set_nodelay(true)).expect("a socket");
-                    let ((from_near, to_near), (from_far, to_far)) = (near.into_split(), far.into_split());
-                    tokio::select! {
-                        () = pump(from_near, to_far, &counted, &line) => {}
-                        () = pump(from_far, to_near, &counted, &line) => {}
-                    }
-                });
-                let connection = Connection { bytes, task: carrying.abort_handle() };
-                carried.lock().unwrap_or_else(PoisonError::into_inner).push(connection);
-            }
-        }));
-        Self { from, to, address, connections, shut, line }
-    }
-
-    /// Ends what stands, and lets no new connection in.
-    fn shut(&self) {
-        self.shut.store(true, Ordering::Relaxed);
-        let connections = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
-        connections.iter().for_each(|connection| connection.task.abort());
-    }
-
-    /// Bytes of each connection that stands, oldest first.
-    fn bytes(&self) -> Vec<u64> {
-        let mut connections = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
-        connections.retain(|connection| !connection.task.is_finished());
-        connections.iter().map(|connection| connection.bytes.load(Ordering::Relaxed)).collect()
-    }
-}
-
 impl Ways {
     /// Starts a ledger whose members reach each other in these ways alone.
     async fn begin() -> (Ledger, Self) {
         let mut ledger = Ledger::found();
-        let mut all = Vec::new();
-        for (from, to) in [(0, 1), (0, 2), (1, 0), (1, 2), (2, 0), (2, 1)] {
-            let target = ledger.founding.founders[to].contact.peer_address.clone();
-            all.push(Way::open(from, to, target).await);
-        }
-        for member in 0..3 {
-            let ways = all.iter().filter(|way| way.from == member);
-            let addresses: Vec<String> = ways.map(|way| format!("{}={}", way.to + 1, way.address)).collect();
-            ledger.start_with(member, &[&format!("peer.addresses={}", addresses.join(","))]);
-        }
+        let all = Way::open_all(&ledger).await;
+        (0..3).for_each(|member| ledger.start_with(member, &[&addresses(&all, member)]));
         ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
         until(async || ledger.statuses().await.iter().all(Option::is_some).then_some(())).await;
         until(async || all.iter().all(|way| way.bytes().len() >= 2).then_some(())).await;
