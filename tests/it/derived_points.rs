@@ -20,11 +20,12 @@ use muniment_core::leaf::Content;
 use muniment_core::reader::Reader;
 use muniment_core::verify::{Outcome as Verified, verify};
 use muniment_core::{Kind, NodeId, Suite, TreeSize};
-use muniment_raft::{Handle, Lane, NodeState, SystemEnvironment, Transport, Unreachable};
+use muniment_raft::{Handle, Lane, NodeState, Silence, Status, SystemEnvironment, Transport, Unreachable};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{check_leaves, fsck};
 
+use crate::rollbacks::copy;
 use crate::scene::{Scene, until};
 
 /// First byte of a question for a range of a file (`muniment-raft`, peer messages).
@@ -166,17 +167,55 @@ async fn a_member_that_is_back_sooner_by_files_gets_them_though_the_log_could_be
     scene.submit(3, 1).await;
     assert_eq!(leader.status().derived_size, TreeSize(0), "no point is made while all are there");
     scene.stop(3).await;
-    let last_known = leader.status().last_log_index;
-    until("it is missed", || leader.status().silent == [NodeId(3)]).await;
+    let Status { last_log_index: last_known, raft_term, .. } = leader.status();
+    let is_away = |silence: &Silence| silence.lasting > Duration::from_secs(10);
+    until("it is missed", || leader.status().silences.iter().any(is_away)).await;
     for _ in 0..36 {
         scene.submit(1, 300).await;
     }
-    for node in scene.cluster.running() {
-        until("the log is purged", || node.status().purged_index > last_known).await;
-    }
+    let nodes = [leader, scene.cluster.node(2)];
+    until("the leader's log is purged", || nodes.iter().any(|node| node.status().purged_index > last_known))
+        .await;
     let size = scene.submit(2, 5).await;
     scene.start(3).await;
     until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
+    // Unless both have led.
+    if nodes[0].status().raft_term == raft_term {
+        assert!(nodes.iter().any(|node| node.status().purged_index.is_none()), "the other one keeps its log");
+    }
+}
+
+/// After a crash a member applies nothing beyond its sync point until a majority has answered. It could not prove its point then, and the
+/// member that it needed for a majority waited for that proof.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_that_crashed_brings_back_the_one_that_it_needs_for_a_majority() {
+    let never = Duration::from_secs(3_600);
+    let mut scene =
+        begin(|options| (options.timings.sync_point, options.timings.world_dump) = (never, never)).await;
+    scene.submit(3, 20).await;
+    scene.stop(3).await;
+    let remaining = scene.cluster.node(1);
+    let last_known = remaining.status().last_log_index;
+    // The log goes when there are two dumps.
+    for _ in 0..2 {
+        for _ in 0..8 {
+            scene.submit(1, 300).await;
+        }
+        derive(&scene).await;
+    }
+    until("the log is purged", || remaining.status().purged_index > last_known).await;
+    let size = scene.submit(1, 5).await;
+    scene.stop(2).await;
+    assert!(remaining.status().sync_point_size < size, "a void run");
+    // What a kill leaves, without what a stop writes.
+    let (ledger, crashed) = (scene.dir(1).join("ledger"), scene.dir(1).with_extension("crashed"));
+    copy(&ledger, &crashed);
+    scene.stop(1).await;
+    copy(&crashed, &ledger);
+    scene.start(3).await;
+    scene.start(1).await;
+    until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
+    scene.submit(3, 1).await;
 }
 
 /// No member has another one's log, but each has what its entries led to.

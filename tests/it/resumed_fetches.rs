@@ -238,6 +238,31 @@ async fn a_member_that_hands_out_no_files_any_more_is_waited_for_once() {
     assert_eq!(meter.asked_in_vain.load(Ordering::SeqCst), 1);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_that_gets_no_files_says_why_until_they_come() {
+    let (mut scene, meter) = left_behind().await;
+    scene.start(3).await;
+    let node = scene.cluster.node(3);
+    until("it says why", || node.status().hindrance().is_some_and(|why| why.contains("no member answered")))
+        .await;
+    meter.slow_s.store(2, Ordering::SeqCst);
+    meter.allowed.store(u64::MAX, Ordering::SeqCst);
+    until("something has come", || {
+        node.status().catching_up.is_some_and(|progress| progress.fetched_bytes > 0)
+    })
+    .await;
+    assert_eq!(node.status().catch_up_fault, None);
+    let mut before = None;
+    until("the time left grows while nothing comes", || {
+        let now = node.status().catching_up.map(|now| (now.fetched_bytes, now.left));
+        let before = std::mem::replace(&mut before, now);
+        before.zip(now).is_some_and(|(before, now)| {
+            before.0 == now.0 && before.1.is_some() && now.1 > before.1.map(|left| left + left / 8)
+        })
+    })
+    .await;
+}
+
 /// A check that ends in a finding stays in the status until the next attempt, which is long enough to look at it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_says_how_many_of_the_fetched_leaves_it_has_checked() {

@@ -20,7 +20,7 @@ use crate::derived_points::findings;
 use crate::scene::{Scene, forget, until};
 
 /// Replaces what lies at `to` by a copy of `from`.
-fn copy(from: &Path, to: &Path) {
+pub(crate) fn copy(from: &Path, to: &Path) {
     fs::remove_dir_all(to).ok();
     fs::create_dir_all(to).expect("it can be made");
     for entry in fs::read_dir(from).expect("it is there") {

@@ -21,6 +21,11 @@ const IS_OTHER: &str = "MUNIMENT_IS_OTHER_PROCESS";
 /// lost power when it had others' files, and no log behind them yet, and waited in its start for ever (71).
 const FOUND: [u64; 2] = [71, 349];
 
+/// The same of the swarm whose logs are kept. 318: a slow link was counted as healed while it still carried a whole log. 1133: a member that
+/// had lost its log signed a smaller size than before, when all had lost power and nobody remembered the larger one. 1529: a world dump
+/// took the last room on a full disk, and ended the member.
+const FOUND_WITH_LOGS: [u64; 3] = [318, 1133, 1529];
+
 /// Seeds of a sweep.
 const SEEDS: u64 = 50;
 /// Of so many seeds one may be void.
@@ -95,7 +100,7 @@ fn a_swarm_of_faulty_runs_breaks_no_invariant() {
     let seeds = seeds();
     let (mut violations, mut faults, mut acknowledged, mut lost) = (0, 0, 0, 0);
     let (mut reads, mut receipts, mut landings) = (0, 0, Landings::default());
-    for seed in seeds.clone() {
+    for seed in seeds.clone().chain(FOUND_WITH_LOGS.into_iter().filter(|_| seeds.start == 0)) {
         let run = run(seed, |setup| setup);
         tell(&run);
         let is_idle = run.violations.is_empty() && run.history.acknowledged_count() == 0;

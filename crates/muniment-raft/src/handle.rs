@@ -339,6 +339,7 @@ impl<R: Environment> Handle<R> {
             derived_size: view.world.head().derived_size,
             offered_size: view.files.derived_point().map(|point| point.size),
             catching_up: core.points.catch_up.progress().filter(|progress| progress.size > view.size),
+            catch_up_fault: core.points.catch_up.fault(metrics.local_committed),
             repairing: core.points.repair(),
             damaged: {
                 let mut damaged = core.lifecycle.damage();

@@ -54,6 +54,8 @@ pub(crate) enum ApplyCommand<Rt: AsyncRuntime> {
     Tick,
     /// Make a sync point now, with a world dump.
     SyncPoint(oneshot::Sender<Result<(), StorageError>>),
+    /// This derived leaf is cosigned: make a sync point, and then offer the point that the leaf speaks of.
+    Offer(LeafIndex),
     /// Put another node's sync point in the place of this node's files.
     Install(SnapshotData, oneshot::Sender<Result<(), String>>),
 }

@@ -245,6 +245,7 @@ impl<R: Environment> Parts<R> {
             postponed: None,
             signed: None,
             intent_unproven: last_intent.is_some(),
+            may_lack_intents: last_intent.is_none() || self.reads.tail.loss().is_some(),
         };
         workers.start("seal", worker.run());
         let (mut marks, seals) = (queues.marks.take_receiver(), queues.seals.sender());
@@ -442,7 +443,7 @@ fn start_side_tasks<R: Environment>(core: &Arc<Core<R>>, mut queues: Queues<R>, 
     core.spawn("ticks", tasks::ticks(Arc::clone(core)));
     core.spawn("end of Raft", tasks::raft_end(Arc::clone(core)));
     core.spawn("snapshots", retention::snapshots(Arc::clone(core), made));
-    core.spawn("retention", retention::run(Arc::clone(core), queues.syncs.sender()));
+    core.spawn("retention", retention::run(Arc::clone(core)));
 }
 
 /// openraft's settings.

@@ -137,9 +137,9 @@ pub struct Limits {
     pub derived_leaves: u64,
     /// Record bytes between derived points.
     pub derived_bytes: u64,
-    /// Bytes of Raft log kept behind the newest world dump and derived point, at most.
+    /// Bytes of Raft log kept behind the newest world dump and derived point.
     pub log_keep_bytes: u64,
-    /// Bytes of Raft log that a member works off as soon as it fetches files, however small the state is.
+    /// Bytes of it that a leader keeps at least while a member is away that would be back sooner by files.
     pub short_log_bytes: u64,
     /// Bytes of Raft log kept for a member that takes over the derived point before them.
     pub log_keep_for_peer_bytes: u64,

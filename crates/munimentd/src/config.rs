@@ -203,6 +203,7 @@ fn limits(layers: &Layers) -> anyhow::Result<Limits> {
         disk_reserve_bytes,
         log_segment_bytes,
         log_keep_bytes,
+        short_log_bytes: layers.parse("disk.short_log_bytes")?,
         world_dump_bytes: default.world_dump_bytes.min(between),
         derived_bytes: default.derived_bytes.min(between),
         bureau_rates: RateLimits {

@@ -26,8 +26,9 @@ const TOGETHER: u64 = 1_000;
 const CONCURRENT: usize = 16;
 /// While it comes back: so many records, so often.
 const GOING_ON: (u64, Duration) = (15, Duration::from_millis(10));
-/// After the records were written at full speed: the last dump and derived point slow down neither the copy nor the member.
-const SETTLE: Duration = Duration::from_secs(5);
+/// Around records that are written at full speed: in this time the others miss the member, and make the points that they would make
+/// in the eleven minutes that a million records take at 1,500 a second.
+const SETTLE: Duration = Duration::from_secs(15);
 /// A member that lacks fewer records than this is back: they are on their way at any time.
 const BACK_WITHIN: u64 = 1_500;
 
@@ -77,15 +78,17 @@ async fn come_back(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<
     };
     submit(0, 1).await?;
     cluster.remove(away).ok_or("it runs")?.shutdown().await;
-    let begun = Instant::now();
     let first_after = records.div_ceil(TOGETHER) + 1;
-    let mut written =
-        stream::iter(1..first_after).map(|serial| submit(serial, TOGETHER)).buffer_unordered(CONCURRENT);
-    while let Some(outcome) = written.next().await {
-        outcome?;
+    // What follows the last point comes by the log: of a million records that is none to a fifth, so a tenth here.
+    let last_tenth = first_after - first_after / 10;
+    for serials in [1..last_tenth, last_tenth..first_after] {
+        sleep(SETTLE).await;
+        let mut written =
+            stream::iter(serials).map(|serial| submit(serial, TOGETHER)).buffer_unordered(CONCURRENT);
+        while let Some(outcome) = written.next().await {
+            outcome?;
+        }
     }
-    drop(written);
-    let written = begun.elapsed().as_secs_f64();
     sleep(SETTLE).await;
     let point = leader.status().offered_size;
     let (bytes, copied) = copy_and_hash(suite, &dir_of(NodeId(1)).join("ledger"), &dir.join("copy"))?;
@@ -101,9 +104,7 @@ async fn come_back(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<
     }
     let taken = start.elapsed().as_secs_f64();
     let point = point.map_or(0, |size| size.0);
-    println!(
-        "{suite}: two members wrote them in {written:.1} s, and offered a derived point of {point} leaves"
-    );
+    println!("{suite}: the others offered a derived point of {point} leaves");
     let went_on = (next - first_after) * GOING_ON.0;
     println!(
         "{suite}: a member that was away for {records} records is back by the {way:?} way after {taken:.1} s, while {went_on} went on; copying \

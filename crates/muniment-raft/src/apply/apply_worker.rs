@@ -6,7 +6,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use muniment_core::LogIndex;
+use muniment_core::{LeafIndex, LogIndex};
 use muniment_ledger::{VerifiedBatch, WorldView};
 use muniment_store::ledger::{Checkpoints, EntryPosition, SyncPointMeta};
 use muniment_store::{Aborts, StorageError};
@@ -81,6 +81,7 @@ impl<R: Environment> ApplyWorker<R> {
                     failed => failed,
                 },
                 ApplyCommand::SyncPoint(done) => self.sync(Dump::Write, Some(done)),
+                ApplyCommand::Offer(leaf) => self.offer(leaf),
                 ApplyCommand::Install(data, done) => {
                     let result = self.install(&data).await;
                     if let Err(error) = &result {
@@ -254,6 +255,15 @@ impl<R: Environment> ApplyWorker<R> {
         Ok(())
     }
 
+    /// Has the point of a derived leaf offered, once that leaf and a checkpoint over it are within a sync point. After a crash nothing beyond is
+    /// applied until a majority has answered, and the member that waits for the offer may be needed for that.
+    fn offer(&mut self, leaf: LeafIndex) -> Result<(), ApplyError> {
+        self.sync(Dump::Leave, None)?;
+        // A receiver that is gone belongs to a node that is over.
+        drop(self.outputs.syncs.send(SyncTask::Confirm { files: self.machine.files.clone(), leaf }));
+        Ok(())
+    }
+
     /// Checks every byte of another node's sync point, swaps the directories, and goes on from there.
     async fn install(&mut self, data: &SnapshotData) -> Result<(), String> {
         // Jobs of the old files end before these are swapped away.
@@ -321,6 +331,21 @@ impl<R: Environment> ApplyWorker<R> {
         Ok(())
     }
 
+    /// Whether half of the disk's reserve is left after another world dump: that half is for what must be written. A dump need not be, since the log
+    /// is kept from the last one on.
+    fn has_room_for_dump(&self) -> bool {
+        let data_dir = &self.reopening.data_dir;
+        let last_bytes = self.machine.files.sync_point().dump.map_or(0, |dump| dump.bytes);
+        let needed_bytes = last_bytes.saturating_add(self.limits.disk_reserve_bytes / 2);
+        // Of a disk that does not say, the write will tell.
+        let available_bytes = data_dir.disk().available_bytes(data_dir.path()).unwrap_or(u64::MAX);
+        // Below the reserve another alarm says it.
+        if (self.limits.disk_reserve_bytes..needed_bytes).contains(&available_bytes) {
+            self.lifecycle.alarm("STORAGE_FULL soon: there is no room for a world dump, so the Raft log can't be cut; free or grow the disk".to_owned());
+        }
+        available_bytes >= needed_bytes
+    }
+
     /// Prepares a sync point of the state as it is; the sync worker makes it.
     fn sync(
         &mut self,
@@ -334,8 +359,11 @@ impl<R: Environment> ApplyWorker<R> {
             return Ok(());
         };
         self.pace.synced();
-        let world = (dump != Dump::Leave).then(|| {
+        if dump != Dump::Leave {
             self.pace.dumped();
+        }
+        let dump = if dump == Dump::Leave || self.has_room_for_dump() { dump } else { Dump::Leave };
+        let world = (dump != Dump::Leave).then(|| {
             let (world, ledger_id) = (self.machine.ledger.view(), self.machine.ledger.ledger_id());
             Box::new(move |out: &mut dyn FnMut(&[u8])| world.dump(&ledger_id, out))
                 as muniment_store::ledger::WorldDump

@@ -83,11 +83,17 @@ pub(crate) async fn run<R: Environment>(
         let wanted = log_id.index..=log_id.index;
         let state = match fetch_point(&core, &founding, (from, source.unwrap_or(from)), wanted).await {
             Ok((meta, point)) => {
+                tracing::info!(
+                    size = point.files.manifest().size().0,
+                    "the files are fetched and checked; the rest comes by the log"
+                );
                 CatchUpState::Ready(Box::new(RaftSnapshot { meta, snapshot: SnapshotData::fetched(point) }))
             }
             Err(reason) => {
                 failures = (failures + 1) % core.peers.len().max(1);
-                core.lifecycle.alarm(format!("catch up by files from node {from}: {reason}"));
+                let fault = format!("catch up by files from node {from}: {reason}");
+                core.points.catch_up.set_fault(Some((log_id, fault.clone())));
+                core.lifecycle.alarm(fault);
                 R::Runtime::sleep(PAUSE).await;
                 CatchUpState::Idle(core.points.catch_up.progress())
             }
@@ -250,7 +256,7 @@ async fn ask_for_offer<R: Environment>(
         }
         R::Runtime::sleep(ASK_AGAIN).await;
     }
-    Err("it has nothing to offer".to_owned())
+    Err("it offers no derived point. If that lasts, read its alarms, and bring up the other members: a new point takes a majority".to_owned())
 }
 
 /// Who is asked for the bytes of files.
@@ -291,7 +297,7 @@ pub(crate) async fn fetch_file<R: Environment>(
             let answered = fetch_range(core, source, name, offset, length).await;
             (answered, core.clock.elapsed().saturating_sub(asked))
         }));
-        let Some((answered, took)) = under_way.next().await else { break };
+        let Some((answered, took)) = meter.wait(under_way.next()).await else { break };
         let bytes = answered.map_err(FetchError::Unanswered)?;
         // All that is under way shares the line, and an answer that is given up still takes its share. So fewer are asked for before one is late.
         let is_quick = took < range_time_out(core) / 4;

@@ -13,7 +13,7 @@ use crate::shared::core::Core;
 use crate::shared::points::{CatchUpProgress, CatchUpState};
 use crate::shared::state_check::StateCheck;
 
-/// Between two looks at how far a check is.
+/// Between two looks at how far it is, while nothing tells.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
 /// Between two lines in the log.
 const TELL_AGAIN: Duration = Duration::from_secs(10);
@@ -56,14 +56,15 @@ impl<'a, R: Environment> Meter<'a, R> {
     /// These were here before.
     pub(crate) fn find(&mut self, bytes: u64) {
         self.found_bytes += bytes;
-        self.take(bytes);
+        self.progress.fetched_bytes += bytes;
+        self.show();
     }
 
     /// These have arrived.
     pub(crate) fn take(&mut self, bytes: u64) {
         self.progress.fetched_bytes += bytes;
-        let CatchUpProgress { fetched_bytes, bytes, .. } = self.progress;
-        self.show(fetched_bytes - self.found_bytes, bytes.saturating_sub(fetched_bytes));
+        self.core.points.catch_up.set_fault(None);
+        self.show();
     }
 
     /// Checks leaves against a state, and counts them here.
@@ -74,22 +75,34 @@ impl<'a, R: Environment> Meter<'a, R> {
     /// Waits for a check of so many leaves by a [`Self::state_check`].
     pub(crate) async fn follow<T>(&mut self, leaves: u64, check: impl Future<Output = T> + Send) -> T {
         self.checked_leaves.store(0, Ordering::Relaxed);
-        self.step_begun = self.core.clock.elapsed();
-        let (mut check, mut outcome) = (std::pin::pin!(check), None);
+        (self.progress.leaves, self.step_begun) = (leaves, self.core.clock.elapsed());
+        self.show();
+        let outcome = self.wait(check).await;
+        self.show();
+        outcome
+    }
+
+    /// Waits for something, and keeps the figures true meanwhile: where nothing arrives, the time left grows.
+    pub(crate) async fn wait<T>(&mut self, awaited: impl Future<Output = T> + Send) -> T {
+        let mut awaited = std::pin::pin!(awaited);
         loop {
-            let checked = self.checked_leaves.load(Ordering::Relaxed).min(leaves);
-            (self.progress.checked_leaves, self.progress.leaves) = (checked, leaves);
-            self.show(checked, leaves - checked);
-            match outcome {
-                Some(outcome) => return outcome,
-                None => outcome = R::Runtime::timeout(LOOK_AGAIN, check.as_mut()).await.ok(),
+            if let Ok(outcome) = R::Runtime::timeout(LOOK_AGAIN, awaited.as_mut()).await {
+                return outcome;
             }
+            self.show();
         }
     }
 
-    fn show(&mut self, done: u64, to_do: u64) {
+    fn show(&mut self) {
+        let CatchUpProgress { size, fetched_bytes, bytes, leaves, .. } = self.progress;
+        let checked_leaves = self.checked_leaves.load(Ordering::Relaxed).min(leaves);
+        let (done, to_do) = match leaves {
+            0 => (fetched_bytes - self.found_bytes, bytes.saturating_sub(fetched_bytes)),
+            _ => (checked_leaves, leaves - checked_leaves),
+        };
         let now = self.core.clock.elapsed();
-        self.progress.left = time_left(now.saturating_sub(self.step_begun), done, to_do);
+        let left = time_left(now.saturating_sub(self.step_begun), done, to_do);
+        (self.progress.checked_leaves, self.progress.left) = (checked_leaves, left);
         let what = match self.purpose {
             Purpose::CatchUp => {
                 self.core.points.catch_up.set(CatchUpState::Fetching(Some(self.progress)));
@@ -104,7 +117,6 @@ impl<'a, R: Environment> Meter<'a, R> {
             return;
         }
         self.told = now;
-        let CatchUpProgress { size, fetched_bytes, bytes, checked_leaves, leaves, left } = self.progress;
         let (size, seconds_left) = (size.0, left.map(|left| left.as_secs()));
         tracing::info!(size, fetched_bytes, bytes, checked_leaves, leaves, seconds_left, "{what}");
     }

@@ -6,11 +6,12 @@ use bytes::Bytes;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::reader::Reader;
 use muniment_core::tree::TreeAt;
-use muniment_core::{LogIndex, NodeId, Tree, TreeSize};
+use muniment_core::{LeafIndex, LogIndex, NodeId, Tree, TreeSize};
 use muniment_store::fsck::Finding;
 use muniment_store::manifest::{DirectorySource, FileSource as _, RANGE_BYTES};
 use openraft::AsyncRuntime;
 
+use crate::apply::published::LedgerView;
 use crate::catch_up::offer::Offer;
 use crate::environment::Environment;
 use crate::log::codec::{CodecError, put_block};
@@ -37,14 +38,22 @@ impl<R: Environment> Core<R> {
         }
         self.points.leases.lease(to, self.clock.now_ms());
         let leaf = manifest.leaf()?;
-        let covers = |checkpoint: &Arc<Checkpoint>| checkpoint.body.size.0 > leaf.0.max(held.0);
-        let checkpoint = self.cosigned.latest().filter(covers)?;
-        let receipt = assemble(self.context.suite, &self.published.view(), leaf, &checkpoint).ok()?;
-        let files = &self.published.view().files;
+        let view = self.published.view();
+        let checkpoint = self.checkpoint_over(leaf, &view)?;
+        let receipt = assemble(self.context.suite, &view, leaf, &checkpoint).ok()?;
+        let files = &view.files;
         let tree = TreeAt { suite: self.context.suite, tree: Tree::Ledger, size: checkpoint.body.size };
         let path = |from| tree.consistency_path(&TreeReader(files), from).ok();
         let (point, held) = (path(manifest.size())?, path(held)?);
         Some(Offer { manifest: manifest.encode(), receipt: receipt.encode(), point, held }.encode().into())
+    }
+
+    /// A checkpoint that covers a leaf, and that the files reach. After a crash the newest one may be of entries that are not applied again yet.
+    fn checkpoint_over(&self, leaf: LeafIndex, view: &LedgerView) -> Option<Arc<Checkpoint>> {
+        let fits =
+            |checkpoint: &Arc<Checkpoint>| (leaf.0 + 1..=view.size.0).contains(&checkpoint.body.size.0);
+        let first = || Checkpoint::parse(&view.files.first_note_over(leaf).ok()??).ok().map(Arc::new);
+        self.cosigned.latest().filter(fits).or_else(|| first().filter(fits))
     }
 
     /// Checks the offered point's world dump, which nobody else reads before a member needs it: by then there may be nobody to make another point with.
@@ -76,7 +85,7 @@ impl<R: Environment> Core<R> {
         let checked = self.files.run(move |data| manifest.check_dump(&*data.disk(), &data.ledger_dir()));
         let Some(Err(error)) = checked.await else { return true };
         self.lifecycle.alarm(format!(
-            "a file of this member's own was damaged: {error}. Members that were away can't fetch it; another derived point is asked for"
+            "a file of this member's own was damaged: {error}. Members that were away can't fetch it; another derived point is asked for, which takes a majority without them"
         ));
         self.points.note_damage(name.to_owned());
         false
@@ -132,9 +141,13 @@ impl<R: Environment> Core<R> {
         });
         Ok(match read.await {
             Some(Ok(bytes)) => Some(bytes.into()),
-            Some(Err(error)) => {
-                tracing::warn!(%error, "a peer's question for a file");
-                // It may be lost.
+            Some(Err(_)) => {
+                // The check raises an alarm if they are lost.
+                tracing::info!(
+                    name,
+                    offset,
+                    "a peer asks for bytes that this member may not have yet; the file is checked"
+                );
                 self.points.suspects.add(&name);
                 None
             }

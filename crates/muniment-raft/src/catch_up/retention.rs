@@ -6,10 +6,10 @@ use std::time::Duration;
 use muniment_core::{LogIndex, NodeId, TreeSize};
 use openraft::AsyncRuntime;
 use openraft::async_runtime::WatchReceiver as _;
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::Notify;
 
 use crate::environment::Environment;
-use crate::messages::SyncTask;
+use crate::messages::ApplyCommand;
 use crate::shared::core::Core;
 
 /// Between two looks at what may be let go.
@@ -31,8 +31,8 @@ pub(crate) async fn snapshots<R: Environment>(core: Arc<Core<R>>, made: Arc<Noti
     }
 }
 
-/// Confirms derived points whose leaf is in the ledger, and lets the log go behind them.
-pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, syncs: mpsc::UnboundedSender<SyncTask>) {
+/// Has derived points offered whose leaf is cosigned, and lets the log go behind them.
+pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let (mut confirmed, mut ask_at) = (TreeSize(0), Duration::ZERO);
     while !core.lifecycle.is_over() {
         let now = core.clock.elapsed();
@@ -44,12 +44,12 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, syncs: mpsc::Unbound
         let committed = core.raft.metrics().borrow_watched().local_committed;
         core.points.catch_up.forget_up_to(committed);
         let view = core.published.view();
-        let size = view.world.head().derived_size;
-        if size != confirmed && !core.must_keep_point() {
+        let (size, leaf) = (view.world.head().derived_size, view.world.head().derived_leaf);
+        let is_cosigned = (leaf.0 + 1..=view.size.0).contains(&core.cosigned.size().0);
+        if size != confirmed && is_cosigned && !core.must_keep_point() {
             confirmed = size;
             // A worker that is gone belongs to a node that is over.
-            let leaf = view.world.head().derived_leaf;
-            drop(syncs.send(SyncTask::Confirm { files: view.files.clone(), leaf }));
+            drop(core.apply.send(ApplyCommand::Offer(leaf)));
         }
         if let Some(upto) = core.purgeable() {
             // Fails only when Raft has stopped.
@@ -76,12 +76,23 @@ impl<R: Environment> Core<R> {
         self.current.snapshot()?.meta.last_log_id.map(|log_id| LogIndex(log_id.index))
     }
 
+    /// Bytes of log that are kept. openraft sends a snapshot only where the log is gone, so a leader cuts its own short for a member that will be
+    /// back sooner by files. The log is a second way back, though, which needs no world dump: the others keep theirs, and so does a leader that
+    /// has no majority without that member.
+    fn log_keep_bytes(&self) -> u64 {
+        let now = self.clock.now_ms();
+        let carriers = 1 + self.peers.iter().filter(|peer| self.carriers.carries(**peer, now)).count();
+        let has_majority = self.router.leader() == Some(self.me) && 2 * carriers > 1 + self.peers.len();
+        let quick_bytes =
+            if has_majority && self.misses_member() { self.quick_log_bytes() } else { u64::MAX };
+        self.limits.log_keep_bytes.min(quick_bytes)
+    }
+
     /// The last entry that the log may lose: behind the offered point, behind the world dump that a restart replays from if the newest is
-    /// damaged, and further back than what a member that was away gets sooner by the log than by files.
+    /// damaged, and further back than what is kept for members that were away for a while.
     fn purgeable(&self) -> Option<LogIndex> {
         let limits = &self.limits;
-        let keep_bytes = limits.log_keep_bytes.min(self.quick_log_bytes());
-        let kept = self.tail.first_index_kept(keep_bytes, limits.log_segment_bytes)?;
+        let kept = self.tail.first_index_kept(self.log_keep_bytes(), limits.log_segment_bytes)?;
         let needless = self.published.view().files.needless_log()?;
         let upto = LogIndex(kept.0.checked_sub(1)?).min(needless).min(self.snapshot_index()?);
         let purged = self.tail.purged().map(|log_id| LogIndex(log_id.index));

@@ -82,7 +82,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         }
         let leads = core.router.leader();
         if let Some(leads) = leads.filter(|_| leads != leader) {
-            tracing::info!(node = leads.0, "this member leads now, as far as this one knows");
+            tracing::info!("node {leads} leads now, as far as this member knows");
         }
         leader = leads;
         core.look(&mut progress);

@@ -65,6 +65,8 @@ pub struct Status {
     pub offered_size: Option<TreeSize>,
     /// How far it is with fetching files that its log no longer reaches.
     pub catching_up: Option<CatchUpProgress>,
+    /// Why the last attempt to fetch them failed, if nothing has arrived since.
+    pub catch_up_fault: Option<String>,
     /// How far it is with repairing damaged files.
     pub repairing: Option<CatchUpProgress>,
     /// What of its evidence files is damaged and not yet repaired: not read, not handed to peers.
@@ -113,7 +115,7 @@ impl Status {
         let clock = off.map(|ahead| {
             format!("its clock is {}; it does not lead until its time source is repaired", off_by(ahead))
         });
-        let clock = clock.or_else(|| self.ledger_ahead.clone());
-        self.unbegun.clone().or_else(|| self.full.clone()).or_else(|| self.unreached.clone()).or(clock)
+        let rest = clock.or_else(|| self.catch_up_fault.clone()).or_else(|| self.ledger_ahead.clone());
+        self.unbegun.clone().or_else(|| self.full.clone()).or_else(|| self.unreached.clone()).or(rest)
     }
 }

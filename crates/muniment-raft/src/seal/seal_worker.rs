@@ -45,6 +45,8 @@ pub(crate) struct SealWorker<R: Environment> {
     pub(crate) signed: Option<SealMark>,
     /// The last intent is from before this start and not yet held against the tree.
     pub(crate) intent_unproven: bool,
+    /// Whether the log held no intent when this node was started, or had been lost.
+    pub(crate) may_lack_intents: bool,
 }
 
 impl<R: Environment> SealWorker<R> {
@@ -99,7 +101,9 @@ impl<R: Environment> SealWorker<R> {
     }
 
     async fn seal(&mut self, mark: SealMark) -> Result<(), StorageError> {
-        if !self.lifecycle.may_sign() || self.is_damaged() {
+        // Intents go with a log that is lost, and others may not remember them. All that this node signed was committed: once it runs, it is past that.
+        let may_be_behind = self.may_lack_intents && self.lifecycle.is_recovering();
+        if !self.lifecycle.may_sign() || self.is_damaged() || may_be_behind {
             // A newer mark takes its place.
             self.postponed = Some(mark);
             return Ok(());

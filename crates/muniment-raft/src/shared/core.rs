@@ -40,6 +40,8 @@ use crate::submission::Refusal;
 const AGAIN: Duration = Duration::from_millis(20);
 /// How far the last record's time may be ahead of a clock that is right: leaders' clocks differ by seconds.
 const LEDGER_AHEAD: Duration = Duration::from_secs(60);
+/// A member that is silent for so long is away.
+const ABSENT: Duration = Duration::from_secs(10);
 
 /// One node, for all its parts.
 pub(crate) struct Core<R: Environment> {
@@ -129,9 +131,10 @@ impl<R: Environment> Core<R> {
         dump_bytes.max(self.limits.short_log_bytes)
     }
 
-    /// Whether another member did not answer when it was last asked.
+    /// Whether another member has not answered for longer than a restart takes.
     pub(crate) fn misses_member(&self) -> bool {
-        self.carriers.accounts(self.clock.now_ms()).len() < self.peers.len()
+        let now = self.clock.now_ms();
+        self.peers.iter().any(|peer| self.carriers.silence(*peer, now).lasting >= ABSENT)
     }
 
     /// Starts one of the node's tasks.

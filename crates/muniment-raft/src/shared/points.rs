@@ -123,6 +123,8 @@ pub struct CatchUpProgress {
 #[derive(Clone)]
 pub(crate) struct CatchUp {
     state: Arc<Mutex<CatchUpState>>,
+    /// The point of the last attempt and why it failed, if nothing has arrived since.
+    fault: Arc<Mutex<Option<(RaftLogId, String)>>>,
     changed: Arc<Notify>,
     orders: mpsc::UnboundedSender<Order>,
 }
@@ -140,7 +142,18 @@ pub(crate) enum CatchUpState {
 
 impl CatchUp {
     pub(crate) fn new(orders: mpsc::UnboundedSender<Order>) -> Self {
-        Self { state: Arc::new(Mutex::new(CatchUpState::Idle(None))), changed: Arc::default(), orders }
+        let state = Arc::new(Mutex::new(CatchUpState::Idle(None)));
+        Self { state, fault: Arc::default(), changed: Arc::default(), orders }
+    }
+
+    pub(crate) fn set_fault(&self, fault: Option<(RaftLogId, String)>) {
+        *self.fault.lock().unwrap_or_else(PoisonError::into_inner) = fault;
+    }
+
+    /// Why the last attempt failed, unless Raft has come as far as its point meanwhile.
+    pub(crate) fn fault(&self, committed: Option<RaftLogId>) -> Option<String> {
+        let fault = self.fault.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        fault.filter(|(point, _)| committed < Some(*point)).map(|(_, why)| why)
     }
 
     /// The fetched and checked snapshot of `log_id`, if it is there; else fetching begins, unless it is under way.

@@ -304,17 +304,25 @@ impl<R: Environment> Proposer<R> {
         let derived_size = view.world.head().derived_size;
         let leaves = view.size.0.saturating_sub(derived_size.0);
         let bytes = self.gauges.since_point_bytes();
-        // A member that is away will get by the log what follows the newest point, and that is the slower way.
-        let is_for_member = bytes >= self.core.quick_log_bytes() && self.core.misses_member();
         let is_wanted = self.gauges.is_point_wanted()
             || leaves >= self.limits.derived_leaves
             || bytes >= self.limits.derived_bytes
-            || is_for_member;
+            || self.point_helps_member(bytes);
         let now = self.clock.elapsed();
         let over =
             |(last, size)| derived_size > size || now.saturating_sub(last) >= self.timings.derive_again;
         // Another one before the last one's leaf would take its place, and none would ever be offered.
         is_wanted && self.pace.last_point.is_none_or(over)
+    }
+
+    /// Whether a member is away that would get so many record bytes sooner by files than by the log, which brings all that follows the newest point.
+    fn point_helps_member(&self, bytes: u64) -> bool {
+        // A member keeps one point that waits for its leaf. Those that lag need time to offer it before the next one takes its place.
+        let is_recent = |(last, _)| self.clock.elapsed().saturating_sub(last) < self.timings.sync_point;
+        bytes >= self.limits.short_log_bytes
+            && !self.pace.last_point.is_some_and(is_recent)
+            && self.core.misses_member()
+            && bytes >= self.core.quick_log_bytes()
     }
 
     fn seal_wait(&self) -> Duration {

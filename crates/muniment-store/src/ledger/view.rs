@@ -7,6 +7,7 @@ use muniment_core::tree::HashReader;
 use muniment_core::{Blind, Hash, LeafIndex, LogIndex, Stub, Suite, Tree, TreeSize};
 
 use super::address::{ADDRESS_LENGTH, Address};
+use super::checkpoints::Checkpoints;
 use super::current::SyncPoint;
 use super::damage::Finding;
 use super::extents::row_place;
@@ -60,6 +61,16 @@ impl View {
     #[must_use]
     pub fn needless_log(&self) -> Option<LogIndex> {
         lock(&self.shared.older_dump).as_deref().and_then(log_index_of)
+    }
+
+    /// The checkpoint note of the smallest size that covers a leaf. After a crash it may be of more leaves than [`View::size`].
+    ///
+    /// # Errors
+    /// As [`Checkpoints::at_or_above`].
+    pub fn first_note_over(&self, leaf: LeafIndex) -> Result<Option<Vec<u8>>, StorageError> {
+        let found =
+            Checkpoints::new(Arc::clone(&self.shared)).at_or_above(TreeSize(leaf.0.saturating_add(1)))?;
+        Ok(found.map(|(_, note)| note))
     }
 
     /// A leaf's stub, as stored; held against the leaf's hash.

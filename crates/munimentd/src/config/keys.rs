@@ -140,7 +140,13 @@ pub(crate) const KEYS: &[Key] = &[
         "disk.log_keep_bytes",
         Form::Number,
         Some("1073741824"),
-        "Bytes of Raft log kept for members that were away, at most; who missed more, or is back sooner that way, fetches files.",
+        "Bytes of Raft log kept for members that were away; who missed more fetches files.",
+    ),
+    key(
+        "disk.short_log_bytes",
+        Form::Number,
+        Some("16777216"),
+        "While a member is away the leader keeps only this much log, or as much as its state is large: beyond, files are the quicker way back.",
     ),
     key(
         "rate.records_per_second",

@@ -339,6 +339,8 @@ impl SimCluster {
         for node in self.nodes() {
             self.start(node).await;
         }
+        // A message's delay is settled when it is sent, and those behind it in a stream wait for it: until then the link is still slow.
+        sleep(self.links.backlog()).await;
         self.note(Event::Healed);
     }
 

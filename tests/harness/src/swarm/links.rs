@@ -39,6 +39,8 @@ struct State {
     lost: u64,
     /// Until when a slow link carries what was sent before.
     busy: BTreeMap<(NodeId, NodeId), Duration>,
+    /// When the last message arrives that a slow link took, also if that link is fast again.
+    carried_at: Duration,
 }
 
 impl State {
@@ -51,6 +53,7 @@ impl State {
         let takes = Duration::from_secs_f64(bytes as f64 / rate as f64);
         let free = self.busy.entry(link).or_default();
         *free = (*free).max(now()) + takes;
+        self.carried_at = self.carried_at.max(*free);
         *free - now()
     }
 }
@@ -59,8 +62,21 @@ impl SimLinks {
     /// Links whose messages take `base` and up to a quarter more.
     #[must_use]
     pub fn new(random: Random, base: Duration, landed: Landed) -> Arc<Self> {
-        let state = State { faults: LinkFaults::default(), random, base, lost: 0, busy: BTreeMap::new() };
+        let state = State {
+            faults: LinkFaults::default(),
+            random,
+            base,
+            lost: 0,
+            busy: BTreeMap::new(),
+            carried_at: Duration::ZERO,
+        };
         Arc::new(Self { state: Mutex::new(state), landed })
+    }
+
+    /// How long slow links still take for what was sent over them.
+    #[must_use]
+    pub fn backlog(&self) -> Duration {
+        lock(&self.state).carried_at.saturating_sub(now())
     }
 
     /// Changes what is wrong.
