@@ -331,8 +331,8 @@ impl<R: Environment> ApplyWorker<R> {
         Ok(())
     }
 
-    /// Whether half of the disk's reserve is left after another world dump: that half is for what must be written. A dump need not be, since the log
-    /// is kept from the last one on.
+    /// Whether half of the disk's reserve would be left after a world dump as large as the last one. That half is for the log and the evidence
+    /// files. A dump may be left out: the log is kept from the last one on.
     fn has_room_for_dump(&self) -> bool {
         let data_dir = &self.reopening.data_dir;
         let last_bytes = self.machine.files.sync_point().dump.map_or(0, |dump| dump.bytes);

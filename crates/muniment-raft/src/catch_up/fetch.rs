@@ -46,7 +46,7 @@ const RANGE_TRIES: usize = 6;
 const ASK_AGAIN: Duration = Duration::from_millis(500);
 /// Questions for an offer before the attempt ends. Another member may lead by then, and asks for the next one.
 const OFFER_TRIES: usize = 5;
-/// After an attempt that failed: the leader asks for the next one at once.
+/// Pause after an attempt that failed. Without it the leader would have the next one begin within 100 ms.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Why a file did not arrive.

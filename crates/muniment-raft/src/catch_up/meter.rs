@@ -13,7 +13,7 @@ use crate::shared::core::Core;
 use crate::shared::points::{CatchUpProgress, CatchUpState};
 use crate::shared::state_check::StateCheck;
 
-/// Between two looks at how far it is, while nothing tells.
+/// Between two updates of the figures while a range or a check is waited for.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
 /// Between two lines in the log.
 const TELL_AGAIN: Duration = Duration::from_secs(10);

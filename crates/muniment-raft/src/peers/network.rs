@@ -335,8 +335,8 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
         Ok(SnapshotResponse::new(vote))
     }
 
-    /// The question to install is a few bytes, and a member that is back does nothing before it comes. Each try to send entries reads the log, and
-    /// waits for up to a second, as openraft has it.
+    /// A member that is back fetches nothing until it is asked to install, so that small question is repeated often. Entries keep openraft's
+    /// back-off of up to a second, since each try reads the log.
     fn backoff(&self) -> Option<Backoff> {
         self.installs.then(|| Backoff::new(std::iter::repeat(ASK_AGAIN)))
     }

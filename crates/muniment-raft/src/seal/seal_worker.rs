@@ -101,7 +101,8 @@ impl<R: Environment> SealWorker<R> {
     }
 
     async fn seal(&mut self, mark: SealMark) -> Result<(), StorageError> {
-        // Intents go with a log that is lost, and others may not remember them. All that this node signed was committed: once it runs, it is past that.
+        // A lost log takes the intents with it, so this node may have signed a larger size than it knows. Whatever it signed was committed,
+        // and is applied again when its recovery ends.
         let may_be_behind = self.may_lack_intents && self.lifecycle.is_recovering();
         if !self.lifecycle.may_sign() || self.is_damaged() || may_be_behind {
             // A newer mark takes its place.
