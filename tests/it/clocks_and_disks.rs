@@ -12,14 +12,14 @@ use harness::ledger::{founding, keys, submission};
 use muniment_core::founding::Founding;
 use muniment_core::{NodeId, Suite, UnixMillis};
 use muniment_raft::{
-    Environment, Handle, Limits, MemoryNetwork, Node, Options, OwnState, PerfectLinks, ReadError, Refusal,
-    SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
+    Environment, Handle, Limits, MemoryNetwork, Node, NodeState, Options, OwnState, PerfectLinks, ReadError,
+    Refusal, SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
 };
 use muniment_store::FileDisk;
 use muniment_store::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
 use tempfile::TempDir;
 
-use crate::scene::until;
+use crate::scene::{make_leader, until};
 
 const TEN_YEARS_MS: i64 = 10 * 365 * 24 * 3_600_000;
 const SUITE: Suite = Suite::Blake3;
@@ -225,8 +225,16 @@ impl Three {
         self.nodes[&2].status().leader
     }
 
+    fn has_had_slow_flush(&self, id: u64) -> bool {
+        self.nodes[&id].status().alarms.concat().contains("a flush of the Raft log takes over 1 s")
+    }
+
+    async fn make_leader(&self, id: u64) {
+        make_leader(&self.nodes.values().cloned().collect::<Vec<_>>(), id).await;
+    }
+
     async fn led_by_1(&self) {
-        until("member 1 leads", || self.leader() == Some(NodeId(1))).await;
+        self.make_leader(1).await;
         self.nodes[&1].wait_running().await.expect("it runs");
     }
 
@@ -293,8 +301,6 @@ async fn a_leader_whose_clock_jumps_ten_years_ahead_hands_over_and_moves_no_ledg
     three.at_the_right_time(&outcome).await;
     three.machines[&1].ahead_ms.store(0, Ordering::SeqCst);
     until("its clock is believed again", || !three.nodes[&1].status().clock_unsynced).await;
-    let leader = three.leader().expect("one leads");
-    three.nodes[&leader.0].transfer_leader(NodeId(1)).await.expect("it runs");
     three.led_by_1().await;
     let outcome = three.submit(1).await;
     three.at_the_right_time(&outcome).await;
@@ -551,9 +557,7 @@ async fn a_new_leader_whose_followers_have_no_room_answers_reads_and_so_do_they(
     for id in [1, 3] {
         three.disks[&id].available.store(RESERVE / 2 - 1, Ordering::SeqCst);
     }
-    three.nodes[&1].transfer_leader(NodeId(2)).await.expect("it runs");
-    until("member 2 leads", || three.nodes.values().all(|node| node.status().leader == Some(NodeId(2))))
-        .await;
+    three.make_leader(2).await;
     let reads = async {
         for node in three.nodes.values() {
             node.read_index().await.expect("reads go on");
@@ -578,12 +582,69 @@ async fn a_leader_whose_disk_does_not_flush_hands_over_and_ends_if_it_never_does
     let (asked, _) = tokio::join!(three.try_submit(1), three.led_by_another());
     drop(asked);
     three.submit(2).await;
-    until("member 1 gives up", || {
-        matches!(three.nodes[&1].status().state, muniment_raft::NodeState::Failed(_))
-    })
-    .await;
+    until("member 1 gives up", || matches!(three.nodes[&1].status().state, NodeState::Failed(_))).await;
     three.disks[&1].is_stuck.store(false, Ordering::SeqCst);
     three.submit(3).await;
+}
+
+/// Disks that share their storage are slow together. Nobody campaigned then for 30 s after each slow flush.
+#[tokio::test(flavor = "multi_thread")]
+async fn members_that_all_had_a_slow_flush_elect_one_of_them_when_their_leader_is_gone() {
+    let three = Three::begin(0).await;
+    three.led_by_1().await;
+    three.submit(1).await;
+    let stick = |is_stuck| [2, 3].map(|id| three.disks[&id].is_stuck.store(is_stuck, Ordering::SeqCst));
+    stick(true);
+    let slow_flushes = async {
+        until("both have had one", || three.has_had_slow_flush(2) && three.has_had_slow_flush(3)).await;
+        stick(false);
+    };
+    tokio::join!(three.submit(1), slow_flushes);
+    three.nodes[&1].shutdown().await;
+    tokio::time::timeout(Duration::from_secs(20), three.submit(2)).await.expect("the two are a majority");
+}
+
+/// A process that is stopped, or a machine that is moved, sees its clock jump. All tasks of the members run on this test's one thread.
+#[tokio::test]
+async fn a_pause_of_the_process_is_not_taken_for_a_flush_that_does_not_end() {
+    let three = Three::begin(0).await;
+    three.led_by_1().await;
+    three.submit(1).await;
+    let is_stuck = &three.disks[&3].is_stuck;
+    is_stuck.store(true, Ordering::SeqCst);
+    three.submit(1).await;
+    until("member 3 watches its flush", || three.has_had_slow_flush(3)).await;
+    std::thread::sleep(Duration::from_secs(11));
+    tokio::time::sleep(Duration::from_millis(500)).await;
+    is_stuck.store(false, Ordering::SeqCst);
+    assert_eq!(three.nodes[&3].status().state, NodeState::Running);
+    three.submit(3).await;
+}
+
+/// A dump that took the last room on a disk ended its member.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_world_dump_that_would_take_the_reserve_is_left_out_until_there_is_room() {
+    let three = Three::begin(0).await;
+    three.led_by_1().await;
+    let (node, world) = (&three.nodes[&3], three.root.path().join("node-3/ledger/world"));
+    let newest_after = async |records: u64| {
+        let size = three.try_submit_many(1, records).await.expect("the others have room").size;
+        until("member 3 has them", || node.status().size >= size).await;
+        node.trigger_sync_point().await.expect("it runs");
+        assert_eq!(node.status().sync_point_size, size);
+        let dumps = FileDisk.list(&world).expect("listed").into_iter().map(|dump| dump.name);
+        world.join(dumps.max().expect("there is one"))
+    };
+    let mut last = newest_after(2_000).await;
+    while last.metadata().expect("it is there").len() <= RESERVE / 2 {
+        last = newest_after(2_000).await;
+    }
+    three.disks[&3].available.store(RESERVE, Ordering::SeqCst);
+    assert_eq!(newest_after(1).await, last);
+    let alarms = node.status().alarms;
+    assert!(alarms.concat().contains("there is no room for a world dump"), "{alarms:?}");
+    three.disks[&3].available.store(u64::MAX, Ordering::SeqCst);
+    assert!(newest_after(1).await > last);
 }
 
 /// One thread for all that openraft does, as in a member's process.

@@ -24,9 +24,10 @@ use muniment_raft::{Handle, Lane, NodeState, Silence, Status, SystemEnvironment,
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{check_leaves, fsck};
+use tokio::sync::watch;
 
 use crate::rollbacks::copy;
-use crate::scene::{Scene, until};
+use crate::scene::{PATIENCE, Scene, until};
 
 /// First byte of a question for a range of a file (`muniment-raft`, peer messages).
 const FILE_RANGE: u8 = 13;
@@ -50,20 +51,18 @@ async fn begin(change: impl FnOnce(&mut ClusterOptions)) -> Scene {
 
 /// Has values derived now, and waits until every running member offers the point.
 pub(crate) async fn derive(scene: &Scene) -> TreeSize {
-    let node = &scene.cluster.running()[0];
-    let before = node.status().derived_size;
-    node.derive_point().await.expect("the leader is asked");
-    until("a derived leaf", || node.status().derived_size > before).await;
-    let size = node.status().derived_size;
+    let size = scene.derive_leaf().await;
     for node in scene.cluster.running() {
         until("the point is offered", || node.status().offered_size == Some(size)).await;
     }
     size
 }
 
-/// Stops member 3, and has so much written meanwhile that the log no longer reaches back to its 20 records.
+/// Stops member 3, and has so much written meanwhile that the log no longer reaches back to its 20 records. It has those from the moment that it starts.
 async fn leave_behind(scene: &mut Scene, batches: usize) {
-    scene.submit(3, 20).await;
+    let size = scene.submit(3, 20).await;
+    until("member 3 has them", || scene.cluster.node(3).status().size == size).await;
+    scene.cluster.node(3).trigger_sync_point().await.expect("it runs");
     scene.stop(3).await;
     let last_known = scene.cluster.node(1).status().last_log_index;
     for _ in 0..batches {
@@ -359,13 +358,9 @@ async fn another_point_is_made_where_all_others_have_damaged_world_dumps() {
     let mut scene = begin(|_| {}).await;
     leave_behind(&mut scene, 8).await;
     for id in [1, 2] {
-        for dump in fs::read_dir(scene.dir(id).join("ledger/world")).expect("listed") {
-            let path = dump.expect("listed").path();
-            let mut bytes = fs::read(&path).expect("it is there");
-            let middle = bytes.len() / 2;
-            bytes[middle] ^= 1;
-            fs::write(&path, bytes).expect("written");
-        }
+        // Then no dump is due, which would remove an older one.
+        scene.cluster.node(id).trigger_sync_point().await.expect("it runs");
+        damage_dumps(&scene.dir(id).join("ledger"));
     }
     let size = scene.submit(2, 5).await;
     scene.start(3).await;
@@ -438,6 +433,61 @@ async fn damaged_files_of_peers_are_named_and_never_installed() {
     scene.submit(3, 1).await;
 }
 
+/// Holds a member's questions for an offer back until it is told to let them go.
+struct Holding {
+    inner: Arc<dyn Transport>,
+    is_open: watch::Sender<bool>,
+}
+
+impl Transport for Holding {
+    fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
+        if request.first() != Some(&POINT) {
+            return self.inner.call(to, lane, request);
+        }
+        let (inner, mut is_open) = (Arc::clone(&self.inner), self.is_open.subscribe());
+        async move {
+            is_open.wait_for(|is_open| *is_open).await.expect("the test goes on");
+            inner.call(to, lane, request).await
+        }
+        .boxed()
+    }
+
+    fn stream(
+        &self,
+        to: NodeId,
+        requests: BoxStream<'static, Bytes>,
+    ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
+        self.inner.stream(to, requests)
+    }
+}
+
+/// On a busy ledger that is ordinary. It raised an alarm, and the leader was no longer the first to be asked for files.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_takes_a_point_that_is_newer_than_the_one_that_it_was_told_to_install() {
+    let is_open = watch::Sender::new(false);
+    let handed = is_open.clone();
+    let mut scene = begin(move |options| {
+        options.transport = Arc::new(move |_, inner| Arc::new(Holding { inner, is_open: handed.clone() }));
+        options.timings.peer_call = PATIENCE;
+    })
+    .await;
+    leave_behind(&mut scene, 8).await;
+    scene.start(3).await;
+    until("it asks for an offer", || is_open.receiver_count() > 0).await;
+    let size = scene.submit(2, 5).await;
+    let newer = scene.derive_leaf().await;
+    for id in [1, 2] {
+        until("the newer point is offered", || scene.cluster.node(id).status().offered_size == Some(newer))
+            .await;
+    }
+    is_open.send_replace(true);
+    let node = scene.cluster.node(3);
+    until("it has caught up", || node.status().size >= size).await;
+    let Status { offered_size, alarms, .. } = node.status();
+    assert_eq!(offered_size, Some(newer));
+    assert!(!alarms.concat().contains("catch up by files"), "{alarms:?}");
+}
+
 /// Changes one byte of each offer that a member is answered: that which `place` finds in it.
 struct Lying {
     inner: Arc<dyn Transport>,
@@ -495,7 +545,7 @@ async fn nothing_is_fetched_for_an_offer_that_proves_less_than_it_must() {
         let node = scene.cluster.node(3);
         until(told, || node.status().alarms.iter().any(|alarm| alarm.contains(told))).await;
         assert!(
-            node.status().size <= TreeSize(20) && !scene.dir(3).join("ledger.incoming").exists(),
+            node.status().size == TreeSize(20) && !scene.dir(3).join("ledger.incoming").exists(),
             "{told}"
         );
         drop(node);

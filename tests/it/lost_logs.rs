@@ -145,8 +145,7 @@ async fn a_member_that_lost_its_log_elects_nobody_who_may_lack_what_it_acknowled
     for (lost, lose) in LOSSES {
         let mut scene = Scene::begin(|_| {}).await;
         scene.submit(1, 20).await;
-        until("member 1 leads", || scene.cluster.node(1).status().leader.is_some_and(|leader| leader.0 == 1))
-            .await;
+        scene.make_leader(1).await;
         scene.stop(2).await;
         let outcome = scene.try_submit(1, 30, Wait::Committed).await.expect("1 and 3 are a majority");
         until("member 3 has it", || scene.cluster.node(3).status().size >= outcome.size).await;

@@ -59,7 +59,8 @@ async fn a_member_with_another_tree_than_the_majority_signs_nothing_and_halts() 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_with_another_tree_than_the_majority_loses_its_office_and_halts() {
     let mut scene = Scene::begin(|options| bend(options, 1)).await;
-    until("node 1 leads", || scene.cluster.node(2).status().leader == Some(NodeId(1))).await;
+    scene.make_leader(1).await;
+    let term = scene.cluster.node(2).status().raft_term;
     for _ in 0..2 {
         // The second one may already find no quorum: its followers know.
         drop(scene.try_submit(1, 2, Wait::Committed).await);
@@ -73,7 +74,8 @@ async fn a_leader_with_another_tree_than_the_majority_loses_its_office_and_halts
     scene.cluster.node(3).wait_cosigned(outcome.size).await.expect("q bureaus sign");
     until("node 1 halts", || matches!(scene.state(1), NodeState::Halted(_))).await;
     let alarms = scene.cluster.node(2).status().alarms;
-    assert!(alarms.iter().any(|alarm| alarm.contains("that of the leader of Raft term 1 ")), "{alarms:?}");
+    let seen = format!("that of the leader of Raft term {term} ");
+    assert!(alarms.iter().any(|alarm| alarm.contains(&seen)), "{alarms:?}");
     assert!(matches!(scene.state(2), NodeState::Running) && matches!(scene.state(3), NodeState::Running));
 }
 
@@ -90,8 +92,7 @@ async fn a_leader_that_was_refused_for_its_tree_is_believed_again_in_a_later_ter
     })
     .await;
     let others = [scene.cluster.node(2), scene.cluster.node(3)];
-    let follow_node_1 = || others.iter().all(|node| node.status().leader == Some(NodeId(1)));
-    until("node 1 leads", follow_node_1).await;
+    scene.make_leader(1).await;
     let refused_term = others[0].status().raft_term;
     for _ in 0..2 {
         // The second one may already find no quorum: its followers know.
@@ -120,15 +121,7 @@ async fn a_leader_that_was_refused_for_its_tree_is_believed_again_in_a_later_ter
         status.state == NodeState::Running && status.signs && status.size >= size
     })
     .await;
-    let deadline = Instant::now() + PATIENCE;
-    while !follow_node_1() {
-        assert!(Instant::now() < deadline, "the others never follow node 1 again");
-        if let Some(leader) = other_leader() {
-            scene.cluster.node(leader.0).transfer_leader(NodeId(1)).await.expect("it runs");
-        }
-        // To hand over is a hint, which takes an election.
-        tokio::time::sleep(Timings::lan().election_max).await;
-    }
+    scene.make_leader(1).await;
     let term = repaired.status().raft_term;
     assert!(term > refused_term);
     let size = scene.try_submit(1, 1, Wait::Committed).await.expect("its entries are taken").size;
@@ -146,7 +139,7 @@ async fn a_leader_that_halts_lets_another_one_lead() {
         options.timings.seal_interval = Timings::lan().seal_interval;
     })
     .await;
-    until("node 1 leads", || scene.cluster.node(2).status().leader == Some(NodeId(1))).await;
+    scene.make_leader(1).await;
     drop(scene.try_submit(1, 1, Wait::Committed).await);
     until("node 1 halts", || matches!(scene.state(1), NodeState::Halted(_))).await;
     scene.try_submit(2, 1, Wait::Cosigned).await.expect("the others are a majority");
@@ -236,7 +229,7 @@ async fn a_quorum_that_does_not_keep_up_with_applying_holds_the_leader_back() {
         });
     })
     .await;
-    until("node 1 leads", || scene.cluster.node(2).status().leader == Some(NodeId(1))).await;
+    scene.make_leader(1).await;
     let refused = loop {
         assert!(scene.serial < 500, "500 submissions were taken in that the quorum did not apply");
         match scene.try_submit(1, 20, Wait::Committed).await {

@@ -312,10 +312,7 @@ async fn a_hash_of_the_tree_that_rots_under_a_running_leader_is_found_by_the_scr
     let (mut scene, tap) = begin(Duration::from_millis(300)).await;
     filled(&mut scene).await;
     let node = scene.cluster.node(2);
-    let leader = scene.cluster.node(1).status().leader.expect("one leads").0;
-    if leader != 2 {
-        scene.cluster.node(leader).transfer_leader(NodeId(2)).await.expect("it runs");
-    }
+    scene.make_leader(2).await;
     until("member 2 leads and signs", || {
         let status = node.status();
         status.leader == Some(NodeId(2)) && status.signs

@@ -19,7 +19,7 @@ use muniment_raft::{Lane, Transport, Unreachable};
 use tokio::time::{sleep, timeout};
 
 use crate::derived_points::derive;
-use crate::scene::{Scene, until};
+use crate::scene::{Scene, patient, until};
 
 /// First byte of a question for a range of a file (`muniment-raft`, peer messages).
 const FILE_RANGE: u8 = 13;
@@ -154,7 +154,8 @@ async fn interrupt(scene: &mut Scene, meter: &Meter, ranges: u64, dir: &str) -> 
     scene.start(3).await;
     let dir = scene.dir(3).join(dir);
     until("it has fetched a part, and is refused more", || {
-        meter.refused.load(Ordering::SeqCst) > 0 && bytes_below(&dir) == meter.bytes()
+        let has_all = meter.answered().len() as u64 >= ranges && bytes_below(&dir) == meter.bytes();
+        has_all && meter.refused.load(Ordering::SeqCst) > 0
     })
     .await;
     let node = scene.cluster.node(3);
@@ -183,13 +184,14 @@ fn once(meter: &Meter, before: &Ranges) {
     assert!(after.len() > before.len(), "it did fetch the rest");
 }
 
-/// Three members, of which the third is stopped and needs files to come back.
+/// Three members, of which the third is stopped and needs files to come back. The first one leads throughout: only it keeps its point for the third.
 async fn left_behind() -> (Scene, Meter) {
     let (mut scene, meter) = begin(|options| {
         options.limits.log_segment_bytes = 256 * 1024;
         options.limits.log_keep_bytes = 0;
         // The log goes when there are two dumps to begin with.
         options.timings.world_dump = Duration::from_secs(1);
+        patient(&mut options.timings);
     })
     .await;
     scene.submit(3, 20).await;
@@ -199,9 +201,7 @@ async fn left_behind() -> (Scene, Meter) {
     for _ in 0..16 {
         scene.submit(1, 600).await;
     }
-    let node = scene.cluster.node(1);
-    node.derive_point().await.expect("the leader is asked");
-    until("a derived leaf", || node.status().derived_size.0 > 0).await;
+    scene.derive_leaf().await;
     for node in scene.cluster.running() {
         until("the log is purged", || node.status().purged_index > last_known).await;
     }
@@ -232,7 +232,7 @@ async fn a_member_that_hands_out_no_files_any_more_is_waited_for_once() {
     let (mut scene, meter) = left_behind().await;
     let size = scene.submit(2, 5).await;
     meter.allowed.store(u64::MAX, Ordering::SeqCst);
-    meter.frozen.store(scene.cluster.node(1).status().leader.expect("one leads").0, Ordering::SeqCst);
+    meter.frozen.store(1, Ordering::SeqCst);
     scene.start(3).await;
     until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
     assert_eq!(meter.asked_in_vain.load(Ordering::SeqCst), 1);
@@ -284,13 +284,10 @@ async fn a_member_says_how_many_of_the_fetched_leaves_it_has_checked() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_stopped_while_it_catches_up_by_files_goes_on_where_it_was() {
     let (mut scene, meter) = left_behind().await;
-    let node = scene.cluster.node(1);
     let size = scene.submit(2, 5).await;
     let before = interrupt(&mut scene, &meter, 9, "ledger.incoming").await;
     // Another point is made meanwhile: the one that is being fetched stays, and is still offered.
-    let derived = node.status().derived_size;
-    node.derive_point().await.expect("the leader is asked");
-    until("a newer derived leaf", || node.status().derived_size > derived).await;
+    scene.derive_leaf().await;
     scene.start(3).await;
     let node = scene.cluster.node(3);
     until("it has caught up", || node.status().size >= size).await;

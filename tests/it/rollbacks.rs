@@ -17,7 +17,7 @@ use muniment_store::disk::Disk;
 use muniment_store::raft_log::{self, Frame, Intent, LogReader, LogWriter};
 
 use crate::derived_points::findings;
-use crate::scene::{Scene, forget, until};
+use crate::scene::{Scene, forget, patient, until};
 
 /// Replaces what lies at `to` by a copy of `from`.
 pub(crate) fn copy(from: &Path, to: &Path) {
@@ -213,7 +213,7 @@ async fn a_vote_alone_that_was_rolled_back_is_refused_until_all_others_are_there
     .await;
     let (first, leader) = followed.expect("it has just followed one");
     let other = if leader == 1 { 2 } else { 1 };
-    scene.cluster.node(leader).transfer_leader(NodeId(other)).await.expect("it runs");
+    scene.make_leader(other).await;
     until("member 3 follows another leader", || {
         let status = scene.cluster.node(3).status();
         status.raft_term > first && status.leader == Some(NodeId(other))
@@ -238,13 +238,6 @@ async fn a_vote_alone_that_was_rolled_back_is_refused_until_all_others_are_there
     assert!(text.contains(&format!("its disk knows of no term after {first}")), "{text}");
     takes_no_part(&mut scene, 3, other).await;
     comes_back(&mut scene, 3, leader).await;
-}
-
-/// Times so long that a member which waits for its patience to end is told from one that does not.
-fn patient(timings: &mut Timings) -> Duration {
-    timings.election_min = Duration::from_secs(14);
-    timings.election_max = Duration::from_secs(15);
-    timings.election_max * 2
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -381,12 +374,7 @@ async fn what_was_committed_is_not_undone_by_a_member_that_forgot_it_unnoticed()
     copy(&scene.dir(3), &aside);
     scene.start(3).await;
     until("member 3 runs", || scene.state(3) == NodeState::Running).await;
-    let leader = scene.cluster.node(3).status().leader.expect("one leads").0;
-    if leader != 1 {
-        scene.cluster.node(leader).transfer_leader(NodeId(1)).await.expect("it runs");
-    }
-    until("member 1 leads", || (1..=3).all(|id| scene.cluster.node(id).status().leader == Some(NodeId(1))))
-        .await;
+    scene.make_leader(1).await;
     scene.stop(2).await;
     let outcome = scene.try_submit(1, 7, Wait::Committed).await.expect("two of three are a majority");
     scene.submit(1, 1).await;
@@ -472,12 +460,7 @@ async fn a_member_that_was_told_that_it_forgot_something_knows_it_after_another_
     copy(&scene.dir(3), &aside);
     scene.start(3).await;
     scene.cluster.node(3).wait_running().await.expect("an honest restart");
-    let leader = scene.cluster.node(1).status().leader.expect("one leads").0;
-    if leader != 1 {
-        scene.cluster.node(leader).transfer_leader(NodeId(1)).await.expect("it runs");
-    }
-    until("member 1 leads", || (1..=3).all(|id| scene.cluster.node(id).status().leader == Some(NodeId(1))))
-        .await;
+    scene.make_leader(1).await;
     scene.stop(2).await;
     let outcome = scene.try_submit(1, 7, Wait::Committed).await.expect("two of three are a majority");
     scene.stop(3).await;

@@ -8,7 +8,9 @@ use std::time::{Duration, Instant};
 use harness::cluster::{Cluster, ClusterOptions};
 use harness::ledger::submission;
 use muniment_core::{NodeId, Suite, TreeSize};
-use muniment_raft::{Environment as _, NodeState, SubmissionOutcome, SubmitError, SystemEnvironment, Wait};
+use muniment_raft::{
+    Environment, Handle, NodeState, SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
+};
 use muniment_store::FileDisk;
 use tempfile::TempDir;
 
@@ -52,12 +54,38 @@ impl Scene {
         self.cluster.start(NodeId(id), Arc::new(FileDisk), dir).await.expect("the node starts");
     }
 
+    /// Makes no sync point: the member starts again at its last one, and applies the rest only when a leader says that it is committed.
     pub(crate) async fn stop(&mut self, id: u64) {
         self.cluster.remove(NodeId(id)).expect("it runs").shutdown().await;
     }
 
     pub(crate) fn state(&self, id: u64) -> NodeState {
         self.cluster.node(id).status().state
+    }
+
+    /// Makes a member the leader of all that run.
+    pub(crate) async fn make_leader(&self, id: u64) {
+        make_leader(&self.cluster.running(), id).await;
+    }
+
+    /// Has values derived now, and waits until the first member that runs has their leaf. Answers the size that they are of.
+    pub(crate) async fn derive_leaf(&self) -> TreeSize {
+        let node = &self.cluster.running()[0];
+        let before = node.status().derived_size;
+        let deadline = Instant::now() + PATIENCE;
+        // Only the leader that was asked knows of the wish.
+        let mut asked_in = None;
+        loop {
+            let status = node.status();
+            if status.derived_size > before {
+                return status.derived_size;
+            }
+            assert!(Instant::now() < deadline, "no derived leaf within {PATIENCE:?}");
+            if asked_in != Some(status.raft_term) && node.derive_point().await.is_ok() {
+                asked_in = Some(status.raft_term);
+            }
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
     }
 
     /// Submits `count` records at a node, once.
@@ -83,6 +111,28 @@ impl Scene {
         self.cluster.node(id).wait_cosigned(outcome.size).await.expect("q bureaus sign");
         outcome.size
     }
+}
+
+/// Makes one of `nodes` the leader of all of them. To hand over is a hint, which comes to nothing while that member lacks an entry: so it is repeated.
+pub(crate) async fn make_leader<R: Environment>(nodes: &[Handle<R>], id: u64) {
+    let deadline = Instant::now() + PATIENCE;
+    while !nodes.iter().all(|node| node.status().leader == Some(NodeId(id))) {
+        assert!(Instant::now() < deadline, "member {id} does not lead within {PATIENCE:?}");
+        for node in nodes {
+            let status = node.status();
+            if status.leader == Some(status.node_id) && status.node_id != NodeId(id) {
+                node.transfer_leader(NodeId(id)).await.expect("it runs");
+            }
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
+
+/// Election time-outs that no busy machine reaches: member 1 goes on leading. Answers how long a member that starts would wait for a silent one.
+pub(crate) fn patient(timings: &mut Timings) -> Duration {
+    timings.election_min = Duration::from_secs(14);
+    timings.election_max = Duration::from_secs(15);
+    timings.election_max * 2
 }
 
 /// Removes a file of a member's directory, and its copy.

@@ -8,7 +8,7 @@ use std::process::Command;
 
 use harness::swarm::landed::FaultKind;
 use harness::swarm::planted::Bug;
-use harness::swarm::run::{Run, Scenario};
+use harness::swarm::run::{Harm, Run, Scenario};
 use harness::swarm::setup::Setup;
 use harness::swarm::violation::Violation;
 
@@ -141,6 +141,22 @@ fn members_that_catch_up_by_files_in_a_swarm_break_no_invariant() {
     assert_eq!(violations, 0);
     landings.insist_on_few_void();
     assert!(caught_up > 0 || !is_sweep, "no member caught up by files: the runs are void");
+}
+
+/// Those that come back may need files, and nobody is there to spare.
+#[test]
+fn a_bare_majority_goes_on_with_members_that_were_away() {
+    let (mut violations, mut caught_up) = (0, 0);
+    for seed in seeds() {
+        let swarm = Scenario::swarm(Setup::purging(voters(seed)));
+        let run = Scenario { harm: Harm::LeaveBareMajority, ..swarm }.run(seed);
+        tell(&run);
+        violations += run.violations.len();
+        caught_up += run.history.catch_up_count();
+    }
+    println!("caught up by files {caught_up} times, {violations} violations");
+    assert_eq!(violations, 0);
+    assert!(caught_up > 0 || !are_many(), "no member caught up by files: the runs are void");
 }
 
 #[test]

@@ -129,10 +129,7 @@ async fn notes_are_thinned_in_a_running_node_and_receipts_restart_and_catch_up_g
     for _ in 0..8 {
         scene.submit(1, 300).await;
     }
-    let node = scene.cluster.node(1);
-    node.derive_point().await.expect("the leader is asked");
-    until("a derived leaf", || node.status().derived_size.0 > 0).await;
-    let derived = node.status().derived_size;
+    let derived = scene.derive_leaf().await;
     for node in scene.cluster.running() {
         until("the log is purged", || node.status().purged_index > last_known).await;
     }

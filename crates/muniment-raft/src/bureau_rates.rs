@@ -109,8 +109,8 @@ impl Bucket {
     /// Fills up to now; how long until something may pass, if nothing may.
     fn fill(&mut self, per_second: u64, now: Duration) -> Option<Duration> {
         let micros = now.saturating_sub(self.filled_at).as_micros();
-        // Below a million times a million millions: no overflow.
-        let micros = i128::try_from(micros.min(1_000_000)).unwrap_or(1_000_000);
+        // Thousands of years, and a rate has 64 bits: no overflow.
+        let micros = i128::try_from(micros.min(1 << 60)).expect("it has 61 bits at most");
         let full = i128::from(per_second) * 1_000;
         self.level = (self.level + i128::from(per_second) * micros / 1_000).min(full);
         self.filled_at = now;
@@ -236,6 +236,19 @@ mod tests {
             now += Duration::from_millis(500);
         }
         assert_eq!(limiter.admit(A, 1, 10, start + wait), Ok(()), "as it was told");
+    }
+
+    /// Only one second of each pause was counted: who was told to wait four seconds waited ten.
+    #[test]
+    fn a_bureau_that_asks_nothing_while_it_waits_passes_when_it_was_told_to() {
+        let limits = RateLimits { records_per_second: 100, ..RateLimits::default() };
+        let mut limiter = RateLimiter::new(limits);
+        assert_eq!(limiter.pay(A, 500, 10, Duration::ZERO), Ok(()));
+        let wait = limiter.pay(A, 1, 10, Duration::ZERO).expect_err("it is empty").retry_after;
+        assert_eq!(limiter.pay(A, 1, 10, wait), Ok(()));
+        // No pause saves more than a second's worth.
+        assert_eq!(limiter.pay(A, 100, 10, Duration::MAX), Ok(()));
+        assert!(limiter.pay(A, 1, 10, Duration::MAX).is_err());
     }
 
     #[test]

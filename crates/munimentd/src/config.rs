@@ -325,6 +325,13 @@ mod tests {
     }
 
     #[test]
+    fn the_log_that_a_leader_keeps_for_an_absent_member_can_be_set() {
+        assert_eq!(read("disk.short_log_bytes", "7").expect("it holds").limits.short_log_bytes, 7);
+        let default = read("node", "1").expect("defaults hold").limits.short_log_bytes;
+        assert_eq!(default, Limits::default().short_log_bytes, "the library's own");
+    }
+
+    #[test]
     fn bounds_of_the_clients_port_are_read_and_none_of_them_may_close_it() {
         let config = read("client.connections_max", "7").expect("it holds");
         let accept =

@@ -7,6 +7,7 @@
 
 pub mod ambush;
 pub mod autopsy;
+pub mod bare_majority;
 pub mod bounded;
 pub mod bureaus;
 pub mod checker;

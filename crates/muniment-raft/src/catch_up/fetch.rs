@@ -6,7 +6,6 @@
 
 use std::convert::Infallible;
 use std::fmt;
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -16,7 +15,7 @@ use futures::StreamExt as _;
 use futures::future::Either;
 use futures::stream::FuturesOrdered;
 use muniment_core::founding::Founding;
-use muniment_core::{NodeId, TreeSize};
+use muniment_core::{LogIndex, NodeId, TreeSize};
 use muniment_ledger::Ledger;
 use muniment_store::fsck::LeafCheck;
 use muniment_store::install::{Incoming, IncomingFile, fetched_name};
@@ -80,8 +79,9 @@ pub(crate) async fn run<R: Environment>(
         tracing::info!(from = from.0, index = log_id.index, "the log no longer reaches back: fetching files");
         // Files of the same point are the same on all members: after a failure another one is asked first.
         let source = core.peers.iter().copied().cycle().skip_while(|peer| *peer != from).nth(failures);
-        let wanted = log_id.index..=log_id.index;
-        let state = match fetch_point(&core, &founding, (from, source.unwrap_or(from)), wanted).await {
+        // If the leader has a newer point by now, its next question is to install that one.
+        let from_entry = LogIndex(log_id.index);
+        let state = match fetch_point(&core, &founding, (from, source.unwrap_or(from)), from_entry).await {
             Ok((meta, point)) => {
                 tracing::info!(
                     size = point.files.manifest().size().0,
@@ -102,20 +102,20 @@ pub(crate) async fn run<R: Environment>(
     }
 }
 
-/// Fetches what the point that `from` offers has beyond this node's own files, from `source` first, and checks it. `wanted` are the
-/// entries that the point may be of.
+/// Fetches what the point that `from` offers has beyond this node's own files, from `source` first, and checks it. The point must be of
+/// `from_entry` or a later one.
 pub(crate) async fn fetch_point<R: Environment>(
     core: &Core<R>,
     founding: &Founding,
     (from, source): (NodeId, NodeId),
-    wanted: RangeInclusive<u64>,
+    from_entry: LogIndex,
 ) -> Result<(RaftSnapshotMeta, FetchedPoint), String> {
     let held = core.published.view().files.sync_point();
-    let question = point_question(held.size, *wanted.start());
+    let question = point_question(held.size, from_entry);
     let offer = ask_for_offer(core, from, &question).await?;
     let offer = offer.check(core.trust(), (held.size, held.root)).map_err(|error| error.to_string())?;
-    if !offer.meta.last_log_id.is_some_and(|log_id| wanted.contains(&log_id.index)) {
-        return Err("it offers another point than the one that is needed; trying again".to_owned());
+    if offer.meta.last_log_id.is_none_or(|log_id| log_id.index < from_entry.0) {
+        return Err("it offers an older point than the one that was asked for".to_owned());
     }
     let (manifest, expected) = (offer.manifest.clone(), (offer.manifest.size(), offer.manifest.root()));
     let begun = on_disk(core, move |data| Incoming::begin(data, manifest, expected)).await;
@@ -234,10 +234,10 @@ async fn suspect<R: Environment>(core: &Core<R>, name: &str) {
     drop(futures::future::join_all(calls).await);
 }
 
-fn point_question(held: TreeSize, from_entry: u64) -> Bytes {
+fn point_question(held: TreeSize, from_entry: LogIndex) -> Bytes {
     let mut question = Kind::Point.message();
     question.extend_from_slice(&held.0.to_be_bytes());
-    question.extend_from_slice(&from_entry.to_be_bytes());
+    question.extend_from_slice(&from_entry.0.to_be_bytes());
     question.into()
 }
 
@@ -256,7 +256,7 @@ async fn ask_for_offer<R: Environment>(
         }
         R::Runtime::sleep(ASK_AGAIN).await;
     }
-    Err("it offers no derived point. If that lasts, read its alarms, and bring up the other members: a new point takes a majority".to_owned())
+    Err("it offers no derived point. If that lasts, read its alarms, and bring up the other members: a new point takes as many signatures as a checkpoint".to_owned())
 }
 
 /// Who is asked for the bytes of files.

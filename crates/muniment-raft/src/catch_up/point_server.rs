@@ -85,7 +85,7 @@ impl<R: Environment> Core<R> {
         let checked = self.files.run(move |data| manifest.check_dump(&*data.disk(), &data.ledger_dir()));
         let Some(Err(error)) = checked.await else { return true };
         self.lifecycle.alarm(format!(
-            "a file of this member's own was damaged: {error}. Members that were away can't fetch it; another derived point is asked for, which takes a majority without them"
+            "a file of this member's own was damaged: {error}. Members that were away can't fetch it; another derived point is asked for, which takes as many signatures as a checkpoint, without theirs"
         ));
         self.points.note_damage(name.to_owned());
         false

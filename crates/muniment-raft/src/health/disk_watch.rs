@@ -17,6 +17,8 @@ const SLOW: Duration = Duration::from_secs(1);
 const STUCK: Duration = Duration::from_secs(10);
 /// How long flushes must have been quick before the node campaigns again.
 const RECOVERED: Duration = Duration::from_secs(30);
+/// When no write has got through for so long, it campaigns sooner: disks that share their storage are slow together, and a slow leader is better than none.
+const LEADERLESS: Duration = Duration::from_secs(3);
 
 /// Hands leadership to the member with the most room, if this one leads and has none: it would refuse what a majority can keep.
 /// That member has to carry the ledger, since a report outlives the member that made it, and to have the reserve twice, so that
@@ -40,7 +42,10 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let (mut seen, mut since, mut slow_at) = (0, core.clock.elapsed(), None);
     let mut was_crowded_out = false;
     while !core.lifecycle.is_over() {
+        let due = core.clock.elapsed() + LOOK;
         R::Runtime::sleep(LOOK).await;
+        // While the process was paused, its flush was, too.
+        since += core.clock.elapsed().saturating_sub(due);
         let crowded_out = core.crowded_out();
         if let (Some(why), false) = (&crowded_out, was_crowded_out) {
             core.lifecycle.alarm(format!("STORAGE_FULL: {why}"));
@@ -50,7 +55,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         let (flush, now) = (core.gauges.flush_under_way(), core.clock.elapsed());
         if flush != Some(seen) {
             (seen, since) = (flush.unwrap_or(0), now);
-            if slow_at.is_some_and(|slow| now.saturating_sub(slow) > RECOVERED) {
+            let unwritten = now.saturating_sub(Duration::from_millis(core.carriers.written_at_ms()));
+            if slow_at.is_some_and(|slow| now.saturating_sub(slow) > RECOVERED || unwritten > LEADERLESS) {
                 slow_at = None;
                 core.abstain(Abstention::SlowDisk, false);
             }

@@ -125,7 +125,7 @@ async fn take_point<R: Environment>(
 ) -> Result<(), RepairError> {
     let mut refusal = "there is no other member".to_owned();
     for from in &core.peers {
-        let fetched = fetch_point(core, founding, (*from, *from), from_entry.0..=u64::MAX).await;
+        let fetched = fetch_point(core, founding, (*from, *from), from_entry).await;
         let installed = match fetched {
             Ok((_, FetchedPoint { files, .. })) => {
                 let size = files.manifest().size();

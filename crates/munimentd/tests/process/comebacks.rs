@@ -96,7 +96,7 @@ impl Bulk {
 }
 
 /// Names of the files of a member's Raft log.
-fn segments(data: &Path) -> BTreeSet<String> {
+pub(crate) fn segments(data: &Path) -> BTreeSet<String> {
     let entries = fs::read_dir(data.join("raft")).expect("it has a log").flatten();
     entries
         .filter_map(|entry| entry.file_name().into_string().ok())
@@ -196,12 +196,14 @@ async fn a_member_that_comes_back_takes_no_altered_record_from_another_one() {
     let mut bulk = Bulk { serial: 1 << 40, leaves: BTreeSet::new() };
     let client = ledger.client(0);
     bulk.submit(&ledger, &client).await;
-    let leader = ledger.leader().await;
-    let (away, honest) = ((leader + 1) % 3, (leader + 2) % 3);
+    let first_leader = ledger.leader().await;
+    let away = (first_leader + 1) % 3;
     ledger.kill(away);
-    let (name, before) = largest(&ledger.data_dir(leader).join("ledger"));
+    let (name, before) = largest(&ledger.data_dir(first_leader).join("ledger"));
     bulk.outrun(&ledger, away).await;
-    assert_eq!(ledger.leader().await, leader, "it is asked for files first");
+    // Whoever leads now is asked for files first.
+    let leader = ledger.leader().await;
+    let honest = (0..3).find(|member| ![away, leader].contains(member)).expect("there are three");
 
     let [altered, sound] = [leader, honest].map(|member| ledger.data_dir(member).join("ledger").join(&name));
     let file = OpenOptions::new().read(true).write(true).open(&altered).expect("it opens");

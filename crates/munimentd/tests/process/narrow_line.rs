@@ -10,7 +10,7 @@ use muniment_core::{LeafIndex, v1};
 use muniment_proto::admin::v1::{CatchUp, NodeState};
 use muniment_proto::submission::Level;
 
-use crate::comebacks::largest;
+use crate::comebacks::{largest, segments};
 use crate::ledger::{Ledger, PATIENCE, leaf, say, until};
 use crate::proxy::{Way, Wire, addresses};
 
@@ -26,8 +26,6 @@ const CALLS: u64 = 32;
 const BATCH: u64 = 16;
 /// Bytes that it must fetch at least, nearly all of them of one file.
 const FETCHED_BYTES_MIN: u64 = 2_000_000;
-/// Members look once a second whether their log may go, and don't show when it went.
-const PURGED: Duration = Duration::from_secs(3);
 
 /// An access of about 4.4 kB: beside such records stubs, hashes and the state weigh little.
 fn large_access(ledger: &Ledger, client: &Client, serial: u64) -> v1::Record {
@@ -44,6 +42,7 @@ fn start(ledger: &mut Ledger, ways: &[Way], member: usize) {
 /// Stops a member, and writes as little as makes the others' logs leave it behind. Answers the last leaf.
 async fn leave_behind(ledger: &mut Ledger, ways: &[Way]) -> LeafIndex {
     ledger.stop(&[AWAY]).await;
+    let known = segments(&ledger.data_dir(AWAY));
     let mut last = leaf(&ledger.submit(&ledger.client(0), 2, Level::Cosigned).await);
     // A log goes only up to the world dump before the newest. To stop makes one, which saves writing another 2 MiB.
     ledger.stop(&OTHERS).await;
@@ -59,9 +58,8 @@ async fn leave_behind(ledger: &mut Ledger, ways: &[Way]) -> LeafIndex {
         last = taken.iter().map(|record| leaf(record.as_ref().expect("it is accepted"))).fold(last, Ord::max);
     }
     for member in OTHERS {
-        until(async || ledger.data_dir(member).join("ledger/DERIVED").exists().then_some(())).await;
+        until(async || segments(&ledger.data_dir(member)).is_disjoint(&known).then_some(())).await;
     }
-    tokio::time::sleep(PURGED).await;
     last
 }
 

@@ -13,10 +13,11 @@ use openraft_rt_sim::{SimJoinHandle, SimRuntime};
 use crate::random::Random;
 use crate::swarm::ambush::Ambush;
 use crate::swarm::autopsy;
+use crate::swarm::bare_majority::BareMajority;
 use crate::swarm::bounded::{Ended, bounded};
 use crate::swarm::checker;
 use crate::swarm::cluster::SimCluster;
-use crate::swarm::history::{Event, History, Submitted};
+use crate::swarm::history::{Event, History};
 use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
 use crate::swarm::nemesis::Nemesis;
@@ -44,6 +45,8 @@ pub enum Harm {
     CutAllAfterAcknowledging,
     /// [`Ambush::cut_voters_after_election`].
     CutVotersAfterElection,
+    /// [`BareMajority`].
+    LeaveBareMajority,
 }
 
 /// What a run is about.
@@ -198,6 +201,10 @@ fn harm(harm: Harm, cluster: &Arc<SimCluster>, random: &Random, end: Duration) -
         }
         Harm::CutAllAfterAcknowledging => vec![SimRuntime::spawn(ambush().cut_all_after_acknowledging())],
         Harm::CutVotersAfterElection => vec![SimRuntime::spawn(ambush().cut_voters_after_election())],
+        Harm::LeaveBareMajority => {
+            let sender = Sender { cluster: Arc::clone(cluster) };
+            vec![SimRuntime::spawn(BareMajority { sender, random: random.fork(61) }.run())]
+        }
     }
 }
 
@@ -226,17 +233,7 @@ async fn recover(sender: &Sender, mut random: Random) {
         cluster.note(Event::Converged);
     }
     let node = cluster.nodes()[0];
-    let ledger_id = cluster.bureaus.founding.ledger_id();
-    let at = cluster.machine(node).wall_clock();
-    let made = crate::ledger::submission(&ledger_id, 1, random.below(1 << 40), 1, at, Wait::Cosigned);
-    let records = made.records.iter().map(|record| (record.blind, record.bytes.to_vec())).collect();
-    let submitted = Submitted {
-        bureau: cluster.bureaus.bureau_of(node),
-        request_id: made.request_id,
-        records,
-        honest: true,
-    };
-    let id = cluster.history(|history| history.submission(submitted));
+    let id = sender.make_one(node, &mut random);
     // As every client does: a leader hears within a heartbeat that a disk has room again.
     for _ in 0..TRIES {
         if sender.send(id, node, Way::Local, Wait::Committed).await.is_some() {

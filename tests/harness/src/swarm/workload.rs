@@ -48,6 +48,18 @@ pub struct Sender {
 }
 
 impl Sender {
+    /// Makes a submission of one record in the name of a node's bureau, dated by that node's clock.
+    pub fn make_one(&self, node: NodeId, random: &mut Random) -> SubmissionId {
+        let cluster = &self.cluster;
+        let (ledger_id, at) = (cluster.bureaus.founding.ledger_id(), cluster.machine(node).wall_clock());
+        let bureau = cluster.bureaus.bureau_of(node);
+        let made =
+            crate::ledger::submission(&ledger_id, bureau.0, random.below(1 << 40), 1, at, Wait::Cosigned);
+        let records = made.records.iter().map(|record| (record.blind, record.bytes.to_vec())).collect();
+        let submitted = Submitted { bureau, request_id: made.request_id, records, honest: true };
+        cluster.history(|history| history.submission(submitted))
+    }
+
     /// Sends a submission to a node once. True if it was acknowledged, and cosigned if that was asked for.
     pub async fn send(
         &self,
