@@ -578,9 +578,12 @@ async fn a_leader_whose_disk_does_not_flush_hands_over_and_ends_if_it_never_does
     three.led_by_1().await;
     three.submit(1).await;
     three.disks[&1].is_stuck.store(true, Ordering::SeqCst);
-    // Something to flush; what becomes of it is not known to who asked.
-    let (asked, _) = tokio::join!(three.try_submit(1), three.led_by_another());
-    drop(asked);
+    // The others commit these without it, which shows that their disks are quicker.
+    while three.leader().is_none_or(|leader| leader == NodeId(1)) {
+        assert_eq!(three.nodes[&1].status().state, NodeState::Running, "it hands over before it ends");
+        drop(three.try_submit(2).await);
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
     three.submit(2).await;
     until("member 1 gives up", || matches!(three.nodes[&1].status().state, NodeState::Failed(_))).await;
     three.disks[&1].is_stuck.store(false, Ordering::SeqCst);

@@ -22,6 +22,8 @@ struct Counters {
     since_point_bytes: AtomicU64,
     /// Flushes of the Raft log begun and ended, together: odd while one is under way.
     flushes: AtomicU64,
+    /// What it took to store the last vote, in milliseconds.
+    vote_took_ms: AtomicU64,
     /// Somebody asked for a derived point that is not marked yet.
     point_wanted: AtomicBool,
 }
@@ -85,6 +87,14 @@ impl Gauges {
     /// The number of the flush that is under way.
     pub(crate) fn flush_under_way(&self) -> Option<u64> {
         Some(self.0.flushes.load(Ordering::Relaxed)).filter(|turns| turns % 2 == 1)
+    }
+
+    pub(crate) fn vote_took(&self) -> Duration {
+        Duration::from_millis(self.0.vote_took_ms.load(Ordering::Relaxed))
+    }
+
+    pub(crate) fn set_vote_took(&self, took: Duration) {
+        self.0.vote_took_ms.store(u64::try_from(took.as_millis()).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 
     pub(crate) fn want_point(&self) {

@@ -101,7 +101,7 @@ impl Node {
     /// As [`Node::start`].
     pub fn storage<R: Environment>(options: Options<R>) -> Result<Storages<R::Runtime>, StartError> {
         let (parts, state_machine, ..) = prepare(options, SnapshotPoints::Every)?;
-        Ok((LogStorage::new(parts.queue, parts.reads), state_machine))
+        Ok((LogStorage::new(parts.queue, parts.reads, parts.gauges), state_machine))
     }
 }
 
@@ -351,7 +351,7 @@ impl<R: Environment> Parts<R> {
             self.lags.clone(),
             self.promises.clone(),
         );
-        let log = LogStorage::new(self.queue.clone(), self.reads.clone());
+        let log = LogStorage::new(self.queue.clone(), self.reads.clone(), self.gauges.clone());
         let node_id = self.options.node_id.0;
         let raft = RaftOf::<R>::new(node_id, Arc::new(config), network, log, state_machine).await;
         raft.map_err(|error| refused(&error))

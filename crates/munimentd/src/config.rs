@@ -28,6 +28,8 @@ pub(crate) use layers::{Layers, default_file};
 const PATIENCE_MIN_MS: u64 = 500;
 /// Least bytes that a member keeps free: it still votes, and writes down what it stopped at, when other programs took the rest.
 const RESERVE_BYTES_MIN: u64 = 16 * 1024 * 1024;
+/// With a longer one, a leader that is gone would not be missed before its followers report a lost majority.
+const ELECTION_TIMEOUT_MAX: Duration = Duration::from_secs(4);
 
 /// The node's configuration, checked.
 #[derive(Clone, Debug)]
@@ -174,7 +176,20 @@ fn collide(one: SocketAddr, other: SocketAddr) -> bool {
 fn timings(layers: &Layers, wide: bool) -> anyhow::Result<Timings> {
     let base = if wide { Timings::wan() } else { Timings::lan() };
     let millis = |key| at_least_one(layers, key).map(Duration::from_millis);
+    let election_min = match layers.parse("election_timeout_ms")? {
+        0 => base.election_min,
+        given => Duration::from_millis(given),
+    };
+    anyhow::ensure!(
+        (base.election_min..=ELECTION_TIMEOUT_MAX).contains(&election_min),
+        "election_timeout_ms = {}: on this network it is at least {} and at most {}, or 0 for the least",
+        election_min.as_millis(),
+        base.election_min.as_millis(),
+        ELECTION_TIMEOUT_MAX.as_millis()
+    );
     Ok(Timings {
+        election_min,
+        election_max: election_min * 5 / 4,
         submit: patience(layers, "submit_timeout_ms")?,
         seal_interval: millis("seal_interval_ms")?,
         seal_interval_min: millis("seal_interval_min_ms")?,
@@ -322,6 +337,19 @@ mod tests {
         assert!(told.contains("nodes 2 and 3 have one address, a:1"), "{told}");
         let told = read("peer.listen", "0.0.0.0:0").expect_err("nobody finds it").to_string();
         assert!(told.contains("port 0 is another one at each start"), "{told}");
+    }
+
+    #[test]
+    fn the_election_time_out_is_that_of_the_network_or_a_longer_one() {
+        let election = |timings: Timings| (timings.election_min, timings.election_max);
+        let of = |key, value| election(read(key, value).expect("it holds").timings);
+        assert_eq!(of("network", "lan"), election(Timings::lan()));
+        assert_eq!(of("network", "wan"), election(Timings::wan()));
+        assert_eq!(of("election_timeout_ms", "4000"), (Duration::from_secs(4), Duration::from_secs(5)));
+        for value in ["399", "4001"] {
+            let told = read("election_timeout_ms", value).expect_err("out of bounds").to_string();
+            assert!(told.contains("at least 400 and at most 4000"), "{told}");
+        }
     }
 
     #[test]

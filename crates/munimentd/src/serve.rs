@@ -21,6 +21,8 @@ use signals::{Signal, Signals};
 
 /// How long the node says that it is not ready before anything of it ends: load balancers and clients turn away.
 const TURN_AWAY: Duration = Duration::from_secs(3);
+/// How long a stop may take: a thread may wait for a disk that never answers. The next start finds the files as after a crash.
+const STOP_MAX: Duration = Duration::from_secs(24);
 /// Between two looks at whether the node still runs.
 const LOOK: Duration = Duration::from_millis(200);
 
@@ -89,12 +91,14 @@ async fn serve(config: &Config, start_check: StartCheck) -> anyhow::Result<()> {
         }
         running.stop().await;
     };
-    tokio::select! {
-        () = stop => {}
-        () = signals.stop() => bail!("told to stop a second time: ended at once"),
-    }
-    match failure {
-        None => Ok(()),
-        Some(reason) => bail!("the node failed: {reason}"),
+    let cut_short = tokio::select! {
+        () = stop => None,
+        () = signals.stop() => Some("told to stop a second time: ended at once".to_owned()),
+        () = tokio::time::sleep(STOP_MAX) => Some(format!("not stopped within {STOP_MAX:?}: ended at once; look at the disk")),
+    };
+    match (failure, cut_short) {
+        (Some(reason), _) => bail!("the node failed: {reason}"),
+        (None, Some(why)) => bail!(why),
+        (None, None) => Ok(()),
     }
 }

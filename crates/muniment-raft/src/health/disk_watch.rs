@@ -6,12 +6,13 @@ use std::time::Duration;
 use openraft::AsyncRuntime;
 
 use crate::environment::Environment;
+use crate::log::type_config::RaftLogId;
 use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
 
 /// Between two looks.
 const LOOK: Duration = Duration::from_millis(200);
-/// After a flush that takes longer the node does not lead.
+/// After a flush that takes longer the node does not campaign, and a leader whose disk is so much slower than a majority of the others hands over.
 const SLOW: Duration = Duration::from_secs(1);
 /// A flush that takes longer will not end: the node does.
 const STUCK: Duration = Duration::from_secs(10);
@@ -37,32 +38,70 @@ async fn make_way_for_room<R: Environment>(core: &Core<R>) {
     }
 }
 
+/// Why elections fail, if none has succeeded for a while and this disk is to blame. A candidate stores its vote, then a voter stores it, all within one
+/// election time-out.
+fn too_slow_to_elect<R: Environment>(core: &Core<R>) -> Option<String> {
+    let (took, time_out) = (core.gauges.vote_took(), core.timings.election_min);
+    (is_leaderless(core) && 2 * took > time_out).then(|| {
+        let (took, time_out) = (took.as_millis(), time_out.as_millis());
+        format!(
+            "storing a vote took {took} ms, too long for elections that time out after {time_out} ms: look at the disk, or start all members with election_timeout_ms at three times what a vote takes"
+        )
+    })
+}
+
+fn is_leaderless<R: Environment>(core: &Core<R>) -> bool {
+    core.clock.elapsed().saturating_sub(Duration::from_millis(core.carriers.written_at_ms())) > LEADERLESS
+}
+
+/// A flush that is under way. Times are those of the node's life.
+struct Flush {
+    number: u64,
+    /// The first look that saw it.
+    seen_at: Duration,
+    /// The log's last entry then.
+    last: Option<RaftLogId>,
+    /// The first look that saw a later entry committed: the others have begun and ended a flush during this one.
+    overtaken_at: Option<Duration>,
+}
+
 /// Looks until the node is over.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    let (mut seen, mut since, mut slow_at) = (0, core.clock.elapsed(), None);
-    let mut was_crowded_out = false;
+    let (mut watched, mut slow_at) = (None::<Flush>, None);
+    let (mut was_crowded_out, mut was_too_slow) = (false, false);
+    let alarm_if_new = |why: Option<String>, was: &mut bool| {
+        let is_new = !std::mem::replace(was, why.is_some());
+        if let Some(why) = why.filter(|_| is_new) {
+            core.lifecycle.alarm(why);
+        }
+    };
     while !core.lifecycle.is_over() {
         let due = core.clock.elapsed() + LOOK;
         R::Runtime::sleep(LOOK).await;
-        // While the process was paused, its flush was, too.
-        since += core.clock.elapsed().saturating_sub(due);
-        let crowded_out = core.crowded_out();
-        if let (Some(why), false) = (&crowded_out, was_crowded_out) {
-            core.lifecycle.alarm(format!("STORAGE_FULL: {why}"));
+        if let Some(flush) = &mut watched {
+            // While the process was paused, its flush was, too.
+            flush.seen_at += core.clock.elapsed().saturating_sub(due);
         }
-        was_crowded_out = crowded_out.is_some();
+        alarm_if_new(core.crowded_out().map(|why| format!("STORAGE_FULL: {why}")), &mut was_crowded_out);
+        alarm_if_new(too_slow_to_elect(&core), &mut was_too_slow);
         make_way_for_room(&core).await;
-        let (flush, now) = (core.gauges.flush_under_way(), core.clock.elapsed());
-        if flush != Some(seen) {
-            (seen, since) = (flush.unwrap_or(0), now);
-            let unwritten = now.saturating_sub(Duration::from_millis(core.carriers.written_at_ms()));
-            if slow_at.is_some_and(|slow| now.saturating_sub(slow) > RECOVERED || unwritten > LEADERLESS) {
+        let (number, now) = (core.gauges.flush_under_way(), core.clock.elapsed());
+        if watched.as_ref().is_none_or(|flush| Some(flush.number) != number) {
+            watched = number.map(|number| Flush {
+                number,
+                seen_at: now,
+                last: core.tail.last(),
+                overtaken_at: None,
+            });
+            if slow_at.is_some_and(|slow| now.saturating_sub(slow) > RECOVERED || is_leaderless(&core)) {
                 slow_at = None;
                 core.abstain(Abstention::SlowDisk, false);
             }
-            continue;
         }
-        let took = now.saturating_sub(since);
+        let Some(flush) = &mut watched else { continue };
+        flush.overtaken_at =
+            flush.overtaken_at.or_else(|| (core.tail.committed() > flush.last).then_some(now));
+        let took = now.saturating_sub(flush.seen_at);
         if took > STUCK {
             let seconds = STUCK.as_secs();
             core.lifecycle
@@ -71,11 +110,16 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         }
         if took > SLOW {
             if slow_at.replace(now).is_none() {
-                core.lifecycle
-                    .alarm("a flush of the Raft log takes over 1 s: this node does not lead".to_owned());
+                core.lifecycle.alarm(
+                    "a flush of the Raft log takes over 1 s: this node lets members with quicker disks lead"
+                        .to_owned(),
+                );
             }
             core.abstain(Abstention::SlowDisk, true);
-            core.hand_over().await;
+            // Where the others are as slow nothing is gained, and they may be too slow to elect anybody.
+            if flush.overtaken_at.is_some_and(|overtaken| now.saturating_sub(overtaken) > SLOW) {
+                core.hand_over().await;
+            }
         }
     }
 }

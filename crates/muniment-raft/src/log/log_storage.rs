@@ -9,8 +9,9 @@ use futures::Stream;
 use muniment_core::{LogIndex, RaftTerm};
 use openraft::base::BoxStream;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
-use openraft::{AsyncRuntime, OptionalSend};
+use openraft::{AsyncRuntime, Instant as _, OptionalSend};
 
+use crate::gauges::Gauges;
 use crate::log::codec;
 use crate::log::log_queue::{LogQueue, QueuedEntry, Write};
 use crate::log::log_reads::LogReads;
@@ -23,12 +24,13 @@ const READ_BYTES_MAX: usize = 1024 * 1024;
 pub struct LogStorage<Rt> {
     queue: LogQueue,
     reads: LogReads,
+    gauges: Gauges,
     runtime: PhantomData<fn() -> Rt>,
 }
 
 impl<Rt> LogStorage<Rt> {
-    pub(crate) const fn new(queue: LogQueue, reads: LogReads) -> Self {
-        Self { queue, reads, runtime: PhantomData }
+    pub(crate) const fn new(queue: LogQueue, reads: LogReads, gauges: Gauges) -> Self {
+        Self { queue, reads, gauges, runtime: PhantomData }
     }
 }
 
@@ -85,7 +87,9 @@ impl<Rt: AsyncRuntime> RaftLogStorage<TypeConfig<Rt>> for LogStorage<Rt> {
 
     /// On return the vote survives a crash: a node that forgets its vote elects two leaders (Raft 5.2).
     async fn save_vote(&mut self, vote: &RaftVote) -> Result<(), io::Error> {
+        let began = Rt::Instant::now();
         self.queue.write(Write::Vote(*vote)).await.map_err(io::Error::other)?;
+        self.gauges.set_vote_took(began.elapsed());
         self.reads.tail.set_vote(*vote);
         Ok(())
     }

@@ -45,6 +45,12 @@ pub(crate) const KEYS: &[Key] = &[
         "lan: heartbeat 100 ms, election 400-500 ms. wan: 150 and 600-750 ms, for members up to 100 ms apart.",
     ),
     key(
+        "election_timeout_ms",
+        Form::Number,
+        Some("0"),
+        "A longer time-out for slow disks, up to 4000: over 10 times what a flush takes. 0: as network says.",
+    ),
+    key(
         "crls",
         Form::Paths,
         Some(""),

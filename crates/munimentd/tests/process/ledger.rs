@@ -103,10 +103,21 @@ impl Ledger {
 
     /// Starts a member with settings (`key=value`) that go before its configuration file's.
     pub(crate) fn start_with(&mut self, member: usize, settings: &[&str]) {
+        self.start_with_variables(member, settings, &[]);
+    }
+
+    /// The same with variables of its environment.
+    pub(crate) fn start_with_variables(
+        &mut self,
+        member: usize,
+        settings: &[&str],
+        variables: &[(&str, PathBuf)],
+    ) {
         let dir = self.bureau_dir(member);
         let log = OpenOptions::new().create(true).append(true).open(dir.join("munimentd.log"));
         let mut command = program();
         command.args(["serve", "--config"]).arg(dir.join("munimentd.toml")).stderr(log.expect("a log"));
+        command.envs(variables.iter().cloned());
         for setting in settings {
             command.args(["--set", setting]);
         }
@@ -140,8 +151,8 @@ impl Ledger {
         }
     }
 
-    /// Waits for the end of a member that was told to.
-    async fn ended(&mut self, member: usize) -> ExitStatus {
+    /// Waits for the end of a member that was told to, or has failed.
+    pub(crate) async fn ended(&mut self, member: usize) -> ExitStatus {
         let mut child = self.members[member].take().expect("it runs");
         let ended = until(async || child.try_wait().expect("it is ours")).await;
         drop(child);

@@ -52,6 +52,8 @@ mod rollback;
 #[cfg(test)]
 mod serve;
 #[cfg(test)]
+mod slow_disks;
+#[cfg(test)]
 mod slow_readers;
 #[cfg(test)]
 mod volume;

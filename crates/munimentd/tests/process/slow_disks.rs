@@ -1,0 +1,96 @@
+//! Members whose flushes take long, or never end. A library that is preloaded into each process delays them.
+
+use std::fs::{self, File};
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::Duration;
+
+use muniment_proto::submission::Level;
+
+use crate::ledger::{Ledger, until};
+
+/// Longer than a vote takes in these tests, and than a busy machine keeps a leader from its heartbeats.
+const PATIENT: &str = "election_timeout_ms=4000";
+
+/// A ledger whose flushes can be delayed.
+async fn begin(settings: &[&str]) -> Ledger {
+    let mut ledger = Ledger::begin().await;
+    ledger.stop(&[0, 1, 2]).await;
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/process/slow_flush.c");
+    let built = Command::new("cc").args(["-shared", "-fPIC", source, "-o"]).arg(library(&ledger)).status();
+    assert!(built.expect("cc runs").success());
+    (0..3).for_each(|member| start(&mut ledger, member, settings));
+    for member in 0..3 {
+        ledger.submit(&ledger.client(member), 10 + member as u64, Level::Cosigned).await;
+    }
+    ledger
+}
+
+fn library(ledger: &Ledger) -> PathBuf {
+    ledger.dir.path().join("slow_flush.so")
+}
+
+fn delay_file(ledger: &Ledger, member: usize) -> PathBuf {
+    ledger.bureau_dir(member).join("flush-delay")
+}
+
+fn start(ledger: &mut Ledger, member: usize, settings: &[&str]) {
+    let variables = [("LD_PRELOAD", library(ledger)), ("FLUSH_DELAY", delay_file(ledger, member))];
+    ledger.start_with_variables(member, settings, &variables);
+}
+
+/// From now on each flush of these members takes so many more milliseconds.
+fn delay(ledger: &Ledger, members: &[usize], milliseconds: u64) {
+    for member in members {
+        let file = File::options().append(true).create(true).open(delay_file(ledger, *member));
+        file.and_then(|file| file.set_len(milliseconds)).expect("it is written");
+    }
+}
+
+/// A vote takes five flushes, and one that comes after the time-out does not count. Terms grew without end, and nothing pointed at the disks.
+#[tokio::test(flavor = "multi_thread")]
+async fn members_whose_disks_are_too_slow_for_an_election_say_so_and_elect_with_a_longer_time_out() {
+    let mut ledger = begin(&[]).await;
+    let leader = ledger.leader().await;
+    let others = [(leader + 1) % 3, (leader + 2) % 3];
+    delay(&ledger, &others, 120);
+    ledger.kill(leader);
+    for member in others {
+        let alarms = ledger.alarmed(member, "storing a vote took").await.alarms;
+        assert!(alarms.concat().contains("election_timeout_ms"), "{alarms:?}");
+    }
+    for member in others {
+        ledger.kill(member);
+        start(&mut ledger, member, &[PATIENT]);
+    }
+    ledger.submit(&ledger.client(others[0]), 20, Level::Cosigned).await;
+}
+
+/// It stepped back for members that were no quicker, and whose disks were too slow to elect anybody.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_whose_disk_is_as_slow_as_the_others_stays() {
+    let ledger = begin(&[PATIENT]).await;
+    let leader = ledger.leader().await;
+    let term = ledger.status_now(leader).await.raft_term;
+    delay(&ledger, &[0, 1, 2], 2_000);
+    ledger.submit(&ledger.client(leader), 20, Level::Committed).await;
+    ledger.alarmed(leader, "a flush of the Raft log takes over 1 s").await;
+    delay(&ledger, &[0, 1, 2], 0);
+    ledger.submit(&ledger.client(leader), 21, Level::Cosigned).await;
+    assert_eq!(ledger.status_now(leader).await.raft_term, term);
+}
+
+/// It failed, and then waited for the flush before it ended: nothing started it again.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_whose_flush_never_ends_ends_and_says_why() {
+    let mut ledger = begin(&[]).await;
+    delay(&ledger, &[2], 3_600_000);
+    ledger.submit(&ledger.client(0), 20, Level::Cosigned).await;
+    let path = ledger.bureau_dir(2).join("munimentd.log");
+    let log = || fs::read_to_string(&path).expect("it has a log");
+    let failure = "a flush of the Raft log has not ended";
+    until(async || log().contains(failure).then_some(())).await;
+    let ended = tokio::time::timeout(Duration::from_secs(30), ledger.ended(2)).await;
+    assert!(!ended.expect("a stop takes 25 s at most").success());
+    assert!(log().lines().last().is_some_and(|last| last.contains(failure)), "{}", log());
+}
