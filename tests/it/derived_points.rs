@@ -461,7 +461,7 @@ impl Transport for Holding {
     }
 }
 
-/// On a busy ledger that is ordinary. It raised an alarm, and the leader was no longer the first to be asked for files.
+/// A busy ledger may make a point between the leader's order and the member's question. That is no fault, and raises no alarm.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_takes_a_point_that_is_newer_than_the_one_that_it_was_told_to_install() {
     let is_open = watch::Sender::new(false);

@@ -73,7 +73,7 @@ impl Scene {
         let node = &self.cluster.running()[0];
         let before = node.status().derived_size;
         let deadline = Instant::now() + PATIENCE;
-        // Only the leader that was asked knows of the wish.
+        // A new leader does not know what the last one was asked, so it is asked again.
         let mut asked_in = None;
         loop {
             let status = node.status();

@@ -66,7 +66,7 @@ async fn members_whose_disks_are_too_slow_for_an_election_say_so_and_elect_with_
     ledger.submit(&ledger.client(others[0]), 20, Level::Cosigned).await;
 }
 
-/// It stepped back for members that were no quicker, and whose disks were too slow to elect anybody.
+/// To step back would gain nothing, and the disks may be too slow to elect anybody.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_disk_is_as_slow_as_the_others_stays() {
     let ledger = begin(&[PATIENT]).await;
@@ -80,7 +80,7 @@ async fn a_leader_whose_disk_is_as_slow_as_the_others_stays() {
     assert_eq!(ledger.status_now(leader).await.raft_term, term);
 }
 
-/// It failed, and then waited for the flush before it ended: nothing started it again.
+/// A failed member must not wait for that flush: only a process that has ended is started again.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_whose_flush_never_ends_ends_and_says_why() {
     let mut ledger = begin(&[]).await;
