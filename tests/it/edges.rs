@@ -1,4 +1,4 @@
-//! The edges between our crates are those of `docs/ARCHITECTURE.md`.
+//! The edges between our crates are those of `docs/internals/architecture.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -12,7 +12,8 @@ fn root() -> &'static Path {
 
 /// The table between the two marks of the document.
 fn documented() -> Edges {
-    let text = std::fs::read_to_string(root().join("docs/ARCHITECTURE.md")).expect("the document is there");
+    let text = std::fs::read_to_string(root().join("docs/internals/architecture.md"))
+        .expect("the document is there");
     let (_, after) = text.split_once("<!-- edges: begin -->").expect("the begin mark is there");
     let (table, _) = after.split_once("<!-- edges: end -->").expect("the end mark is there");
     let rows = table.lines().filter(|line| line.starts_with('|')).skip(2);
@@ -46,5 +47,5 @@ fn actual() -> Edges {
 
 #[test]
 fn the_edges_between_crates_are_those_of_the_architecture() {
-    assert_eq!(actual(), documented(), "left: Cargo, right: docs/ARCHITECTURE.md");
+    assert_eq!(actual(), documented(), "left: Cargo, right: docs/internals/architecture.md");
 }
