@@ -49,7 +49,7 @@ make_disk() {
   cp --recursive "$root/deploy/systemd" "$disk/srv/deploy"
   mkdir "$disk/srv/founding" "$disk$home"
   {
-    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/found.md"
+    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/bootstrap.md"
     echo 'BUREAUS=hefei PEER_ADDRESS=127.0.0.1:7444 CLIENT_ADDRESS=127.0.0.1:7443 DEPLOY=/srv/deploy'
   } >"$disk$home/member.env"
 }
@@ -165,28 +165,28 @@ reload() {
 restart() {
   local before
   before=$(of_service MainPID)
-  typed run.md restart-server && goes_on && [ "$(of_service MainPID)" != "$before" ]
+  typed upgrade.md restart-server && goes_on && [ "$(of_service MainPID)" != "$before" ]
 }
 rotate() {
-  typed run.md rotate-server && eventually 20 server bash -euc '
+  typed certificates.md rotate-server && eventually 20 server bash -euc '
     [ "$(openssl s_client -connect 127.0.0.1:7444 </dev/null 2>/dev/null | openssl x509 -noout -serial)" = \
       "$(openssl x509 -in /etc/muniment/node.pem -noout -serial)" ]'
 }
 renew() {
   local before
   before=$(cat "$disk$home/service.pem")
-  typed run.md renew && [ "$(cat "$disk$home/service.pem")" != "$before" ] && goes_on &&
+  typed certificates.md renew && [ "$(cat "$disk$home/service.pem")" != "$before" ] && goes_on &&
     server muniment --context hefei-admin cluster status
 }
 no_second_ca() {
-  mv "$disk$home/ca.key" "$work/ca.key" && ! typed found.md founder && [ ! -e "$disk$home/ca.key" ] &&
+  mv "$disk$home/ca.key" "$work/ca.key" && ! typed bootstrap.md founder && [ ! -e "$disk$home/ca.key" ] &&
     mv "$work/ca.key" "$disk$home/ca.key" && goes_on
 }
 # A service's certificate is revoked, and it is let in no more; others are.
 revoke() {
   cp "$disk$home"/service.pem "$disk$home"/stolen.pem
   echo 'REVOKED=stolen.pem' >>"$disk$home/member.env"
-  typed run.md revoke && server bash -euc 'cd; install --owner muniment --mode 600 hefei.crl /etc/muniment/
+  typed certificates.md revoke && server bash -euc 'cd; install --owner muniment --mode 600 hefei.crl /etc/muniment/
     sed --in-place "1i crls = { 1 = \"/etc/muniment/hefei.crl\" }" /etc/muniment/munimentd.toml' &&
     server runuser --user muniment -- munimentd config check --config /etc/muniment/munimentd.toml &&
     server systemctl restart muniment && ready && server muniment --context hefei-admin cluster status &&
@@ -207,13 +207,13 @@ mount -t cgroup2 cgroup2 "$cgroups"
 export disk work
 export -f process_1
 check "a server starts" start_server
-check "a founder makes certificates and keys" typed found.md founder
-check "  and puts the founding file together" typed found.md once
-check "  and takes it" typed found.md take
-check "the service is installed and started" typed found.md systemd
+check "a founder makes certificates and keys" typed bootstrap.md founder
+check "  and puts the founding file together" typed bootstrap.md once
+check "  and takes it" typed bootstrap.md take
+check "the service is installed and started" typed bootstrap.md systemd
 check "the member is ready" ready
 check "  and as confined as its unit says" confined
-check "the first record is written, and its receipt verifies" typed found.md check
+check "the first record is written, and its receipt verifies" typed bootstrap.md check
 check "the process is killed: systemd starts it again, on the same files" kill_process
 check "the server loses its power: the member starts with it" eval 'cut_power && start_server && goes_on'
 check "every runbook's first command works" runbooks

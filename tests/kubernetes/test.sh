@@ -86,7 +86,7 @@ member_files() {
     number=$((number + 1))
     mkdir "$work/$code"
     {
-      awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/found.md"
+      awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/bootstrap.md"
       echo "EXCHANGE=$work/exchange CODE=$code TRUST_DOMAIN=$code.example NUMBER=$number"
       echo "PEER_ADDRESS=muniment-peer.$code.svc.cluster.local:7444 CLIENT_ADDRESS=muniment.$code.svc.cluster.local:7443"
       echo "NAMESPACE=$code OVERLAY=$root/deploy/kustomize/overlays/three-bureaus"
@@ -106,7 +106,7 @@ submit() { # BUREAU RECEIPT: as services do, again while the bureau's member is 
 }
 verified() { unshare --net "$programs/muniment" verify "$@" --trust "$work/exchange/trust.json"; }
 goes_on() { # every member is ready, and each bureau writes and gets its receipt
-  typed found.md ready "${bureaus[@]}"
+  typed bootstrap.md ready "${bureaus[@]}"
   local code
   for code in "${bureaus[@]}"; do
     submit "$code" "$work/$code/receipt.txt"
@@ -150,7 +150,7 @@ without_policy() {
   return $status
 }
 let_in() {
-  SERVICES=exchange typed found.md let-in hefei
+  SERVICES=exchange typed bootstrap.md let-in hefei
   local leaf
   leaf=$(ask_to_submit allowed | python3 -c 'import json, sys; print(json.load(sys.stdin)["leaf"])')
   # A pod's log has its remarks on stderr, too.
@@ -160,7 +160,7 @@ let_in() {
 
 forwarded() {
   set -m # The forwarding gets a process group of its own, to be ended with all that it started.
-  typed found.md forward bozhou &
+  typed bootstrap.md forward bozhou &
   local forwarding=$! status=0
   set +m
   # Where kubectl runs, and not on the node.
@@ -174,7 +174,7 @@ forwarded() {
 }
 others() {
   OTHER_ADDRESS=muniment.wuhu.svc.cluster.local:7443 OTHER_DOMAIN=wuhu.example OTHER_CA=$work/wuhu/ca.pem \
-    typed found.md others bozhou
+    typed bootstrap.md others bozhou
 }
 
 second_replica() {
@@ -269,7 +269,7 @@ roll() {
     printf 'resources: [%s]\nimages: [{name: muniment, newName: localhost/muniment, newTag: next}]\n' \
       "$(realpath --relative-to "$work/$code/next" "$root/deploy/kustomize/overlays/three-bureaus/$code")" >"$work/$code/next/kustomization.yaml"
     echo "OVERLAY=$work/$code/next" >>"$work/$code/member.env"
-    typed run.md upgrade "$code"
+    typed upgrade.md upgrade "$code"
     [ "$(kubectl --namespace "$code" get pod muniment-0 --output 'jsonpath={.spec.containers[0].image}')" = localhost/muniment:next ]
   done
   end_load
@@ -300,7 +300,7 @@ expiry() {
 rotate() {
   local before count
   before=$(expiry bozhou) count=$(restarts bozhou)
-  typed run.md rotate bozhou
+  typed certificates.md rotate bozhou
   # The kubelet swaps the Secret's link within its period of a minute.
   eventually 150 eval "[ \"\$(expiry bozhou)\" -gt $before ]"
   [ "$(restarts bozhou)" = "$count" ]
@@ -310,7 +310,7 @@ rotate() {
 revoke() {
   local overlay=$work/bozhou/revoking
   echo REVOKED=service.pem >>"$work/bozhou/member.env"
-  typed run.md revoke bozhou
+  typed certificates.md revoke bozhou
   kubectl --namespace bozhou create configmap muniment-crls --from-file "$work/bozhou/bozhou.crl"
   mkdir "$overlay"
   cat >"$overlay/kustomization.yaml" <<END
@@ -320,7 +320,7 @@ configMapGenerator:
 END
   echo "OVERLAY=$overlay" >>"$work/bozhou/member.env"
   muniment --context bozhou record get 0
-  typed run.md upgrade bozhou
+  typed upgrade.md upgrade bozhou
   eventually 30 muniment --context bozhou-admin cluster status
   refused certificate muniment --context bozhou record get 0
 }
@@ -334,7 +334,7 @@ volume() { kubectl --namespace "$1" get pvc data-muniment-0 --output 'jsonpath={
 lose_volume() {
   local pod before
   pod=$(identity wuhu) before=$(volume wuhu)
-  typed run.md new-disk wuhu
+  typed recovery.md new-disk wuhu
   eventually 60 is_another wuhu "$pod"
   goes_on
   [ "$(volume wuhu)" != "$before" ]
@@ -405,16 +405,16 @@ lose_majority() {
 "$lab" load "$archive"
 member_files
 check "a cluster takes the example of a bureau's own" example
-check "each founder makes certificates and keys" typed found.md founder "${bureaus[@]}"
-check "one puts the founding file together" typed found.md once hefei
-check "all take it" typed found.md take "${bureaus[@]}"
-check "each applies its manifests" typed found.md kubernetes "${bureaus[@]}"
+check "each founder makes certificates and keys" typed bootstrap.md founder "${bureaus[@]}"
+check "one puts the founding file together" typed bootstrap.md once hefei
+check "all take it" typed bootstrap.md take "${bureaus[@]}"
+check "each applies its manifests" typed bootstrap.md kubernetes "${bureaus[@]}"
 check "no start begins a ledger" unbegun
-check "one founder does" typed found.md begin hefei
-check "three members form a ledger" typed found.md ready "${bureaus[@]}"
-check "each bureau writes its first record, and the receipt verifies" typed found.md check "${bureaus[@]}"
-check "the first container's log can be read" typed found.md log hefei
-check "a CA is handed to cert-manager" typed found.md cert-manager hefei
+check "one founder does" typed bootstrap.md begin hefei
+check "three members form a ledger" typed bootstrap.md ready "${bureaus[@]}"
+check "each bureau writes its first record, and the receipt verifies" typed bootstrap.md check "${bureaus[@]}"
+check "the first container's log can be read" typed bootstrap.md log hefei
+check "a CA is handed to cert-manager" typed bootstrap.md cert-manager hefei
 check "a member is reached through a forwarded port" forwarded
 check "two members' checkpoints are compared" others
 check "a service of another namespace is made" service_files
@@ -434,7 +434,7 @@ check "the machine loses its power" cut_power
 check "a renewed certificate is used without a restart" rotate
 check "one after another gets a new image while records come in" roll
 check "  and every one of these records is there" nothing_lost
-check "the documented restart" typed run.md restart bozhou
+check "the documented restart" typed upgrade.md restart bozhou
 check "a volume is lost: the member gets every record back" lose_volume
 check "a certificate is revoked by a list in a ConfigMap" revoke
 check "all volumes are lost: no second ledger begins" lose_all_volumes

@@ -103,7 +103,7 @@ spec:
           secret:
             secretName: muniment-tls
             defaultMode: 0o400
-        # Revocation lists, where bureaus have any: `docs/operate/run.md`.
+        # Revocation lists, where bureaus have any: `docs/operate/certificates.md`.
         - name: crls
           configMap:
             name: muniment-crls
