@@ -232,7 +232,7 @@ fn class_of(code: Code) -> Class {
     }
 }
 
-/// What to do about a reason; docs/errors.md says it at length.
+/// What to do about a reason; docs/reference/errors.md says it at length.
 #[must_use]
 pub const fn advice(reason: Reason) -> &'static str {
     match reason {

@@ -10,9 +10,10 @@
 //! Must never: believe a member's word where evidence exists, dial an address that its caller did not name, or take a host
 //! name for an identity.
 //!
-//! What has no proof yet is said where it is answered: statistics, access checks, authorisations and a cluster's status
-//! are one member's word; listed and watched records are checked against their stubs, but whether each stands in the tree
-//! is proven by [`Client::get`] and [`Client::receipt`].
+//! Fetched, listed and watched records are verified against a cosigned checkpoint; each page of a list carries
+//! its own proof. A record that no checkpoint covers yet has no [`LedgerRecord::included_in`]. Nothing proves
+//! that a filtered list is complete. Statistics, access checks, authorisations and cluster status have no
+//! proof: they rely on the member that responded.
 
 mod call;
 mod client;

@@ -49,7 +49,7 @@ pub struct Authority {
     pub ca: PathBuf,
 }
 
-/// How often and when a call is tried again; only for reasons whose row in docs/errors.md says so.
+/// How often and when a call is tried again; only for reasons whose row in docs/reference/errors.md says so.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RetryPolicy {
     /// Tries, the first one included, from 1; members that can't be reached are passed over within one try.

@@ -1,6 +1,6 @@
 //! What each reason means on the wire: gRPC code, details, whether a write happened, whether to try again.
 //!
-//! `docs/errors.md` is this module as a table; a test holds the two together.
+//! `docs/reference/errors.md` is this module as a table; a test holds the two together.
 
 use std::time::Duration;
 
@@ -189,7 +189,7 @@ mod tests {
     use super::*;
     use crate::{ErrorReport, metadata};
 
-    const DOCUMENT: &str = include_str!("../../../docs/errors.md");
+    const DOCUMENT: &str = include_str!("../../../docs/reference/errors.md");
 
     /// The cells of the rows of the table below a heading, without its head.
     fn table(heading: &str) -> Vec<Vec<&'static str>> {

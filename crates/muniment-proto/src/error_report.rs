@@ -36,7 +36,7 @@ pub struct Violation {
     pub description: String,
 }
 
-/// Why a call, or one record of it, was not carried out: reason and details, as `docs/errors.md` has them.
+/// Why a call, or one record of it, was not carried out: reason and details, as `docs/reference/errors.md` has them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ErrorReport {
     /// The reason; it decides the gRPC code and which details are attached.

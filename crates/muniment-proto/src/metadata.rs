@@ -1,4 +1,4 @@
-//! Keys of the metadata of google.rpc.ErrorInfo. `docs/errors.md` lists them; a test holds the two together.
+//! Keys of the metadata of google.rpc.ErrorInfo. `docs/reference/errors.md` lists them; a test holds the two together.
 
 /// Declares the table of keys.
 macro_rules! keys {
