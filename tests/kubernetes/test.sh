@@ -154,7 +154,7 @@ let_in() {
   local leaf
   leaf=$(ask_to_submit allowed | python3 -c 'import json, sys; print(json.load(sys.stdin)["leaf"])')
   # A pod's log has its remarks on stderr, too.
-  ask receipt "receipt, get, '$leaf'" | grep --invert-match '^verified under' >"$work/service/receipt.txt"
+  ask receipt "receipt, get, '$leaf'" | grep --invert-match '^verified against' >"$work/service/receipt.txt"
   verified "$work/service/receipt.txt"
 }
 
@@ -325,7 +325,7 @@ END
   refused certificate muniment --context bozhou record get 0
 }
 
-waits_to_begin() { get "$1" muniment-0 7445 '/readyz?verbose' | grep 'the ledger has not begun: if it is new'; }
+waits_to_begin() { get "$1" muniment-0 7445 '/readyz?verbose' | grep 'the ledger is not bootstrapped: for a new ledger'; }
 unbegun() { # every member has reached all others, and none was told to begin
   local code
   for code in "${bureaus[@]}"; do eventually 180 waits_to_begin "$code"; done
@@ -385,7 +385,7 @@ lose_majority() {
   before=$(restarts hefei)
   kubectl --namespace wuhu scale statefulset/muniment --replicas 0
   kubectl --namespace wuhu wait --for=delete pod/muniment-0 --timeout=60s
-  eventually 30 refused "which is no majority" muniment --context hefei-admin cluster drain hefei
+  eventually 30 refused "which is not a majority" muniment --context hefei-admin cluster drain hefei
   kubectl --namespace bozhou scale statefulset/muniment --replicas 0
   kubectl --namespace hefei wait --for=condition=Ready=false pod/muniment-0 --timeout=60s
   get hefei muniment-0 7445 '/readyz?verbose' | grep quorum
@@ -418,7 +418,7 @@ check "a CA is handed to cert-manager" typed bootstrap.md cert-manager hefei
 check "a member is reached through a forwarded port" forwarded
 check "two members' checkpoints are compared" others
 check "a service of another namespace is made" service_files
-check "  NetworkPolicy keeps it out" refused "no member answered" ask_to_submit stranger
+check "  NetworkPolicy keeps it out" refused "no member responded" ask_to_submit stranger
 check "  it gets through when the policy is gone" without_policy
 check "  let in by its label, it gets a receipt that verifies without a network" let_in
 check "alerts, dashboard and runbooks fit the members' metrics" monitoring_fits

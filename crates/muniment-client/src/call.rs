@@ -22,8 +22,8 @@ use crate::tls::{DialError, Dialler};
 const GRACE: Duration = Duration::from_millis(250);
 
 /// Said with a refusal that another member of the same bureau might not have made.
-const ALONE: &str = ". The other endpoints are members of other bureaus, which sign for no client of this one: nothing can be \
-                     written through them";
+const ALONE: &str =
+    ". The other endpoints belong to other bureaus and do not accept this client's unsigned writes";
 
 /// Whether a call changes the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -213,7 +213,7 @@ impl Caller {
         let mut request = Request::new(request);
         request.set_timeout(left);
         let answered = timeout(left + GRACE, send(channel, request)).await;
-        let answered = answered.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer in time")));
+        let answered = answered.unwrap_or_else(|_| Err(Status::deadline_exceeded("no response in time")));
         match answered {
             Ok(response) => {
                 member.answered();

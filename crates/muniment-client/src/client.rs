@@ -262,7 +262,7 @@ impl Client {
             let of_these = proof.from == older.size && proof.to == newer.size;
             match self.verifier().consistency(older, newer, &proof.path) {
                 Ok(()) if of_these => return Ok(()),
-                Ok(()) => "the proof is of other sizes".clone_into(&mut why),
+                Ok(()) => "the proof is for other sizes".clone_into(&mut why),
                 Err(error) => why = error.to_string(),
             }
             endpoint.clone_from(&member.address);
@@ -326,7 +326,7 @@ fn read_trust(options: &Options) -> Result<TrustFile, OptionsError> {
     let fault = |reason: String| OptionsError::File { file: file.clone(), reason };
     let length = std::fs::metadata(file).map_err(|error| fault(error.to_string()))?.len();
     if length > TRUST_BYTES_MAX as u64 {
-        return Err(fault(format!("has {length} bytes: it is no trust file")));
+        return Err(fault(format!("too large for a trust file: {length} bytes")));
     }
     let bytes = std::fs::read(file).map_err(|error| fault(error.to_string()))?;
     TrustFile::from_json(&bytes).map_err(|source| OptionsError::Trust { file: file.clone(), source })

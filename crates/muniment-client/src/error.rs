@@ -35,15 +35,13 @@ pub enum Error {
     #[error(transparent)]
     Record(#[from] RecordError),
     /// The system gave no random numbers; nothing was sent.
-    #[error("no random numbers for a blind or a request id: {0}")]
+    #[error("cannot generate a random blind or request ID: {0}")]
     Random(getrandom::Error),
     /// Members refused, the last one with this reason. Whether something was written is the reason's to say.
     #[error("{} at {}: {}: {}", .0.call, .0.endpoint, .0.report.reason, .0.report.message)]
     Refused(Box<Refusal>),
     /// It may or may not have been written, also after retries. Send exactly the same again, later.
-    #[error(
-        "{call}: whether it was written is not known after {tries} tries, the last of which said: {last}"
-    )]
+    #[error("{call}: the outcome of the write is unknown after {tries} attempts; last error: {last}")]
     OutcomeUnknown {
         /// The call.
         call: &'static str,
@@ -55,7 +53,7 @@ pub enum Error {
         last: String,
     },
     /// No member could be reached, or none answered a read; nothing was written.
-    #[error("{call}: no member answered within {} ms: {last}", .waited.as_millis())]
+    #[error("{call}: no member responded within {} ms: {last}", .waited.as_millis())]
     Unreachable {
         /// The call.
         call: &'static str,
@@ -65,7 +63,7 @@ pub enum Error {
         last: String,
     },
     /// A member refused this client's certificate, and no other answered; nothing was sent.
-    #[error("{call} at {endpoint}: the member refused this client's certificate: {why}; {CHECK_CERTIFICATE}")]
+    #[error("{call} at {endpoint}: the member refused this client's certificate: {why}")]
     CertificateRefused {
         /// The call.
         call: &'static str,
@@ -87,7 +85,7 @@ pub enum Error {
         message: String,
     },
     /// An answer that breaks the schema.
-    #[error("{call} at {endpoint}: the answer is broken: {fault}")]
+    #[error("{call} at {endpoint}: malformed response: {fault}")]
     Answer {
         /// The call.
         call: &'static str,
@@ -161,24 +159,30 @@ impl Error {
     pub fn advice(&self) -> &'static str {
         match self {
             Self::Options(_) => "correct the options",
-            Self::Random(_) => "look at the system's random number source",
-            Self::Unreachable { .. } => "check the endpoints and whether the members run",
+            Self::Random(_) => "check the system's random number source",
+            Self::Unreachable { .. } => "check the endpoints and that the members are running",
             Self::CertificateRefused { .. } => CHECK_CERTIFICATE,
             Self::Foreign { .. } => "check that the endpoint is a member's client address (port 7443)",
-            Self::Answer { .. } => "report it with the member's name: its build and this one disagree",
+            Self::Answer { .. } => {
+                "report this with the member's name: its build is incompatible with this client"
+            }
             Self::Evidence { fault, .. } if fault.is_of_another_ledger() => {
-                "name the trust file of the ledger that the endpoints are members of"
+                "use the trust file of the ledger that the endpoints belong to"
             }
             Self::Evidence { fault, .. } if fault.is_undecidable() => "get a newer trust file or client",
-            Self::Evidence { .. } => "keep the state directory and tell the bureaus: this is evidence",
-            Self::State(_) => "look at the state directory; a pin is never replaced unseen",
+            Self::Evidence { .. } => {
+                "keep the state directory as evidence, and notify the bureaus' operators"
+            }
+            Self::State(_) => {
+                "check the state directory; a pinned checkpoint is never discarded automatically"
+            }
             Self::Record(error) => advice(error.reason),
             Self::OutcomeUnknown { .. } => advice(Reason::OutcomeUnknown),
             Self::Refused(refusal)
                 if refusal.report.reason == Reason::RequestIdReused
                     && refusal.report.number(metadata::LEAF_INDEX).is_none() =>
             {
-                "nothing was written: try again under another id or number"
+                "nothing was written: retry with a new request ID or sequence number"
             }
             Self::Refused(refusal) => advice(refusal.report.reason),
         }
@@ -237,34 +241,40 @@ fn class_of(code: Code) -> Class {
 pub const fn advice(reason: Reason) -> &'static str {
     match reason {
         Reason::NotLeader | Reason::Overloaded | Reason::OutcomeUnknown => {
-            "send exactly the same again: same bytes, blind and request id"
+            "retry with the same bytes, blind and request ID"
         }
-        Reason::NoQuorum => "wait; if it lasts, ask the operators (`muniment cluster status`)",
-        Reason::RequestIdRequired => "make a UUIDv7 for each submission",
-        Reason::RequestIdReused => "find out why two contents had one id; this one was appended, flagged I01",
+        Reason::NoQuorum => "wait; if this persists, ask the operators to check `muniment cluster status`",
+        Reason::RequestIdRequired => "generate a UUIDv7 for each submission",
+        Reason::RequestIdReused => {
+            "find out why the request ID was reused; this record was appended and flagged I01"
+        }
         Reason::RecordTooLarge => "store digests, not content; use a stream for many records",
         Reason::PersonalData => "use subject tags instead of personal data",
-        Reason::UnknownBureau => "check the submitter's number; a suspended bureau submits no decisions",
+        Reason::UnknownBureau => "check the submitter's number; a suspended bureau cannot submit decisions",
         Reason::BadSignature => "bind the signing key with a certificate_bound record first",
-        Reason::NotCanonical => "let this library encode records, and never encode again for a retry",
-        Reason::Expired => "look the record up by its digest; if it is not there, submit under a new id",
-        Reason::ClientClock => "set this machine's clock",
+        Reason::NotCanonical => "encode records with the client library, and never re-encode for a retry",
+        Reason::Expired => {
+            "look the record up by its digest; if it is missing, submit it with a new request ID"
+        }
+        Reason::ClientClock => "correct this machine's clock",
         Reason::ClockUnsynced | Reason::DiskRolledBack | Reason::RulesVersion | Reason::Halted => {
-            "ask another member, and tell that member's operators"
+            "use another member, and notify this member's operators"
         }
         Reason::RateLimited => "slow down",
-        Reason::StorageFull => "tell the members' operators: status shows whose disk is at its reserve",
-        Reason::MemberNotCaughtUp | Reason::Damaged | Reason::Internal => "ask another member",
-        Reason::UnsafeMembershipChange => "see which condition the answer names",
-        Reason::LedgerIdMismatch => "check endpoint and trust file: they are of different ledgers",
-        Reason::ResumePointUnavailable => "keep the checkpoint that covers it: this may be a rollback",
-        Reason::AttributionRequired => "write at a member of your own bureau",
-        Reason::InvalidRecord | Reason::InvalidIdentifier | Reason::InvalidRequest => {
-            "correct the field that is named"
+        Reason::StorageFull => "notify the operators: `muniment cluster status` shows whose disk is full",
+        Reason::MemberNotCaughtUp | Reason::Damaged | Reason::Internal => "use another member",
+        Reason::UnsafeMembershipChange => "resolve the condition that the error names",
+        Reason::LedgerIdMismatch => "check the endpoint and the trust file: they belong to different ledgers",
+        Reason::ResumePointUnavailable => {
+            "keep any checkpoint that covers this position: it is evidence of a rollback"
         }
-        Reason::DecisionRefused => "look at the state of what the decision is about",
-        Reason::NotPermitted => "ask with a certificate whose role and bureau may",
-        Reason::NotFound => "check the name; the answer reflects all that was written before",
+        Reason::AttributionRequired => "send the write to your own bureau's member",
+        Reason::InvalidRecord | Reason::InvalidIdentifier | Reason::InvalidRequest => {
+            "correct the field that the error names"
+        }
+        Reason::DecisionRefused => "check the current state of the object that the decision refers to",
+        Reason::NotPermitted => "use a certificate whose role and bureau permit this call",
+        Reason::NotFound => "check the identifier; the response reflects all earlier writes",
         Reason::Unauthenticated => "use a certificate that a bureau's CA issued for its trust domain",
         Reason::SlowReader => "read faster, and resume",
     }

@@ -42,7 +42,7 @@ pub enum EvidenceError {
         failure: Failure,
     },
     /// A receipt that holds, of something else than was asked for or submitted.
-    #[error("receipt of leaf {leaf} holds, but not for what was asked: its {what} differs")]
+    #[error("receipt of leaf {leaf} is valid but does not match the request: its {what} differs")]
     OtherReceipt {
         /// The leaf that was asked for.
         leaf: LeafIndex,
@@ -53,9 +53,7 @@ pub enum EvidenceError {
     #[error(transparent)]
     Checkpoint(#[from] CheckpointError),
     /// A checkpoint of an epoch that the trust file does not have.
-    #[error(
-        "checkpoint is of member epoch {epoch}, the trust file ends at epoch {last}: get a newer trust file"
-    )]
+    #[error("the checkpoint is from member epoch {epoch}, but the trust file ends at epoch {last}")]
     UnknownEpoch {
         /// The checkpoint's epoch.
         epoch: u64,
@@ -71,7 +69,7 @@ pub enum EvidenceError {
         error: LeafError,
     },
     /// A record that is not the one that was asked for.
-    #[error("leaf {leaf} was answered, which is not what was asked for: {what}")]
+    #[error("the member returned leaf {leaf}, which does not match the request: {what}")]
     OtherRecord {
         /// The leaf that was answered.
         leaf: LeafIndex,
@@ -89,10 +87,10 @@ pub enum EvidenceError {
         error: ProofError,
     },
     /// A leaf that is said to be sealed, without a proof of it.
-    #[error("leaf {0} was delivered as sealed, and nothing shows that it is in a cosigned tree")]
+    #[error("leaf {0} was delivered without a proof of inclusion in a cosigned tree")]
     Unproven(LeafIndex),
     /// An answer of another ledger.
-    #[error("the member answers for ledger {found}, the trust file is of {expected}")]
+    #[error("the member serves ledger {found}, but the trust file is for {expected}")]
     OtherLedger {
         /// The trust file's.
         expected: LedgerId,
@@ -100,9 +98,7 @@ pub enum EvidenceError {
         found: LedgerId,
     },
     /// Leaves that are missing, come twice, or come in the wrong order.
-    #[error(
-        "leaf {found} follows where leaf {expected} or a later one must: leaves are missing or come twice"
-    )]
+    #[error("received leaf {found}, expected leaf {expected} or later: leaves are missing or repeated")]
     Sequence {
         /// The first leaf that may follow.
         expected: LeafIndex,
@@ -110,7 +106,7 @@ pub enum EvidenceError {
         found: LeafIndex,
     },
     /// A list of all leaves that ends before the tree does.
-    #[error("the list of all leaves below {until} ends before leaf {next}: the last ones are left out")]
+    #[error("the list of leaves below {until} is incomplete: it ends before leaf {next}")]
     Cut {
         /// The leaf after the last that was listed.
         next: LeafIndex,
@@ -119,7 +115,7 @@ pub enum EvidenceError {
     },
     /// The ledger has forgotten what it had: its tree is smaller than one that was cosigned.
     #[error(
-        "the ledger was rolled back: pinned is {pinned}, offered is {offered}; the pin is kept, tell the operators"
+        "the ledger was rolled back: the pinned checkpoint has {pinned}, but the member offered {offered}"
     )]
     RolledBack {
         /// What was verified before.
@@ -128,9 +124,7 @@ pub enum EvidenceError {
         offered: String,
     },
     /// Two cosigned checkpoints of which neither begins with the other.
-    #[error(
-        "the ledger forked: pinned is {pinned}, offered is {offered}: {why}; the pin is kept, tell the operators"
-    )]
+    #[error("the ledger forked: the pinned checkpoint has {pinned}, but the member offered {offered}: {why}")]
     Forked {
         /// What was verified before.
         pinned: Summary,

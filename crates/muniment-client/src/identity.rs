@@ -38,14 +38,16 @@ impl Identity {
     pub(crate) fn refresh(&self) {
         match self.read_again() {
             Ok(key) => *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(key),
-            Err(error) => tracing::warn!(%error, "the client certificate in use stays"),
+            Err(error) => {
+                tracing::warn!(%error, "cannot reload the client certificate; keeping the current one")
+            }
         }
     }
 
     fn read_again(&self) -> Result<CertifiedKey, OptionsError> {
         let (key, found) = read(&self.files, &self.provider)?;
         if found != self.trust_domain {
-            let reason = format!("it is of trust domain {found}, not of {}", self.trust_domain);
+            let reason = format!("its trust domain is {found}, expected {}", self.trust_domain);
             return Err(fault(&self.files.certificate, &reason));
         }
         Ok(key)
@@ -69,13 +71,14 @@ fn read(files: &IdentityFiles, provider: &CryptoProvider) -> Result<(CertifiedKe
         Some(0) => {}
         Some(place) => {
             let reason = format!(
-                "the key is that of the file's certificate number {}, which must come first: the bearer's own, then who issued it",
+                "the key matches certificate number {} in the file: put that certificate first, followed by \
+                 its issuers",
                 place + 1
             );
             return Err(fault(certificate, &reason));
         }
         None => {
-            let reason = format!("it is not the key of the certificate in {}", certificate.display());
+            let reason = format!("the key does not match the certificate in {}", certificate.display());
             return Err(fault(key_file, &reason));
         }
     }

@@ -121,7 +121,7 @@ impl Pages {
         let endpoint = &member.address;
         self.client.header(CALL, endpoint, answer.header)?;
         if *self.pinned.get_or_insert(answer.pinned_size) != answer.pinned_size {
-            let fault = FieldError::invalid("pinned_size", "is not that of the page before");
+            let fault = FieldError::invalid("pinned_size", "differs from the previous page");
             return Err(broken(CALL, endpoint, fault));
         }
         if let Some(known) = known {

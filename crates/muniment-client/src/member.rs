@@ -84,7 +84,7 @@ impl Member {
         let mut first = Some(dialled.io);
         // Handed out once: when this connection breaks, the next call dials here again.
         let connector = tower::service_fn(move |_| {
-            let io = first.take().ok_or_else(|| std::io::Error::other("the connection is over"));
+            let io = first.take().ok_or_else(|| std::io::Error::other("the connection is closed"));
             std::future::ready(io)
         });
         let endpoint = Endpoint::from_static("http://member.invalid")

@@ -66,13 +66,13 @@ pub struct RetryPolicy {
 #[derive(Debug, Error)]
 pub enum OptionsError {
     /// No member is named.
-    #[error("no endpoint is named: give at least one member's host:port")]
+    #[error("no endpoint is configured: set at least one member's host:port")]
     NoEndpoint,
     /// An endpoint that is no `host:port`.
     #[error("endpoint {0:?} is not host:port")]
     Endpoint(String),
     /// No CA is named.
-    #[error("no authority is named: give the CA of at least one bureau whose nodes may answer")]
+    #[error("no CA is configured: set the CA of at least one member's bureau")]
     NoAuthority,
     /// A file that can't be used.
     #[error("{}: {reason}", .file.display())]
@@ -91,7 +91,7 @@ pub enum OptionsError {
         source: TrustError,
     },
     /// Two authorities for one trust domain.
-    #[error("trust domain {0} has two authorities")]
+    #[error("trust domain {0} has two CAs")]
     TwoAuthorities(String),
     /// The TLS library's fault.
     #[error("TLS: {0}")]

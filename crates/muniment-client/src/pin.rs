@@ -28,7 +28,8 @@ pub enum StateError {
     },
     /// The file is no checkpoint that the trust file's bureaus cosigned.
     #[error(
-        "{} is no checkpoint of this ledger ({reason}): it may have been tampered with; move it away only if you know why",
+        "{} is not a valid checkpoint of this ledger ({reason}): it may have been tampered with; remove it \
+         only if you know the cause",
         .file.display()
     )]
     Damaged {
@@ -121,7 +122,7 @@ impl Pins {
 fn replace_file(file: &Path, expected: Option<&Checkpoint>, new: &Checkpoint) -> Result<bool, StateError> {
     let failed = |verb, source| StateError::Io { verb, file: file.to_owned(), source };
     let dir = file.parent().unwrap_or(Path::new("."));
-    std::fs::create_dir_all(dir).map_err(|source| failed("make the directory of", source))?;
+    std::fs::create_dir_all(dir).map_err(|source| failed("create the directory of", source))?;
     let lock = File::create(file.with_extension("lock")).map_err(|source| failed("lock", source))?;
     lock.lock().map_err(|source| failed("lock", source))?;
     let found = match std::fs::read(file) {

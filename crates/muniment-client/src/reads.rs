@@ -259,7 +259,7 @@ impl Client {
         let state = answer.authorisation;
         let state = state.ok_or_else(|| broken(CALL, endpoint, FieldError::missing("authorisation")))?;
         if state.leaf_index != leaf.0 {
-            let what = format!("leaf {leaf} was asked for");
+            let what = format!("leaf {leaf} was requested");
             let fault = EvidenceError::OtherRecord { leaf: LeafIndex(state.leaf_index), what };
             return Err(refuted(CALL, endpoint, fault));
         }

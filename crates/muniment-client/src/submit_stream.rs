@@ -330,7 +330,7 @@ impl Run {
         while let Ok(received) = timeout(Duration::from_secs(1), session.answers.message()).await {
             self.received(session, received).await?;
         }
-        Err(lost(&session.member, "the call does not take records any more"))
+        Err(lost(&session.member, "the stream no longer accepts records"))
     }
 
     /// Feeds and reads until the call is over.
@@ -350,7 +350,7 @@ impl Run {
                     self.take(session, item).await
                 }
                 () = sleep_until(idle), if !self.unanswered.is_empty() => {
-                    Err(lost(&session.member, "nothing was answered in time"))
+                    Err(lost(&session.member, "no response in time"))
                 }
             };
             if let Err(end) = done {
@@ -404,7 +404,7 @@ impl Run {
         self.client.header(CALL, endpoint, message.header).map_err(End::Error)?;
         for (position, result) in (message.position..).zip(message.results) {
             if self.unanswered.front().map(|(at, _)| *at) != Some(position) {
-                let detail = format!("is {position}, which is not the first that waits for an answer");
+                let detail = format!("is {position}, which is not the first unacknowledged position");
                 return Err(End::Error(broken(CALL, endpoint, FieldError::invalid("position", detail))));
             }
             let mut result = self.client.result(CALL, endpoint, result);

@@ -51,24 +51,24 @@ pub enum DialError {
     CertificateRefused(String),
     /// The member closed the connection before it took a call.
     #[error(
-        "the member closed the connection before it took a call: it has all the connections that it allows, in all or of \
-         this bureau, or it stops"
+        "the member closed the connection before accepting a call: it is shutting down, or at its \
+         connection limit in total or for this bureau"
     )]
     Closed,
 }
 
 /// What to do about [`DialError::CertificateRefused`].
-pub(crate) const CHECK_CERTIFICATE: &str =
-    "check that it is issued by your bureau's CA for its trust domain, not expired, not revoked";
+pub(crate) const CHECK_CERTIFICATE: &str = "check that the certificate was issued by your bureau's CA for its trust domain, and is neither expired \
+     nor revoked";
 
 /// Why a certificate is no node's.
 #[derive(Debug, ThisError)]
 pub(crate) enum NoNode {
-    #[error("the certificate can't be read: {0}")]
+    #[error("cannot parse the certificate: {0}")]
     Malformed(String),
-    #[error("the certificate's one URI must be spiffe://<trust domain>/node/<name>, not {0:?}")]
+    #[error("the certificate's URI must be spiffe://<trust domain>/node/<name>, not {0:?}")]
     Name(String),
-    #[error("no authority is known for the trust domain {0:?} of the node that answered")]
+    #[error("no CA is configured for the node's trust domain {0:?}")]
     UnknownDomain(String),
 }
 
@@ -172,14 +172,14 @@ fn refused_certificate(alert: AlertDescription) -> Option<String> {
         AlertDescription::CertificateExpired => "it has expired, or is not valid yet",
         AlertDescription::CertificateRevoked => "it is revoked",
         AlertDescription::UnknownCA => "its issuer is not the CA of the bureau that it names",
-        AlertDescription::CertificateRequired => "none was shown",
-        AlertDescription::AccessDenied => "its bearer has no access",
+        AlertDescription::CertificateRequired => "none was presented",
+        AlertDescription::AccessDenied => "access is denied",
         AlertDescription::CertificateUnknown => {
-            "it does not hold, or its name or role is none that may call here"
+            "it is invalid, or its name or role is not allowed on this port"
         }
         AlertDescription::BadCertificate
         | AlertDescription::UnsupportedCertificate
-        | AlertDescription::DecryptError => return Some(format!("it does not hold ({alert:?})")),
+        | AlertDescription::DecryptError => return Some(format!("it is invalid ({alert:?})")),
         _ => return None,
     };
     Some(format!("{why} ({alert:?})"))
@@ -202,7 +202,7 @@ pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, NoNode> {
     let (rest, certificate) =
         parse_x509_certificate(der).map_err(|error| NoNode::Malformed(error.to_string()))?;
     if !rest.is_empty() {
-        return Err(NoNode::Malformed(format!("{} bytes follow it", rest.len())));
+        return Err(NoNode::Malformed(format!("{} trailing bytes", rest.len())));
     }
     // Also an error when the extension stands there twice.
     let names =
@@ -210,7 +210,7 @@ pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, NoNode> {
     let names = names.map_or(&[][..], |extension| &extension.value.general_names);
     if names.iter().any(|name| matches!(name, GeneralName::Invalid(..))) {
         // It might be a URI that this parser reads differently from the next one.
-        return Err(NoNode::Malformed("a name of it can't be read".to_owned()));
+        return Err(NoNode::Malformed("it has a malformed name".to_owned()));
     }
     let uris =
         names.iter().filter_map(|name| if let GeneralName::URI(uri) = name { Some(*uri) } else { None });

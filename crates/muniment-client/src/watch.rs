@@ -93,7 +93,7 @@ impl Watch {
         let Some((member, stream)) = &mut self.open else { return self.reopen().await };
         let member = Arc::clone(member);
         let message = timeout(SILENCE_MAX, stream.message()).await;
-        let message = message.unwrap_or_else(|_| Err(Status::deadline_exceeded("it fell silent")));
+        let message = message.unwrap_or_else(|_| Err(Status::deadline_exceeded("the stream timed out")));
         let fault = match message {
             Ok(Some(message)) => {
                 self.failing_since = None;

@@ -73,7 +73,7 @@ pub enum AdmissionError {
     #[error("admission: {0}")]
     Shape(#[from] ShapeError),
     /// Another version.
-    #[error("admission is of version {0}, this build knows {VERSION}")]
+    #[error("admission has version {0}, but this build supports {VERSION}")]
     Version(u8),
     /// No submission, an empty one, or more records than a batch may hold.
     #[error(
@@ -94,7 +94,7 @@ pub enum StatementError {
     #[error("admission statement: {0}")]
     Shape(#[from] ShapeError),
     /// Another version.
-    #[error("admission statement is of version {0}, this build knows {VERSION}: use a newer one")]
+    #[error("admission statement has version {0}, but this build supports {VERSION}: use a newer build")]
     Version(u8),
     /// No record.
     #[error("admission statement covers no record")]

@@ -55,7 +55,7 @@ pub enum CheckpointError {
     #[error("checkpoint: {0}")]
     Line(#[from] LineError),
     /// A body line that this build does not know.
-    #[error("checkpoint: this build does not know line {line}: use a newer one")]
+    #[error("checkpoint: this build does not support line {line}: use a newer build")]
     UnknownLine {
         /// Line, from 1.
         line: usize,
@@ -67,7 +67,7 @@ pub enum CheckpointError {
     #[error("checkpoint: size {0} is over 2^62")]
     Size(TreeSize),
     /// Another ledger's members.
-    #[error("checkpoint is of {found:?}, the members are of {expected:?}")]
+    #[error("the checkpoint's origin is {found:?}, but the member list's is {expected:?}")]
     OtherOrigin {
         /// The checkpoint's origin.
         found: String,
@@ -75,7 +75,10 @@ pub enum CheckpointError {
         expected: String,
     },
     /// The member list is not the one that the body names.
-    #[error("checkpoint names members of epoch {epoch} with another digest than epoch {expected}'s list has")]
+    #[error(
+        "the checkpoint's member digest for epoch {epoch} does not match the member list of epoch \
+         {expected}"
+    )]
     OtherMembers {
         /// The body's epoch.
         epoch: u64,

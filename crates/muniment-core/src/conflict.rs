@@ -63,7 +63,7 @@ pub enum ConflictError {
     #[error("conflict file of {0} bytes; at most {TEXT_BYTES_MAX} are read")]
     TooLarge(usize),
     /// Another format.
-    #[error("conflict file begins with {0:?}, which this build does not know: use a newer one")]
+    #[error("conflict file begins with {0:?}, which this build does not support: use a newer build")]
     UnknownTitle(String),
     /// The text's shape.
     #[error("conflict file: {0}")]
@@ -72,7 +72,7 @@ pub enum ConflictError {
     #[error("conflict file: {0}")]
     Checkpoint(#[from] CheckpointError),
     /// The key did not sign a checkpoint.
-    #[error("conflict file: the {which} checkpoint has no line of the key {name}")]
+    #[error("conflict file: the {which} checkpoint has no signature by the key {name}")]
     NotSigned {
         /// "first" or "second".
         which: &'static str,
@@ -86,7 +86,7 @@ pub enum ConflictError {
     #[error("conflict file: {0}")]
     Proof(#[from] ProofError),
     /// The statements can both be honest.
-    #[error("conflict file: the two checkpoints don't contradict each other on the ground that it names")]
+    #[error("conflict file: the two checkpoints do not contradict each other on the stated ground")]
     NoConflict,
 }
 

@@ -9,7 +9,7 @@ const TRUST_DOMAIN_BYTES_MAX: usize = 255;
 /// Bytes of a host name, at most (RFC 1035 2.3.4).
 const HOST_BYTES_MAX: usize = 253;
 /// What [`is_address`] asks for.
-pub const ADDRESS_SHAPE: &str = "an address is host:port; IPv6 hosts stand in brackets";
+pub const ADDRESS_SHAPE: &str = "an address must be host:port, with an IPv6 host in brackets";
 /// Bytes of a CA certificate, at most.
 const CA_BYTES_MAX: usize = 8 * 1024;
 

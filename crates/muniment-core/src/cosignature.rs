@@ -16,10 +16,10 @@ pub const TIME_S_MAX: u64 = i64::MAX.unsigned_abs();
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CosignatureError {
     /// The line is of another key.
-    #[error("line of the key {0} is not of the key that it is checked with")]
+    #[error("the signature by {0} does not belong to the verifying key")]
     OtherKey(String),
     /// Not as long as the key's type has it.
-    #[error("line of the key {name} holds {found} bytes; its type has {expected}")]
+    #[error("the signature by {name} has {found} bytes, expected {expected}")]
     Length {
         /// Name of the key.
         name: String,
@@ -29,10 +29,10 @@ pub enum CosignatureError {
         expected: usize,
     },
     /// A time of 2^63 s or more.
-    #[error("line of the key {0} has a time of 2^63 s or more")]
+    #[error("the signature by {0} has a time of 2^63 s or more")]
     Time(String),
     /// The signature.
-    #[error("line of the key {name}: {error}")]
+    #[error("the signature by {name}: {error}")]
     Key {
         /// Name of the key.
         name: String,

@@ -47,13 +47,13 @@ pub struct DerivedStatement {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum DerivedError {
     /// Too few or too many bytes.
-    #[error("derived statement: {0}")]
+    #[error("state digest statement: {0}")]
     Shape(#[from] ShapeError),
     /// More signatures than members can be, or not ascending by key.
-    #[error("derived statement: signatures must ascend by key, each key once, at most {SIGNATURES_MAX}")]
+    #[error("state digest statement: signatures must ascend by key, each key once, at most {SIGNATURES_MAX}")]
     Signatures,
     /// A signature or key is refused.
-    #[error("derived statement: {0}")]
+    #[error("state digest statement: {0}")]
     Key(#[from] KeyError),
 }
 

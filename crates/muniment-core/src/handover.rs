@@ -40,7 +40,7 @@ pub enum HandoverError {
     #[error("handover: the checkpoint's size lies before the new epoch")]
     Size,
     /// The checkpoint's line order.
-    #[error("handover: the checkpoint's lines must ascend by key name and id")]
+    #[error("handover: the checkpoint's signatures must ascend by key name and ID")]
     Lines,
     /// The checkpoint, under either epoch.
     #[error("handover: {0}")]

@@ -75,8 +75,8 @@ pub enum IdentifierError {
     },
     /// A unified social credit code whose last character is not the check character of the others.
     #[error(
-        "unified social credit code fails its check: its last character would have to be {expected}; \
-         copy the code anew from the certificate"
+        "unified social credit code has a wrong check character, expected {expected}; copy the code again \
+         from the certificate"
     )]
     CreditCodeCheck {
         /// The check character of the first 17.
@@ -86,7 +86,7 @@ pub enum IdentifierError {
     #[error("region code must have 6 digits (GB/T 2260), such as gbt2260:340100")]
     RegionLength,
     /// A region code whose first two digits are no province's.
-    #[error("region code starts with digits that are no province's (GB/T 2260)")]
+    #[error("region code does not start with a province's digits (GB/T 2260)")]
     RegionProvince,
     /// A region code that names a county without its city.
     #[error(
@@ -100,12 +100,12 @@ pub enum IdentifierError {
     CatalogueCode,
     /// An X-Road path of another form.
     #[error(
-        "X-Road path must be INSTANCE/CLASS/CODE, then perhaps /SUBSYSTEM, then perhaps /SERVICE; only the subsystem \
-         of a service may be empty"
+        "X-Road path must be INSTANCE/CLASS/CODE[/SUBSYSTEM[/SERVICE]]; only the subsystem of a service may \
+         be empty"
     )]
     XRoadPath,
     /// A value that is a person's.
-    #[error("identifier holds what looks like {0}: persons appear only as pseudonymous tags")]
+    #[error("identifier appears to contain {0}: refer to persons only by pseudonymous tags")]
     PersonalData(PersonalData),
 }
 

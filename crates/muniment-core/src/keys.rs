@@ -17,7 +17,7 @@ pub enum KeyError {
     #[error("public key is not canonical or of small order")]
     WeakPublicKey,
     /// The signature does not hold.
-    #[error("signature does not hold under this key")]
+    #[error("signature is not valid for this key")]
     BadSignature,
 }
 

@@ -71,7 +71,7 @@ pub enum LeafError {
     #[error("{0}")]
     Stub(#[from] StubError),
     /// A kind that this build does not know.
-    #[error("record kind {0} is unknown to this build: use a newer one")]
+    #[error("record kind {0} is unknown to this build: use a newer build")]
     UnknownKind(u8),
     /// The record's bytes.
     #[error("{0}")]
@@ -81,14 +81,15 @@ pub enum LeafError {
     LedgerRecord(u8),
     /// A record of the ledger about a retention class that this build does not know.
     #[error(
-        "record of kind 201 is about retention class {0}, which this build does not know: use a newer one"
+        "record of kind 201 refers to retention class {0}, which this build does not support: use a newer \
+         build"
     )]
     UnknownClass(u8),
     /// Stub and record, or two parts of the stub, contradict each other.
-    #[error("stub: {0} is not what the record says")]
+    #[error("stub: {0} does not match the record")]
     Mismatch(&'static str),
     /// The content digest.
-    #[error("stub: content is not the digest of this record and its terms")]
+    #[error("stub: content is not the digest of this record and its index terms")]
     Content,
 }
 

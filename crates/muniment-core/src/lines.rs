@@ -14,7 +14,7 @@ pub enum LineError {
         at: usize,
     },
     /// A control character other than the newline.
-    #[error("line {line} holds a control character")]
+    #[error("line {line} contains a control character")]
     Control {
         /// Line, from 1.
         line: usize,

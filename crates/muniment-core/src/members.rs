@@ -54,7 +54,7 @@ pub enum MembersError {
     #[error("member list: {0}")]
     Line(#[from] LineError),
     /// A list of a later format.
-    #[error("member list begins with {0:?}, which this build does not know: use a newer one")]
+    #[error("member list begins with {0:?}, which this build does not support: use a newer build")]
     UnknownTitle(String),
     /// No member, or more than [`MEMBERS_MAX`].
     #[error("member list of {0} members; this build reads 1 to {MEMBERS_MAX}")]
@@ -191,8 +191,8 @@ impl MemberList {
         }
         let key_type = self.members[0].cosigning_key.key_type();
         for member in &self.members {
-            let mixed =
-                (member.cosigning_key.key_type() != key_type).then_some("its suite is not the others'");
+            let mixed = (member.cosigning_key.key_type() != key_type)
+                .then_some("its suite differs from the other members'");
             if let Some(what) = member.fault(&self.origin).or(mixed) {
                 return Err(MembersError::Member { number: member.number, what });
             }
@@ -219,7 +219,7 @@ impl MemberList {
                 && log_key.is_none_or(|key| keys.insert(key))
                 && log_key_id.is_none_or(|id| key_ids.insert(id));
             if !fresh {
-                let what = "its code, node id, a key or a log key's id is another bureau's too";
+                let what = "another bureau has the same code, node ID, key or log key ID";
                 return Err(MembersError::Member { number: member.number, what });
             }
         }

@@ -220,7 +220,7 @@ pub enum NoteError {
     #[error("note has more than {NOTE_LINES_MAX} signature lines")]
     TooManyLines,
     /// Two lines of one key.
-    #[error("note has two lines of the key {name} {key_id}")]
+    #[error("note has two signatures by the key {name} {key_id}")]
     Repeated {
         /// Name of the key.
         name: String,

@@ -35,7 +35,7 @@ impl Wanted {
 pub fn fault(file: &[u8], wanted: Wanted) -> String {
     let name = wanted.name();
     if file.iter().all(u8::is_ascii_whitespace) {
-        return format!("the file is empty; a {name} must stand in it");
+        return format!("the file is empty; expected a {name}");
     }
     let text = String::from_utf8_lossy(file);
     let mut labels = Vec::new();
@@ -55,28 +55,25 @@ pub fn fault(file: &[u8], wanted: Wanted) -> String {
     }
     let is_encrypted = labels.contains(&"ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED");
     if wanted == Wanted::PrivateKey && is_encrypted {
-        return "the private key is encrypted, and nobody is asked for its password here: write it without one \
-                (`openssl pkey -in FILE -out NEW`), readable by its user only"
+        return "the private key is encrypted, which is not supported: decrypt it (`openssl pkey -in FILE -out \
+             NEW`) to a file that only its owner can read"
             .to_owned();
     }
     if let Some(open) = open {
         return format!(
-            "the file breaks off: its section {open} begins and does not end. It was cut off or is still being written: put the \
-             whole file there"
+            "the file is truncated or still being written: its {open} section has no END line; provide the \
+             complete file"
         );
     }
     if labels.is_empty() {
         return format!(
-            "there is no PEM text in the file, but perhaps the binary form (DER) or a PKCS #12 archive, which OpenSSL converts; a \
-             {name} must stand in it"
+            "the file is not PEM; expected a {name}. If it is DER or PKCS #12, convert it with OpenSSL"
         );
     }
     if labels.iter().any(|label| wanted.is(label)) {
-        return format!(
-            "a {name} stands in the file and can't be read: it is damaged, or of a kind that is not known here"
-        );
+        return format!("cannot parse the {name} in the file: it is damaged or of an unsupported type");
     }
-    format!("the file has no {name}, but {}", labels.join(", "))
+    format!("the file has no {name}, only {}", labels.join(", "))
 }
 
 fn label<'a>(line: &'a str, begin: &str) -> Option<&'a str> {
@@ -97,16 +94,20 @@ mod tests {
         let (certificate, key) = (Wanted::Certificate, Wanted::PrivateKey);
         let cases = [
             ("\n", certificate, "is empty"),
-            ("0\u{82}\u{1}", certificate, "binary form (DER)"),
-            (&whole[..40], certificate, "section CERTIFICATE begins and does not end"),
-            (&format!("{}{whole}", &whole[..30]), certificate, "begins and does not end"),
-            (&section("PRIVATE KEY"), certificate, "has no certificate (BEGIN CERTIFICATE), but PRIVATE KEY"),
-            (&whole, certificate, "can't be read"),
-            (&whole, key, "has no private key (BEGIN PRIVATE KEY), but CERTIFICATE"),
+            ("0\u{82}\u{1}", certificate, "If it is DER"),
+            (&whole[..40], certificate, "CERTIFICATE section has no END line"),
+            (&format!("{}{whole}", &whole[..30]), certificate, "section has no END line"),
+            (
+                &section("PRIVATE KEY"),
+                certificate,
+                "has no certificate (BEGIN CERTIFICATE), only PRIVATE KEY",
+            ),
+            (&whole, certificate, "cannot parse"),
+            (&whole, key, "has no private key (BEGIN PRIVATE KEY), only CERTIFICATE"),
             (&section("ENCRYPTED PRIVATE KEY"), key, "is encrypted"),
             (old_encrypted, key, "is encrypted"),
-            (&section("PRIVATE KEY")[..30], key, "section PRIVATE KEY begins and does not end"),
-            (&section("OPENSSH PRIVATE KEY"), key, "but OPENSSH PRIVATE KEY"),
+            (&section("PRIVATE KEY")[..30], key, "PRIVATE KEY section has no END line"),
+            (&section("OPENSSH PRIVATE KEY"), key, "only OPENSSH PRIVATE KEY"),
         ];
         for (file, wanted, expected) in cases {
             let told = fault(file.as_bytes(), wanted);

@@ -67,7 +67,7 @@ pub enum ExtraError {
     #[error("receipt extra: {0}")]
     Message(#[from] CanonicalError),
     /// A field that is missing or has another length.
-    #[error("receipt extra: field {0} is missing, or not as long as it must be")]
+    #[error("receipt extra: field {0} is missing or has the wrong length")]
     Field(&'static str),
     /// A handover's checkpoint.
     #[error("receipt extra: handover: {0}")]
@@ -78,13 +78,13 @@ pub enum ExtraError {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ReceiptError {
     /// Larger than any receipt.
-    #[error("it has more than {RECEIPT_BYTES_MAX} bytes: it is no receipt")]
+    #[error("too large for a receipt: over {RECEIPT_BYTES_MAX} bytes")]
     TooLarge,
     /// The JSON view of a receipt.
-    #[error("this is JSON: a view of a receipt, which proves nothing; ask for the receipt's text")]
+    #[error("this is a JSON view of a receipt, which cannot be verified; use the receipt's text")]
     Json,
     /// Another version of the text, or another suite.
-    #[error("receipt begins with {0:?}, which this build does not know: use a newer one")]
+    #[error("receipt begins with {0:?}, which this build does not support: use a newer build")]
     UnknownTitle(String),
     /// The text's shape.
     #[error("receipt: {0}")]

@@ -61,13 +61,13 @@ pub enum ReadError {
     #[error("record: {0}")]
     Encoding(#[from] CanonicalError),
     /// A later schema.
-    #[error("record is of schema version {0}, which this build does not know: use a newer one")]
+    #[error("record has schema version {0}, which this build does not support: use a newer build")]
     SchemaVersion(u32),
     /// A record of another ledger.
-    #[error("record is of another ledger than this one")]
+    #[error("record belongs to another ledger")]
     OtherLedger,
     /// A visibility of a later schema, which may hide terms.
-    #[error("record has visibility {0}, which this build does not know: use a newer one")]
+    #[error("record has visibility {0}, which this build does not support: use a newer build")]
     Visibility(i32),
 }
 

@@ -49,7 +49,8 @@ pub enum StubError {
     UnknownVersion(u8),
     /// A retention class or a bit that a later build may have given a meaning.
     #[error(
-        "stub byte 3 is {0:#04x}: this build does not know its retention class or a bit of it, use a newer one"
+        "stub byte 3 is {0:#04x}, with a retention class or bit that this build does not support: use a \
+         newer build"
     )]
     UnknownBits(u8),
 }

@@ -50,7 +50,7 @@ pub struct LastCheckpoint {
 #[derive(Debug, Error)]
 pub enum TrustError {
     /// Larger than any trust file.
-    #[error("it has more than {TRUST_BYTES_MAX} bytes: it is no trust file")]
+    #[error("too large for a trust file: over {TRUST_BYTES_MAX} bytes")]
     TooLarge,
     /// Not the JSON of a trust file.
     #[error("trust file: {0}")]
@@ -59,7 +59,7 @@ pub enum TrustError {
     #[error("trust file of format {0:?}; this build reads {FORMAT:?}")]
     Format(String),
     /// Another suite.
-    #[error("trust file of a ledger with suite {0:?}, which this build does not know: use a newer one")]
+    #[error("trust file has suite {0:?}, which this build does not support: use a newer build")]
     Suite(String),
     /// A field's value.
     #[error("trust file: {field}: {value:?} is not {expected}")]
@@ -95,7 +95,7 @@ pub enum TrustError {
     )]
     Epochs,
     /// An epoch's last checkpoint is outside of it, or it has not ended.
-    #[error("trust file: epoch {0}: `last` must be of a size of that epoch, which another one follows")]
+    #[error("trust file: epoch {0}: `last` requires a later epoch, and a size within this one")]
     LastCheckpoint(u64),
 }
 

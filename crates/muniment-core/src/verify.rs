@@ -63,8 +63,8 @@ fn verify_conflict(bytes: &[u8], trust: &TrustFile) -> Failure {
         return Failure::new(Step::Conflict, Outcome::Undecidable, reason);
     }
     let how = match conflict.ground {
-        Ground::SameSize => "signed two bodies of one size",
-        Ground::Subtree { .. } => "signed two trees that differ in leaves both have",
+        Ground::SameSize => "signed two different checkpoints of the same size",
+        Ground::Subtree { .. } => "signed two trees that differ in their common leaves",
         Ground::TimeWentBack => "signed a smaller size at a later time",
     };
     Failure::new(Step::Conflict, Outcome::Convicted, format!("the key {} {how}", conflict.key))
@@ -121,9 +121,12 @@ impl<'a> Verifier<'a> {
         let trust = self.trust;
         let reason = if suite != trust.suite || body.suite != trust.suite {
             let found = if suite == trust.suite { body.suite } else { suite };
-            format!("it is of a ledger with suite {found}, the trust file of one with {}", trust.suite)
+            format!("the receipt's suite is {found}, but the trust file's is {}", trust.suite)
         } else if body.origin != trust.origin {
-            format!("it is of the ledger {:?}, the trust file of {:?}", body.origin, trust.origin)
+            format!(
+                "the receipt is for ledger {:?}, but the trust file is for {:?}",
+                body.origin, trust.origin
+            )
         } else {
             return Ok(());
         };
@@ -172,19 +175,19 @@ impl<'a> Verifier<'a> {
         let members = &epochs[position];
         let epoch = members.epoch;
         if self.held.members_digest(members, body.suite) != body.members_digest {
-            let other = format!("the checkpoint names other members than those of epoch {epoch}");
+            let other = format!("the checkpoint's member list differs from that of epoch {epoch}");
             let is_known = |line| {
                 epochs.iter().any(|list| list.by_cosigning_line(line).or(list.by_log_line(line)).is_some())
             };
             if checkpoint.lines.iter().any(is_known) {
                 return Err(refuse(format!(
-                    "{other}, and yet a key that the trust file knows is to have signed it"
+                    "{other}, yet it has a signature attributed to a key in the trust file"
                 )));
             }
             // Nothing in it claims to be of this ledger but a name that anybody may give.
             let reason = format!(
-                "{other}, and no key that the trust file knows has signed it: it is of another ledger that was given the same \
-                 origin, or made up"
+                "{other}, and no key in the trust file signed it: it is forged, or from another ledger with \
+                 the same origin"
             );
             return Err(Failure::new(Step::Members, Outcome::Undecidable, reason));
         }
@@ -227,7 +230,7 @@ impl<'a> Verifier<'a> {
             (None, 0) if receipt.binding.is_none() => return Ok(None),
             (Some(proof), 1..) => proof,
             (None, 1..) => return Err(refused("the receipt has no admission")),
-            (_, 0) => return Err(refused("a record of the ledger has no admission")),
+            (_, 0) => return Err(refused("a record written by the ledger must not have an admission")),
         };
         let statement = self.statement(proof, leaf, receipt.suite)?;
         let in_force = in_force(epochs, receipt.leaf.index)?;
@@ -238,7 +241,7 @@ impl<'a> Verifier<'a> {
                 Ok(Some(Signer { bureau, key_bound_at: None }))
             }
             (Some(_), None) => Err(refused(format!("the admission's key is not that of {bureau}'s node"))),
-            (Some(_), Some(_)) => Err(refused("the key of a member's node needs no record that binds it")),
+            (Some(_), Some(_)) => Err(refused("a node's key must not have a binding record")),
             (None, Some(binding)) => {
                 self.binding(receipt, binding, &statement, leaf, epochs)?;
                 Ok(Some(Signer { bureau, key_bound_at: Some(binding.leaf.index) }))
@@ -246,8 +249,8 @@ impl<'a> Verifier<'a> {
             (None, None) => {
                 let epoch = in_force.epoch;
                 let reason = format!(
-                    "the admission is signed by a key of no member in epoch {epoch}, and the receipt does not show the \
-                     record that bound it to {bureau}"
+                    "the admission's key belongs to no member of epoch {epoch}, and the receipt lacks the \
+                     record that binds it to {bureau}"
                 );
                 Err(Failure::new(Step::Admission, Outcome::Undecidable, reason))
             }
@@ -292,7 +295,7 @@ impl<'a> Verifier<'a> {
     ) -> Result<(), Failure> {
         let LeafProof { index, .. } = binding.leaf;
         if index >= receipt.leaf.index {
-            return Err(refused("the record that binds the key is not an earlier one"));
+            return Err(refused("the record that binds the key does not precede this record"));
         }
         let checked = binding.leaf.check(receipt.suite, &self.trust.ledger_id);
         let bound = checked.map_err(|error| Failure::of_leaf(&error).in_step(Step::Admission))?;
@@ -318,7 +321,7 @@ impl<'a> Verifier<'a> {
         let signer = in_force(epochs, index)?.by_admission_key(&signed.public_key);
         if signer.is_none_or(|signer| signer.number != bound.stub.submitter) {
             return Err(refused(format!(
-                "no node of its submitter signed for leaf {index}, which binds the key"
+                "leaf {index}, which binds the key, was not signed by its submitter's node"
             )));
         }
         Ok(())
@@ -349,8 +352,8 @@ fn undecidable_epoch(step: Step, epoch: u64, trust: &TrustFile) -> Failure {
     let first = trust.epochs.first().map_or(0, |list| list.epoch);
     let last = trust.epochs.last().map_or(0, |list| list.epoch);
     let reason = format!(
-        "the trust file has the members of epochs {first} to {last}, and nothing leads from them to those of epoch \
-         {epoch}: get a newer one, or a receipt with the handovers"
+        "the trust file covers epochs {first} to {last}, and no handover links them to epoch {epoch}: get a \
+         newer trust file, or a receipt with the handovers"
     );
     Failure::new(step, Outcome::Undecidable, reason)
 }

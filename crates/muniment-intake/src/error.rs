@@ -66,57 +66,67 @@ pub enum RowFault {
     },
     /// More bytes than any mapping lets a row have; those behind them were dropped.
     #[error(
-        "longer than 16 MiB, which no mapping takes: import a copy of the log without what the mapping does not read, such as `jq -c \
-         'del(.requestObject, .responseObject)' LOG` makes of a Kubernetes audit log, and have its program log less, as by `level: Metadata` there"
+        "longer than 16 MiB, the limit for any mapping; import a copy without the unmapped fields (for a \
+         Kubernetes audit log: `jq -c 'del(.requestObject, .responseObject)' LOG`, and log at `level: \
+         Metadata`)"
     )]
     FarTooLarge,
     /// The last row of a file that somebody may still write.
     #[error(
-        "the file ends without a line end: import it again when its writer has gone on, or say --complete if this is all"
+        "the last row has no line ending; import the file again once the row is finished, or pass \
+         --complete if the file is complete"
     )]
     Unfinished,
     /// A row that a container wrote in parts, without its last ones.
     #[error(
-        "the container's line goes on, and the rest of it is not in the file: import it again when its writer has gone on. Where the log was rotated within the line, join this file and the next one of the same run of the container, and import that; where the run ended there (`0.log`, and `1.log` has the next run), the rest was never written: import a copy without that line"
+        "the container's line is incomplete; import the file again once the line is finished. If the log \
+         was rotated within the line, join it with the next file of the same container run. If the run \
+         ended there (`0.log`, with the next run in `1.log`), the rest was never written: import a copy \
+         without that line"
     )]
     Cut,
     /// What a container wrote first in a file, where it may be the last part of a row.
     #[error(
-        "may be the end of a row that the file before begins, as where a log is rotated within a line: join that file and this one, and import that"
+        "may be the end of a row that starts in the previous log file; join the two files and import the \
+         result"
     )]
     Rest,
     /// Zeros within a row: other rows may stand behind them.
     #[error(
-        "holds zeros, as a power cut leaves them in place of what was written, or a text in UTF-16 has them: other rows may stand behind them; put each on a line of its own, without zeros"
+        "contains NUL bytes, from a power failure or UTF-16 text, and more rows may follow them; remove the \
+         NUL bytes and put each row on its own line"
     )]
     Zeros,
     /// A row behind zeros on the same line, whose beginning may be lost.
     #[error(
-        "follows zeros on its line, as a power cut leaves them in place of what was written: its beginning may be lost; compare it with the rows \
-         around, and import it from the file of `--rejects` if it is whole"
+        "follows NUL bytes on its line, so a power failure may have cut off its start; compare it with the \
+         neighbouring rows, and import it from the `--rejects` file if it is complete"
     )]
     BehindZeros,
     /// A table that reads differently by doubled quotes and by such behind backslashes, and nothing tells which is right.
     #[error(
-        "it can't be told whether a backslash before a quote makes it text here, and rows may be texts that somebody wrote; say `quotes = \"escaped\"` in the \
-         mapping if it does, and backslashes that are text stand there twice, or `quotes = \"doubled\"` if quotes do; else have its program write it so"
+        "ambiguous quoting: a backslash may or may not escape a quote here, so text inside a cell could be \
+         read as rows; in the mapping, set `quotes = \"escaped\"` if the writer escapes quotes and \
+         backslashes, or `quotes = \"doubled\"` if it doubles quotes. Otherwise, configure the writer to do \
+         one of these"
     )]
     UnclearQuotes,
     /// Lines in ASCII in a file that is in UTF-16, which are one row there.
     #[error(
-        "holds lines in ASCII, and the file is in UTF-16: the rows from here on may have become one; make two files of it, and import both"
+        "contains ASCII lines in a UTF-16 file, so the following rows may have been merged; split the file \
+         here and import both parts"
     )]
     AsciiInUtf16,
     /// Bytes that are no text.
     #[error(
-        "not UTF-8; say what it is by `encoding` in the mapping, \"gb18030\" for files of a Chinese Excel, or `encoding_is_certain = true` and `refused` \
-         if it is UTF-8 in which people may send other bytes"
+        "not UTF-8; set `encoding` in the mapping (\"gb18030\" for Chinese Excel files), or set \
+         `encoding_is_certain = true` and `refused` if it is UTF-8 with invalid bytes from user input"
     )]
     NotUtf8,
     /// Bytes that the encoding which the mapping names does not have.
     #[error(
-        "not in {encoding}, which the mapping names; correct `encoding` there, or say `encoding_is_certain = true` if only columns are \
-         damaged that nobody maps"
+        "not valid {encoding}, the mapping's encoding; correct `encoding`, or set `encoding_is_certain = \
+         true` if only unmapped columns are damaged"
     )]
     NotIn {
         /// The encoding.
@@ -124,7 +134,8 @@ pub enum RowFault {
     },
     /// Text that would become other text in the encoding which the mapping names.
     #[error(
-        "looks like UTF-8, and the mapping names {encoding}; take `encoding` out there, or say `encoding_is_certain = true` if it is right"
+        "looks like UTF-8, but the mapping specifies {encoding}; remove `encoding`, or set \
+         `encoding_is_certain = true` if it is correct"
     )]
     LooksLikeUtf8 {
         /// The encoding.
@@ -132,7 +143,8 @@ pub enum RowFault {
     },
     /// Text in a file that is in another encoding than the mapping names, though it can be read in that.
     #[error(
-        "the file looks like {other}, and the mapping names {encoding}; correct `encoding` there, or say `encoding_is_certain = true` if it is right"
+        "the file looks like {other}, but the mapping specifies {encoding}; correct `encoding`, or set \
+         `encoding_is_certain = true` if it is correct"
     )]
     LooksLikeOther {
         /// What it is written in, most likely.
@@ -142,21 +154,23 @@ pub enum RowFault {
     },
     /// Text that would become other text in UTF-8.
     #[error(
-        "can be read as UTF-8, and is something else, most likely; say what it is by `encoding` in the mapping, or `encoding_is_certain = true` if it is UTF-8"
+        "valid as UTF-8, but probably in another encoding; set `encoding` in the mapping, or \
+         `encoding_is_certain = true` if it is UTF-8"
     )]
     LooksUnlikeUtf8,
     /// A character that a conversion did not know.
-    #[error("holds U+FFFD, which stands for a lost character; check `encoding` in the mapping")]
+    #[error("contains U+FFFD, which marks a lost character; check `encoding` in the mapping")]
     LostCharacter,
     /// A quote in a CSV file that nobody closes.
     #[error(
-        "a quote opens here that is not closed; double the quotes within a cell, or raise `row_bytes_max` in the mapping for longer ones"
+        "unclosed quote; double the quotes within a cell, or raise `row_bytes_max` in the mapping for \
+         longer cells"
     )]
     OpenQuote,
     /// A row that is longer than people write, of which nothing is read.
     #[error(
-        "a row of more than 4 MiB begins here and takes {lines} lines, of which none was read: if a quote was never closed, close it in the log, and import \
-         that again"
+        "a row of more than 4 MiB starts here and spans {lines} lines, none of which was read; if a quote \
+         is unclosed, close it and import the log again"
     )]
     LongRow {
         /// Lines from this one on.
@@ -164,42 +178,44 @@ pub enum RowFault {
     },
     /// A quote that is not closed up to the end of a file that somebody may still write.
     #[error(
-        "a quote opens here that is not closed yet: this row and the lines behind it wait; import the file again when its writer has gone on, \
-         close the quote if it is one by mistake, or say --complete if this is all"
+        "a quote is still open at the end of the file, so this row and the following lines were not \
+         imported; import the file again once the row is finished, close the quote if it is a mistake, or \
+         pass --complete if the file is complete"
     )]
     OpenQuoteAtEnd,
     /// A cell over several lines, of which one may be a row.
     #[error(
-        "a quoted cell goes on from here over a line that reads as a row of its own, as where a quote is not closed; close it, or say `quotes` in \
-         the mapping where the table's program closes all of them"
+        "a quoted cell spans a line that looks like a separate row; close the quote, or set `quotes` in the \
+         mapping if the writer always closes its quotes"
     )]
     RowInCell,
     /// A quoted cell that is closed before its end.
     #[error(
-        "text stands behind the quote that closes a cell, as where a program died while it wrote a row and went on with the next one on its line, or does not \
-         double quotes that are text: put rows on lines of their own, and double the quotes within cells"
+        "text follows a cell's closing quote, from an interrupted write or undoubled quotes; put each row \
+         on its own line, and double the quotes within cells"
     )]
     TextBehindQuote,
     /// Two rows on one line, of which the first has no end.
     #[error(
-        "half a row and the next one on its line, as where a program died while it wrote: put them on lines of their own, and complete the first if you can"
+        "a partial row and the next row share a line, probably from an interrupted write; put each on its \
+         own line, and complete the first if you can"
     )]
     Joined,
     /// A line that may be a row with a caller's text in it, or what the runtime of a container made of another row.
     #[error(
-        "can be read in two ways: as a row in which somebody sent text that looks like a container's log, or as a line of such a log, which has another \
-         row in it. The file does not show which, because it has lines of both kinds, or few: say `container = true` or `container = false` in the mapping. If \
-         two logs were joined in it, take them apart and import each"
+        "ambiguous line: either a container log line, or a row with text that looks like one; set \
+         `container = true` or `container = false` in the mapping. If the file joins two logs, split it and \
+         import each"
     )]
     EitherLine,
     /// A line that is not what the mapping's `row` describes.
     #[error(
-        "not as `row` in the mapping describes a whole line; let the part of it that differs take more, as `.*?` does, or end it with `.*` where \
-         the rest does not matter"
+        "the mapping's `row` pattern does not match the whole line; widen the part that differs, for \
+         example to `.*?`, or end the pattern with `.*`"
     )]
     NoMatch,
     /// A line that is no JSON object.
-    #[error("no JSON object: {what} at column {column}")]
+    #[error("not a JSON object: {what} at column {column}")]
     NotAnObject {
         /// The parser's finding; shows no value.
         what: &'static str,
@@ -207,10 +223,10 @@ pub enum RowFault {
         column: usize,
     },
     /// An object that may lie within another one, whose beginning is lost.
-    #[error("may be a part of an event whose beginning is missing; import the log that has all of it")]
+    #[error("may be part of an event whose start is missing; import a log that has the whole event")]
     PartOfAnother,
     /// A line that a container's runtime did not write, of a log that it wrote.
-    #[error("not as the container's runtime wrote the other lines; a part of it may be lost")]
+    #[error("not in the container log format of the other lines; part of it may be lost")]
     UnlikeOthers,
     /// A CSV row with more or fewer columns than the header.
     #[error("{found} columns where the header has {expected}")]
@@ -222,13 +238,14 @@ pub enum RowFault {
     },
     /// A CSV header that is none, or of other files.
     #[error(
-        "has none of the columns that the mapping reads; is it the header, in the mapping's words and encoding?"
+        "has none of the mapping's columns; check that the file has a header, and the mapping's column \
+         names and `encoding`"
     )]
     NoColumn,
     /// A CSV header without a column that the mapping needs for every row.
     #[error(
-        "has no column `{name}`, which the mapping needs; check the name and `encoding` there or, if the column may be left out, say `optional = true`, \
-         and behind it another source if the record needs one"
+        "has no column `{name}`, which the mapping requires; check the name and `encoding`, or set \
+         `optional = true` and add a fallback source if the record needs one"
     )]
     MissingColumn {
         /// The column's name in the mapping.
@@ -236,8 +253,9 @@ pub enum RowFault {
     },
     /// A field that the mapping needs.
     #[error(
-        "missing; complete the row in the file of `--rejects` or, where rows may lack it, say `optional = true` in the mapping, and behind it another \
-         source if the record needs one, as in `[{{ field = \"time\", optional = true }}, {{ field = \"received\" }}]`"
+        "missing; complete the row in the `--rejects` file, or set `optional = true` in the mapping and add \
+         a fallback source if the record needs one, as in `[{{ field = \"time\", optional = true }}, {{ \
+         field = \"received\" }}]`"
     )]
     Missing,
     /// A value of another type.
@@ -253,32 +271,27 @@ pub enum RowFault {
         expected: &'static str,
     },
     /// A number that may count anything.
-    #[error("a number; say what it counts by `unit` in the mapping (s, ms, us or ns)")]
+    #[error("a number without a unit; set `unit` in the mapping (s, ms, us or ns)")]
     NoUnit,
     /// A time that could be meant in any zone.
-    #[error(
-        "a time without a zone; say whose clocks it is by `offset` in the mapping, as in \"+08:00\" or \"Europe/Tallinn\""
-    )]
+    #[error("a time without a zone; set `offset` in the mapping, such as \"+08:00\" or \"Europe/Tallinn\"")]
     NoZone,
     /// A number of which a spreadsheet kept the first digits only.
     #[error(
-        "a time of which a spreadsheet kept the first digits only: import the log as its program wrote it, or format the column as a number without decimals there, if \
-         it still has all digits, and save it again"
+        "a time that a spreadsheet rounded to its first digits; import the original log, or format the \
+         column as a number without decimals and save it again if the spreadsheet still has all digits"
     )]
     CutTime,
     /// A local time that no clock showed.
-    #[error(
-        "a time that the clocks of the mapping's `offset` skipped when summer began: is it another zone's?"
-    )]
+    #[error("a local time that a daylight saving change skipped; check `offset` in the mapping")]
     SkippedTime,
     /// Words that are no time.
-    #[error(
-        "no time that is known without help; say how it is written by `pattern` in the mapping, as in \"%d.%m.%Y %H:%M\""
-    )]
+    #[error("unrecognised time format; set `pattern` in the mapping, such as \"%d.%m.%Y %H:%M\"")]
     NoTime,
     /// A time before any log that is likely, by far the most often a wrong unit.
     #[error(
-        "would be in the year {year}; check `unit` in the mapping, or say `unlikely = true` there if it is meant"
+        "would be in the year {year}; check `unit` in the mapping, or set `unlikely = true` if this is \
+         correct"
     )]
     LongAgo {
         /// The year in UTC.
@@ -286,14 +299,15 @@ pub enum RowFault {
     },
     /// A time that is still to come, most often of another zone.
     #[error(
-        "would be {minutes} minutes from now; check `offset` and `unit` in the mapping and this machine's clock, or say `unlikely = true` if it is meant"
+        "would be {minutes} minutes from now; check this machine's clock and the mapping's `offset` and \
+         `unit`, or set `unlikely = true` if this is correct"
     )]
     StillToCome {
         /// Minutes after the importer's time.
         minutes: u64,
     },
     /// A value that the mapping's table does not list.
-    #[error("a value that the table `values` in the mapping does not list")]
+    #[error("a value that is not in the mapping's `values` table")]
     NotListed,
     /// A mapped record that the ledger's own checks refuse.
     #[error("the ledger would refuse it: {0}")]
@@ -304,7 +318,7 @@ pub enum RowFault {
 #[derive(Debug, Error)]
 pub enum FileError {
     /// The file can't be opened.
-    #[error("{file}: can't be opened: {source}")]
+    #[error("{file}: cannot open: {source}")]
     Open {
         /// The file, as it was named.
         file: String,
@@ -312,7 +326,7 @@ pub enum FileError {
         source: io::Error,
     },
     /// A read failed.
-    #[error("{file}: can't be read on after row {after_row}: {source}")]
+    #[error("{file}: read failed after row {after_row}: {source}")]
     Read {
         /// The file, as it was named.
         file: String,
@@ -323,7 +337,8 @@ pub enum FileError {
     },
     /// A gzip file that ends before its trailer.
     #[error(
-        "{file}: gzip data ends after row {after_row} without its trailer; fetch the file again and import it: rows already in the ledger are not doubled"
+        "{file}: gzip data ends after row {after_row} without its trailer; fetch the file again and import \
+         it: rows already in the ledger are skipped"
     )]
     TruncatedGzip {
         /// The file, as it was named.
@@ -332,7 +347,7 @@ pub enum FileError {
         after_row: u64,
     },
     /// A gzip file with damaged content or checksum, of which no row was handed out.
-    #[error("{file}: gzip data is damaged, so none of its rows is taken: {source}; fetch the file again")]
+    #[error("{file}: gzip data is damaged, so no row was imported: {source}; fetch the file again")]
     Corrupt {
         /// The file, as it was named.
         file: String,
@@ -351,7 +366,8 @@ pub enum FileError {
     },
     /// Files of kept rows that were joined, though their first lines say different things of how to read them.
     #[error(
-        "{file}: line {line}: rows in another encoding begin here, or some of a container's log beside others, as where files of rejects were joined; make two files of it again, and import both"
+        "{file}: line {line}: the encoding or container log format changes here, probably because rejects \
+         files were joined; split the file here and import both parts"
     )]
     Joined {
         /// The file, as it was named.
@@ -361,7 +377,8 @@ pub enum FileError {
     },
     /// Tables were joined whose columns stand in different orders.
     #[error(
-        "{file}: line {line}: another header begins here, with other columns or in another order; make a file of its own of what follows, and import that"
+        "{file}: line {line}: a second header has different columns or a different order; move the rest to \
+         its own file and import that"
     )]
     OtherHeader {
         /// The file, as it was named.

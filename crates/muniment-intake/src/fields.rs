@@ -12,7 +12,7 @@ use serde_json::value::RawValue;
 use crate::error::RowFault;
 
 /// What an object lacks that is not whole.
-pub(crate) const CUT: &str = "the row ends within it";
+pub(crate) const CUT: &str = "unexpected end of the row";
 
 /// The values of one row that a mapping reads.
 #[derive(Clone, Debug)]
@@ -162,7 +162,7 @@ impl<'de> Visitor<'de> for Wanted<'_> {
             if rests(self.0, &name).is_empty() {
                 map.next_value::<IgnoredAny>()?;
             } else if fields.insert(name, map.next_value()?).is_some() {
-                return Err(A::Error::custom("a field stands twice"));
+                return Err(A::Error::custom("duplicate field"));
             }
         }
         Ok(fields)
@@ -180,14 +180,14 @@ pub(crate) fn object(line: &[u8], wanted: &[String]) -> Result<Fields, RowFault>
         // Its message may quote the value that it stumbled over.
         let what = match error.classify() {
             serde_json::error::Category::Eof => CUT,
-            serde_json::error::Category::Data => "another JSON value, or a field that stands twice",
+            serde_json::error::Category::Data => "another type of JSON value, or a duplicate field",
             serde_json::error::Category::Syntax | serde_json::error::Category::Io => "syntax error",
         };
         RowFault::NotAnObject { what, column: error.column() }
     })?;
     let value = |(name, raw): (String, &RawValue)| {
         let column = 1 + raw.get().as_ptr().addr() - text.as_ptr().addr();
-        let what = "a value that can't be read";
+        let what = "an unreadable value";
         let rests = rests(&wanted, &name);
         Ok((name, below(raw, &rests, DEPTH_MAX).ok_or(RowFault::NotAnObject { what, column })?))
     };

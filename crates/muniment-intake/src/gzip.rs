@@ -56,7 +56,7 @@ fn next<R: BufRead>(mut packed: R) -> io::Result<Option<GzDecoder<R>>> {
                 return Ok(Some(GzDecoder::new(packed)));
             }
             Some(_) => {
-                let what = "its end is followed by something that is neither gzip data nor zeros";
+                let what = "trailing bytes are neither gzip data nor NUL bytes";
                 return Err(io::Error::new(io::ErrorKind::InvalidData, what));
             }
             None if rest.is_empty() => return Ok(None),

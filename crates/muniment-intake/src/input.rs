@@ -22,10 +22,10 @@ use crate::texts::{Holes, take_marks_off};
 
 /// First bytes of files that are packed in other ways, and what to do with them.
 const PACKED: [(&[u8], &str); 4] = [
-    (b"\xfd7zXZ\0", "packed by xz; unpack it first: `xz -dk FILE`"),
-    (b"\x28\xb5\x2f\xfd", "packed by zstd; unpack it first: `zstd -dk FILE`"),
-    (b"BZh", "packed by bzip2; unpack it first: `bzip2 -dk FILE`"),
-    (b"PK\x03\x04", "a zip archive or a workbook; unpack it, or save its sheet as CSV"),
+    (b"\xfd7zXZ\0", "compressed with xz; decompress it first: `xz -dk FILE`"),
+    (b"\x28\xb5\x2f\xfd", "compressed with zstd; decompress it first: `zstd -dk FILE`"),
+    (b"BZh", "compressed with bzip2; decompress it first: `bzip2 -dk FILE`"),
+    (b"PK\x03\x04", "a zip archive or a workbook; extract it, or save the sheet as CSV"),
 ];
 /// What a tar archive has at this place.
 const TAR: (usize, &[u8]) = (257, b"ustar");
@@ -54,7 +54,8 @@ impl Read for Counted {
         let mut again = vec![0; self.last.len()];
         let start = self.end - self.last.len() as u64;
         if self.is_file && (self.file.read_exact_at(&mut again, start).is_err() || again != self.last) {
-            let what = "it was emptied or written anew while it was read; import it again, and the file that its rows were moved to";
+            let what = "the file was truncated or rewritten while it was read; import it again, together with the \
+                 rotated file";
             return Err(io::Error::new(ErrorKind::ResourceBusy, what));
         }
         // usize is at most 64 bits wide on every target.
@@ -180,7 +181,7 @@ pub(crate) fn open(path: &Path, mapping: &Mapping, bytes_read: &Arc<AtomicU64>) 
         if file.metadata()?.len() == 0 && path.extension().is_some_and(|extension| extension == "gz") {
             return Err(io::Error::new(
                 ErrorKind::InvalidInput,
-                "it is empty, which no packed file is: copy it again",
+                "an empty file is not valid gzip: copy it again",
             ));
         }
         let text = unpacked(file.try_clone()?, &Arc::default())?;
@@ -231,7 +232,10 @@ fn unpacked(file: File, bytes_read: &Arc<AtomicU64>) -> io::Result<Box<dyn BufRe
     }
     // Damaged gzip data says so when it is read.
     if text.fill_buf().unwrap_or_default().get(TAR.0..).is_some_and(|rest| rest.starts_with(TAR.1)) {
-        return Err(io::Error::new(ErrorKind::Unsupported, "a tar archive; unpack it first: `tar -xf FILE`"));
+        return Err(io::Error::new(
+            ErrorKind::Unsupported,
+            "a tar archive; extract it first: `tar -xf FILE`",
+        ));
     }
     Ok(text)
 }

@@ -549,7 +549,7 @@ fn header(
     let names: Vec<&[u8]> = texts.columns().ok_or_else(|| faulty(RowFault::Missing))?.collect();
     let is_wanted = |name: &[u8]| wanted.iter().any(|wanted| wanted.as_bytes() == name);
     if names.iter().enumerate().any(|(position, name)| is_wanted(name) && names[..position].contains(name)) {
-        return Err(faulty(RowFault::WrongType { expected: "a name a column, each once" }));
+        return Err(faulty(RowFault::WrongType { expected: "a header with unique column names" }));
     }
     // ASCII is the same in almost every encoding, so that only another name may be there unseen.
     let is_missing = |wanted: &String| !wanted.is_ascii() && !names.contains(&wanted.as_bytes());

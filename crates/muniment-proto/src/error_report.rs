@@ -55,7 +55,7 @@ pub struct ErrorReport {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Unreported {
     /// Not answered by a member: a proxy, the library or the network did, with this code.
-    #[error("{code:?} without an error of Muniment: {message}")]
+    #[error("{code:?} without Muniment error details: {message}")]
     Bare {
         /// The code.
         code: Code,
@@ -73,7 +73,7 @@ pub enum Unreported {
         message: String,
     },
     /// Details that can't be read, or more than one ErrorInfo.
-    #[error("error details can't be read: {0}")]
+    #[error("cannot decode the error details: {0}")]
     Malformed(String),
 }
 

@@ -12,7 +12,7 @@ use crate::field_error::FieldError;
 /// # Errors
 /// REQUEST_ID_REQUIRED if it is empty or no UUIDv7, INVALID_REQUEST if it is of another length.
 pub fn request_id(field: &str, bytes: &[u8]) -> Result<RequestId, FieldError> {
-    let required = "is no UUIDv7: make one for each submission, and keep it for retries";
+    let required = "is not a UUIDv7: generate one for each submission, and keep it for retries";
     if bytes.is_empty() {
         return Err(FieldError::new(Reason::RequestIdRequired, field, required));
     }

@@ -114,7 +114,7 @@ impl TryFrom<&v1::GetConsistencyProofResponse> for ConsistencyProof {
     fn try_from(answer: &v1::GetConsistencyProofResponse) -> Result<Self, FieldError> {
         let (from, to) = (TreeSize(answer.from_size), TreeSize(answer.to_size));
         if from.0 == 0 || from > to {
-            return Err(FieldError::invalid("from_size", "is not from 1 to to_size"));
+            return Err(FieldError::invalid("from_size", "must be between 1 and to_size"));
         }
         Ok(Self { from, to, path: path("path", &answer.path, CONSISTENCY_PATH_MAX)? })
     }

@@ -150,7 +150,7 @@ impl PageToken {
         }
         let bytes = URL_SAFE_NO_PAD.decode(&request.page_token).ok();
         let Some(bytes) = bytes.and_then(|bytes| <[u8; TOKEN_LENGTH]>::try_from(bytes).ok()) else {
-            return Err(FieldError::invalid(field, "is no page token: pass next_page_token as it came"));
+            return Err(FieldError::invalid(field, "is not a page token: pass next_page_token unchanged"));
         };
         let (version, rest) = bytes.split_at(1);
         let (pinned, rest) = rest.split_at(8);
@@ -158,10 +158,14 @@ impl PageToken {
         let number = |bytes: &[u8]| bytes.iter().fold(0_u64, |number, byte| number << 8 | u64::from(*byte));
         let token = Self { pinned: TreeSize(number(pinned)), next: LeafIndex(number(next)) };
         if version != [TOKEN_VERSION] || token.next.0 > token.pinned.0 {
-            return Err(FieldError::invalid(field, "is no page token of this version: begin again"));
+            return Err(FieldError::invalid(
+                field,
+                "is not a page token of this version: restart the listing",
+            ));
         }
         if digest != arguments_digest(request) {
-            let detail = "was made for other arguments: only page_size and stale_ok may change between pages";
+            let detail =
+                "was issued for other arguments: only page_size and stale_ok may change between pages";
             return Err(FieldError::invalid(field, detail));
         }
         Ok(Some(token))

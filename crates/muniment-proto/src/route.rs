@@ -26,7 +26,7 @@ impl Route {
     /// LEDGER_ID_MISMATCH, NOT_PERMITTED.
     pub fn insist_on(&self, ledger: &LedgerId, me: NodeId) -> Result<(), FieldError> {
         if self.ledger_id != *ledger {
-            let detail = format!("names ledger {}; this node is of {ledger}", self.ledger_id);
+            let detail = format!("names ledger {}; this node belongs to {ledger}", self.ledger_id);
             return Err(FieldError::new(Reason::LedgerIdMismatch, "route.ledger_id", detail));
         }
         if self.to != me {
@@ -34,7 +34,7 @@ impl Route {
             return Err(FieldError::new(Reason::NotPermitted, "route.to_node_id", detail));
         }
         if self.from == me {
-            let detail = format!("names node {me}, which is the addressee");
+            let detail = format!("names node {me}, which is the recipient");
             return Err(FieldError::new(Reason::NotPermitted, "route.from_node_id", detail));
         }
         Ok(())

@@ -70,7 +70,7 @@ impl TryFrom<v1::StoredRecord> for StoredRecord {
             ("rules", record.rules == u32::from(stub.rules.0)),
         ];
         if let Some((field, _)) = agreements.iter().find(|(_, agrees)| !agrees) {
-            return Err(FieldError::invalid(*field, "is not what the stub says"));
+            return Err(FieldError::invalid(*field, "does not match the stub"));
         }
         let content = match (record.content, record.withheld) {
             (Some(content), false) => {
@@ -81,7 +81,12 @@ impl TryFrom<v1::StoredRecord> for StoredRecord {
                 record_digest: hash("record_digest", &record.record_digest)?,
                 terms_digest: hash("terms_digest", &record.terms_digest)?,
             },
-            _ => return Err(FieldError::invalid("content", "must be there exactly when it is not withheld")),
+            _ => {
+                return Err(FieldError::invalid(
+                    "content",
+                    "must be present if and only if the record is not withheld",
+                ));
+            }
         };
         Ok(Self { leaf: LeafIndex(record.leaf_index), stub, content })
     }

@@ -75,7 +75,7 @@ impl Level {
             Ok(v1::Level::Unspecified) => Ok(None),
             Ok(v1::Level::Committed) => Ok(Some(Self::Committed)),
             Ok(v1::Level::Cosigned) => Ok(Some(Self::Cosigned)),
-            Err(_) => Err(FieldError::invalid(field, "is no level that this build knows")),
+            Err(_) => Err(FieldError::invalid(field, "is not a level that this build supports")),
         }
     }
 }
@@ -207,7 +207,7 @@ fn insist_on_count(field: &str, found: usize) -> Result<(), FieldError> {
 
 fn insist_on_size(field: &str, found: usize) -> Result<(), FieldError> {
     if found > SUBMISSION_BYTES_MAX {
-        return Err(too_large(field, "bytes with what stands around records", found, SUBMISSION_BYTES_MAX));
+        return Err(too_large(field, "bytes including per-record overhead", found, SUBMISSION_BYTES_MAX));
     }
     Ok(())
 }
@@ -229,7 +229,7 @@ fn admission(bytes: &[u8], expected: &[admission::Submission]) -> Result<Option<
     let admission =
         Admission::decode(bytes).map_err(|error| FieldError::invalid(field, error.to_string()))?;
     if admission.submissions != expected {
-        let detail = "was signed for other request ids, or another number of records, than the request has";
+        let detail = "was signed for different request IDs or a different number of records";
         return Err(FieldError::new(Reason::BadSignature, field, detail));
     }
     Ok(Some(admission))

@@ -75,10 +75,10 @@ impl TryFrom<v1::SubmittedRecord> for SubmittedRecord {
             }),
             (None, None) if record.duplicate => None,
             (None, None) => return Err(FieldError::missing("leaf_index")),
-            _ => return Err(FieldError::invalid("verdict", "must be there exactly when leaf_index is")),
+            _ => return Err(FieldError::invalid("verdict", "must be present if and only if leaf_index is")),
         };
         if record.compared != place.is_some() {
-            return Err(FieldError::invalid("compared", "must be true exactly when leaf_index is there"));
+            return Err(FieldError::invalid("compared", "must be true if and only if leaf_index is present"));
         }
         Ok(Self { place, level, duplicate: record.duplicate, receipt: record.receipt })
     }

@@ -46,7 +46,7 @@ impl From<Kind> for v1::Kind {
 /// INVALID_REQUEST for a number that is no kind of this build.
 pub fn kind(field: &str, number: i32) -> Result<Kind, FieldError> {
     let kind = u8::try_from(number).ok().and_then(Kind::from_number);
-    kind.ok_or_else(|| FieldError::invalid(field, "is no kind that this build knows"))
+    kind.ok_or_else(|| FieldError::invalid(field, "is not a kind that this build supports"))
 }
 
 #[cfg(test)]

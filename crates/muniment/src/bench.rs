@@ -32,31 +32,32 @@ const UNLIMITED: &[&str] = &["rate.records_per_second=1000000000", "rate.bytes_p
 /// Arguments of `muniment bench`.
 #[derive(Debug, Args)]
 pub(crate) struct BenchArguments {
-    /// Directory for the members' files, on a real disk; a directory is made in it and removed at the end.
+    /// Parent of the benchmark's data directory, which is removed afterwards. Must be on a disk, not in
+    /// memory. Default: the system's temporary directory.
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// The node's program. Default: munimentd beside this program.
+    /// Path of the node program. Default: munimentd in the same directory as this program.
     #[arg(long, value_name = "FILE")]
     munimentd: Option<PathBuf>,
     /// Hash suite of the ledger.
     #[arg(long, value_enum, default_value_t = SuiteName::Blake3)]
     suite: SuiteName,
-    /// Seconds that each load is measured for.
+    /// Measurement time per workload, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 7, value_parser = clap::value_parser!(u64).range(1..=600))]
     window: u64,
-    /// Seconds that each load runs before it is measured.
+    /// Warm-up time per workload, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 2, value_parser = clap::value_parser!(u64).range(0..=600))]
     warm_up: u64,
-    /// Only the loads whose name contains this; may be repeated.
+    /// Run only the workloads whose name contains NAME. May be repeated.
     #[arg(long, value_name = "NAME")]
     only: Vec<String>,
-    /// Leaves that the ledger is filled up to before proofs, memory and restart are measured; 0 leaves that part out.
+    /// Fill the ledger to this many leaves, then measure proofs, memory and restart time. 0 skips that part.
     #[arg(long, value_name = "NUMBER", default_value_t = 1_000_000)]
     leaves: u64,
-    /// Bytes of a record.
+    /// Size of each record, in bytes.
     #[arg(long, value_name = "NUMBER", default_value_t = 512, value_parser = clap::value_parser!(u64).range(400..=2_000))]
     record_bytes: u64,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }
@@ -94,7 +95,10 @@ impl BenchArguments {
         let is_none = |part: &&String| LOADS.iter().all(|load| !load.name.contains(part.as_str()));
         let Some(unknown) = self.only.iter().find(is_none) else { return Ok(()) };
         let names: Vec<&str> = LOADS.iter().map(|load| load.name).collect();
-        Err(UsageError(format!("no load's name contains {unknown:?}; there are {}", names.join(", "))))
+        Err(UsageError(format!(
+            "no workload name contains {unknown:?}; the workloads are {}",
+            names.join(", ")
+        )))
     }
 
     fn wants(&self, name: &str) -> bool {
@@ -121,7 +125,7 @@ async fn measure(
         console::note(format_args!("{} ...", load.name))?;
         let row = load::run(load, processes, leader, record_bytes, (warm_up, window)).await?;
         if processes.leader(&members, READY_PATIENCE).await? != leader {
-            bail!("{}: another member leads now; the machine is too busy to measure", load.name);
+            bail!("{}: the leader changed; the machine is too busy to measure", load.name);
         }
         report.loads.push(row);
     }

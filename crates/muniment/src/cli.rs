@@ -20,12 +20,32 @@ use crate::verbs::receipt::ReceiptVerb;
 use crate::verbs::record::RecordVerb;
 use crate::verbs::shell::{CompletionsArguments, ManArguments};
 
-/// Muniment: a tamper-evident ledger of data-sharing actions.
-///
-/// Exit codes: 0 ok, 1 other, 2 usage or malformed, 3 verification failed: tampering, 4 not found, 5 unavailable, time-out or
-/// not decidable, 6 not permitted, 7 conflict, 130 interrupted, 141 its output was closed before it was done.
+/// The end of `muniment --help`.
+const AFTER_HELP: &str = "\
+Results go to stdout. Errors, warnings and progress go to stderr.
+
+Exit codes:
+  0    success
+  1    any other failure
+  2    invalid usage or malformed input
+  3    verification failed: tampering, or proof that a bureau signed conflicting checkpoints
+  4    not found
+  5    unavailable, timed out, or undecidable with this trust file or version
+  6    not permitted
+  7    conflict with the ledger's state or an earlier write
+  130  interrupted
+  141  stdout was closed before the command finished
+
+Environment:
+  TMPDIR    Directory for temporary files. `record list`, `flag list` and `licence show` buffer
+            large results there. Also the default location for `demo` and `bench`.
+  TZ        Time zone for local times. --since and --until reject a local time if it is unknown.
+  RUST_LOG  Log filter for the munimentd processes that `demo` and `bench` start: targets and
+            levels, such as info,muniment_raft=debug. It does not affect muniment's own output.";
+
+/// Command-line client for Muniment, a tamper-evident ledger of data-sharing actions.
 #[derive(Debug, Parser)]
-#[command(name = "muniment", version)]
+#[command(name = "muniment", version, after_long_help = AFTER_HELP)]
 pub(crate) struct Cli {
     /// Which ledger to call, and how.
     #[command(flatten)]
@@ -38,64 +58,73 @@ pub(crate) struct Cli {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Play a ledger of three bureaus in seven scenes, three processes on this machine; each scene can fail.
+    /// Run a seven-scene demo on a local cluster of three bureaus.
+    ///
+    /// Each scene checks what it shows, and fails otherwise.
     Demo(DemoArguments),
-    /// Measure three members on this machine's disk, with the load beside them.
+    /// Benchmark a local three-member cluster, with the load generator on the same machine.
     Bench(BenchArguments),
-    /// Write made-up records of every kind with their digests, to hold an encoder of one's own against.
+    /// Generate synthetic records of every kind with their digests, as test vectors for another encoder.
     Generate(GenerateArguments),
-    /// Verify a receipt offline, against the keys of a trust file and nothing else.
+    /// Verify a receipt offline, using only a trust file.
     Verify(VerifyArguments),
-    /// Write and read records.
+    /// Submit, import and read records.
     #[command(subcommand)]
     Record(RecordVerb),
-    /// Ask the rules before an access.
+    /// Check an access against the rules before making it.
     #[command(subcommand)]
     Access(AccessVerb),
-    /// Get evidence that needs no ledger to be verified.
+    /// Fetch receipts, which can be verified offline.
     #[command(subcommand)]
     Receipt(ReceiptVerb),
-    /// Look at checkpoints, and hold the members against each other.
+    /// Show checkpoints and compare them across members.
     #[command(subcommand)]
     Checkpoint(CheckpointVerb),
-    /// Look at who may use what.
+    /// Inspect authorisations: who may use which data.
     #[command(subcommand)]
     Authorisation(AuthorisationVerb),
-    /// Look at licences.
+    /// Inspect licences.
     #[command(subcommand)]
     Licence(LicenceVerb),
-    /// Look at the bureaus, whose names other commands take and print.
+    /// List the bureaus, with the names that other commands accept and print.
     #[command(subcommand)]
     Bureau(BureauVerb),
-    /// Look at what the rules found.
+    /// List flagged records.
     #[command(subcommand)]
     Flag(FlagVerb),
-    /// Decide about the ledger itself, together with the other members' bureaus.
+    /// Review and vote on governance proposals.
+    ///
+    /// A change to bureaus, roles, policy, calendars, vocabularies or rules is a proposal. It takes effect
+    /// when a majority of the members' bureaus submit the same record body within 30 days. To propose a
+    /// change, use `muniment record submit` with an administrator's certificate.
     #[command(subcommand)]
     Proposal(ProposalVerb),
-    /// Look at the members. Needs an administrator's certificate.
+    /// Inspect cluster members. Requires an administrator's certificate.
     #[command(subcommand)]
     Cluster(ClusterVerb),
-    /// Name ledgers and ways to call them.
+    /// Manage contexts: named sets of endpoints and credentials.
     #[command(subcommand)]
     Context(ContextVerb),
-    /// Print completions for a shell.
+    /// Print a shell completion script.
     Completions(CompletionsArguments),
-    /// Write man pages into a directory.
+    /// Write man pages to a directory.
     Man(ManArguments),
 }
 
 /// Which ledger to call, and how.
 #[derive(Debug, Args)]
 pub(crate) struct Connection {
-    /// File of contexts. Default: muniment/contexts.toml in the user's configuration directory.
+    /// Contexts file. Default: muniment/contexts.toml under `$XDG_CONFIG_HOME` or `~/.config`.
     #[arg(long, global = true, value_name = "FILE", env = "MUNIMENT_CONFIG")]
     pub(crate) config: Option<PathBuf>,
     /// Context to use instead of the current one.
     #[arg(long, global = true, value_name = "NAME", env = "MUNIMENT_CONTEXT")]
     pub(crate) context: Option<String>,
-    /// How long a call may take with all its retries, in seconds; of a stream, how long it may make no progress. Members that
-    /// can't be reached are waited for as long; without this, about three seconds.
+    /// Time limit for a call and its retries, in seconds.
+    ///
+    /// For a stream, this limits the time without progress. With this option, the command waits until the
+    /// deadline for unreachable members (the Rust client's `wait_for_ready`). Without it, the command gives
+    /// up on them after about three seconds.
     #[arg(long, global = true, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     pub(crate) deadline: Option<u64>,
 }
@@ -103,7 +132,8 @@ pub(crate) struct Connection {
 /// Arguments of `muniment demo`.
 #[derive(Debug, Args)]
 pub(crate) struct DemoArguments {
-    /// File to import, plain or gzip; may be repeated: each file is a stream of one bureau. Without it, made-up traffic.
+    /// File to import, plain or gzip. May be repeated; each file becomes a stream of one bureau. Default:
+    /// synthetic traffic.
     #[arg(long, value_name = "FILE")]
     pub(crate) input: Vec<PathBuf>,
     /// How the files' rows become records. Default: X-Road operational monitoring.
@@ -112,28 +142,29 @@ pub(crate) struct DemoArguments {
     /// Hash suite of the ledger.
     #[arg(long, value_enum, default_value_t = SuiteName::Blake3)]
     pub(crate) suite: SuiteName,
-    /// Directory for the members' files, made anew by scene 1. Default: one in the system's temporary directory; kept.
+    /// Directory for the members' files, which is kept afterwards. Scene 1 requires it to be new or empty.
+    /// Default: a new directory in the system's temporary directory.
     #[arg(long, value_name = "DIR")]
     pub(crate) dir: Option<PathBuf>,
-    /// Scenes to play, such as 1-4, and then 5-7 in the same --dir.
+    /// Scenes to run, such as 1-4. A later run with the same --dir can continue with 5-7.
     #[arg(long, value_name = "SCENES", default_value = "1-7")]
     pub(crate) scenes: Scenes,
-    /// The node's program. Default: munimentd beside this program.
+    /// Path of the node program. Default: munimentd in the same directory as this program.
     #[arg(long, value_name = "FILE")]
     pub(crate) munimentd: Option<PathBuf>,
-    /// Print one JSON document at the end instead of lines as they come, which go to stderr then.
+    /// Print one JSON document at the end, and send the narration to stderr.
     #[arg(long)]
     pub(crate) json: bool,
-    /// Where to write the receipt. Default: receipt.txt in the directory.
+    /// Where to write the receipt. Default: receipt.txt in the demo directory.
     #[arg(long, value_name = "FILE")]
     pub(crate) receipt: Option<PathBuf>,
-    /// Where to write the trust file. Default: trust.json in the directory.
+    /// Where to write the trust file. Default: trust.json in the demo directory.
     #[arg(long, value_name = "FILE")]
     pub(crate) trust: Option<PathBuf>,
-    /// End the import at the first bad row instead of reporting it and going on.
+    /// Stop the import at the first bad row. By default, bad rows are reported and skipped.
     #[arg(long)]
     pub(crate) strict: bool,
-    /// Seed of the made-up traffic.
+    /// Random seed for the synthetic traffic.
     #[arg(long, value_name = "NUMBER", default_value_t = 1, conflicts_with = "input")]
     pub(crate) seed: u64,
 }
@@ -141,13 +172,13 @@ pub(crate) struct DemoArguments {
 /// Arguments of `muniment verify`.
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArguments {
-    /// The receipt.
+    /// Receipt file.
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
-    /// The trust file: the bureaus' keys, from a source that you trust.
+    /// Trust file with the bureaus' public keys. Obtain it from a source that you trust.
     #[arg(long, value_name = "TRUST")]
     pub(crate) trust: PathBuf,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     pub(crate) output: OutputFormat,
 }
@@ -166,21 +197,21 @@ pub(crate) enum SuiteName {
 /// How results are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum OutputFormat {
-    /// For people.
+    /// Human-readable text.
     Table,
-    /// For programs.
+    /// JSON.
     Json,
 }
 
 /// How rows are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum RowsFormat {
-    /// For people.
+    /// Human-readable text.
     Table,
-    /// For programs: one JSON array, or one object a line where rows come without end.
+    /// One JSON array, or one object per line for `record watch`.
     Json,
-    /// For spreadsheets (RFC 4180). LibreOffice reads times as such where "Detect special numbers" is ticked; `soffice --headless` needs
-    /// `--infilter=CSV:44,34,76`. Load columns of ids as text: spreadsheets round long numbers.
+    /// CSV (RFC 4180). Load ID columns as text, because spreadsheets round long numbers. LibreOffice parses
+    /// the times if "Detect special numbers" is ticked; `soffice --headless` needs `--infilter=CSV:44,34,76`.
     Csv,
 }
 
@@ -191,5 +222,57 @@ impl From<SuiteName> for muniment_core::Suite {
             SuiteName::Sha256 => Self::Sha256,
             SuiteName::Sm3 => Self::Sm3,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    use super::Cli;
+
+    const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/cli.md");
+    const INTRODUCTION: &str = "\
+# Command line
+
+This page is generated from `muniment --help`. To change it, edit the help text and run
+`MUNIMENT_UPDATE_DOCS=1 cargo test -p muniment --bin muniment`. See [errors](errors.md) for the reasons that
+a ledger returns, and the [glossary](../glossary.md) for terms.
+";
+
+    /// Breaks lines at 110 columns, and indents continuations like the line that they continue.
+    fn wrap(text: &str) -> String {
+        let mut wrapped = String::new();
+        for line in text.lines().map(str::trim_end) {
+            let mut rest = line.trim_start();
+            let indent = &line[..line.len() - rest.len()];
+            while let Some(at) = rest.get(..=110 - indent.len()).and_then(|start| start.rfind(' ')) {
+                wrapped += &format!("{indent}{}\n", &rest[..at]);
+                rest = &rest[at + 1..];
+            }
+            wrapped += &format!("{indent}{rest}\n");
+        }
+        wrapped
+    }
+
+    /// The help of a command and its subcommands. Global options appear only at the top.
+    fn sections(command: &clap::Command, name: &str, depth: usize) -> String {
+        let shown = command.clone().bin_name(name).disable_help_subcommand(true).disable_help_flag(depth > 0);
+        let help = shown.mut_args(|argument| argument.hide_env_values(true)).render_long_help().to_string();
+        let mut text = format!("\n{} {name}\n\n```text\n{}```\n", "#".repeat(depth.max(1) + 1), wrap(&help));
+        for below in command.get_subcommands() {
+            text += &sections(below, &format!("{name} {}", below.get_name()), depth + 1);
+        }
+        text
+    }
+
+    #[test]
+    fn the_reference_page_is_current() {
+        let page = INTRODUCTION.to_owned() + &sections(&Cli::command(), "muniment", 0);
+        if std::env::var_os("MUNIMENT_UPDATE_DOCS").is_some_and(|value| value == "1") {
+            std::fs::write(PAGE, &page).expect("the page is writable");
+        }
+        let is_current = std::fs::read_to_string(PAGE).is_ok_and(|found| found == page);
+        assert!(is_current, "docs/reference/cli.md is out of date: rerun with MUNIMENT_UPDATE_DOCS=1");
     }
 }

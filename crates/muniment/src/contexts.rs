@@ -74,9 +74,7 @@ fn user_dir(variable: &str, below_home: &str) -> anyhow::Result<PathBuf> {
     let set = |name: &str| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
     let found = set(variable).or_else(|| set("HOME").map(|home| home.join(below_home)));
     found.ok_or_else(|| {
-        anyhow!(UsageError(format!(
-            "neither {variable} nor HOME is an absolute path: name a file by --config"
-        )))
+        anyhow!(UsageError(format!("neither {variable} nor HOME is an absolute path: pass --config FILE")))
     })
 }
 
@@ -94,8 +92,8 @@ impl Contexts {
     /// Writes the file: whole, or not at all.
     pub(crate) fn write(&self, file: &Path) -> anyhow::Result<()> {
         let dir = file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        fs::create_dir_all(dir).with_context(|| format!("make {}", dir.display()))?;
-        let text = toml::to_string_pretty(self).context("write the contexts down")?;
+        fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
+        let text = toml::to_string_pretty(self).context("serialise the contexts")?;
         let written = Draft::create(file, Readers::Owner).and_then(|mut draft| {
             draft.write_all(text.as_bytes())?;
             draft.finish()
@@ -106,13 +104,17 @@ impl Contexts {
     /// The context that is asked for, with its name.
     pub(crate) fn chosen(&self, name: Option<&str>, file: &Path) -> anyhow::Result<(String, &Context)> {
         let name = name.or(self.current.as_deref()).ok_or_else(|| {
-            let hint = "make one with `muniment context set`, or name a file by --config";
+            let hint = "create one with `muniment context set`, or pass --config FILE";
             UsageError(format!("{} has no current context: {hint}", file.display()))
         })?;
         let found = self.contexts.get(name);
         let found = found.ok_or_else(|| {
             let known: Vec<&str> = self.contexts.keys().map(String::as_str).collect();
-            UsageError(format!("{} has no context {name:?}, but: {}", file.display(), known.join(", ")))
+            UsageError(format!(
+                "{} has no context {name:?}; its contexts are: {}",
+                file.display(),
+                known.join(", ")
+            ))
         })?;
         Ok((name.to_owned(), found))
     }

@@ -52,7 +52,7 @@ pub(crate) fn run(arguments: &DemoArguments) -> anyhow::Result<Exit> {
         None => std::env::temp_dir().join(format!("muniment-demo-{:x}", now().0)),
     };
     let runtime =
-        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start the run time")?;
+        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
     let program = arguments.munimentd.as_deref();
     let narrator = Narrator::new(arguments.json);
     let mut stage = if arguments.scenes.begin() {
@@ -75,10 +75,12 @@ fn insist_on_sense(arguments: &DemoArguments) -> Result<(), UsageError> {
     let DemoArguments { input, receipt, trust, scenes, dir, .. } = arguments;
     if !scenes.begin() {
         if dir.is_none() {
-            return Err(UsageError("name the --dir in which scene 1 was played, or play it, too".to_owned()));
+            return Err(UsageError(
+                "these scenes continue an earlier run: pass its --dir, or include scene 1".to_owned(),
+            ));
         }
         if !input.is_empty() || receipt.is_some() || trust.is_some() {
-            let what = "--input, --receipt and --trust are what scene 1 was played with: leave them out";
+            let what = "--input, --receipt and --trust apply only to a run that includes scene 1: omit them";
             return Err(UsageError(what.to_owned()));
         }
     }
@@ -86,7 +88,7 @@ fn insist_on_sense(arguments: &DemoArguments) -> Result<(), UsageError> {
     match input.iter().find(|path| !names.insert(path.file_name())) {
         None => Ok(()),
         Some(path) => {
-            let what = "a file's name names its stream, and another input has the same: rename one";
+            let what = "another input has the same file name, which identifies its stream: rename one";
             Err(UsageError(format!("{}: {what}", path.display())))
         }
     }
@@ -124,12 +126,14 @@ fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
 fn invite(stage: &Stage, dir: &Path) -> anyhow::Result<()> {
     let Scenario { receipt, trust, .. } = &stage.scenario;
     let (receipt, trust, dir) = (receipt.display(), trust.display(), dir.display());
-    console::note(format_args!("the receipt: {receipt}, the bureaus' keys: {trust}"))?;
+    console::note(format_args!("receipt: {receipt}, trust file: {trust}"))?;
     for member in 0..stage.processes.len() {
         let data = stage.processes.data_dir(member);
         console::note(format_args!("{}'s evidence: {}", stage.name(member), data.join("ledger").display()))?;
     }
-    console::note(format_args!("change a byte of them and run: muniment demo --scenes 5 --dir {dir}"))?;
+    console::note(format_args!(
+        "change a byte in these files, then run: muniment demo --scenes 5 --dir {dir}"
+    ))?;
     console::note(format_args!("verify offline:  muniment verify {receipt} --trust {trust}"))?;
     console::note(format_args!("keep it running:  munimentd dev --data {dir}"))?;
     Ok(())

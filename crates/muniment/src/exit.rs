@@ -64,7 +64,7 @@ pub(crate) struct Settled(pub(crate) String);
 
 impl fmt::Display for Settled {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "nothing was submitted: it is {}", self.0)
+        write!(f, "nothing was submitted: the proposal is {}", self.0)
     }
 }
 

@@ -24,24 +24,29 @@ const BUREAUS: u32 = 3;
 /// Arguments of `muniment generate`.
 #[derive(Debug, Args)]
 pub(crate) struct GenerateArguments {
-    /// Records to write. The first ones are one of each kind; after these, drawn records of every kind, valid and without
-    /// a meaning, take turns with the traffic of a made-up province, whose records cite each other by their number here.
+    /// Number of records.
+    ///
+    /// The output starts with one record of each kind. It then alternates between random valid records and
+    /// the traffic of a synthetic province, whose records cite each other by their number in the output.
     #[arg(long, value_name = "NUMBER", default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     count: u32,
-    /// Seed of everything that is drawn: equal arguments give equal bytes.
+    /// Random seed. The same arguments always produce the same bytes.
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     seed: u64,
     /// Hash suite of the digests.
     #[arg(long, value_enum, default_value_t = SuiteName::Blake3)]
     suite: SuiteName,
-    /// Id of the ledger that the records are for, 64 hexadecimal digits. Default: 07 32 times, which is no ledger.
+    /// Ledger ID to put in the records, as 64 hexadecimal digits. Default: the placeholder 0707...07.
     #[arg(long, value_name = "ID", value_parser = ledger_id)]
     ledger: Option<LedgerId>,
     /// File to write, which must not exist. Default: stdout.
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// json: an object a line {number, kind, suite, blind, record, record_digest}, bytes in hexadecimal, `record` the
-    /// canonical bytes. table: a line a record without its bytes. The blinds follow from the seed: never submit them.
+    /// Output format.
+    ///
+    /// `json` prints one object per line with the fields `number`, `kind`, `suite`, `blind`, `record` (the
+    /// canonical bytes) and `record_digest`; bytes are hexadecimal. `table` omits the bytes. Never submit
+    /// these blinds: they are derived from the seed.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Json)]
     output: OutputFormat,
 }
@@ -98,9 +103,9 @@ pub(crate) fn run(arguments: &GenerateArguments) -> anyhow::Result<Exit> {
 fn create(path: &Path) -> anyhow::Result<File> {
     File::create_new(path).map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
-            UsageError(format!("{} is there already: it is not overwritten", path.display())).into()
+            UsageError(format!("{} already exists: choose another file", path.display())).into()
         }
-        _ => anyhow::Error::new(error).context(format!("make {}", path.display())),
+        _ => anyhow::Error::new(error).context(format!("create {}", path.display())),
     })
 }
 
@@ -153,7 +158,7 @@ fn blind(seed: u64, number: u64) -> Blind {
 }
 
 fn ledger_id(text: &str) -> Result<LedgerId, String> {
-    LedgerId::from_hex(text).ok_or_else(|| "a ledger id has 64 lower-case hexadecimal digits".to_owned())
+    LedgerId::from_hex(text).ok_or_else(|| "expected 64 lower-case hexadecimal digits".to_owned())
 }
 
 fn hex(bytes: &[u8]) -> String {

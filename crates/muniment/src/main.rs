@@ -11,6 +11,7 @@ mod contexts;
 mod demo;
 mod draft;
 mod exit;
+mod failure;
 mod generate;
 mod processes;
 mod proto_json;
@@ -24,7 +25,6 @@ use std::process::ExitCode;
 use clap::Parser as _;
 
 use cli::{Cli, Command};
-use exit::Exit;
 
 fn main() -> ExitCode {
     let Cli { connection, command } = Cli::parse();
@@ -38,13 +38,5 @@ fn main() -> ExitCode {
         Command::Man(arguments) => verbs::shell::man(&arguments),
         verb => verbs::run(&connection, verb),
     };
-    let exit = ended.unwrap_or_else(|error| {
-        let exit = Exit::of(&error);
-        if exit == Exit::OutputClosed {
-            return exit;
-        }
-        // With stderr gone there is nobody left to tell; the exit code says it.
-        console::note(format_args!("muniment: {error:#}")).map_or(exit, |()| exit)
-    });
-    exit.into()
+    ended.unwrap_or_else(|error| failure::report(&error, &[])).into()
 }

@@ -39,7 +39,7 @@ impl Processes {
     /// Without the node's program, or a directory to write to.
     pub(crate) fn found(program: Option<&Path>, dir: &Path, suite: Suite) -> anyhow::Result<Self> {
         let program = program.map_or_else(node_program, |given| Ok(given.to_owned()))?;
-        fs::create_dir_all(dir).with_context(|| format!("make {}", dir.display()))?;
+        fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
         let made = Command::new(&program)
             .args(["dev", "--files-only", "--suite", suite.name(), "--data"])
             .arg(dir)
@@ -47,7 +47,7 @@ impl Processes {
             .status()
             .with_context(|| format!("run {}", program.display()))?;
         if !made.success() {
-            bail!("{} made no ledger in {}: {made}", program.display(), dir.display());
+            bail!("{} failed to bootstrap a ledger in {}: {made}", program.display(), dir.display());
         }
         let processes = Self::open(Some(&program), dir)?;
         let trust = TrustFile::of_founding(&processes.founding).to_json();
@@ -168,16 +168,16 @@ impl Processes {
     pub(crate) fn kill(&mut self, member: usize) -> anyhow::Result<()> {
         let mut child = self.running(member)?;
         child.kill().context("send SIGKILL")?;
-        child.wait().context("wait for a killed member's end")?;
+        child.wait().context("wait for a killed member to exit")?;
         Ok(())
     }
 
     fn running(&mut self, member: usize) -> anyhow::Result<Child> {
         let log = self.bureau_dir(member).join("munimentd.log");
-        let mut child = self.members[member].take().context("the member does not run")?;
-        match child.try_wait().context("look at a member")? {
+        let mut child = self.members[member].take().context("the member is not running")?;
+        match child.try_wait().context("poll a member's process")? {
             None => Ok(child),
-            Some(status) => bail!("the member ended by itself: {status}; its log is {}", log.display()),
+            Some(status) => bail!("the member exited unexpectedly: {status}; see its log {}", log.display()),
         }
     }
 
@@ -190,7 +190,7 @@ impl Processes {
         let mut options = self.client_options(asker, members, "client");
         // Asked again soon: an election takes less than the longest pause.
         options.retry = RetryPolicy::ONCE;
-        let client = Client::new(&options).context("make a client")?;
+        let client = Client::new(&options).context("create a client")?;
         let deadline = Instant::now() + patience;
         loop {
             let answer = client.statistics(Freshness::Linearizable).await;
@@ -202,7 +202,7 @@ impl Processes {
             }
             if Instant::now() > deadline {
                 answer.context("ask for the leader")?;
-                bail!("no member leads");
+                bail!("no leader was elected");
             }
             tokio::time::sleep(LOOK).await;
         }
@@ -214,7 +214,7 @@ impl Processes {
     /// When a certificate can't be used.
     pub(crate) fn client(&self, bureau: usize, members: &[usize]) -> anyhow::Result<Client> {
         let options = self.client_options(bureau, members, "client");
-        Client::new(&options).context("make a client")
+        Client::new(&options).context("create a client")
     }
 
     /// The options of such a client, under the certificate of that name.
@@ -262,10 +262,10 @@ fn terminate(child: &Child) -> anyhow::Result<()> {
 fn wait_success(child: &mut Child) -> anyhow::Result<()> {
     let deadline = Instant::now() + STOP_PATIENCE;
     loop {
-        match child.try_wait().context("wait for a member's end")? {
+        match child.try_wait().context("wait for a member to exit")? {
             Some(status) if status.success() => return Ok(()),
-            Some(status) => bail!("it ended with {status}"),
-            None if Instant::now() > deadline => bail!("it did not end within {STOP_PATIENCE:?} of SIGTERM"),
+            Some(status) => bail!("it exited with {status}"),
+            None if Instant::now() > deadline => bail!("it did not exit within {STOP_PATIENCE:?} of SIGTERM"),
             None => std::thread::sleep(LOOK),
         }
     }
@@ -279,6 +279,6 @@ fn node_program() -> anyhow::Result<PathBuf> {
         return Ok(beside);
     }
     let why =
-        format!("{} is not there: build or install munimentd, or name it by --munimentd", beside.display());
+        format!("{} does not exist: install munimentd, or pass its path with --munimentd", beside.display());
     Err(UsageError(why).into())
 }

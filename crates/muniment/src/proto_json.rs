@@ -35,7 +35,7 @@ pub(crate) fn to_json(name: &str, message: &impl Message) -> anyhow::Result<Valu
 /// [`UsageError`] with line and column.
 pub(crate) fn from_json<M: Message + Default>(name: &str, text: &str) -> anyhow::Result<M> {
     let mut reader = serde_json::Deserializer::from_str(text);
-    let wrong = |error: serde_json::Error| UsageError(format!("no {name} in JSON: {error}"));
+    let wrong = |error: serde_json::Error| UsageError(format!("invalid JSON for {name}: {error}"));
     let message = DynamicMessage::deserialize(descriptor(name)?, &mut reader).map_err(wrong)?;
     reader.end().map_err(wrong)?;
     M::decode(message.encode_to_vec().as_slice()).context("read a message")

@@ -27,15 +27,15 @@ use muniment_client::Client;
 use record::RecordVerb;
 
 use crate::cli::{Command, Connection};
-use crate::console;
 use crate::contexts;
 use crate::exit::Exit;
+use crate::failure;
 use crate::utc::utc;
 
 /// Runs a verb until it is done, or the user interrupts it.
 ///
 /// # Errors
-/// What ended it; a failed call says first what to do about it.
+/// When no client can be created. The verb's own error is printed here, with its advice.
 pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<Exit> {
     if let Command::Record(RecordVerb::Example(arguments)) = &command {
         return record::example(arguments);
@@ -55,18 +55,17 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
     });
     // A read of standard input can't be cancelled, and is not waited for.
     runtime.shutdown_background();
-    if let Err(error) = &done
-        && let Some(error) = error.downcast_ref::<muniment_client::Error>()
-    {
-        if let Some([client, ledger]) = error.times().map(|times| times.map(utc)) {
-            console::note(format_args!(
-                "muniment: by this machine's clock it was {client}, by the ledger's {ledger}"
-            ))?;
-        }
-        let advice = if is_import { record::import_advice(error) } else { error.advice().to_owned() };
-        console::note(format_args!("muniment: what to do: {advice}"))?;
-    }
-    done
+    Ok(done.unwrap_or_else(|error| failure::report(&error, &advice(&error, is_import))))
+}
+
+/// The lines that follow the error of a failed call.
+fn advice(error: &anyhow::Error, is_import: bool) -> Vec<String> {
+    let Some(error) = error.downcast_ref::<muniment_client::Error>() else { return Vec::new() };
+    let times = error.times().map(|times| times.map(utc));
+    let clocks =
+        times.map(|[client, ledger]| format!("this machine's time was {client}, the ledger's was {ledger}"));
+    let advice = if is_import { record::import_advice(error) } else { error.advice().to_owned() };
+    clocks.into_iter().chain([format!("what to do: {advice}")]).collect()
 }
 
 async fn verb(client: &Client, import_key: &Path, command: Command) -> anyhow::Result<Exit> {

@@ -32,13 +32,13 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
     let verification = match verify_files(&arguments.file, &arguments.trust) {
         Ok(verification) => verification,
         Err(error) => {
-            console::note(format_args!("muniment: {error:#}"))?;
+            let reason = crate::failure::message(&error);
+            console::note(format_args!("muniment: {reason}"))?;
             // A trust file of a later format is not malformed: this build can't read it.
             let is_later = error.downcast_ref().is_some_and(TrustError::is_undecidable);
             let outcome = if is_later { Outcome::Undecidable } else { Outcome::Malformed };
             let name = if error.is::<std::io::Error>() { "unreadable" } else { outcome.name() };
             if arguments.output == OutputFormat::Json {
-                let reason = format!("{error:#}");
                 print_json(
                     &json!({ "outcome": name, "steps": [], "failed_step": null, "reason": reason, "proven": null }),
                 )?;
@@ -66,9 +66,13 @@ pub(crate) fn verify_files(receipt: &Path, trust: &Path) -> anyhow::Result<Verif
         verification.failure.as_mut().filter(|failure| failure.outcome == Outcome::Malformed)
     {
         if bytes.contains(&b'\r') {
-            failure.reason.push_str("; its line ends were changed, as editors on Windows do: get the receipt again, or run dos2unix on it");
+            failure.reason.push_str(
+                "; the file has Windows line endings: fetch the receipt again, or run dos2unix on it",
+            );
         } else if bytes.starts_with("\u{feff}".as_bytes()) {
-            failure.reason.push_str("; it begins with an invisible byte order mark that an editor has put there: get the receipt again, or run dos2unix on it");
+            failure.reason.push_str(
+                "; the file starts with a byte order mark: fetch the receipt again, or run dos2unix on it",
+            );
         }
     }
     Ok(verification)
@@ -92,10 +96,10 @@ fn print_json(json: &Value) -> anyhow::Result<()> {
 
 fn print_table(verification: &Verification) -> anyhow::Result<()> {
     for step in &verification.steps {
-        console::result(format_args!("{:<14} holds", step.name()))?;
+        console::result(format_args!("{:<14} ok", step.name()))?;
     }
     if let Some(failure) = &verification.failure {
-        let ended = if verification.outcome == Outcome::Convicted { "holds" } else { "FAILS" };
+        let ended = if verification.outcome == Outcome::Convicted { "ok" } else { "FAILED" };
         console::result(format_args!("{:<14} {ended}: {}", failure.step.name(), failure.reason))?;
     }
     if let Some(proven) = &verification.proven {
@@ -106,7 +110,10 @@ fn print_table(verification: &Verification) -> anyhow::Result<()> {
     match &verification.failure {
         None => console::result("verified")?,
         Some(_) if verification.outcome == Outcome::Convicted => {
-            console::result("convicted: this file is whole, and proves that the key's holder lied")?;
+            console::result(
+                "convicted: this conflict file is valid, and proves that the key signed contradictory \
+                 checkpoints",
+            )?;
         }
         Some(failure) => {
             console::result(format_args!("{} at step {}", verification.outcome.name(), failure.step.name()))?;
@@ -126,14 +133,15 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
     let cosigners = proven.cosigned.times.len();
     let [from, to] = window(proven);
     let clocks = if proven.existed.contradicts_itself() {
-        ". This contradicts itself: the clocks of proposer and cosigners differ"
+        ". The interval is inconsistent: the clocks of the leader and the cosigners differ"
     } else {
         ""
     };
     let submitter = proven.submitter.as_deref().unwrap_or("the ledger");
     let signer = match proven.key_bound_at {
         Some(leaf) => format!(
-            "{submitter}, by a client's key that leaf {leaf} names; that it was bound then, and not revoked, is attested by the cosigners"
+            "{submitter}, with a client key bound at leaf {leaf}; the cosigners attest that the key was \
+             bound and not revoked at the time"
         ),
         None => submitter.to_owned(),
     };
@@ -148,11 +156,11 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
         ("ledger", format!("{}, suite {}", checkpoint.origin, checkpoint.suite)),
         ("leaf", format!("{}, in a ledger of {}", proven.index, checkpoint.size)),
         ("cosigned by", format!("{cosigners} of {} bureaus, {} needed", members.members.len(), members.q)),
-        ("lies", lies(members)),
+        ("tolerance", lies(members)),
         (
             "existed",
             format!(
-                "[{from}, {to}]: accepted, by the leading member's clock; cosigned no later than{clocks}"
+                "[{from}, {to}]: from acceptance (leader's clock) to the latest time of cosigning{clocks}"
             ),
         ),
     ];
@@ -162,19 +170,20 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
         lines.push((
             "old keys",
             format!(
-                "this rests on keys of members of an epoch that is over (the receipt's is {epoch}): whoever has got hold of them since can \
-                 make such a receipt. While the ledger runs, get a newer trust file and a new receipt"
+                "this receipt (epoch {epoch}) relies on keys of a past epoch, and anyone who has since \
+                 obtained them could forge it. If the ledger is still running, get a newer trust file and a \
+                 new receipt"
             ),
         ));
     }
     if let Some((names, is_named)) = parties(proven) {
         let others = match is_named {
             Some(true) => String::new(),
-            Some(false) => format!(
-                "; {submitter} is none of them by name: it speaks for one of them, or says this of others"
-            ),
+            Some(false) => {
+                format!("; {submitter} is not a named party: it acts for one of them, or reports on others")
+            }
             None => {
-                format!("; whether one of these is {submitter} by another name, a trust file does not say")
+                format!("; the trust file cannot show whether one of these is {submitter} under another name")
             }
         };
         lines.push(("parties", names.join(", ") + &others));
@@ -186,20 +195,18 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
 /// Under which authorisation it happened.
 fn authorisation(proven: &Proven) -> String {
     match (&proven.record, proven.record.as_ref().and_then(cited)) {
-        (_, Some(leaf)) => format!("the one at leaf {leaf}"),
+        (_, Some(leaf)) => format!("granted at leaf {leaf}"),
         (Some(_), None) => "none is cited".to_owned(),
-        (None, None) => "not known: the record is withheld, or the ledger's own".to_owned(),
+        (None, None) => "unknown: the record is withheld, or was written by the ledger".to_owned(),
     }
 }
 
 /// What a quorum of these members is worth against liars.
 fn lies(members: &MemberList) -> String {
     match members.f {
-        _ if members.members.len() == 1 => {
-            "one bureau signed alone: this is its word, and no other's".to_owned()
-        }
-        0 => "one lying bureau would be exposed, not prevented".to_owned(),
-        f => format!("up to {f} lying bureaus are withstood"),
+        _ if members.members.len() == 1 => "none: a single bureau signed".to_owned(),
+        0 => "one dishonest bureau would be detected, but not prevented".to_owned(),
+        f => format!("up to {f} dishonest bureaus are tolerated"),
     }
 }
 
@@ -209,16 +216,16 @@ fn reservation(proven: &Proven) -> Option<String> {
     if proven.record.as_ref().is_some_and(is_proposal) {
         let (needed, all) = (proven.members.majority(), proven.members.members.len());
         return Some(format!(
-            "this is a proposal, which takes effect when {needed} of {all} members' bureaus submit the same within 30 days: \
-             whether they did, this receipt does not show"
+            "this is a proposal, which takes effect when {needed} of {all} members' bureaus submit the same \
+             body within 30 days; this receipt does not show whether they did"
         ));
     }
     let speaks_of_another =
         [Kind::Corrected, Kind::Disclosed].iter().any(|kind| kind.number() == proven.stub.kind);
     speaks_of_another.then(|| {
         format!(
-            "none unless {submitter} submitted the record, too, that this is about: a bureau speaks for its own records only, and \
-             whose that one is this receipt does not show"
+            "none unless {submitter} also submitted the target record; this receipt does not show who \
+             submitted it"
         )
     })
 }
@@ -246,14 +253,18 @@ fn occurred(proven: &Proven) -> String {
     }
     let span = proven.record.as_ref().and_then(|record| record.occurred_at).map(|time| utc(time.end()));
     match (stub.imprecise, span) {
-        (false, _) => format!("{from}, as its submitter says"),
+        (false, _) => format!("{from}, according to the submitter"),
         (true, Some(end)) => {
             format!(
-                "between {from} and {end}, as its submitter says; where that leaves a doubt no flag was raised"
+                "between {from} and {end}, according to the submitter; no flag is raised if this range \
+                 leaves a violation uncertain"
             )
         }
         (true, None) => {
-            format!("{from} or later, as its submitter says; where that leaves a doubt no flag was raised")
+            format!(
+                "{from} or later, according to the submitter; no flag is raised if this range leaves a \
+                 violation uncertain"
+            )
         }
     }
 }

@@ -18,7 +18,7 @@ async fn a_refused_certificate_is_named_as_the_reason_and_no_write_is_unknown() 
     let rows: [(&str, &Ca, Wanted, &str); 5] = [
         ("expired", &ledger.ca, Wanted { years: (2020, 2021), ..GOOD }, "expired"),
         ("of another CA", &stranger, GOOD, "issuer is not the CA"),
-        ("of a CA of the same name", &namesake, GOOD, "does not hold"),
+        ("of a CA of the same name", &namesake, GOOD, "it is invalid"),
         ("revoked", &ledger.ca, Wanted { serial: 99, ..GOOD }, "revoked"),
         ("a node's", &ledger.ca, Wanted { role: "node", ..GOOD }, "name or role"),
     ];
@@ -32,7 +32,7 @@ async fn a_refused_certificate_is_named_as_the_reason_and_no_write_is_unknown() 
             let error = client.submit(&prepared, Level::Committed).await.expect_err(what);
             let told = error.to_string();
             assert!(matches!(error, Error::CertificateRefused { .. }), "{what}: {told}");
-            assert!(told.contains(why) && told.contains("your bureau's CA"), "{what}: {told}");
+            assert!(told.contains(why) && error.advice().contains("your bureau's CA"), "{what}: {told}");
             assert_eq!(error.class(), Class::NotPermitted, "{what}");
             assert!(since.elapsed() < Duration::from_secs(10), "{what}: no retry helps");
         }
@@ -102,7 +102,7 @@ async fn a_port_that_is_full_leaves_no_write_in_doubt() {
     let second = ledger.client(identity);
     let error = second.submit(&ledger.prepare(&second, 2), Level::Committed).await.expect_err("it is full");
     assert!(matches!(error, Error::Unreachable { .. }), "definite: nothing was sent: {error}");
-    assert!(error.to_string().contains("all the connections that it allows"), "{error}");
+    assert!(error.to_string().contains("at its connection limit"), "{error}");
     first.submit(&ledger.prepare(&first, 3), Level::Committed).await.expect("its connection stands");
     assert_eq!(ledger.size().await, 2);
     ledger.stop().await;

@@ -89,6 +89,6 @@ fn subjects_stated_once(access: &AccessExecuted) -> Checked {
     if access.subject_set.is_empty() || access.subject_tags.is_empty() {
         return Ok(());
     }
-    Err(Fault::invalid("stands beside subject_tags: state up to 8 tags, or the root of a larger set"))
+    Err(Fault::invalid("cannot be combined with subject_tags: set up to 8 tags, or the root of a larger set"))
         .at("subject_set")
 }

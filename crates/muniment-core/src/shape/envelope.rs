@@ -56,11 +56,11 @@ fn whole_record(record: &Record) -> Checked {
     body(record.body.as_ref())?;
     let is_fact = record::kind(record).is_some_and(|kind| kind.row().nature == Nature::Fact);
     if is_fact && record.actor.is_none() {
-        return Err(Fault::invalid("is missing: a fact states the system that acted")).at("actor");
+        return Err(Fault::invalid("is missing: a fact must name the system that acted")).at("actor");
     }
     match (record::is_confidential(record), record.supervisor) {
         (true, 0) => {
-            Err(Fault::invalid("is missing: a confidential record names the bureau that supervises it"))
+            Err(Fault::invalid("is missing: a confidential record must name its supervising bureau"))
         }
         (false, 1..) => {
             Err(Fault::invalid("is only for records of deferred or hidden visibility: leave it out"))
@@ -74,8 +74,8 @@ fn is_a_short_span(time: &Time) -> Checked {
     let length = time.end().0.checked_sub(time.from_ms);
     let detail = match length {
         Some(1..=CLAIMED_TIME_MS) => return Ok(()),
-        Some(1..) => "is more than 32 days after from_ms: state when it happened as exactly as it is known",
-        _ => "is not after from_ms: state the first millisecond after the span, or 0 for an exact time",
+        Some(1..) => "is more than 32 days after from_ms: narrow the time range",
+        _ => "is not after from_ms: set it to the first millisecond after the range, or 0 for an exact time",
     };
     Err(Fault::invalid(detail)).at("until_ms")
 }
@@ -84,8 +84,10 @@ fn ends_after_it_starts(period: &Period) -> Checked {
     if period.to_ms == 0 || period.to_ms > period.from_ms {
         return Ok(());
     }
-    Err(Fault::invalid("is not after from_ms: state the first millisecond after the period, or 0 for open"))
-        .at("to_ms")
+    Err(Fault::invalid(
+        "is not after from_ms: set it to the first millisecond after the period, or 0 for no end",
+    ))
+    .at("to_ms")
 }
 
 /// The body by its kind's table. Paths begin with the kind: a oneof is no field.

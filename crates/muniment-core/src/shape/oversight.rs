@@ -88,14 +88,14 @@ fn concerns_something(objection: &ObjectionRaised) -> Checked {
     if objection.target.is_some() || !objection.data_set.is_empty() {
         return Ok(());
     }
-    Err(Fault::invalid("concerns nothing: state target or data_set"))
+    Err(Fault::invalid("has no subject: set target or data_set"))
 }
 
 fn holds_something(hold: &LegalHoldSet) -> Checked {
     if !hold.leaves.is_empty() || hold.authorisation.is_some() || !hold.data_set.is_empty() {
         return Ok(());
     }
-    Err(Fault::invalid("holds nothing: state leaves, authorisation or data_set"))
+    Err(Fault::invalid("has no scope: set leaves, authorisation or data_set"))
 }
 
 fn discloses_something(disclosed: &Disclosed) -> Checked {
@@ -103,5 +103,5 @@ fn discloses_something(disclosed: &Disclosed) -> Checked {
     if !(subject_tags.is_empty() && holder_tag.is_empty() && licence.is_empty()) {
         return Ok(());
     }
-    Err(Fault::invalid("discloses nothing: state subject_tags, holder_tag or licence"))
+    Err(Fault::invalid("discloses nothing: set subject_tags, holder_tag or licence"))
 }

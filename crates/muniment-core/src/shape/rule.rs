@@ -45,7 +45,7 @@ pub(super) fn free_text(bytes: RangeInclusive<usize>) -> impl Fn(&String) -> Che
 fn without_personal_data(found: Option<PersonalData>) -> Checked {
     found.map_or(Ok(()), |found| {
         let detail =
-            format!("holds what looks like {found}: leave it out; persons appear only as pseudonymous tags");
+            format!("appears to contain {found}: remove it, and refer to persons only by pseudonymous tags");
         Err(Fault::new(Reason::PersonalData, detail))
     })
 }
@@ -118,7 +118,7 @@ pub(super) fn time_ms() -> impl Fn(&u64) -> Checked {
         if *value <= TIME_MS_MAX {
             return Ok(());
         }
-        Err(Fault::invalid("lies beyond the year 9999: state milliseconds since 1970-01-01 UTC"))
+        Err(Fault::invalid("is after the year 9999: use milliseconds since 1970-01-01 UTC"))
     }
 }
 
@@ -202,14 +202,13 @@ pub(super) fn leaves(count: RangeInclusive<usize>) -> impl Fn(&Vec<u64>) -> Chec
 
 /// The field is not there.
 pub(super) fn missing() -> Checked {
-    Err(Fault::invalid("is missing: state it"))
+    Err(Fault::invalid("is missing: set it"))
 }
 
 fn ascending_by<T, K: PartialOrd + ?Sized>(values: &[T], key: impl Fn(&T) -> &K) -> Checked {
     let broken = values.windows(2).position(|pair| key(&pair[0]) >= key(&pair[1]));
     broken.map_or(Ok(()), |position| {
-        let fault =
-            Fault::invalid("does not come after the value before it: sort ascending, each value once");
+        let fault = Fault::invalid("is out of order: sort ascending, without duplicates");
         Err(fault).at_position(position + 1)
     })
 }
@@ -238,6 +237,6 @@ fn without_controls(value: &str) -> Checked {
     let found = value.bytes().fold(false, |any, byte| any | is_control(byte) | !byte.is_ascii());
     let at = found.then(|| value.find(is_hidden)).flatten();
     at.map_or(Ok(()), |at| {
-        Err(Fault::invalid(format!("holds a control or invisible character at byte {at}: remove it")))
+        Err(Fault::invalid(format!("contains a control or invisible character at byte {at}: remove it")))
     })
 }

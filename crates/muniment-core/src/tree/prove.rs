@@ -32,7 +32,7 @@ pub enum ProveError<E> {
         size: TreeSize,
     },
     /// The older tree is not the smaller one.
-    #[error("a tree of {from} leaves is no earlier state of one of {size}")]
+    #[error("a tree of {from} leaves cannot be an earlier state of one of {size}")]
     From {
         /// The older size asked for.
         from: TreeSize,

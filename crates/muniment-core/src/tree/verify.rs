@@ -20,7 +20,7 @@ pub enum ProofError {
         size: TreeSize,
     },
     /// The older tree is not the smaller one.
-    #[error("a tree of {from} leaves is no earlier state of one of {size}")]
+    #[error("a tree of {from} leaves cannot be an earlier state of one of {size}")]
     From {
         /// The older size claimed.
         from: TreeSize,
@@ -28,7 +28,7 @@ pub enum ProofError {
         size: TreeSize,
     },
     /// Not as long as sizes and index say.
-    #[error("proof of {found} hashes; {expected} belong to this place in this tree")]
+    #[error("proof has {found} hashes, expected {expected} for this position and tree size")]
     Length {
         /// Hashes found.
         found: usize,

@@ -317,7 +317,7 @@ fn an_error_says_what_is_wrong_where_and_what_to_do() {
     let error = record::check(&access, None).expect_err("the check character is wrong");
     assert_eq!(
         error.to_string(),
-        "INVALID_IDENTIFIER: access_executed.provider: unified social credit code fails its check: its last character \
-         would have to be 3; copy the code anew from the certificate"
+        "INVALID_IDENTIFIER: access_executed.provider: unified social credit code has a wrong check \
+         character, expected 3; copy the code again from the certificate"
     );
 }

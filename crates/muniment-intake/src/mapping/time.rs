@@ -144,16 +144,17 @@ impl TimeRule {
             matches!(self.zone, Some(Zone::Named(_))) || DateTime::parse_from_str(&written, pattern).is_ok();
         if has(|item| *item == Item::Fixed(Fixed::TimezoneName)) && !says_zone {
             return Some(
-                "a pattern without %Z, since a zone's name may mean several, unless `offset` names the zone, as in \"Europe/Tallinn\"",
+                "a pattern without %Z, because zone abbreviations are ambiguous, unless `offset` names the \
+                 zone, such as \"Europe/Tallinn\"",
             );
         }
         let is_of_days = matches!(self.precision, Some(Precision::Day | Precision::Month));
         match (Self { zone: Some(Zone::Named(Tz::UTC)), ..self.clone() }).words(&written) {
             Ok(Told { precision: Precision::Day, .. }) if has(is_of_day) && !is_of_days => {
-                Some("a pattern with the hour, by %H or by %I and %p, and the minute, by %M")
+                Some("a pattern with the hour (%H, or %I and %p) and the minute (%M)")
             }
             Ok(_) => None,
-            Err(_) => Some("a pattern with year, month and day, as by \"%Y-%m-%d\""),
+            Err(_) => Some("a pattern with year, month and day, such as \"%Y-%m-%d\""),
         }
     }
 

@@ -27,7 +27,7 @@ fn a_container_s_row_without_its_last_part_is_no_record() {
     for stream in ["stdout", "stderr"] {
         let part = format!("2026-12-16T01:30:00.1Z {stream} P {row}\n");
         let fault = first(&folder, part.as_bytes(), &ANYWHERE).unwrap_err();
-        assert!(fault.to_string().contains("join this file and the next one"), "{fault}");
+        assert!(fault.to_string().contains("join it with the next file"), "{fault}");
         let whole = format!("{part}2026-12-16T01:30:00.1Z {stream} F 0\n");
         first(&folder, whole.as_bytes(), &ANYWHERE).unwrap();
     }
@@ -67,7 +67,7 @@ fn lines_that_docker_wrapped_are_read_as_the_container_wrote_them() {
 
     let cut = docker("stdout", &lines[0][..PART_BYTES]);
     let fault = first(&folder, cut.as_bytes(), &ANYWHERE).unwrap_err();
-    assert!(fault.to_string().contains("join this file and the next one"), "{fault}");
+    assert!(fault.to_string().contains("join it with the next file"), "{fault}");
 }
 
 /// They were bad rows at each import, of every pod.
@@ -199,7 +199,7 @@ fn zeros_within_a_row_are_told_because_another_one_may_stand_behind_them() {
             format!("{before}{ACCESS}\n{before}{cut}{}{before}{ACCESS}\n{before}{ACCESS}\n", "\0".repeat(7));
         let rows = read(&file(&folder, "log", log.as_bytes()), &ANYWHERE);
         let fault = rows[1].as_ref().unwrap_err().to_string();
-        assert!(fault.contains("line 2: holds zeros"), "{fault}");
+        assert!(fault.contains("line 2: contains NUL bytes"), "{fault}");
         assert!(rows.len() == 3 && rows[0].is_ok() && rows[2].is_ok(), "{rows:?}");
     }
 }

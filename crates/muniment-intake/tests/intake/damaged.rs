@@ -224,7 +224,7 @@ fn another_header_in_a_table_ends_the_import_where_its_columns_stand_elsewhere()
     for second in ["day,id,ok", "id,more,day,ok", "Day,Number,OK", "c,0,yesid,ok,day"] {
         let rows = read(second);
         let told = rows.last().unwrap().as_ref().unwrap_err().to_string();
-        assert!(rows.len() == 2 && told.contains("line 3: another header begins here"), "{told}");
+        assert!(rows.len() == 2 && told.contains("line 3: a second header has different columns"), "{told}");
     }
 }
 
@@ -278,7 +278,7 @@ fn a_cell_with_quotes_behind_backslashes_ends_no_row() {
         let table = format!("id,day,ok,note\n{}9100,0,yes,\n", row("1", note));
         let opened = Rows::open(&file(&folder, "t.csv", table.as_bytes()), &mapping, import());
         let told = opened.err().expect("nothing tells how it was written").to_string();
-        assert!(told.contains("say `quotes = "), "{told}");
+        assert!(told.contains("set `quotes = "), "{told}");
     }
 }
 
@@ -304,7 +304,7 @@ fn a_log_that_is_emptied_while_it_is_read_is_told() {
     rows.next().unwrap().unwrap();
     std::fs::write(&path, log("wages")).unwrap();
     let told = rows.find_map(Result::err).expect("it is told").to_string();
-    assert!(told.contains("was emptied or written anew while it was read"), "{told}");
+    assert!(told.contains("was truncated or rewritten while it was read"), "{told}");
 }
 
 /// Whatever people write into a column that nobody maps, and however their program writes quotes.

@@ -31,7 +31,7 @@ fn a_file_is_read_in_its_encoding_by_name_or_mark() {
         assert_eq!(access.exchange, "\u{7532}-1");
     }
     for (content, mapping, advice) in [
-        (&gb18030[..], mapping.clone(), "say what it is by `encoding`"),
+        (&gb18030[..], mapping.clone(), "set `encoding` in the mapping"),
         (text.as_bytes(), named("gbk"), "check the name and `encoding`"),
     ] {
         let path = file(&folder, "header.csv", content);
@@ -139,7 +139,7 @@ fn kept_rows_in_two_encodings_are_not_read_as_one_file() {
         let rows = read(&file(&folder, "all", [one.as_str(), one, other].concat().as_bytes()), XROAD);
         assert_eq!(rows.len(), 3);
         let said = rows[2].as_ref().unwrap_err().to_string();
-        assert!(said.contains("all: line 5: rows in another encoding begin here"), "{said}");
+        assert!(said.contains("all: line 5: the encoding or container log format changes here"), "{said}");
     }
 }
 
@@ -178,7 +178,7 @@ fn utf_8_that_the_mapping_calls_something_else_is_no_record_wherever_it_stands()
             for row in &rows[3_000..] {
                 let said = row.as_ref().unwrap_err().to_string();
                 assert!(said.contains("looks like UTF-8"), "{encoding}: {said}");
-                assert!(said.contains("take `encoding` out"), "{encoding}: {said}");
+                assert!(said.contains("remove `encoding`"), "{encoding}: {said}");
             }
         }
     }
@@ -197,7 +197,7 @@ fn gbk_that_reads_as_utf_8_is_taken_for_what_the_file_is() {
     let (records, faults) = records_of(&all, "");
     assert_eq!(records, 0);
     assert!(
-        faults.iter().all(|fault| fault.to_string().contains("say what it is by `encoding`")),
+        faults.iter().all(|fault| fault.to_string().contains("set `encoding` in the mapping")),
         "{faults:?}"
     );
     // The only word that is not English.
@@ -310,7 +310,7 @@ fn lines_in_ascii_within_utf_16_are_named() {
         let rows = read(&file(&folder, "log", &log), &mapping);
         assert!(rows[0].is_ok(), "{rows:?}");
         let fault = rows[1].as_ref().unwrap_err().to_string();
-        assert!(fault.contains("line 2: holds lines in ASCII"), "{fault}");
+        assert!(fault.contains("line 2: contains ASCII lines"), "{fault}");
         // Also where the ASCII has an odd number of bytes, so that all signs behind it are made of halves.
         assert_eq!(rows.iter().filter(|row| row.is_ok()).count(), 2);
     }

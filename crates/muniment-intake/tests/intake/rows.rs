@@ -231,7 +231,7 @@ fn zeros_after_gzip_data_are_no_damage_and_anything_else_is_read_or_named() {
         let rows = read(&path, XROAD);
         assert_eq!(rows.len(), 3);
         let said = rows[2].as_ref().unwrap_err().to_string();
-        assert!(said.contains("damaged after row 2: its end is followed by something"), "{said}");
+        assert!(said.contains("damaged after row 2: trailing bytes are neither gzip data"), "{said}");
     }
 }
 
@@ -241,17 +241,17 @@ fn a_bad_row_is_a_typed_error_and_costs_no_other_row() {
     let good = xroad_line("Client", "RestTest", "");
     let long = xroad_line("Client", "RestTest", &format!(r#","note":"{}""#, "x".repeat(1_100_000)));
     let bad: [(Vec<u8>, Option<&str>, RowFault); 10] = [
-        (b"{\"a\":1".to_vec(), None, RowFault::NotAnObject { what: "the row ends within it", column: 6 }),
+        (b"{\"a\":1".to_vec(), None, RowFault::NotAnObject { what: "unexpected end of the row", column: 6 }),
         (b"{\"a\":tru}".to_vec(), None, RowFault::NotAnObject { what: "syntax error", column: 9 }),
         (
             b"[1,2]".to_vec(),
             None,
-            RowFault::NotAnObject { what: "another JSON value, or a field that stands twice", column: 0 },
+            RowFault::NotAnObject { what: "another type of JSON value, or a duplicate field", column: 0 },
         ),
         (
             b"{\"messageId\":1,\"messageId\":2}".to_vec(),
             None,
-            RowFault::NotAnObject { what: "another JSON value, or a field that stands twice", column: 29 },
+            RowFault::NotAnObject { what: "another type of JSON value, or a duplicate field", column: 29 },
         ),
         (b"{\"messageId\":\"\xff\"}".to_vec(), None, RowFault::NotUtf8),
         (long.into_bytes(), None, RowFault::TooLarge { bytes_max: 1_048_576 }),
@@ -579,11 +579,11 @@ fn a_file_of_which_nothing_can_be_read_is_named() {
     let folder = tempfile::tempdir().unwrap();
     let csv = Mapping::parse("m", CSV).unwrap();
     for (content, advice) in [
-        (&b"a,0,yes\n"[..], "none of the columns"),
-        (b"time;who;what\r\n", "none of the columns"),
-        (b"\xfd7zXZ\0rest", "packed by xz; unpack it first: `xz -dk"),
-        (b"\x28\xb5\x2f\xfdrest", "packed by zstd; unpack it first: `zstd -dk"),
-        (b"BZh91AY&SYrest", "packed by bzip2; unpack it first: `bzip2 -dk"),
+        (&b"a,0,yes\n"[..], "none of the mapping's columns"),
+        (b"time;who;what\r\n", "none of the mapping's columns"),
+        (b"\xfd7zXZ\0rest", "compressed with xz; decompress it first: `xz -dk"),
+        (b"\x28\xb5\x2f\xfdrest", "compressed with zstd; decompress it first: `zstd -dk"),
+        (b"BZh91AY&SYrest", "compressed with bzip2; decompress it first: `bzip2 -dk"),
         (b"PK\x03\x04rest", "a zip archive or a workbook"),
     ] {
         let path = file(&folder, "log", content);
@@ -760,13 +760,13 @@ fn small_inputs_of_the_field_are_read_or_the_way_out_is_named() {
     type Change<'a> = &'a dyn Fn(String) -> String;
     let cases: [(&str, &str, Change, Result<usize, &str>); 11] = [
         ("06-iso.jsonl", "06-iso.toml", &as_is, Ok(3)),
-        ("06-local.csv", "06-local.toml", &as_is, Err("say whose clocks it is by `offset`")),
+        ("06-local.csv", "06-local.toml", &as_is, Err("without a zone; set `offset`")),
         ("06-local.csv", "06-local.toml", &here, Ok(2)),
         ("07-fraction.jsonl", "access.toml", &seconds, Ok(2)),
         ("07-nanoseconds.jsonl", "access.toml", &as_is, Err("check `unit`")),
         ("07-nanoseconds.jsonl", "access.toml", &nanoseconds, Ok(1)),
         ("07-seconds.jsonl", "access.toml", &as_is, Err("check `unit`")),
-        ("08-header.csv", "08-header.toml", &as_is, Err("say what it is by `encoding`")),
+        ("08-header.csv", "08-header.toml", &as_is, Err("set `encoding` in the mapping")),
         ("08-header.csv", "08-header.toml", &in_gbk, Ok(2)),
         ("08-remark.csv", "08-remark.toml", &as_is, Ok(2)),
         ("09-audit.jsonl", "09-audit.toml", &as_is, Ok(2)),

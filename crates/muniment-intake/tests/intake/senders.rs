@@ -196,7 +196,7 @@ fn a_table_of_a_program_that_leaves_backslashes_alone_is_questioned() {
         &mapping,
         crate::rows::import(),
     );
-    assert!(opened.err().expect("nobody can tell").to_string().contains("say `quotes = "));
+    assert!(opened.err().expect("nobody can tell").to_string().contains("set `quotes = "));
 }
 
 /// `\N` stands for a value that is not there, in what databases export.

@@ -63,7 +63,7 @@ async fn every_task_that_lives_as_long_as_the_node_is_started_by_it() {
     let _watch = FileWatch::start(&served.trust, &[], &*started);
     assert_eq!(
         *started.0.lock().expect("no panic"),
-        ["ending old connections", "accepting connections", "the port for peers", "watching certificates"]
+        ["ending old connections", "accepting connections", "the peer port", "watching certificates"]
     );
 }
 
@@ -190,9 +190,9 @@ async fn a_list_that_is_forged_old_or_broken_is_not_used() {
         (
             "another's",
             bench.authority(3).revoke(6, 2100, &[]).into_bytes(),
-            "no list of the bureau's CA, CN=",
+            "no list from the bureau's CA, CN=",
         ),
-        ("text", b"no list".to_vec(), "a revocation list (BEGIN X509 CRL) must stand in it"),
+        ("text", b"no list".to_vec(), "expected a revocation list (BEGIN X509 CRL)"),
         ("cut off", authority.revocation_list(6, 2100, &[]).der()[..80].to_vec(), "not a revocation list"),
     ];
     for (what, list, why) in rows {
@@ -208,7 +208,10 @@ async fn a_list_that_is_forged_old_or_broken_is_not_used() {
     // One out of date replaces none that holds.
     std::fs::write(&file, authority.revoke(6, 2025, &[])).expect("write the list");
     let told = trust.reload_revocations().expect_err("it has ended").to_string();
-    assert!(told.contains("has ended, and the one in use holds") && is_revoked(revoked()), "{told}");
+    assert!(
+        told.contains("has expired, so the current list stays in use") && is_revoked(revoked()),
+        "{told}"
+    );
     // Alone it says nothing about today: nobody of that bureau gets in.
     let (late, _) = bench.trust_with_list(2, authority.revoke(6, 2025, &[]).as_bytes());
     let stale = node.credentials(bench.dir.path()).identity(&late, Purpose::Client);
@@ -268,7 +271,7 @@ fn lists_of_an_intermediate_authority_with_two_keys_must_say_whose_they_are() {
     let (trust, file) = bench.trust_with_list(2, own.as_bytes());
     std::fs::write(&file, format!("{own}{UNNAMED_KEYS}")).expect("write the list");
     let told = trust.reload_revocations().expect_err("nobody can tell").to_string();
-    assert!(told.contains("neither says which key signed it") && told.contains("crl_extensions"), "{told}");
+    assert!(told.contains("do not identify their signing key") && told.contains("crl_extensions"), "{told}");
     let (_, alone) = UNNAMED_KEYS.split_at(UNNAMED_KEYS.len() / 2);
     std::fs::write(&file, format!("{own}{alone}")).expect("write the list");
     assert_eq!(trust.reload_revocations(), Ok(0));
@@ -345,7 +348,7 @@ async fn a_list_that_says_nothing_of_those_who_are_connected_is_not_used() {
     });
     std::fs::write(&file, of_authorities.der()).expect("write the list");
     let told = served.trust.reload_revocations().expect_err("all would be refused").to_string();
-    assert!(told.contains("they don't say whether the certificate of spiffe://"), "{told}");
+    assert!(told.contains("they do not cover the certificate of spiffe://"), "{told}");
     assert!(served.trust.refused_revocations());
     call().await.expect("the list before is in use");
     // Nobody of the bureau is connected at that moment.
@@ -479,11 +482,11 @@ async fn a_reload_that_fails_names_the_file_and_keeps_what_was_in_use() {
     let before = served.credentials.chain();
     type Row<'a> = (&'a str, &'a [u8], &'a [u8], &'a std::path::Path, &'a str);
     let rows: [Row<'_>; 5] = [
-        ("half a chain", &chain_pem[..chain_pem.len() / 2], &key_pem, certificate, "the file breaks off"),
-        ("no chain", b"", &key_pem, certificate, "the file is empty; a certificate"),
-        ("no key", &chain_pem, b"", key, "the file is empty; a private key"),
-        ("another key", &chain_pem, other.key.as_bytes(), key, "it is not the key of the certificate"),
-        ("another chain", other.chain.as_bytes(), &key_pem, key, "it is not the key of the certificate"),
+        ("half a chain", &chain_pem[..chain_pem.len() / 2], &key_pem, certificate, "the file is truncated"),
+        ("no chain", b"", &key_pem, certificate, "the file is empty; expected a certificate"),
+        ("no key", &chain_pem, b"", key, "the file is empty; expected a private key"),
+        ("another key", &chain_pem, other.key.as_bytes(), key, "the key does not match the certificate"),
+        ("another chain", other.chain.as_bytes(), &key_pem, key, "the key does not match the certificate"),
     ];
     for (what, new_chain, new_key, file, why) in rows {
         std::fs::write(certificate, new_chain).expect("write");

@@ -34,9 +34,9 @@ impl Scratch {
     /// When the parent can't be written to.
     pub(super) fn make(parent: &Path) -> anyhow::Result<Self> {
         let mut random = [0; 8];
-        getrandom::fill(&mut random).context("draw a name")?;
+        getrandom::fill(&mut random).context("generate a name")?;
         let path = parent.join(format!("muniment-bench-{:016x}", u64::from_be_bytes(random)));
-        fs::create_dir(&path).with_context(|| format!("make {}", path.display()))?;
+        fs::create_dir(&path).with_context(|| format!("create {}", path.display()))?;
         Ok(Self { path })
     }
 }
@@ -53,10 +53,10 @@ impl Drop for Scratch {
 /// # Errors
 /// [`UsageError`] for a file system in memory: a flush costs nothing there, and no figure would mean anything.
 pub(super) fn insist_on_a_disk(dir: &Path) -> anyhow::Result<String> {
-    let about = statfs(dir).with_context(|| format!("look at the file system of {}", dir.display()))?;
+    let about = statfs(dir).with_context(|| format!("inspect the file system of {}", dir.display()))?;
     let kind = u64::try_from(about.f_type).unwrap_or_default();
     if IN_MEMORY.contains(&(kind & 0xffff_ffff)) {
-        let why = format!("{} is in memory: name a directory on a disk by --dir", dir.display());
+        let why = format!("{} is in memory: set --dir to a directory on a disk", dir.display());
         return Err(UsageError(why).into());
     }
     let dir = fs::canonicalize(dir).with_context(|| format!("find {}", dir.display()))?;

@@ -139,7 +139,7 @@ fn callers(
 ) -> anyhow::Result<Vec<(Client, Arc<Records>)>> {
     let followers: Vec<usize> = (0..processes.len()).filter(|member| *member != leader).collect();
     let mut run = [0; 8];
-    getrandom::fill(&mut run).context("draw a number")?;
+    getrandom::fill(&mut run).context("generate a random number")?;
     let connection = |connection: usize| {
         let at_follower = load.on_followers && connection % 2 == 1 && !followers.is_empty();
         // A node signs for its own bureau's clients only, so each bureau's clients call its own node.
@@ -187,7 +187,7 @@ async fn work(shape: Shape, client: Client, records: Arc<Records>, span: Window)
 async fn stream(client: Client, records: Arc<Records>, span: Window) -> anyhow::Result<Counted> {
     let (sent, taken) = std::sync::mpsc::channel();
     let mut name = [0; 8];
-    getrandom::fill(&mut name).context("draw a name")?;
+    getrandom::fill(&mut name).context("generate a name")?;
     let name = format!("outbox/{:016x}", u64::from_be_bytes(name));
     let preparing = client.clone();
     let submissions = futures::stream::iter(1_u64..)
@@ -204,7 +204,7 @@ async fn stream(client: Client, records: Arc<Records>, span: Window) -> anyhow::
     while let Some(answered) = answers.next().await {
         answered?.result?;
         let ended = Instant::now();
-        let begun = taken.try_recv().context("an answer to nothing")?;
+        let begun = taken.try_recv().context("received a response without a request")?;
         if ended >= span.from && ended < span.until {
             counted.times.push(ended - begun);
             counted.records += 1;

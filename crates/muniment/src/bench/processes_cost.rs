@@ -55,7 +55,7 @@ pub(super) fn rss(processes: &Processes) -> anyhow::Result<Vec<u64>> {
 }
 
 fn pids(processes: &Processes) -> anyhow::Result<Vec<String>> {
-    let of = |member| processes.pid(member).map(|pid| pid.to_string()).context("a member does not run");
+    let of = |member| processes.pid(member).map(|pid| pid.to_string()).context("a member is not running");
     (0..processes.len()).map(of).collect()
 }
 

@@ -114,15 +114,15 @@ fn put_tree(text: &mut String, tree: &TreeRow) {
     line(
         text,
         format_args!(
-            "receipt at the member: p50 below {:.0} us, mean {:.1} us to make it; {:.1} us from the call's head to that of its \
-             answer (mean)",
+            "receipt at the member: p50 below {:.0} us, mean {:.1} us to build it; mean {:.1} us from \
+             request headers to response headers",
             tree.receipt_making_p50_us, tree.receipt_making_us, tree.receipt_call_us
         ),
     );
     line(
         text,
         format_args!(
-            "restart of a member to its first linearizable answer: {:.0} ms, then {} MiB",
+            "restart of a member to its first linearizable read: {:.0} ms, then {} MiB",
             tree.restart_ms,
             mib(tree.restarted_rss_bytes)
         ),

@@ -158,7 +158,7 @@ async fn restart(processes: &mut Processes, member: usize) -> anyhow::Result<(f6
             break;
         }
         if begun.elapsed() > RESTART_PATIENCE {
-            bail!("the member did not answer within {RESTART_PATIENCE:?} of its start");
+            bail!("the member did not respond within {RESTART_PATIENCE:?} of starting");
         }
         tokio::time::sleep(AGAIN).await;
     }
@@ -174,7 +174,7 @@ fn internal_address(processes: &Processes, member: usize) -> anyhow::Result<Stri
     let table: toml::Table = text.parse().with_context(|| format!("read {}", file.display()))?;
     let listen =
         table.get("internal").and_then(|internal| internal.get("listen")).and_then(toml::Value::as_str);
-    Ok(listen.with_context(|| format!("{} names no internal.listen", file.display()))?.to_owned())
+    Ok(listen.with_context(|| format!("{} does not set internal.listen", file.display()))?.to_owned())
 }
 
 /// What a histogram of a member counted between two looks.

@@ -9,13 +9,13 @@ use super::{damage, import, kills, licence, members, offline};
 
 /// What each scene shows, from scene 1.
 const TITLES: [&str; 7] = [
-    "Three processes, three bureaus, three CAs",
-    "A licence is used under an authorisation",
-    "The same after the grant is revoked",
-    "Records of another system by stream",
-    "All stopped: evidence without a ledger",
-    "The leader killed under load",
-    "One byte flipped in one member's file",
+    "Start three members, each with its own bureau and CA",
+    "Use a licence under an authorisation",
+    "Use it again after the grant is revoked",
+    "Import another system's log",
+    "Stop the cluster and verify offline",
+    "Kill the leader under load",
+    "Corrupt one byte in a member's file",
 ];
 
 /// The scenes asked for, ascending: "1-4", "5", "1,4-6".
@@ -35,7 +35,7 @@ impl FromStr for Scenes {
     fn from_str(text: &str) -> Result<Self, String> {
         let number = |part: &str| {
             let number = part.trim().parse().ok().filter(|number| (1..=TITLES.len()).contains(number));
-            number.ok_or_else(|| format!("{part:?} is no scene: there are 1 to {}", TITLES.len()))
+            number.ok_or_else(|| format!("invalid scene {part:?}: the scenes are 1 to {}", TITLES.len()))
         };
         let mut scenes = Vec::new();
         for part in text.split(',') {
@@ -43,7 +43,7 @@ impl FromStr for Scenes {
             scenes.extend(number(first)?..=number(last)?);
         }
         if scenes.is_empty() || !scenes.is_sorted_by(|one, next| one < next) {
-            return Err("name scenes in their order, each once, such as 1-4 or 5".to_owned());
+            return Err("list scenes in ascending order without repeats, such as 1-4 or 5".to_owned());
         }
         Ok(Self(scenes))
     }
@@ -72,7 +72,7 @@ pub(super) async fn play(stage: &mut Stage, scenes: &Scenes) -> anyhow::Result<(
     if !stage.is_running() {
         return Ok(());
     }
-    stage.narrator.begin(None, "The end: all stopped, every byte compared")?;
+    stage.narrator.begin(None, "Stop the cluster and compare every byte")?;
     let ended = end(stage, scenes).await;
     stage.narrator.end(&ended)?;
     ended
@@ -84,7 +84,7 @@ async fn end(stage: &mut Stage, scenes: &Scenes) -> anyhow::Result<()> {
     super::files::check(stage)?;
     // Scene 4 has just said it, where nothing came after.
     if stage.scenario.imported && scenes.0.last() > Some(&4) {
-        let figures = stage.figures.take().context("figures were asked for")?;
+        let figures = stage.figures.take().context("the import totals are missing")?;
         stage.narrator.say(figures)?;
     }
     Ok(())

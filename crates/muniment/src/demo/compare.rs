@@ -37,7 +37,7 @@ impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (one, other) = (self.one.display(), self.other.display());
         match self.offset {
-            Some(offset) => write!(f, "{one} and {other} differ from offset {offset} on"),
+            Some(offset) => write!(f, "{one} and {other} differ at offset {offset}"),
             None => write!(f, "only one of {one} and {other} exists"),
         }
     }
@@ -84,7 +84,7 @@ fn list_files(dir: &Path, folder: &Path, names: &mut BTreeSet<PathBuf>) -> anyho
     for entry in fs::read_dir(&path).with_context(|| format!("list {}", path.display()))? {
         let entry = entry.with_context(|| format!("list {}", path.display()))?;
         let name = folder.join(entry.file_name());
-        if entry.file_type().with_context(|| format!("look at {}", path.display()))?.is_dir() {
+        if entry.file_type().with_context(|| format!("inspect {}", path.display()))?.is_dir() {
             list_files(dir, &name, names)?;
         } else {
             names.insert(name);

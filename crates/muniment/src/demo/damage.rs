@@ -36,20 +36,21 @@ struct Byte {
 /// When the damage is served, not named, or not repaired in time, or when it costs the others anything.
 pub(super) async fn damage_and_repair(stage: &mut Stage) -> anyhow::Result<()> {
     let story = stage.scenario.licence;
-    let LicenceStory { used, .. } = story
-        .ok_or_else(|| UsageError("scene 7 damages the record of scene 2: play that first".to_owned()))?;
+    let LicenceStory { used, .. } = story.ok_or_else(|| {
+        UsageError("scene 7 corrupts the record from scene 2: run that scene first".to_owned())
+    })?;
     stage.start_all().await?;
     let all: Vec<usize> = (0..stage.processes.len()).collect();
     let leader = stage.processes.leader(&all, PATIENCE).await?;
     let member = all.iter().copied().rfind(|member| *member != leader).context("a follower")?;
     let leaf = LeafIndex(used);
-    let sound = read(stage, member, leaf).await.context("read the record before")?;
+    let sound = read(stage, member, leaf).await.context("read the record before corrupting it")?;
     wait_durable(stage, member, leaf).await?;
     let byte = find(stage, member, &sound)?;
     write_byte(&byte.path, byte.offset, byte.sound ^ 0x20)?;
     let name = stage.name(member);
     stage.narrator.say(format_args!(
-        "{name}, which runs: byte {} of {} flipped, in the record of leaf {leaf}",
+        "changed a byte while {name} is running: offset {} of {}, in the record at leaf {leaf}",
         byte.offset,
         byte.path.display()
     ))?;
@@ -57,7 +58,7 @@ pub(super) async fn damage_and_repair(stage: &mut Stage) -> anyhow::Result<()> {
     match read(stage, member, leaf).await {
         Ok(_) => bail!("{name} serves leaf {leaf} from a damaged file"),
         Err(error) if is_damaged(&error) => {
-            stage.narrator.say(format_args!("not served: {error}"))?;
+            stage.narrator.say(format_args!("the read is refused: {error}"))?;
         }
         Err(error) => return Err(error).context("read the damaged record"),
     }
@@ -81,7 +82,10 @@ async fn wait_durable(stage: &Stage, member: usize, leaf: LeafIndex) -> anyhow::
             return Ok(());
         }
         if Instant::now() > deadline {
-            bail!("{}'s last sync point has {size} leaves, and not leaf {leaf}", stage.name(member));
+            bail!(
+                "{}'s last recovery point has {size} leaves and does not cover leaf {leaf}",
+                stage.name(member)
+            );
         }
         tokio::time::sleep(LOOK).await;
     }
@@ -127,7 +131,7 @@ async fn others_go_on(
         let served = read(stage, *other, leaf).await;
         let served = served.with_context(|| format!("read leaf {leaf} at {}", stage.name(*other)))?;
         if served.content != sound.content {
-            bail!("{} serves other bytes of leaf {leaf}", stage.name(*other));
+            bail!("{} serves different bytes for leaf {leaf}", stage.name(*other));
         }
     }
     let other = *others.first().context("another member")?;
@@ -142,7 +146,7 @@ async fn others_go_on(
     };
     let names: Vec<String> = others.iter().map(|other| stage.name(*other)).collect();
     stage.narrator.say(format_args!(
-        "{} serve leaf {leaf} and go on: leaf {} appended, its receipt cosigned by {} bureaus",
+        "{} still serve leaf {leaf} and accept writes: leaf {} appended, receipt cosigned by {} bureaus",
         names.join(" and "),
         place.leaf,
         receipt.proven.cosigned.times.len()
@@ -158,17 +162,18 @@ async fn wait_named(stage: &mut Stage, member: usize, byte: &Byte) -> anyhow::Re
         match named {
             Some(alarm) => break alarm,
             None if Instant::now() > deadline => {
-                bail!("{} does not name {}: {alarms:?}", stage.name(member), byte.name)
+                bail!("{} does not report {}: {alarms:?}", stage.name(member), byte.name)
             }
             None => tokio::time::sleep(LOOK).await,
         }
     };
-    stage.narrator.say(format_args!("named by {}'s status: {alarm}", stage.name(member)))
+    stage.narrator.say(format_args!("{} raises an alarm: {alarm}", stage.name(member)))
 }
 
 /// Whether an alarm says that the file is damaged from an offset on that the byte is not before.
 fn names(alarm: &str, byte: &Byte) -> bool {
-    let place = alarm.strip_prefix("damaged: ").and_then(|rest| rest.strip_prefix(byte.name.as_str()));
+    let place =
+        alarm.strip_prefix("EVIDENCE_DAMAGED: ").and_then(|rest| rest.strip_prefix(byte.name.as_str()));
     let offset =
         place.and_then(|rest| rest.strip_prefix(" at byte ")).and_then(|rest| rest.split(':').next());
     offset.and_then(|offset| offset.parse::<u64>().ok()).is_some_and(|offset| offset <= byte.offset)
@@ -191,7 +196,7 @@ async fn wait_repaired(
         }
     };
     if served.content != sound.content {
-        bail!("{} serves other bytes of leaf {leaf} since its repair", stage.name(member));
+        bail!("{} serves different bytes for leaf {leaf} after the repair", stage.name(member));
     }
     let mut now = [0];
     let file = fs::File::open(&byte.path).with_context(|| format!("open {}", byte.path.display()))?;
@@ -201,14 +206,14 @@ async fn wait_repaired(
     }
     let kept = loop {
         let alarms = stage.status(member).await?.alarms;
-        match alarms.iter().find(|alarm| alarm.contains("are repaired from a peer")).cloned() {
+        match alarms.iter().find(|alarm| alarm.starts_with("EVIDENCE_REPAIRED: ")).cloned() {
             Some(alarm) => break alarm,
-            None if Instant::now() > deadline => bail!("no word of the repair: {alarms:?}"),
+            None if Instant::now() > deadline => bail!("no alarm reports the repair: {alarms:?}"),
             None => tokio::time::sleep(LOOK).await,
         }
     };
     let name = stage.name(member);
-    stage.narrator.say(format_args!("repaired, and served again by {name}: {kept}"))
+    stage.narrator.say(format_args!("{name} serves the repaired record: {kept}"))
 }
 
 /// What a directory holds, by name.

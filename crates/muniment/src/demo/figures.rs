@@ -125,11 +125,7 @@ impl Figures {
 impl fmt::Display for Figures {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { rows, leaves, in_force, .. } = self;
-        write!(
-            f,
-            "{rows} rows, {leaves} leaves of them, {in_force} in force, {} A01",
-            self.flagged(Flag::A01)
-        )?;
+        write!(f, "{rows} rows, {leaves} leaves, {in_force} authorised, {} A01", self.flagged(Flag::A01))?;
         if self.reused.is_empty() {
             f.write_str(", no exchange id used twice")?;
         }
@@ -137,7 +133,7 @@ impl fmt::Display for Figures {
             write!(f, ", {ids} exchange id{} used {times} times", if *ids == 1 { "" } else { "s" })?;
         }
         if let Some((injected, found)) = self.injected {
-            write!(f, ", {found} of {injected} violations found, {} flagged in vain", self.in_vain)?;
+            write!(f, ", {found} of {injected} violations found, {} false positives", self.in_vain)?;
         }
         if self.bad_rows > 0 {
             write!(f, ", {} bad", self.bad_rows)?;

@@ -20,7 +20,7 @@ pub(super) fn check(stage: &mut Stage) -> anyhow::Result<()> {
     let damaged = check_each(stage)?;
     let different = compare_members(stage)?;
     if damaged > 0 || different > 0 {
-        bail!("{damaged} damaged places, {different} differences in the members' files");
+        bail!("the members' files have {damaged} damaged ranges and {different} differences");
     }
     Ok(())
 }
@@ -39,7 +39,8 @@ fn check_each(stage: &mut Stage) -> anyhow::Result<usize> {
         }
         damaged += report.findings.len();
         if report.is_sound() {
-            let line = format!("{}: {} leaves, every byte sound", stage.name(member), report.counts.leaves);
+            let line =
+                format!("{}: {} leaves, every byte verified", stage.name(member), report.counts.leaves);
             stage.narrator.say(line)?;
         }
     }
@@ -57,7 +58,9 @@ fn compare_members(stage: &mut Stage) -> anyhow::Result<usize> {
     if comparison.differences.is_empty() {
         let (files, bytes) = (comparison.files, comparison.bytes);
         let count = dirs.len();
-        stage.narrator.say(format_args!("{files} files of {count} members equal, {bytes} bytes compared"))?;
+        stage
+            .narrator
+            .say(format_args!("{files} files identical on {count} members, {bytes} bytes compared"))?;
     }
     Ok(comparison.differences.len())
 }

@@ -31,7 +31,7 @@ const AHEAD: usize = 1_024;
 /// When a file can't be read at all, the ledger can't be written, a row is bad or lost, or made-up violations are not found.
 pub(super) async fn import(stage: &mut Stage) -> anyhow::Result<()> {
     if stage.scenario.imported {
-        return Err(UsageError("scene 4 was played in this directory already".to_owned()).into());
+        return Err(UsageError("scene 4 has already run in this directory".to_owned()).into());
     }
     stage.start_all().await?;
     let imported = match stage.scenario.source.clone() {
@@ -39,15 +39,15 @@ pub(super) async fn import(stage: &mut Stage) -> anyhow::Result<()> {
         Source::Generated { seed, until_ms } => import_traffic(stage, seed, UnixMillis(until_ms)).await?,
     };
     if imported == 0 {
-        bail!("nothing was imported: every row was bad, or there was none");
+        bail!("nothing was imported: the input has no valid row");
     }
     stage.scenario.imported = true;
     stage.scenario.write(&stage.dir)?;
     let figures = stage.count().await?;
-    stage.narrator.say(format_args!("flags besides A01: {}", figures.other_flags()))?;
+    stage.narrator.say(format_args!("flags other than A01: {}", figures.other_flags()))?;
     stage.narrator.say(&figures)?;
     if !figures.is_clean() {
-        bail!("not every row is in the ledger as it should be");
+        bail!("the ledger's contents do not match the imported rows");
     }
     Ok(())
 }
@@ -61,7 +61,9 @@ async fn import_files(
     let mapping = scenario::mapping(mapping)?;
     let grant = decisions::decide(stage).await?;
     let ledger_id = stage.ledger_id();
-    stage.narrator.say(format_args!("leaf {grant}: RestTest is granted; {} files follow", inputs.len()))?;
+    stage
+        .narrator
+        .say(format_args!("leaf {grant}: RestTest is granted; importing {} files", inputs.len()))?;
     let mut streams: BTreeMap<BureauNumber, Vec<(String, Rows)>> = BTreeMap::new();
     for (position, input) in inputs.iter().enumerate() {
         let submitter = importer(position);
@@ -103,10 +105,10 @@ async fn import_file(
         move || read(&client, &bar, &stream, rows, strict, sender)
     });
     let refused = submit(client, prepared).await;
-    let (numbers, ended) = reading.await.context("the reader of rows ended early")??;
+    let (numbers, ended) = reading.await.context("the row reader stopped early")??;
     for (position, error) in refused? {
         let row = usize::try_from(position).ok().and_then(|position| numbers.get(position));
-        let row = row.context("an answer to no row")?;
+        let row = row.context("received a result without a matching row")?;
         bar.suspend(|| console::note(format_args!("{stream}: row {row}: {error}")))?;
     }
     // What was read before it is good, and stays.
@@ -170,7 +172,9 @@ async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyh
     let applications = decide_all(stage, applications).await.context("apply for data sets")?;
     let grants = traffic.grants(&applications).map(|submission| submission.record).collect();
     let grants = decide_all(stage, grants).await.context("grant data sets")?;
-    stage.narrator.say(format_args!("{} data sets are granted; their traffic follows", grants.len()))?;
+    stage
+        .narrator
+        .say(format_args!("{} data sets are granted; importing their synthetic traffic", grants.len()))?;
     let mut by_bureau: BTreeMap<BureauNumber, Vec<Record>> = BTreeMap::new();
     for submission in traffic.accesses(&grants) {
         by_bureau.entry(submission.bureau).or_default().push(submission.record);
@@ -194,9 +198,9 @@ async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyh
                 anyhow::Ok(())
             });
             for (position, error) in submit(&client, prepared).await? {
-                console::note(format_args!("made-up traffic: record {position}: {error}"))?;
+                console::note(format_args!("synthetic traffic: record {position}: {error}"))?;
             }
-            feeding.await.context("the maker of traffic ended early")??;
+            feeding.await.context("the traffic generator stopped early")??;
             Ok(count)
         });
     }
@@ -216,7 +220,7 @@ async fn decide_all(stage: &Stage, decisions: Vec<Record>) -> anyhow::Result<Vec
             None => clients.entry(bureau).or_insert(stage.client(stage.member(bureau)?)?),
         };
         let submitted = client.submit(&client.prepare(decision)?, Level::Committed).await?;
-        let place = submitted.place.context("a decision was appended without a place")?;
+        let place = submitted.place.context("the response has no leaf index")?;
         if place.verdict.0 != 0 {
             bail!("the decision at leaf {} is flagged {}", place.leaf, place.verdict);
         }

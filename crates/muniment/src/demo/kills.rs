@@ -93,7 +93,9 @@ async fn kill_leader(stage: &mut Stage, kill: usize, load: &Load) -> anyhow::Res
         // The hint in an answer may be a moment older than the answer.
         match stage.processes.leader(&others, PATIENCE).await? {
             next if next != leader => break next,
-            _ if killed.elapsed() > PATIENCE => bail!("{} is killed and said to lead", stage.name(leader)),
+            _ if killed.elapsed() > PATIENCE => {
+                bail!("{} was killed but is still reported as the leader", stage.name(leader))
+            }
             _ => tokio::time::sleep(LOOK).await,
         }
     };
@@ -104,8 +106,8 @@ async fn kill_leader(stage: &mut Stage, kill: usize, load: &Load) -> anyhow::Res
     let started = Instant::now();
     stage.wait_answer(leader).await?;
     let line = format!(
-        "kill {kill}: {} led after {before} acknowledgements; {} leads {} ms later, {meanwhile} more without {0}, \
-         which answers {} ms after its start",
+        "kill {kill}: leader {} killed after {before} acknowledged writes; {} elected {} ms later; \
+         {meanwhile} more writes without {0}, which responds {} ms after restarting",
         stage.name(leader),
         stage.name(next),
         led_after.as_millis(),
@@ -120,7 +122,7 @@ async fn wait_load(load: &Load, further: u64) -> anyhow::Result<()> {
     let deadline = Instant::now() + PATIENCE;
     while load.acknowledged.load(Ordering::SeqCst) < due {
         if Instant::now() > deadline {
-            bail!("no {further} acknowledgements within {PATIENCE:?}");
+            bail!("fewer than {further} acknowledgements within {PATIENCE:?}");
         }
         tokio::time::sleep(LOOK).await;
     }
@@ -143,7 +145,7 @@ async fn call(
             }
             match client.submit(&prepared, Level::Committed).await {
                 Ok(submitted) => {
-                    let leaf = submitted.place.context("an acknowledgement without a place")?.leaf;
+                    let leaf = submitted.place.context("the response has no leaf index")?.leaf;
                     acknowledged.push(Acknowledged { bureau, prepared, leaf });
                     load.acknowledged.fetch_add(1, Ordering::SeqCst);
                     break;
@@ -185,8 +187,8 @@ async fn find(stage: &mut Stage, acknowledged: Vec<Acknowledged>, unanswered: u6
         .try_fold(0_usize, |found, ()| std::future::ready(Ok(found + 1)))
         .await?;
     stage.narrator.say(format_args!(
-        "{count} acknowledged = {found} found by request id, every receipt verified against the checkpoint of size \
-         {size}; {unanswered} calls failed and were sent again"
+        "{count} writes acknowledged, {found} found by request ID, every receipt verified against the \
+         checkpoint of size {size}; {unanswered} calls failed and were retried"
     ))
 }
 
@@ -197,14 +199,14 @@ async fn look_up(client: &Client, one: &Acknowledged, size: TreeSize) -> anyhow:
     let name = RecordName::Submission { submitter, request_id, position: 0 };
     let record = client.get(name, Freshness::Linearizable).await?;
     if record.leaf != one.leaf || record.record_digest != one.prepared.digest {
-        bail!("its request id leads to leaf {}, digest {}", record.leaf, record.record_digest);
+        bail!("its request ID resolves to leaf {}, digest {}", record.leaf, record.record_digest);
     }
     if record.included_in < Some(size) {
         bail!("it is not proven under the checkpoint of size {size}");
     }
     let receipt = client.receipt(one.leaf).await?;
     if receipt.proven.record_digest != one.prepared.digest {
-        bail!("its receipt is of digest {}", receipt.proven.record_digest);
+        bail!("its receipt is for digest {}", receipt.proven.record_digest);
     }
     Ok(())
 }
@@ -212,7 +214,7 @@ async fn look_up(client: &Client, one: &Acknowledged, size: TreeSize) -> anyhow:
 /// An access that nobody else reports.
 pub(super) fn access(bureau: usize, caller: usize) -> anyhow::Result<Body> {
     let mut run = [0; 8];
-    getrandom::fill(&mut run).context("draw a number")?;
+    getrandom::fill(&mut run).context("generate a random number")?;
     Ok(Body::AccessExecuted(AccessExecuted {
         side: Side::Provider.into(),
         exchange: format!("load-{bureau}-{caller}-{:016x}", u64::from_be_bytes(run)),

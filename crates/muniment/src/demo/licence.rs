@@ -44,7 +44,7 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// When a step is refused or flagged, or the receipt does not hold.
 pub(super) async fn use_it(stage: &mut Stage) -> anyhow::Result<()> {
     if stage.scenario.licence.is_some() {
-        return Err(UsageError("scene 2 was played in this directory already".to_owned()).into());
+        return Err(UsageError("scene 2 has already run in this directory".to_owned()).into());
     }
     stage.start_all().await?;
     let today = now();
@@ -59,7 +59,7 @@ pub(super) async fn use_it(stage: &mut Stage) -> anyhow::Result<()> {
     let granted = stage.record(BOZHOU, REGISTRY, today, granted(applied, valid));
     let grant = stage.decide(BOZHOU, granted).await.context("grant the register")?;
     stage.narrator.say(format_args!(
-        "leaf {grant}: Bozhou grants what Hefei's court applied for at leaf {applied}, from {} to {}",
+        "leaf {grant}: Bozhou grants the application of Hefei's court (leaf {applied}), valid from {} to {}",
         at(valid.from_ms),
         at(valid.to_ms)
     ))?;
@@ -79,7 +79,8 @@ pub(super) async fn use_it(stage: &mut Stage) -> anyhow::Result<()> {
     stage.scenario.write(&stage.dir)?;
     let proven = &receipt.proven;
     stage.narrator.say(format_args!(
-        "leaf {}: Hefei's court clerk relies on it, no flag; receipt verified, cosigned by {} of {} bureaus",
+        "leaf {}: Hefei's court clerk uses the licence, no flags; receipt verified, cosigned by {} of {} \
+         bureaus",
         place.leaf,
         proven.cosigned.times.len(),
         proven.members.members.len()
@@ -92,8 +93,9 @@ pub(super) async fn use_it(stage: &mut Stage) -> anyhow::Result<()> {
 /// When it is not appended, not flagged A03 alone, or the ledger explains it otherwise than it happened.
 pub(super) async fn use_it_revoked(stage: &mut Stage) -> anyhow::Result<()> {
     let story = stage.scenario.licence;
-    let story = story
-        .ok_or_else(|| UsageError("scene 3 revokes the grant of scene 2: play that first".to_owned()))?;
+    let story = story.ok_or_else(|| {
+        UsageError("scene 3 revokes the grant from scene 2: run that scene first".to_owned())
+    })?;
     stage.start_all().await?;
     let grant = LeafIndex(story.grant);
     let effective = now();
@@ -104,7 +106,9 @@ pub(super) async fn use_it_revoked(stage: &mut Stage) -> anyhow::Result<()> {
     };
     let revocation = stage.record(BOZHOU, REGISTRY, effective, Body::AuthorisationRevoked(revocation));
     let revoked_by = stage.decide(BOZHOU, revocation).await.context("revoke the grant")?;
-    stage.narrator.say(format_args!("leaf {revoked_by}: Bozhou revokes it from {} on", at(effective.0)))?;
+    stage
+        .narrator
+        .say(format_args!("leaf {revoked_by}: Bozhou revokes the grant, effective {}", at(effective.0)))?;
     while now() <= effective {
         tokio::time::sleep(LOOK).await;
     }
@@ -115,14 +119,14 @@ pub(super) async fn use_it_revoked(stage: &mut Stage) -> anyhow::Result<()> {
     }
     stage
         .narrator
-        .say(format_args!("leaf {}: appended all the same, flagged {}", place.leaf, place.verdict))?;
+        .say(format_args!("leaf {}: the next use is recorded and flagged {}", place.leaf, place.verdict))?;
     let explained = explain(&stage.client(HEFEI)?, place.leaf).await.context("explain the flag")?;
     for line in &explained.lines {
         stage.narrator.say(line)?;
     }
     let is_revoked = explained.revoked.is_some_and(|(by, from)| by == revoked_by && from >= effective);
     if !is_revoked || explained.version != Some(grant) {
-        bail!("the ledger explains it otherwise: {explained:?}");
+        bail!("unexpected explanation of the flag: {explained:?}");
     }
     Ok(())
 }
@@ -143,7 +147,7 @@ async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explained> 
     let stub = &record.stub;
     let mut explained = Explained::default();
     explained.lines.push(format!(
-        "rule {} of rules version {}: the authorisation was not in force when it occurred, {}",
+        "rule {} (rules version {}): the authorisation was not in force at the time of use, {}",
         stub.verdict,
         stub.rules,
         at(stub.occurred_at.0)
@@ -161,17 +165,17 @@ async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explained> 
         let until = [until, state.revoked_from_ms].into_iter().flatten().min();
         explained.version = Some(LeafIndex(version.leaf_index));
         explained.lines.push(format!(
-            "version {} of it, by leaf {}, in force from {} to {}",
+            "authorisation version {} (leaf {}) was in force from {} to {}",
             position + 1,
             version.leaf_index,
             at(version.valid.map_or(0, |valid| valid.from_ms).max(version.effective_ms)),
-            until.map_or_else(|| "now on".to_owned(), at)
+            until.map_or_else(|| "further notice".to_owned(), at)
         ));
     }
     if let Some(from) = state.revoked_from_ms {
         let by = revocation(client, cited).await?.context("no leaf revokes it")?;
         explained.revoked = Some((by, UnixMillis(from)));
-        explained.lines.push(format!("revoked by leaf {by}, from {}", at(from)));
+        explained.lines.push(format!("revoked by leaf {by}, effective {}", at(from)));
     }
     Ok(explained)
 }
@@ -179,8 +183,8 @@ async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explained> 
 /// The licence, by a tag of its holder and a salted digest of the document: no name goes into the ledger.
 fn issued(valid: Period) -> anyhow::Result<Body> {
     let (mut holder_tag, mut digest) = ([0; 32], [0; 32]);
-    getrandom::fill(&mut holder_tag).context("draw a tag")?;
-    getrandom::fill(&mut digest).context("draw a digest")?;
+    getrandom::fill(&mut holder_tag).context("generate a tag")?;
+    getrandom::fill(&mut digest).context("generate a digest")?;
     Ok(Body::LicenceIssued(LicenceIssued {
         licence: LICENCE.to_owned(),
         r#type: "lawyer-practice".to_owned(),

@@ -28,10 +28,10 @@ pub(super) async fn introduce(stage: &mut Stage) -> anyhow::Result<()> {
         let file = stage.processes.bureau_dir(member).join("ca.pem");
         let certificate = fs::read(&file).with_context(|| format!("read {}", file.display()))?;
         let digest = Suite::Sha256.hash(&[&certificate]).to_string();
-        let pid = stage.processes.pid(member).context("the member does not run")?;
+        let pid = stage.processes.pid(member).context("the member is not running")?;
         let contact = &stage.processes.founding.founders[member].contact;
         let line = format!(
-            "{:<7} process {pid}, {}, CA of {} ({}), answers over mutual TLS",
+            "{:<7} process {pid}, {}, CA of {} ({}), responds over mutual TLS",
             stage.name(member),
             contact.client_address,
             contact.trust_domain,
@@ -47,7 +47,7 @@ pub(super) async fn introduce(stage: &mut Stage) -> anyhow::Result<()> {
     }
     let members: Vec<usize> = (0..stage.processes.len()).collect();
     let leader = stage.processes.leader(&members, super::stage::PATIENCE).await?;
-    let line = format!("{processes} processes, {authorities} CAs; {} leads", stage.name(leader));
+    let line = format!("{processes} processes, {authorities} CAs; {} is the leader", stage.name(leader));
     stage.narrator.say(line)?;
     appoint(stage).await.context("make Wuhu a supervisor")
 }
@@ -71,15 +71,17 @@ async fn appoint(stage: &mut Stage) -> anyhow::Result<()> {
         let record =
             Record { body: Some(body.clone()), occurred_at: Some(Time::at(now())), ..Record::default() };
         let submitted = client.submit(&client.prepare(record)?, Level::Committed).await?;
-        let leaf = submitted.place.context("it was appended without a place")?.leaf;
+        let leaf = submitted.place.context("the response has no leaf index")?.leaf;
         let known = client.proposals(Freshness::Linearizable).await?;
         let adopted = known.proposals.iter().any(|proposal| proposal.adopted_leaf_index == Some(leaf.0));
         if adopted != takes_effect {
             bail!("leaf {leaf} took effect: {adopted}, expected: {takes_effect}");
         }
-        let outcome = if adopted { "in effect" } else { "waits for another bureau" };
+        let outcome = if adopted { "in effect" } else { "pending a second approval" };
         let (name, appointed) = (stage.name(bureau), stage.name(APPOINTED));
-        stage.narrator.say(format_args!("leaf {leaf}: {name} makes {appointed} a supervisor: {outcome}"))?;
+        stage
+            .narrator
+            .say(format_args!("leaf {leaf}: {name} votes to make {appointed} a supervisor: {outcome}"))?;
     }
     Ok(())
 }

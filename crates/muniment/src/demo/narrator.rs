@@ -82,7 +82,7 @@ impl Narrator {
     /// When stdout is closed.
     pub(crate) fn end(&mut self, outcome: &anyhow::Result<()>) -> anyhow::Result<()> {
         let (scene, title, begun, said) = self.now.take().context("a scene without a begin")?;
-        let error = outcome.as_ref().err().map(|error| format!("{error:#}"));
+        let error = outcome.as_ref().err().map(crate::failure::message);
         let elapsed_ms = millis(begun.elapsed());
         let played = Played { scene, title, ok: error.is_none(), elapsed_ms, said, error };
         match scene {

@@ -25,7 +25,9 @@ pub(super) async fn check(stage: &mut Stage) -> anyhow::Result<()> {
     }
     files::check(stage)?;
     if stage.scenario.licence.is_none() {
-        return Err(UsageError("scene 5 verifies the receipt of scene 2: play that first".to_owned()).into());
+        return Err(
+            UsageError("scene 5 verifies the receipt from scene 2: run that scene first".to_owned()).into()
+        );
     }
     let (receipt, trust) = (stage.scenario.receipt.clone(), stage.scenario.trust.clone());
     let verification = verify_files(&receipt, &trust)?;
@@ -35,7 +37,7 @@ pub(super) async fn check(stage: &mut Stage) -> anyhow::Result<()> {
     }
     let proven = verification.proven.context("a verified receipt proves something")?;
     stage.narrator.say(format_args!(
-        "{}: verified without a ledger: leaf {} of {}, cosigned by {} of {} bureaus",
+        "{}: verified offline: leaf {} of {}, cosigned by {} of {} bureaus",
         receipt.display(),
         proven.index,
         proven.checkpoint.size,
@@ -53,7 +55,7 @@ pub(super) async fn check(stage: &mut Stage) -> anyhow::Result<()> {
             failure.step.name(),
             failure.reason
         )),
-        (outcome, _) => bail!("byte {at} of the receipt changed, and it is {}", outcome.name()),
+        (outcome, _) => bail!("byte {at} of the receipt was changed, but the outcome is {}", outcome.name()),
     }
 }
 

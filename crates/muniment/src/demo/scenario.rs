@@ -82,8 +82,10 @@ impl Scenario {
     pub(crate) fn read(demo_dir: &Path) -> anyhow::Result<Self> {
         let path = demo_dir.join(FILE);
         let text = fs::read(&path).map_err(|error| {
-            let what =
-                format!("read {}: is this the directory of a `muniment demo`? {error}", path.display());
+            let what = format!(
+                "read {}: {error}; set --dir to the directory of an earlier `muniment demo`",
+                path.display()
+            );
             UsageError(what)
         })?;
         serde_json::from_slice(&text).with_context(|| format!("read {}", path.display()))
@@ -123,10 +125,11 @@ pub(crate) fn stream(position: usize) -> String {
 /// # Errors
 /// When it can't be made or holds something.
 pub(crate) fn make_dir(demo_dir: &Path) -> anyhow::Result<()> {
-    fs::create_dir_all(demo_dir).with_context(|| format!("make {}", demo_dir.display()))?;
+    fs::create_dir_all(demo_dir).with_context(|| format!("create {}", demo_dir.display()))?;
     let mut entries = fs::read_dir(demo_dir).with_context(|| format!("list {}", demo_dir.display()))?;
     if entries.next().is_some() {
-        let what = format!("{} is not empty: name another directory, or delete it first", demo_dir.display());
+        let what =
+            format!("{} is not empty: choose another directory, or delete it first", demo_dir.display());
         return Err(UsageError(what).into());
     }
     Ok(())

@@ -143,7 +143,8 @@ impl Stage {
                 Ok(_) => return Ok(()),
                 Err(error) if Instant::now() > deadline => {
                     let log = self.processes.bureau_dir(member).join("munimentd.log");
-                    let what = format!("{} does not answer; its log is {}", self.name(member), log.display());
+                    let what =
+                        format!("{} does not respond; see its log {}", self.name(member), log.display());
                     return Err(anyhow::Error::from(error).context(what));
                 }
                 Err(_) => tokio::time::sleep(LOOK).await,
@@ -160,7 +161,7 @@ impl Stage {
     ) -> anyhow::Result<Client> {
         let mut options = self.processes.client_options(bureau, &[member], certificate);
         options.retry = RetryPolicy::ONCE;
-        Client::new(&options).context("make a client")
+        Client::new(&options).context("create a client")
     }
 
     /// Stops every member in order (SIGTERM), all at once.
@@ -171,7 +172,7 @@ impl Stage {
         let begun = Instant::now();
         self.processes.stop_all()?;
         let line =
-            format!("all members stopped in order (SIGTERM) within {} ms", begun.elapsed().as_millis());
+            format!("all members shut down cleanly (SIGTERM) within {} ms", begun.elapsed().as_millis());
         self.narrator.say(line)
     }
 
@@ -207,7 +208,8 @@ impl Stage {
             }
             if Instant::now() > deadline {
                 bail!(
-                    "members don't agree: their leaves, all, cosigned and behind a sync point, are {sizes:?}"
+                    "the members did not converge: their applied, cosigned and recovery point sizes are \
+                     {sizes:?}"
                 );
             }
             tokio::time::sleep(LOOK).await;
@@ -220,7 +222,7 @@ impl Stage {
         }
         let body = agreed.context("no member has a checkpoint")?;
         self.narrator.say(format_args!(
-            "{} members' checkpoints are consistent, the last of size {} with root {}",
+            "{} members' checkpoints are consistent; the latest has size {} and root {}",
             self.processes.len(),
             body.size,
             body.root
@@ -266,7 +268,7 @@ impl Stage {
     ) -> anyhow::Result<(Place, Submitted)> {
         let client = self.client(bureau)?;
         let submitted = client.submit(&client.prepare(record)?, level).await?;
-        Ok((submitted.place.context("it was appended without a place")?, submitted))
+        Ok((submitted.place.context("the response has no leaf index")?, submitted))
     }
 
     /// Submits a record that must be appended without a flag; answers its leaf.

@@ -22,42 +22,44 @@ const NOT_ASKED: Verdict = Verdict::NONE.with(Flag::I01).with(Flag::S03).with(Fl
 /// Verbs of accesses.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AccessVerb {
-    /// Print the flags that an access would get if it were recorded now. Nothing is written, and nothing is promised. Ends with 0
-    /// whether it is covered or not.
+    /// Print the flags that an access would get if it were recorded now.
+    ///
+    /// Nothing is written, and the result does not guarantee a later verdict. Exits with code 0 whether or
+    /// not the access is covered.
     Check(CheckArguments),
 }
 
 /// Arguments of `muniment access check`.
 #[derive(Debug, Args)]
 pub(crate) struct CheckArguments {
-    /// The data set, scheme-qualified.
+    /// Data set, as SCHEME:VALUE.
     #[arg(long, value_name = "CODE")]
     data_set: String,
-    /// Its provider, scheme-qualified.
+    /// Provider of the data set, as SCHEME:VALUE.
     #[arg(long, value_name = "CODE")]
     provider: String,
-    /// Who would get the data, scheme-qualified.
+    /// Recipient of the data, as SCHEME:VALUE.
     #[arg(long, value_name = "CODE")]
     consumer: String,
-    /// Leaf of the authorisation relied on.
+    /// Leaf index of the authorisation that the access relies on.
     #[arg(long, value_name = "LEAF")]
     authorisation: Option<u64>,
-    /// Items asked for, ascending; may be repeated.
+    /// Requested data item. May be repeated, in ascending order.
     #[arg(long = "item", value_name = "CODE")]
     items: Vec<String>,
-    /// Purpose.
+    /// Purpose of the access.
     #[arg(long, value_name = "CODE", default_value = "")]
     purpose: String,
-    /// Rows that would be read.
+    /// Number of rows that would be read.
     #[arg(long, value_name = "COUNT", default_value_t = 0)]
     rows: u64,
-    /// System that would act, scheme-qualified: for rules about certificates.
+    /// System that would make the access, as SCHEME:VALUE. Used by the certificate rules.
     #[arg(long, value_name = "CODE")]
     system: Option<String>,
-    /// When, milliseconds since 1970 UTC. Default: now, by the ledger's time.
+    /// Time of the access, in milliseconds since 1970 UTC. Default: the ledger's current time.
     #[arg(long, value_name = "MS")]
     at: Option<u64>,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }
@@ -91,8 +93,8 @@ pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exi
     let judged = Judged::of_record(rules, verdict, &record);
     let judged = judged.map(|judged| Verdict(judged.flags.0 & !NOT_ASKED.0));
     let judged_by = judged.map_or_else(
-        || "which this build does not know".to_owned(),
-        |judged| format!("which judges {judged}"),
+        || "which this build does not support".to_owned(),
+        |judged| format!("which checks {judged}"),
     );
     let mut lines = vec![
         ("covered", if flags.is_empty() { "yes".to_owned() } else { "no".to_owned() }),

@@ -19,22 +19,22 @@ use crate::utc::{now, utc};
 /// Verbs of authorisations.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuthorisationVerb {
-    /// Print the grants, and how each stands now as far as this caller may know.
+    /// List grants, with their current state where the caller may read it.
     List(ListArguments),
-    /// Print an authorisation's versions, suspensions and end.
+    /// Show an authorisation's versions, suspensions and revocation.
     Show(ShowArguments),
 }
 
 /// Arguments of `muniment authorisation list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
-    /// First leaf.
+    /// Leaf index to start from.
     #[arg(long, value_name = "LEAF", default_value_t = 0)]
     from: u64,
-    /// Print so many at most.
+    /// Maximum number of records to print.
     #[arg(long, value_name = "COUNT", default_value_t = 100)]
     limit: usize,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
@@ -42,10 +42,10 @@ pub(crate) struct ListArguments {
 /// Arguments of `muniment authorisation show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
-    /// Leaf of the grant.
+    /// Leaf index of the grant.
     #[arg(value_name = "LEAF")]
     leaf: u64,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }

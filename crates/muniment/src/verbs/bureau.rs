@@ -19,14 +19,14 @@ use crate::rows::Rows;
 /// Verbs of bureaus.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BureauVerb {
-    /// Print the bureaus: their numbers, their names, and what they may do.
+    /// List the bureaus with their numbers, names and roles.
     List(ListArguments),
 }
 
 /// Arguments of `muniment bureau list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
@@ -105,7 +105,10 @@ impl Bureaus {
         let found = self.0.iter().find(|(found, bureau)| number == Some(**found) || is_named(bureau));
         found.map(|(number, _)| BureauNumber(*number)).ok_or_else(|| {
             let known: Vec<String> = self.0.keys().map(|number| self.name(BureauNumber(*number))).collect();
-            UsageError(format!("no bureau is called {text:?} or has that number, but: {}", known.join(", ")))
+            UsageError(format!(
+                "no bureau has the name or number {text:?}; the bureaus are: {}",
+                known.join(", ")
+            ))
         })
     }
 }

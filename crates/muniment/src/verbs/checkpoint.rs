@@ -13,19 +13,23 @@ use crate::rows::{Rows, print_one};
 /// Verbs of checkpoints.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CheckpointVerb {
-    /// Print the newest cosigned checkpoint: verified, and consistent with the last that was seen here.
+    /// Show the latest cosigned checkpoint.
+    ///
+    /// Verifies its signatures and its consistency with the last checkpoint that this context verified.
     Show(ShowArguments),
-    /// Hold every member's newest checkpoint against the last that was seen here, and so against each other.
+    /// Check that all endpoints' latest checkpoints are consistent.
+    ///
+    /// Compares each with the last checkpoint that this context verified, and thereby with the others.
     Compare(CompareArguments),
 }
 
 /// Arguments of `muniment checkpoint show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
-    /// Wait for a checkpoint of at least so many leaves.
+    /// Wait for a checkpoint with at least this many leaves.
     #[arg(long, value_name = "LEAVES")]
     min_size: Option<u64>,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }
@@ -33,7 +37,7 @@ pub(crate) struct ShowArguments {
 /// Arguments of `muniment checkpoint compare`.
 #[derive(Debug, Args)]
 pub(crate) struct CompareArguments {
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }

@@ -19,21 +19,25 @@ use crate::rows::Rows;
 /// Verbs of a ledger's members.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterVerb {
-    /// Ask every endpoint for its status. Fails with 5 if none answers, or if nothing is written through any that does.
+    /// Show the status of every endpoint.
+    ///
+    /// Exits with code 5 if no endpoint responds, or if none that responds can accept writes.
     Status(StatusArguments),
-    /// Say whether a member may be stopped now, for an upgrade or because its machine goes. Fails with 7 if the others are no
-    /// majority without it, or if it would not come back: its certificate is refused, for example. Nothing is changed: a member hands over by
-    /// itself when it is told to stop.
+    /// Check whether a member can be stopped safely.
+    ///
+    /// Exits with code 7 if the other members would have no majority, or if the member could not rejoin after
+    /// a restart, for example because its certificate is refused. This command changes nothing: a leader
+    /// transfers leadership by itself when it is stopped.
     Drain(DrainArguments),
 }
 
 /// Arguments of `muniment cluster drain`.
 #[derive(Debug, Args)]
 pub(crate) struct DrainArguments {
-    /// The member: its bureau's code.
+    /// Code of the member's bureau.
     #[arg(value_name = "BUREAU")]
     code: String,
-    /// How long to wait until it may, in seconds: another member may be about to come back.
+    /// How long to wait for a stop to become safe, in seconds. Useful while another member is rejoining.
     #[arg(long, value_name = "SECONDS", default_value_t = 0)]
     wait: u64,
 }
@@ -41,7 +45,7 @@ pub(crate) struct DrainArguments {
 /// Arguments of `muniment cluster status`.
 #[derive(Debug, Args)]
 pub(crate) struct StatusArguments {
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
@@ -84,7 +88,7 @@ async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<
     }
     if answered > 0 {
         for error in &failed {
-            console::note(format_args!("muniment: {error}"))?;
+            console::note(format_args!("muniment: {error}; {}", error.advice()))?;
         }
         rows.print(arguments.output)?;
         for told in &silent {
@@ -112,7 +116,10 @@ fn silent_to(status: &GetStatusResponse) -> Option<String> {
     let silent: Vec<String> = node.silent_node_ids.iter().filter_map(|id| code(*id)).collect();
     let own = code(node.node_id)?;
     (!silent.is_empty()).then(|| {
-        format!("{} did not answer {own}'s member: it is down, the way to it is cut, or one refuses the other, as `/readyz?verbose` says there", list(&silent))
+        format!(
+            "{} did not respond to {own}'s member: see `/readyz?verbose` on that member for the cause",
+            list(&silent)
+        )
     })
 }
 
@@ -166,7 +173,7 @@ async fn ask(client: &Client, code: &str) -> anyhow::Result<Without> {
     apart.sort_unstable();
     apart.dedup();
     let Some(best) = best else {
-        return Err(fault.unwrap_or_else(|| anyhow!("the context names no member")));
+        return Err(fault.unwrap_or_else(|| anyhow!("the context has no endpoints")));
     };
     match fault {
         // Only it can tell whether it would come back, and it may be the one that was asked in vain.
@@ -202,7 +209,9 @@ impl Without {
         let members = status.members.as_ref().map_or(&[][..], |list| &list.members);
         if !members.iter().any(|member| member.code == code) {
             let codes: Vec<&str> = members.iter().map(|member| member.code.as_str()).collect();
-            return Err(Missing(format!("no bureau {code}: there are {}", codes.join(", "))).into());
+            return Err(
+                Missing(format!("no member bureau {code}; the members are {}", codes.join(", "))).into()
+            );
         }
         let node = status.node.clone().unwrap_or_default();
         let goes_on = members
@@ -235,13 +244,14 @@ impl Without {
     /// Names the others that don't carry the ledger.
     fn name_the_rest(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.silent.is_empty() {
-            write!(f, "; {} did not answer", list(&self.silent))?;
+            write!(f, "; {} did not respond", list(&self.silent))?;
         }
         if !self.unable.is_empty() {
             let unable = list(&self.unable);
             write!(
                 f,
-                "; {unable} can't go on: behind, halted, damaged, about to stop, with a wrong clock, or without room on the disk, as `/readyz?verbose` says there"
+                "; {unable} responded as unhealthy (lagging, halted, damaged, stopping, wrong clock or full \
+                 disk): see `/readyz?verbose` there"
             )?;
         }
         Ok(())
@@ -267,40 +277,44 @@ impl fmt::Display for Without {
         let able = list(&self.able);
         match (self.goes_on, is_majority, &self.hindrances) {
             (true, _, Some(hindrances)) if !hindrances.is_empty() => {
-                return write!(f, "it would not come back: {}", hindrances.join("; "));
+                return write!(f, "it could not rejoin: {}", hindrances.join("; "));
             }
             (true, _, _) if self.is_cut_off() => {
                 return write!(
                     f,
-                    "it would not come back: {} can't open a new connection to it",
+                    "it could not rejoin: {} cannot open a new connection to it",
                     list(&self.apart)
                 );
             }
             (true, true, _) => {
-                write!(f, "{able} would go on without it")?;
+                write!(f, "{able} would keep a quorum without it")?;
                 self.name_the_rest(f)?;
             }
             (true, false, _) => {
-                f.write_str("the others would go on, says one that the member that was asked reaches")?;
+                f.write_str(
+                    "the others would keep a quorum, according to a peer of the member that responded",
+                )?;
             }
             (false, true, _) => {
-                write!(f, "{able} would be left, ")?;
+                write!(f, "{able} would remain, ")?;
                 return match self.stands_still {
-                    Some(seconds) => write!(f, "and the ledger has taken no record for {seconds} s"),
-                    None => f.write_str("and do not all reach each other"),
+                    Some(seconds) => write!(f, "but the ledger has accepted no record for {seconds} s"),
+                    None => f.write_str("but cannot all reach each other"),
                 };
             }
             (false, false, _) => {
-                write!(f, "{able} would be left, which is no majority")?;
+                write!(f, "{able} would remain, which is not a majority")?;
                 self.name_the_rest(f)?;
                 return f.write_str(
-                    ". A member that is cut off itself knows less than the others: ask one of them, too",
+                    ". If the member that responded is partitioned, its view is incomplete: also check \
+                     through another member",
                 );
             }
         }
         match self.hindrances {
             None if self.is_up => f.write_str(
-                "; only it can tell whether it would come back after a restart: ask it, by a context of its own bureau",
+                "; only that member can confirm that it could rejoin after a restart: use a context of its \
+                 bureau",
             ),
             _ => Ok(()),
         }
@@ -308,7 +322,7 @@ impl fmt::Display for Without {
 }
 
 fn list(codes: &[String]) -> String {
-    if codes.is_empty() { "nobody".to_owned() } else { codes.join(", ") }
+    if codes.is_empty() { "no member".to_owned() } else { codes.join(", ") }
 }
 
 /// How far a member is that fetches and checks files.
@@ -316,11 +330,11 @@ fn how_far(progress: CatchUp) -> String {
     let CatchUp { fetched_bytes, bytes, checked_leaves, leaves, seconds_left, .. } = progress;
     let (here, all) = (HumanBytes(fetched_bytes), HumanBytes(bytes));
     match seconds_left {
-        Some(left) if leaves > 0 => format!("has checked {checked_leaves} of {leaves} leaves, {left} s left"),
-        None if leaves > 0 => format!("checks {leaves} leaves"),
-        _ if fetched_bytes == bytes => format!("checks {all} of files"),
-        Some(left) => format!("has {here} of {all} of files, {left} s left"),
-        None => format!("fetches {all} of files"),
+        Some(left) if leaves > 0 => format!("verified {checked_leaves} of {leaves} leaves, {left} s left"),
+        None if leaves > 0 => format!("verifying {leaves} leaves"),
+        _ if fetched_bytes == bytes => format!("verifying a snapshot of {all}"),
+        Some(left) => format!("fetched {here} of a snapshot of {all}, {left} s left"),
+        None => format!("fetching a snapshot of {all}"),
     }
 }
 
@@ -340,7 +354,7 @@ fn cells(endpoint: &str, status: &GetStatusResponse) -> Vec<String> {
             [] => format!("{state}: no majority for {seconds} s"),
             // The others may well go on.
             [only] if *missing_node_ids == [node.leader_id] => {
-                format!("{state}: node {only}, which leads, has not answered it for {seconds} s")
+                format!("{state}: no response from the leader, node {only}, for {seconds} s")
             }
             _ => format!("{state}: no majority for {seconds} s, nodes {} missing", missing.join(", ")),
         };
@@ -379,7 +393,7 @@ mod tests {
         };
         assert_eq!(told(&[]), None);
         let both = told(&[2, 3]).expect("two are silent");
-        assert!(both.starts_with("bozhou, wuhu did not answer hefei's member"), "{both}");
+        assert!(both.starts_with("bozhou, wuhu did not respond to hefei's member"), "{both}");
     }
 
     #[test]
@@ -392,14 +406,14 @@ mod tests {
             let status = GetStatusResponse { node: Some(node), ..GetStatusResponse::default() };
             cells("localhost:7443", &status).swap_remove(2)
         };
-        assert_eq!(shown(0, (0, 0), None), "recovering: fetches 3.00 MiB of files");
+        assert_eq!(shown(0, (0, 0), None), "recovering: fetching a snapshot of 3.00 MiB");
         assert_eq!(
             shown(1 << 20, (0, 0), Some(40)),
-            "recovering: has 1.00 MiB of 3.00 MiB of files, 40 s left"
+            "recovering: fetched 1.00 MiB of a snapshot of 3.00 MiB, 40 s left"
         );
-        assert_eq!(shown(3 << 20, (0, 0), Some(0)), "recovering: checks 3.00 MiB of files");
+        assert_eq!(shown(3 << 20, (0, 0), Some(0)), "recovering: verifying a snapshot of 3.00 MiB");
         assert_eq!(shown(3 << 20, (0, 9), None), "recovering: checks 9 leaves");
-        assert_eq!(shown(3 << 20, (3, 9), Some(2)), "recovering: has checked 3 of 9 leaves, 2 s left");
+        assert_eq!(shown(3 << 20, (3, 9), Some(2)), "recovering: verified 3 of 9 leaves, 2 s left");
     }
 
     #[test]
@@ -424,48 +438,49 @@ mod tests {
             (without.goes_on, without.to_string())
         };
         let (may, told) = without(&[1, 2, 3], &[], &[1, 2, 3]);
-        assert!(may && told == "bureau-2, bureau-3 would go on without it", "{told}");
+        assert!(may && told == "bureau-2, bureau-3 would keep a quorum without it", "{told}");
         let (may, told) = without(&[1, 2], &[3], &[3]);
-        let expected = "bureau-2 would be left, which is no majority; bureau-3 did not answer. ";
+        let expected = "bureau-2 would remain, which is not a majority; bureau-3 did not respond. ";
         assert!(!may && told.starts_with(expected), "{told}");
         let (may, told) = without(&[1, 2], &[], &[3]);
-        assert!(!may && told.contains("; bureau-3 can't go on: behind"), "{told}");
+        assert!(!may && told.contains("; bureau-3 responded as unhealthy (lagging"), "{told}");
         let (may, told) = without(&[1, 2], &[3], &[1]);
-        assert!(may && told.starts_with("the others would go on, says one"), "{told}");
+        assert!(may && told.starts_with("the others would keep a quorum, according to a peer"), "{told}");
         let (may, told) = without(&[1], &[2, 3], &[]);
         assert!(
-            !may && told.starts_with("nobody would be left") && told.ends_with("ask one of them, too"),
+            !may && told.starts_with("no member would remain")
+                && told.ends_with("also check through another member"),
             "{told}"
         );
         let (may, told) = without(&[1, 2, 3], &[], &[2]);
-        assert!(
-            !may && told == "bureau-2, bureau-3 would be left, and do not all reach each other",
-            "{told}"
-        );
+        assert!(!may && told == "bureau-2, bureau-3 would remain, but cannot all reach each other", "{told}");
         let mut lost = status(&[1, 2, 3], &[], &[]);
         let node = lost.node.as_mut().expect("it has one");
         node.quorum_lost = Some(QuorumLost { seconds: 12, missing_node_ids: vec![] });
         let told = Without::of("bureau-1", &lost).expect("it is a member").to_string();
-        assert_eq!(told, "bureau-2, bureau-3 would be left, and the ledger has taken no record for 12 s");
+        assert_eq!(told, "bureau-2, bureau-3 would remain, but the ledger has accepted no record for 12 s");
         let mut refused = status(&[1, 2, 3], &[], &[1, 2, 3]);
         refused.restart_hindrances = vec!["node 2 refuses its certificate".to_owned()];
         let told = Without::of("bureau-1", &refused).expect("it is a member");
         assert!(!told.may_be_stopped());
-        assert_eq!(told.to_string(), "it would not come back: node 2 refuses its certificate");
+        assert_eq!(told.to_string(), "it could not rejoin: node 2 refuses its certificate");
         let mut apart = Without::of("bureau-3", &refused).expect("it is a member");
         apart.apart = vec!["bureau-1".to_owned(), "bureau-2".to_owned()];
         assert!(!apart.may_be_stopped());
         let told = apart.to_string();
-        assert_eq!(told, "it would not come back: bureau-1, bureau-2 can't open a new connection to it");
+        assert_eq!(told, "it could not rejoin: bureau-1, bureau-2 cannot open a new connection to it");
         apart.apart.truncate(1);
         assert!(
-            !apart.may_be_stopped() && apart.to_string().ends_with("of its own bureau"),
+            !apart.may_be_stopped() && apart.to_string().ends_with("use a context of its bureau"),
             "it was not asked"
         );
         apart.hindrances = Some(Vec::new());
         assert!(apart.may_be_stopped(), "it would be back with the other one");
         let told = Without::of("bureau-2", &refused).expect("it is a member");
-        assert!(!told.may_be_stopped() && told.to_string().ends_with("of its own bureau"), "{told}");
+        assert!(
+            !told.may_be_stopped() && told.to_string().ends_with("use a context of its bureau"),
+            "{told}"
+        );
         let unknown = Without::of("hefei", &status(&[1, 2, 3], &[], &[])).expect_err("no such bureau");
         assert!(unknown.to_string().contains("bureau-1, bureau-2, bureau-3"), "{unknown}");
     }

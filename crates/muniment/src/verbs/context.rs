@@ -14,44 +14,49 @@ use crate::rows::{Rows, print_one};
 /// Verbs of contexts.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ContextVerb {
-    /// Make a context, or replace what is given of one that is there. The first becomes the current one.
+    /// Create a context, or update the given settings of an existing one.
+    ///
+    /// The first context becomes the current one.
     Set(SetArguments),
-    /// Make a context the current one.
+    /// Switch the current context.
     Use(UseArguments),
-    /// Print the contexts.
+    /// List the contexts.
     List(ListArguments),
-    /// Print one context, the current one if none is named.
+    /// Show a context, by default the current one.
     Show(ShowArguments),
 }
 
 /// Arguments of `muniment context set`.
 #[derive(Debug, Args)]
 pub(crate) struct SetArguments {
-    /// The context's name.
+    /// Context name.
     #[arg(value_name = "NAME")]
     name: String,
-    /// A member, host:port; may be repeated.
+    /// Client address of a member. May be repeated.
     #[arg(long = "endpoint", value_name = "HOST:PORT")]
     endpoints: Vec<String>,
-    /// The caller's certificate chain, PEM.
+    /// Client certificate chain, in PEM format.
     #[arg(long, value_name = "FILE")]
     certificate: Option<PathBuf>,
-    /// Its key, PEM.
+    /// Private key of the client certificate, in PEM format.
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
-    /// A bureau's CA, for its trust domain; without a domain, for that of the caller's own certificate. May be repeated.
+    /// CA certificate for a bureau's trust domain. DOMAIN defaults to that of the client certificate. May be
+    /// repeated.
     #[arg(long = "ca", value_name = "[DOMAIN=]FILE")]
     authorities: Vec<String>,
-    /// The trust file, from a source that you trust.
+    /// Trust file with the bureaus' public keys. Obtain it from a source that you trust.
     #[arg(long, value_name = "FILE")]
     trust: Option<PathBuf>,
-    /// Directory of verified checkpoints.
+    /// Directory for verified checkpoints and the import cache. Default: muniment/NAME under
+    /// `$XDG_STATE_HOME` or `~/.local/state`.
     #[arg(long, value_name = "DIR")]
     state: Option<PathBuf>,
-    /// The key of the bureau's imports, 32 bytes; made at the first import where it is not there. Back it up.
+    /// The bureau's 32-byte import key. The first import creates it if it is missing; back it up. Default:
+    /// import.key in the directory of --key.
     #[arg(long, value_name = "FILE")]
     import_key: Option<PathBuf>,
-    /// Number of the bureau in whose name records are submitted.
+    /// Number of the bureau that submits records.
     #[arg(long, value_name = "NUMBER")]
     bureau: Option<u32>,
 }
@@ -59,7 +64,7 @@ pub(crate) struct SetArguments {
 /// Arguments of `muniment context use`.
 #[derive(Debug, Args)]
 pub(crate) struct UseArguments {
-    /// The context's name.
+    /// Context name.
     #[arg(value_name = "NAME")]
     name: String,
 }
@@ -67,7 +72,7 @@ pub(crate) struct UseArguments {
 /// Arguments of `muniment context list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
@@ -75,10 +80,10 @@ pub(crate) struct ListArguments {
 /// Arguments of `muniment context show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
-    /// The context's name.
+    /// Context name.
     #[arg(value_name = "NAME")]
     name: Option<String>,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }

@@ -15,25 +15,26 @@ use crate::exit::Exit;
 /// Verbs of flags.
 #[derive(Debug, Subcommand)]
 pub(crate) enum FlagVerb {
-    /// Print the records with flags.
+    /// List flagged records.
     List(ListArguments),
 }
 
 /// Arguments of `muniment flag list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
-    /// Flags of which one at least is raised, as in `A01`; may be repeated. Default: any.
+    /// Select records with this flag, such as `A01`. May be repeated to match any of several. Default: any
+    /// flag.
     #[arg(long = "flag", value_name = "FLAG", value_parser = flag)]
     flags: Vec<Flag>,
     #[command(flatten)]
     period: Period,
-    /// First leaf.
+    /// Leaf index to start from.
     #[arg(long, value_name = "LEAF", default_value_t = 0)]
     from: u64,
-    /// Print so many at most.
+    /// Maximum number of records to print.
     #[arg(long, value_name = "COUNT", default_value_t = 100)]
     limit: usize,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }

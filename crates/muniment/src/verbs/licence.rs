@@ -16,21 +16,22 @@ use crate::exit::{Exit, Missing};
 /// Verbs of licences.
 #[derive(Debug, Subcommand)]
 pub(crate) enum LicenceVerb {
-    /// Print the records of one licence that this caller may read: issued, changed, suspended, revoked, used.
+    /// Show the records of one licence: issue, changes, suspensions, revocation and uses.
     ///
-    /// Looks through all records about licences: a look-up by licence comes with `query`.
+    /// Prints the records that the caller may read, in order of occurrence. Licences are not indexed, so this
+    /// scans all licence records.
     Show(ShowArguments),
 }
 
 /// Arguments of `muniment licence show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
-    /// The licence, scheme-qualified.
+    /// Licence, as SCHEME:VALUE.
     #[arg(value_name = "LICENCE")]
     licence: String,
     #[command(flatten)]
     period: Period,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
@@ -62,12 +63,11 @@ pub(crate) async fn run(client: &Client, verb: LicenceVerb) -> anyhow::Result<Ex
     let all = Period::default();
     let is_outside = records.is_empty() && *period != all;
     if is_outside && !Listing::read(client, options, (&all, usize::MAX), shown, is_meant).await?.is_empty() {
-        console::note(
-            "there are records about this licence, but none of that time: leave out --since and --until",
-        )?;
+        console::note("this licence has records, but none in that period: omit --since and --until")?;
     } else if records.is_empty() {
         let text = format!(
-            "no record about licence {:?} that this caller may read; {withheld} records about licences are withheld",
+            "no readable record about licence {:?}; {withheld} licence records are withheld from this \
+             caller",
             arguments.licence
         );
         return Err(Missing(text).into());

@@ -76,7 +76,7 @@ impl<'a> Listing<'a> {
                 if !is_by_time {
                     let leaf = record.leaf;
                     console::note(format_args!(
-                        "there are more: go on with --from {leaf}, or raise --limit"
+                        "more records match: continue with --from {leaf}, or raise --limit"
                     ))?;
                     break;
                 }
@@ -86,20 +86,21 @@ impl<'a> Listing<'a> {
                 }
                 listing.records.pop_last();
             }
-            listing.add(place, &record).context("keep what is found in a temporary file")?;
+            listing.add(place, &record).context("buffer the results in a temporary file (see TMPDIR)")?;
         }
         if left_out > 0 {
-            console::note(format_args!("{left_out} more happened then or later: raise --limit to see them"))?;
+            console::note(format_args!("{left_out} later records also match: raise --limit to see them"))?;
         }
         if unclear > 0 {
             console::note(format_args!(
-                "{unclear} withheld records began before --since, and may have happened until then or later: ask their bureaus"
+                "{unclear} withheld records have a time range that starts before --since and may overlap \
+                 the period: ask their bureaus"
             ))?;
         }
         let unproven = listing.records.iter().filter(|(_, listed)| !listed.is_proven);
         if let Some(first) = unproven.map(|((_, leaf), _)| leaf).min() {
             console::note(format_args!(
-                "from leaf {first} on no checkpoint covers the records yet: they are not proven"
+                "records from leaf {first} onwards are not proven: no checkpoint covers them yet"
             ))?;
         }
         Ok(listing)

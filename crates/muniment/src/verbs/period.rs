@@ -21,14 +21,20 @@ const LOCAL: &[&str] = &["%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:
 /// Of which time records are wanted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct Period {
-    /// What happened then or later: 2026-12-16 or "2026-12-16 09:30" in local time, or with its zone, 2026-12-16T09:30:00+08:00. Where a
-    /// record says from when until when it may have been, all of that counts up to when it was accepted.
+    /// Select records whose event occurred at or after TIME, and sort them by that time.
+    ///
+    /// TIME is local (2026-12-16 or "2026-12-16 09:30") or has an offset (2026-12-16T09:30:00+08:00). A local
+    /// time that occurs twice selects the longer period.
+    ///
+    /// The time of the event is the one that the submitter stated, even if it is in the future. A record that
+    /// states a time range matches if any part of the range does, up to ten minutes after the ledger accepted
+    /// it. A withheld record shows only the start of its range; those that might match are counted on stderr.
     #[arg(long, value_name = "TIME", value_parser = first_time)]
     since: Option<UnixMillis>,
-    /// What happened before then, written in the same way.
+    /// Select records whose event occurred before TIME. Same format as --since.
     #[arg(long, value_name = "TIME", value_parser = last_time)]
     until: Option<UnixMillis>,
-    /// Go by when the ledger accepted a record instead of when it happened: that is quicker in a large ledger.
+    /// Apply --since and --until to the time at which the ledger accepted a record. Faster on a large ledger.
     #[arg(long)]
     accepted: bool,
 }
@@ -123,7 +129,7 @@ fn time(text: &str, choose: fn(IntoIter<i64>) -> Option<i64>) -> Result<UnixMill
     };
     let found = time.or_else(local).and_then(|ms| u64::try_from(ms).ok()).map(UnixMillis);
     found.ok_or_else(|| {
-        "is no time such as 2026-12-16, \"2026-12-16 09:30\" or 2026-12-16T09:30:00+08:00".to_owned()
+        "expected a time such as 2026-12-16, \"2026-12-16 09:30\" or 2026-12-16T09:30:00+08:00".to_owned()
     })
 }
 

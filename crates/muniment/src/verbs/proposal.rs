@@ -21,20 +21,21 @@ use crate::utc::{now, utc};
 /// Verbs of proposals. A bureau proposes by `record submit`; approving is to submit the same body.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ProposalVerb {
-    /// Print the proposals of the last 30 days, who approved them, and whether they took effect.
+    /// List the proposals of the last 30 days, with their approvals and state.
     List(ListArguments),
-    /// Print what a proposal says.
+    /// Show a proposal's content and approvals.
     Show(ProposalArguments),
-    /// Submit the same in this bureau's name. Needs an administrator's certificate.
+    /// Approve a proposal by submitting the same body as this bureau. Requires an administrator's
+    /// certificate.
     Approve(ProposalArguments),
-    /// Take back what this bureau proposed or approved, as long as it waits. Needs an administrator's certificate.
+    /// Withdraw this bureau's pending proposal or approval. Requires an administrator's certificate.
     Withdraw(ProposalArguments),
 }
 
 /// Arguments of `muniment proposal list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
@@ -42,10 +43,10 @@ pub(crate) struct ListArguments {
 /// Arguments of the verbs of one proposal.
 #[derive(Debug, Args)]
 pub(crate) struct ProposalArguments {
-    /// Leaf of the proposal, or of any approval of it.
+    /// Leaf index of the proposal, or of any of its approvals.
     #[arg(value_name = "LEAF")]
     leaf: u64,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }
@@ -70,8 +71,8 @@ pub(crate) async fn run(client: &Client, verb: ProposalVerb) -> anyhow::Result<E
             let found = Found::of(client, arguments.leaf).await?;
             let own = client.bureau().map(|bureau| bureau.0);
             let own = found.proposal.approvals.iter().find(|approval| Some(approval.bureau) == own);
-            let own =
-                own.ok_or_else(|| Missing(format!("this bureau said nothing to proposal {}", found.leaf())))?;
+            let own = own
+                .ok_or_else(|| Missing(format!("this bureau has not approved proposal {}", found.leaf())))?;
             let proposal = Some(muniment_core::v1::Leaf { index: own.leaf_index });
             let withdrawn = ProposalWithdrawn { proposal, reason: String::new() };
             submit(client, Body::ProposalWithdrawn(withdrawn), arguments.output).await
@@ -93,7 +94,8 @@ impl Found {
             |proposal: &Proposal| proposal.approvals.iter().any(|approval| approval.leaf_index == leaf);
         let proposal = known.proposals.into_iter().find(has_leaf);
         let proposal = proposal.ok_or_else(|| {
-            let what = "is no proposal, or it is over 30 days old or withdrawn: see `muniment proposal list`";
+            let what =
+                "is not a proposal, or was withdrawn or is over 30 days old: see `muniment proposal list`";
             Missing(format!("leaf {leaf} {what}"))
         })?;
         let record = client.get(RecordName::Leaf(LeafIndex(leaf)), Freshness::Linearizable).await?;
@@ -118,7 +120,7 @@ impl Found {
             lines.push(("approved by", text));
         }
         let body = &record["record"][kind];
-        lines.push(("says", serde_json::to_string_pretty(body)?));
+        lines.push(("content", serde_json::to_string_pretty(body)?));
         // In JSON it is base64, in which nobody reads what is to be approved.
         let body = self.record.record.as_ref().and_then(|record| record.body.as_ref());
         if let Some(Body::PolicyAdopted(policy)) = body
@@ -158,7 +160,7 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
 async fn submit(client: &Client, body: Body, output: OutputFormat) -> anyhow::Result<Exit> {
     let record = Record { body: Some(body), occurred_at: Some(Time::at(now())), ..Record::default() };
     let submitted = client.submit(&client.prepare(record)?, Level::Cosigned).await?;
-    let leaf = submitted.place.context("the ledger did not say where the record is")?.leaf;
+    let leaf = submitted.place.context("the response has no leaf index")?.leaf;
     let known = client.proposals(Freshness::Linearizable).await?;
     let is_of =
         |proposal: &&Proposal| proposal.approvals.iter().any(|approval| approval.leaf_index == leaf.0);

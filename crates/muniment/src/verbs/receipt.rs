@@ -17,20 +17,22 @@ use crate::exit::Exit;
 /// Verbs of receipts.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReceiptVerb {
-    /// Print a leaf's receipt, verified; waits until it is cosigned. `muniment verify` needs nothing else.
+    /// Fetch and verify a leaf's receipt, waiting until the leaf is cosigned.
+    ///
+    /// `muniment verify` checks the receipt offline.
     Get(GetArguments),
 }
 
 /// Arguments of `muniment receipt get`.
 #[derive(Debug, Args)]
 pub(crate) struct GetArguments {
-    /// The leaf.
+    /// Leaf index of the record.
     #[arg(value_name = "LEAF")]
     leaf: u64,
-    /// Write the receipt there instead of printing it.
+    /// Write the receipt to this file instead of stdout.
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// How to print the result: table prints the receipt's text itself.
+    /// Output format. `table` prints the receipt itself.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }
@@ -67,7 +69,7 @@ pub(crate) async fn run(client: &Client, verb: ReceiptVerb) -> anyhow::Result<Ex
         }
     }
     console::note(format_args!(
-        "verified under the checkpoint of {} leaves",
+        "verified against the checkpoint of {} leaves",
         receipt.proven.checkpoint.size
     ))?;
     Ok(Exit::Ok)

@@ -34,30 +34,31 @@ const TERMINAL_BYTES_MAX: usize = 64;
 /// Verbs of records.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecordVerb {
-    /// Print a complete record of a kind as JSON, and say what must be in the ledger before it.
+    /// Print an example record as JSON, and the records that it depends on.
     Example(ExampleArguments),
-    /// Encode a record from JSON canonically, with its blind and request id: nothing is sent.
+    /// Encode a JSON record canonically and give it a blind and a request ID, without sending it.
     Encode(EncodeArguments),
-    /// Append a record from JSON, or what `encode` printed, and print where it is.
+    /// Append a record and print its leaf index.
     Submit(SubmitArguments),
-    /// Print one record, checked and proven.
+    /// Fetch one record and verify its inclusion proof.
     Get(GetArguments),
-    /// Print records by what their stubs say.
+    /// List records by kind, flag, submitter or time.
     List(ListArguments),
-    /// Print records as they are sealed, without end.
+    /// Stream records as checkpoints cover them.
     Watch(WatchArguments),
-    /// Say why a record has its flags: which rule, by which version of which authorisation.
+    /// Explain a record's flags: the rules, and the version of the authorisation that applied.
     Explain(ExplainArguments),
-    /// Append the rows of files through a mapping, unless the ledger has them.
+    /// Import log files through a mapping, skipping rows that are already in the ledger.
     ///
-    /// Exit code 0: every row is in the ledger. Otherwise each that is not was named, with its file and line.
+    /// Exit code 0 means that every row is in the ledger. A bad, refused or ambiguous row is reported with
+    /// its file and line.
     Import(ImportArguments),
 }
 
 /// Arguments of `muniment record encode`.
 #[derive(Debug, Args)]
 pub(crate) struct EncodeArguments {
-    /// The record as JSON with the schema's field names; - = standard input. Ledger and submitter may be left out.
+    /// JSON record with the schema's field names, or - for stdin. The ledger ID and submitter may be omitted.
     #[arg(value_name = "FILE")]
     file: PathBuf,
 }
@@ -65,16 +66,16 @@ pub(crate) struct EncodeArguments {
 /// Arguments of `muniment record submit`.
 #[derive(Debug, Args)]
 pub(crate) struct SubmitArguments {
-    /// The record as JSON, or what `encode` printed; - = standard input.
+    /// JSON record or the output of `muniment record encode`, or - for stdin.
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// What to wait for.
+    /// State to wait for.
     #[arg(long, value_enum, default_value_t = LevelName::Cosigned)]
     wait: LevelName,
-    /// Where to write the receipt.
+    /// Write the receipt to this file.
     #[arg(long, value_name = "FILE")]
     receipt: Option<PathBuf>,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }
@@ -82,10 +83,10 @@ pub(crate) struct SubmitArguments {
 /// Arguments of `muniment record get`.
 #[derive(Debug, Args)]
 pub(crate) struct GetArguments {
-    /// The record: its leaf, its digest (64 hexadecimal digits), or <submitter>/<request id>[/<position>].
+    /// Leaf index, record digest (64 hexadecimal digits), or `SUBMITTER/REQUEST_ID[/POSITION]`.
     #[arg(value_name = "RECORD", value_parser = record_name)]
     record: RecordName,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }
@@ -93,13 +94,14 @@ pub(crate) struct GetArguments {
 /// Which records are printed.
 #[derive(Debug, Args)]
 pub(crate) struct FilterArguments {
-    /// Kinds, as in `access_executed`; may be repeated.
+    /// Select records of this kind, such as `access_executed`. May be repeated.
     #[arg(long = "kind", value_name = "KIND", value_parser = kind)]
     kinds: Vec<Kind>,
-    /// Flags of which one at least is raised, as in `A01`; may be repeated.
+    /// Select records with this flag, such as `A01`. May be repeated to match any of several.
     #[arg(long = "flag", value_name = "FLAG", value_parser = flag)]
     flags: Vec<Flag>,
-    /// The bureau that submitted, by name or number (`muniment bureau list`); 0 = the ledger itself.
+    /// Select records from this bureau, by name or number (see `muniment bureau list`). 0 is the ledger
+    /// itself.
     #[arg(long, value_name = "BUREAU")]
     submitter: Option<String>,
 }
@@ -111,13 +113,13 @@ pub(crate) struct ListArguments {
     filter: FilterArguments,
     #[command(flatten)]
     period: Period,
-    /// First leaf.
+    /// Leaf index to start from.
     #[arg(long, value_name = "LEAF", default_value_t = 0)]
     from: u64,
-    /// Print so many at most.
+    /// Maximum number of records to print.
     #[arg(long, value_name = "COUNT", default_value_t = 100)]
     limit: usize,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
@@ -127,13 +129,13 @@ pub(crate) struct ListArguments {
 pub(crate) struct WatchArguments {
     #[command(flatten)]
     filter: FilterArguments,
-    /// First leaf.
+    /// Leaf index to start from.
     #[arg(long, value_name = "LEAF", default_value_t = 0)]
     from: u64,
-    /// End after so many records instead of never.
+    /// Exit after this many records. Default: run until interrupted.
     #[arg(long, value_name = "COUNT")]
     count: Option<usize>,
-    /// How to print the records: JSON comes as one object a line.
+    /// Output format. `json` prints one object per line.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
@@ -141,10 +143,10 @@ pub(crate) struct WatchArguments {
 /// Arguments of `muniment record explain`.
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArguments {
-    /// The record's leaf.
+    /// Leaf index of the record.
     #[arg(value_name = "LEAF")]
     leaf: u64,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }
@@ -152,37 +154,43 @@ pub(crate) struct ExplainArguments {
 /// Arguments of `muniment record import`.
 #[derive(Debug, Args)]
 pub(crate) struct ImportArguments {
-    /// Files, plain or gzip; - = standard input.
+    /// Files to import, plain or gzip, or - for stdin.
     #[arg(value_name = "FILE", required = true, value_parser = PathBufValueParser::new().map(log_file))]
     files: Vec<PathBuf>,
     /// How the files' rows become records.
     #[arg(long, value_name = "FILE")]
     mapping: PathBuf,
-    /// A leaf that the mapping cites; may be repeated.
+    /// Leaf index for a citation that the mapping names. May be repeated.
     #[arg(long = "cite", value_name = "NAME=LEAF", value_parser = citation)]
     citations: Vec<(String, LeafIndex)>,
-    /// Whose log this is: one name for each server, and for each of its logs if it writes several beside each other, as for two sites.
-    /// Every record has it as its `actor.terminal`, whatever the mapping says. Logs without ids can't be told apart without it.
+    /// Name of the server that wrote the log.
+    ///
+    /// Use one name per server, or per log if a server writes several in parallel, such as one per site. The
+    /// name overrides the mapping's `actor.terminal` in every record. Logs without row IDs cannot be told
+    /// apart without it.
     #[arg(long, value_name = "NAME", value_parser = terminal)]
     terminal: Option<String>,
-    /// End at the first bad or refused row instead of naming it and going on.
+    /// Stop at the first bad or refused row. By default, such rows are reported and skipped.
     #[arg(long)]
     strict: bool,
-    /// Take the last row of a file without a line end, too: nobody writes on.
+    /// Treat the files as complete: also import a last row that has no line ending.
     #[arg(long)]
     complete: bool,
-    /// What rows without ids are that equal one in the ledger from another file. Without this the rows beside them decide; where
-    /// those don't tell, a row is named, and not written.
+    /// How to treat a row without an ID that matches a record imported from another file.
+    ///
+    /// By default, neighbouring rows decide; ambiguous rows are reported and not imported.
     #[arg(long, value_name = "WHAT", value_enum)]
     equal_rows: Option<EqualRows>,
-    /// Keep the rows that are bad, refused or asked about in this file, to be corrected or answered for, and imported. While it has
-    /// rows that no import has tried again, others go into a further file: `again-2.log` beside `again.log`.
+    /// Save bad, refused and ambiguous rows to this file, to be corrected and imported again.
+    ///
+    /// If the file still has rows that no import has retried, new rows go to a numbered file: `again-2.log`
+    /// next to `again.log`.
     #[arg(long, value_name = "FILE")]
     rejects: Option<PathBuf>,
-    /// Print the first records as they would be, and name the bad rows. Asks and writes no ledger.
+    /// Print the first records and report bad rows, without contacting the ledger.
     #[arg(long, conflicts_with = "rejects")]
     dry_run: bool,
-    /// How to print the result.
+    /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
 }
@@ -194,18 +202,18 @@ fn log_file(path: PathBuf) -> PathBuf {
 /// What a row without an id is that equals one in the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum EqualRows {
-    /// The same access.
+    /// The same event: skip the row.
     Same,
-    /// Another access.
+    /// A different event: append the row.
     Other,
 }
 
 /// Levels by name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum LevelName {
-    /// Durable on a majority: an acknowledgement.
+    /// Durable on a majority of members; returns an acknowledgement.
     Committed,
-    /// Under a cosigned checkpoint: a receipt.
+    /// Covered by a cosigned checkpoint; returns a receipt.
     Cosigned,
 }
 
@@ -274,7 +282,7 @@ fn record_name(text: &str) -> Result<RecordName, String> {
         (Some(submitter), Some(request_id), Some(position), None) => {
             Ok(RecordName::Submission { submitter, request_id, position })
         }
-        _ => Err("is no leaf, digest, or <submitter>/<request id>[/<position>]".to_owned()),
+        _ => Err("expected a leaf index, a digest or SUBMITTER/REQUEST_ID[/POSITION]".to_owned()),
     }
 }
 
@@ -282,14 +290,14 @@ pub(super) fn kind(text: &str) -> Result<Kind, String> {
     let row = Kind::TABLE.iter().find(|row| row.name == text);
     row.map(|row| row.kind).ok_or_else(|| {
         let names: Vec<&str> = Kind::TABLE.iter().map(|row| row.name).collect();
-        format!("is none of: {}", names.join(", "))
+        format!("expected one of: {}", names.join(", "))
     })
 }
 
 pub(super) fn flag(text: &str) -> Result<Flag, String> {
     Flag::from_code(text).ok_or_else(|| {
         let codes: Vec<&str> = Flag::ALL.iter().map(|flag| flag.code()).collect();
-        format!("is none of: {}", codes.join(", "))
+        format!("expected one of: {}", codes.join(", "))
     })
 }
 
@@ -302,7 +310,7 @@ fn terminal(text: &str) -> Result<String, String> {
 
 fn citation(text: &str) -> Result<(String, LeafIndex), String> {
     let parts = text.split_once('=').and_then(|(name, leaf)| Some((name, leaf.parse().ok()?)));
-    let (name, leaf) = parts.ok_or("is not <name>=<leaf>")?;
+    let (name, leaf) = parts.ok_or("expected NAME=LEAF")?;
     Ok((name.to_owned(), LeafIndex(leaf)))
 }
 

@@ -14,7 +14,7 @@ use crate::exit::Exit;
 /// Arguments of `muniment completions`.
 #[derive(Debug, Args)]
 pub(crate) struct CompletionsArguments {
-    /// The shell.
+    /// Shell to generate the script for.
     #[arg(value_enum, value_name = "SHELL")]
     shell: Shell,
 }
@@ -22,7 +22,7 @@ pub(crate) struct CompletionsArguments {
 /// Arguments of `muniment man`.
 #[derive(Debug, Args)]
 pub(crate) struct ManArguments {
-    /// Where to write `muniment.1` and a page for each command.
+    /// Directory for `muniment.1` and one page per command.
     #[arg(value_name = "DIR")]
     dir: PathBuf,
 }
@@ -38,7 +38,7 @@ pub(crate) fn completions(arguments: &CompletionsArguments) -> anyhow::Result<Ex
 /// Writes man pages.
 pub(crate) fn man(arguments: &ManArguments) -> anyhow::Result<Exit> {
     let dir = &arguments.dir;
-    std::fs::create_dir_all(dir).with_context(|| format!("make {}", dir.display()))?;
+    std::fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
     clap_mangen::generate_to(Cli::command(), dir)
         .with_context(|| format!("write man pages into {}", dir.display()))?;
     console::note(format_args!("wrote man pages into {}", dir.display()))?;

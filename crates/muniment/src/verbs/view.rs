@@ -92,20 +92,20 @@ pub(crate) fn flags(verdict: Verdict) -> Vec<String> {
 pub(crate) fn judged(stub: &Stub, record: Option<&Record>) -> String {
     let rules = stub.rules;
     let Some(kind) = Kind::from_number(stub.kind) else {
-        return "this build does not know the record's kind: use a newer one".to_owned();
+        return "this build does not support the record's kind: use a newer build".to_owned();
     };
     let Some(Judged { flags, if_stated }) = Judged::of_leaf(stub, record) else {
-        return format!("by rules version {rules}, which this build does not know: use a newer one");
+        return format!("by rules version {rules}, which this build does not support: use a newer build");
     };
     let withheld = if if_stated == Verdict::NONE {
         String::new()
     } else {
-        format!(", and perhaps {if_stated}: that depends on what the withheld record states")
+        format!(", and possibly {if_stated}, depending on the withheld record's content")
     };
     let rest = match kind.row().nature {
         Nature::Ledger => return "nothing: the ledger wrote it".to_owned(),
-        Nature::Fact => "for any other flag nothing was judged",
-        Nature::Decision | Nature::Governance => "what else the rules do not allow is refused, not flagged",
+        Nature::Fact => "other flags were not checked",
+        Nature::Decision | Nature::Governance => "any other violation is refused, not flagged",
     };
     format!("by rules version {rules}: {flags}{withheld}; {rest}")
 }

@@ -16,8 +16,8 @@ pub(super) fn insist_on_known() -> Result<(), String> {
         return Ok(());
     }
     Err(format!(
-        "is a local time, and the environment variable TZ={} names no time zone that this machine knows: correct it, as in \
-         TZ=Asia/Shanghai, or write the time with its zone, as in 2026-12-16T09:30:00+08:00",
+        "cannot interpret a local time: TZ={} is not a known time zone; correct it (TZ=Asia/Shanghai), or \
+         give the time an offset (2026-12-16T09:30:00+08:00)",
         zone.display()
     ))
 }

@@ -68,7 +68,7 @@ fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
 fn a_disk_in_memory_and_a_load_that_there_is_not_are_refused_with_what_to_do() {
     if Path::new("/dev/shm").is_dir() {
         let refused = bench(&["--dir", "/dev/shm", "--only", "single-1", "--leaves", "0"]).expect_code(2);
-        let expected = "/dev/shm is in memory: name a directory on a disk by --dir";
+        let expected = "/dev/shm is in memory: set --dir to a directory on a disk";
         assert!(refused.stderr.contains(expected) && refused.stdout.is_empty(), "{}", refused.stderr);
     } else {
         say("SKIPPED: THERE IS NO /dev/shm TO REFUSE");

@@ -26,7 +26,7 @@ fn submit(offset: &str, record: &Value) -> Option<Ended> {
 fn a_caller_whose_clock_is_off_follows_the_ledger_s_time() {
     for (offset, exchange) in [("+20m", "clock-ahead"), ("-20m", "clock-behind")] {
         let Some(submitted) = submit(offset, &access(exchange)) else { return };
-        assert!(submitted.stderr.contains(", by the ledger's 20"), "{}", submitted.stderr);
+        assert!(submitted.stderr.contains(", but the ledger's is 20"), "{}", submitted.stderr);
         let submitted = json(&submitted.expect_code(0));
         // A UUIDv7 begins with its time.
         let id = submitted["request_id"].as_str().unwrap().replace('-', "");

@@ -106,10 +106,10 @@ fn an_access_is_checked_before_and_explained_after() {
     ledger.run_with("hefei", &["record", "submit", "-", "--receipt", &receipt], &proven).expect_code(0);
     let verify = |trust: PathBuf| muniment(["verify", &receipt, "--trust", &trust.display().to_string()]);
     let verified = verify(ledger.dir.join("trust.json")).expect_code(0);
-    assert!(verified.stdout.contains(&format!("the one at leaf {grant}\n")), "{}", verified.stdout);
+    assert!(verified.stdout.contains(&format!("granted at leaf {grant}\n")), "{}", verified.stdout);
     let other = verify(played().join("trust.json")).expect_code(5);
     assert!(
-        other.stdout.contains("it is of the ledger") && !other.stdout.contains("tampered"),
+        other.stdout.contains("the receipt is for ledger") && !other.stdout.contains("tampered"),
         "{}",
         other.stdout
     );

@@ -9,10 +9,9 @@ use serde_json::Value;
 
 use crate::muniment::{copy_dir, demo, played, say, xroad_file};
 
-const MADE_UP: &str = "3010 rows, 3010 leaves of them, 2980 in force, 5 A01, 5 exchange ids used 2 times, \
-                       50 of 50 violations found, 0 flagged in vain, 0 lost";
-const XROAD: &str =
-    "5230 rows, 5230 leaves of them, 3810 in force, 1420 A01, 1 exchange id used 3 times, 0 lost";
+const MADE_UP: &str = "3010 rows, 3010 leaves, 2980 authorised, 5 A01, 5 exchange ids used 2 times, \
+                       50 of 50 violations found, 0 false positives, 0 lost";
+const XROAD: &str = "5230 rows, 5230 leaves, 3810 authorised, 1420 A01, 1 exchange id used 3 times, 0 lost";
 
 /// Plays scenes over the real records where they are, else over made-up ones; answers how it ended and what is to be said.
 fn demo_of_records(dir: &Path, more: &[&str]) -> (crate::muniment::Ended, &'static str) {
@@ -53,16 +52,16 @@ fn seven_scenes_hold_over_three_processes_and_each_tells_what_it_saw_and_how_lon
             0,
             &[
                 "3 processes, 3 CAs",
-                "leaf 0: Hefei makes Wuhu a supervisor: waits",
-                "leaf 1: Bozhou makes Wuhu a supervisor: in effect",
+                "leaf 0: Hefei votes to make Wuhu a supervisor: pending",
+                "leaf 1: Bozhou votes to make Wuhu a supervisor: in effect",
             ][..],
         ),
-        (1, &["no flag; receipt verified"]),
-        (2, &["flagged A03", "revoked by leaf 7", "by leaf 5, in force from"]),
+        (1, &["no flags; receipt verified"]),
+        (2, &["flagged A03", "revoked by leaf 7", "(leaf 5) was in force from"]),
         (3, &[figures]),
-        (4, &["files of 3 members equal", "verified without a ledger", "tampered at step"]),
+        (4, &["files identical on 3 members", "verified offline", "tampered at step"]),
         (5, &["kill 5: ", "every receipt verified"]),
-        (6, &["DAMAGED", "named by Wuhu's status: damaged: records/", "repaired, and served again"]),
+        (6, &["DAMAGED", "Wuhu raises an alarm: EVIDENCE_DAMAGED: records/", "serves the repaired record"]),
     ] {
         let told = lines(&scenes[scene]);
         let missing = parts.iter().find(|part| !told.contains(**part));
@@ -83,7 +82,7 @@ fn the_figures_are_the_same_in_each_suite() {
         let (ended, figures) = demo_of_records(dir.path(), &["--scenes", "1,4", "--suite", suite]);
         let ended = ended.expect_code(0);
         assert_eq!(ended.figures(), figures, "{suite}");
-        let equal = ended.stdout.lines().any(|line| line.contains("files of 3 members equal"));
+        let equal = ended.stdout.lines().any(|line| line.contains("files identical on 3 members"));
         assert!(equal, "{suite}: {}", ended.stdout);
     }
 }
@@ -94,7 +93,7 @@ fn made_up_traffic_is_in_the_ledger_and_every_violation_flagged() {
     let ended = demo(dir.path(), &["--scenes".as_ref(), "1,4".as_ref()]).expect_code(0);
     assert_eq!(ended.figures(), MADE_UP);
     // A scene is played once in a directory, and not before what it builds on.
-    for (scenes, why) in [("4", "was played in this directory already"), ("3", "play that first")] {
+    for (scenes, why) in [("4", "has already run in this directory"), ("3", "run that scene first")] {
         let ended = demo(dir.path(), &["--scenes".as_ref(), scenes.as_ref()]).expect_code(2);
         assert!(ended.stderr.contains(why), "{scenes}: {}", ended.stderr);
     }
@@ -134,7 +133,7 @@ fn a_changed_byte_of_any_members_evidence_is_named_with_file_and_offset() {
                 fs::write(&file, &damaged).unwrap();
                 let ended = check().expect_code(1);
                 let name = file.display().to_string();
-                let byte = format!("differ from offset {offset} on");
+                let byte = format!("differ at offset {offset}");
                 let by_itself =
                     ended.stderr.lines().any(|line| line.starts_with(&format!("{name}: offset ")));
                 let compared = ended.stderr.lines().any(|line| line.contains(&name) && line.contains(&byte));
@@ -148,7 +147,7 @@ fn a_changed_byte_of_any_members_evidence_is_named_with_file_and_offset() {
         }
     }
     let ended = demo(dir.path(), &["--scenes".as_ref(), "5".as_ref()]).expect_code(0);
-    assert!(ended.stdout.contains("files of 3 members equal"), "{}", ended.stdout);
+    assert!(ended.stdout.contains("files identical on 3 members"), "{}", ended.stdout);
     say(&format!("{tried} of {tried} changed bytes named with file and offset"));
     assert!(tried >= 12, "{tried}");
 }
@@ -171,7 +170,7 @@ fn a_directory_that_holds_something_is_left_alone() {
     assert!(ended.stderr.contains("is not empty"), "{}", ended.stderr);
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
     let ended = demo(dir.path(), &["--scenes".as_ref(), "5".as_ref()]).expect_code(2);
-    assert!(ended.stderr.contains("is this the directory of a `muniment demo`?"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("the directory of an earlier `muniment demo`"), "{}", ended.stderr);
 }
 
 #[test]
@@ -186,7 +185,7 @@ fn several_files_are_streams_of_several_bureaus_and_two_of_one_name_are_refused(
     let scenes = [["--scenes".as_ref(), "1,4".as_ref()]];
     let arguments = [&scenes[..], &inputs[..]].concat();
     let ended = demo(&dir.path().join("demo"), arguments.as_flattened()).expect_code(0);
-    let expected = "15690 rows, 15690 leaves of them, 11430 in force, 4260 A01, ";
+    let expected = "15690 rows, 15690 leaves, 11430 authorised, 4260 A01, ";
     assert!(ended.figures().starts_with(expected), "{}", ended.stdout);
 
     let inputs = [&input, &input].map(|path| ["--input".as_ref(), path.as_os_str()]);

@@ -95,7 +95,7 @@ fn a_file_is_written_once_and_never_overwritten() {
     let written = fs::read_to_string(&file).unwrap();
     assert_eq!(written, generate(&["--count", "60"]));
     let again = muniment(["generate", "--count", "61", "--out", path]).expect_code(2);
-    assert!(again.stderr.contains("there already"), "{}", again.stderr);
+    assert!(again.stderr.contains("already exists"), "{}", again.stderr);
     assert_eq!(fs::read_to_string(&file).unwrap(), written);
 }
 

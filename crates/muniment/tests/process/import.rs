@@ -139,7 +139,7 @@ fn a_row_that_is_not_in_the_ledger_is_named_and_kept_and_costs_no_other() {
         "{}",
         first.stderr
     );
-    assert!(first.stderr.contains("none.jsonl: can't be opened"), "{}", first.stderr);
+    assert!(first.stderr.contains("none.jsonl: cannot open"), "{}", first.stderr);
     let counts = json(&first);
     let count = |name: &str| counts[name].as_u64().unwrap();
     assert_eq!((count("appended"), count("bad_rows"), count("bad_files")), (699, 1, 1), "{counts}");
@@ -287,7 +287,7 @@ fn a_dry_run_prints_the_first_records_and_writes_nothing() {
         printed.stdout.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert_eq!(records.len(), 3);
     assert_eq!(records[2]["access_executed"]["exchange"], "dry-2");
-    assert!(printed.stderr.contains("log: line 11: no JSON object"), "{}", printed.stderr);
+    assert!(printed.stderr.contains("log: line 11: not a JSON object"), "{}", printed.stderr);
     assert_eq!(logs.import(&[&logs.write("log", rows("dry", 0..10))]), (10, 0));
 }
 

@@ -40,17 +40,17 @@ fn bad_rows_are_named_and_every_other_row_is_in_the_ledger() {
     let ended = import(folder.path(), &path, &[]).expect_code(1);
     assert_eq!(
         ended.figures(),
-        "7 rows, 4 leaves of them, 4 in force, 0 A01, no exchange id used twice, 3 bad, 0 lost"
+        "7 rows, 4 leaves, 4 authorised, 0 A01, no exchange id used twice, 3 bad, 0 lost"
     );
     for line in [
-        "rows.jsonl: line 2: no JSON object: the row ends within it at column 13",
+        "rows.jsonl: line 2: not a JSON object: unexpected end of the row at column 13",
         "rows.jsonl: line 4: longer than 1048576 bytes; split the row or raise `row_bytes_max` in the mapping",
-        "rows.jsonl: line 6, field `requestInTs`: no time that is known without help",
+        "rows.jsonl: line 6, field `requestInTs`: unrecognised time format",
     ] {
         assert!(ended.stderr.contains(line), "{line}:\n{}", ended.stderr);
     }
     // The rows that could not be read stay visible as gaps in the stream.
-    assert!(ended.stdout.contains("flags besides A01: 3 S01"), "{}", ended.stdout);
+    assert!(ended.stdout.contains("flags other than A01: 3 S01"), "{}", ended.stdout);
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn a_strict_import_ends_at_the_first_bad_row() {
     let folder = tempfile::tempdir().unwrap();
     let path = file(folder.path(), "rows.jsonl", format!("{}\nbad\n{}\n", row(0), row(2)).as_bytes());
     let ended = import(folder.path(), &path, &["--strict"]).expect_code(1);
-    assert!(ended.stderr.contains("rows.jsonl: line 2: no JSON object"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("rows.jsonl: line 2: not a JSON object"), "{}", ended.stderr);
     assert_eq!(ended.figures(), "", "{}", ended.stdout);
 }
 
@@ -91,6 +91,6 @@ fn what_can_not_be_used_at_all_is_a_usage_error_and_leaves_nothing_behind() {
     let ended = import(folder.path(), &path, &["--mapping", "no/such.toml"]).expect_code(2);
     assert!(ended.stderr.contains("such.toml: can't be read"), "{}", ended.stderr);
     let ended = import(folder.path(), &folder.path().join("none.jsonl"), &[]).expect_code(2);
-    assert!(ended.stderr.contains("none.jsonl: can't be opened"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("none.jsonl: cannot open"), "{}", ended.stderr);
     import(folder.path(), &path, &["--seed", "7"]).expect_code(2);
 }

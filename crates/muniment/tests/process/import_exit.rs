@@ -86,7 +86,7 @@ fn an_import_in_another_bureau_s_name_ends_at_once_and_says_why() {
     let contexts = fs::read_to_string(&logs.contexts).unwrap();
     fs::write(&logs.contexts, contexts.replace("bureau = 3", "bureau = 2")).unwrap();
     let said = logs.run(&[&logs.write("log.jsonl", rows("foreign", 0..50))], &[]).expect_code(6).stderr;
-    assert_eq!(said.matches("for which the caller's certificate speaks").count(), 1, "{said}");
+    assert_eq!(said.matches("to which the caller's certificate belongs").count(), 1, "{said}");
 }
 
 #[test]
@@ -106,7 +106,7 @@ fn a_log_that_is_rotated_before_its_turn_is_named_and_one_that_grows_is_not() {
         importing.join().unwrap().expect_code(2)
     });
     for name in ["renamed", "emptied"] {
-        assert!(imported.stderr.contains(&format!("{name}: it was rotated")), "{}", imported.stderr);
+        assert!(imported.stderr.contains(&format!("{name}: the file was rotated")), "{}", imported.stderr);
     }
     let counts = json(&imported);
     assert!(counts["bad_files"] == 2 && counts["appended"] == 14, "{counts}");
@@ -130,10 +130,10 @@ fn a_key_that_is_gone_is_not_replaced_unasked() {
     let logs = Logs::new(MAPPING);
     let log = logs.write("log.jsonl", rows("keyless", 0..2));
     let made = logs.run(&[&log], &[]).expect_code(0).stderr;
-    let (key, _) = made.strip_prefix("made the import key ").unwrap().split_once(": ").unwrap();
+    let (key, _) = made.strip_prefix("created the import key ").unwrap().split_once(": ").unwrap();
     fs::remove_file(key).unwrap();
     let said = logs.run(&[&log], &[]).expect_code(2).stderr;
-    assert!(said.contains("put it back"), "{said}");
+    assert!(said.contains("restore it"), "{said}");
     logs.forget();
     assert_eq!(logs.import(&[&log]), (0, 2));
 }

@@ -113,7 +113,11 @@ fn rows_that_look_like_a_copy_are_another_server_s_if_the_user_says_so() {
     assert_eq!((&other["appended"], &other["duplicates"]), (&5.into(), &0.into()));
     let three = logs.write("three", accesses("balanced", [2, 5, 6, 7, 10]));
     let taken = logs.run(&[&three], &[]).expect_code(0);
-    assert!(taken.stderr.contains("3 of the rows that were there came from other files"), "{}", taken.stderr);
+    assert!(
+        taken.stderr.contains("3 rows were skipped as copies of rows from other files"),
+        "{}",
+        taken.stderr
+    );
 }
 
 /// Two servers' logs have equal rows, and so have two exports of one log: only who asks for the import can tell.
@@ -125,7 +129,11 @@ fn where_nobody_can_tell_whether_a_row_is_known_the_user_is_asked() {
         assert_eq!(logs.import(&[&logs.write("one", accesses(&who, [1, 5, 9]))]), (3, 0));
         let two = logs.write("two", accesses(&who, [3, 5, 7]));
         let asked = logs.run(&[&two], &[]).expect_code(2);
-        assert!(asked.stderr.contains("two: line 2: the ledger has an equal row"), "{}", asked.stderr);
+        assert!(
+            asked.stderr.contains("two: line 2: the row has no ID and matches a record"),
+            "{}",
+            asked.stderr
+        );
         assert_eq!((&json(&asked)["appended"], &json(&asked)["doubtful"]), (&2.into(), &1.into()));
         let answered = json(&logs.run(&[&two], &["--equal-rows", answer]).expect_code(0));
         let (appended, known) = expected;
@@ -168,7 +176,7 @@ fn two_logs_that_begin_with_the_same_row_do_not_pass_for_one_that_grew() {
             for (new, known) in [(3, 0), (0, 3)] {
                 let asked = logs.run(&[&two], &[]).expect_code(2);
                 assert!(
-                    asked.stderr.contains("two: line 1: the ledger has an equal row"),
+                    asked.stderr.contains("two: line 1: the row has no ID and matches a record"),
                     "{}",
                     asked.stderr
                 );
@@ -213,7 +221,11 @@ fn a_kept_row_that_came_into_the_ledger_in_another_way_is_asked_about() {
     assert_eq!(logs.import(&[&kept("monday", &[5])]), (1, 0));
     let tuesday = kept("tuesday", &[3, 5]);
     let asked = logs.run(&[&tuesday], &[]).expect_code(2);
-    assert!(asked.stderr.contains("tuesday: line 3: the ledger has an equal row"), "{}", asked.stderr);
+    assert!(
+        asked.stderr.contains("tuesday: line 3: the row has no ID and matches a record"),
+        "{}",
+        asked.stderr
+    );
     assert_eq!(counts(&json(&asked)), (1, 0, 1));
     let same = json(&logs.run(&[&tuesday], &["--equal-rows", "same"]).expect_code(0));
     assert_eq!(counts(&same), (0, 2, 0));
@@ -288,7 +300,7 @@ fn a_row_that_equals_one_where_another_log_ends_is_written_and_counted() {
     assert_eq!(logs.import(&[&logs.write("one", accesses("overlap", 1..5))]), (4, 0));
     let two = logs.write("two", accesses("overlap", 4..8));
     let written = logs.run(&[&two], &[]).expect_code(0);
-    assert!(written.stderr.contains("1 of the rows that were written"), "{}", written.stderr);
+    assert!(written.stderr.contains("1 appended rows are identical"), "{}", written.stderr);
     assert_eq!((&json(&written)["appended"], &json(&written)["repeated"]), (&4.into(), &1.into()));
     let three = logs.write("three", accesses("overlap", 7..10));
     let same = json(&logs.run(&[&three], &["--equal-rows", "same"]).expect_code(0));
@@ -318,9 +330,9 @@ fn a_day_that_was_exported_anew_is_asked_about() {
     let asked = logs.run(&[&again], &[]).expect_code(2);
     assert_eq!(counts(&json(&asked)), (0, 0, 9));
     let same = logs.run(&[&again], &["--equal-rows", "same"]).expect_code(0);
-    assert!(same.stderr.contains("9 of the rows that were there"), "{}", same.stderr);
+    assert!(same.stderr.contains("9 rows were skipped as copies"), "{}", same.stderr);
     let other = logs.run(&[&again], &["--equal-rows", "other"]).expect_code(0);
-    assert!(other.stderr.contains("9 of the rows that were written"), "{}", other.stderr);
+    assert!(other.stderr.contains("9 appended rows are identical"), "{}", other.stderr);
 }
 
 /// It was named again every night, as long as its log was kept.
@@ -476,6 +488,6 @@ fn zeros_at_a_log_s_end_are_told_and_keep_no_import_from_being_whole() {
     for appended in [3, 0] {
         let told = logs.run(&[&log], &[]).expect_code(0);
         assert_eq!(json(&told)["appended"], appended);
-        assert!(told.stderr.contains("1 stretches of zeros were passed over"), "{}", told.stderr);
+        assert!(told.stderr.contains("skipped 1 runs of NUL bytes"), "{}", told.stderr);
     }
 }

@@ -44,7 +44,7 @@ fn a_row_that_is_still_being_written_waits() {
     let rejects = logs.dir.path().join("rejects.csv");
     let keep = ["--rejects", rejects.to_str().unwrap()];
     let begun = logs.run(&[&logs.write("log.csv", &whole[..whole.len() - 4])], &keep).expect_code(2);
-    assert!(begun.stderr.contains("log.csv: line 3: the file ends without a line end"), "{}", begun.stderr);
+    assert!(begun.stderr.contains("log.csv: line 3: the last row has no line ending"), "{}", begun.stderr);
     assert_eq!(json(&begun)["appended"], 1);
     // It comes whole from the log: kept, it would come twice.
     assert_eq!(kept(&rejects), "");
@@ -69,7 +69,7 @@ fn a_row_that_is_still_being_written_waits() {
     let content = rows("object", 0..3);
     assert_eq!(logs.import(&[&logs.write("log", content.trim_end())]), (3, 0));
     let cut = logs.run(&[&logs.write("log", rows("object", 3..5).trim_end_matches(['}', '\n']))], &[]);
-    assert!(cut.expect_code(2).stderr.contains("log: line 2: the file ends without a line end"));
+    assert!(cut.expect_code(2).stderr.contains("log: line 2: the last row has no line ending"));
 }
 
 /// It took the place of rows that nobody had looked at yet.
@@ -92,7 +92,7 @@ fn a_file_for_rejects_keeps_its_rows_until_they_were_tried_again() {
     import(&logs.write("log", rows("tuesday", 0..3)), 0);
     assert_eq!(kept("again.log"), "bad 1\nbad 2\n");
     let said = import(&logs.write("log", rows("wednesday", 0..3) + "bad 3\n"), 2).stderr;
-    assert!(said.contains("again-2.log has rejected rows"), "{said}");
+    assert!(said.contains("again-2.log, because "), "{said}");
     assert_eq!((kept("again.log"), kept("again-2.log")), ("bad 1\nbad 2\n".into(), "bad 3\n".into()));
     // An editor left out the last line end.
     fs::write(at("again.log"), rejects(&(rows("corrected", 0..1) + "bad 2"))).unwrap();
@@ -176,11 +176,11 @@ fn an_import_that_ends_early_leaves_the_rejects_as_they_were() {
     more.write_all(rows("early", 10..20).as_bytes()).unwrap();
     drop(more);
     let said = importing.join().unwrap().expect_code(5).stderr;
-    assert!(said.contains("the import ended early"), "{said}");
-    assert!(
-        said.contains("no answer from ") && said.contains("safe to run the same command again"),
-        "{said}"
-    );
+    assert!(said.contains("the import stopped early"), "{said}");
+    let lines: Vec<&str> = said.lines().collect();
+    let [.., error, advice] = lines[..] else { panic!("{said}") };
+    assert!(error.contains("127.0.0.1:") && !advice.contains("127.0.0.1:"), "{said}");
+    assert!(advice.contains("own bureau's member") && advice.contains("run the same import again"), "{said}");
     assert_eq!(fs::read_to_string(&rejects).unwrap(), kept);
 }
 
@@ -223,7 +223,11 @@ fn an_import_that_meets_another_one_reads_back_what_became_of_its_rows() {
 
     // Files that overlap have a stream each, and nothing was said of rows that were written to both.
     let twice = met(&rows("overlap", 0..300), &rows("overlap", 200..600)).expect_code(0);
-    assert!(twice.stderr.contains("equal 100 of these: the ledger has them twice"), "{}", twice.stderr);
+    assert!(
+        twice.stderr.contains("also wrote 100 of these rows: the ledger has them twice"),
+        "{}",
+        twice.stderr
+    );
     assert_eq!((&json(&twice)["appended"], &json(&twice)["doubled"]), (&400.into(), &100.into()));
     let list = ["record", "list", "--flag", "S04", "--limit", "1000", "-o", "json"];
     assert_eq!(json(&own.run("wuhu", &list).expect_code(0)).as_array().unwrap().len(), 100);
@@ -268,12 +272,10 @@ fn rows_that_a_mapping_passes_over_are_counted_and_a_field_that_none_has_is_a_mi
     let file = logs.write("log", &content);
     for more in [&[][..], &["--dry-run"]] {
         let all = logs.run(&[&file], more).expect_code(2);
-        assert!(all.stderr.contains("log: every row was passed over, 5 of them"), "{}", all.stderr);
+        assert!(all.stderr.contains("log: every row was skipped, 5 of them"), "{}", all.stderr);
         // Beside a log that was written before the field had another name.
         let old = logs.write("old", rows("old", 0..1).replace("consumer", "consummer"));
-        assert!(
-            logs.run(&[&old, &file], more).expect_code(2).stderr.contains("log: every row was passed over")
-        );
+        assert!(logs.run(&[&old, &file], more).expect_code(2).stderr.contains("log: every row was skipped"));
     }
 }
 
@@ -296,7 +298,7 @@ fn rows_that_a_container_wrote_to_stderr_are_written() {
     let notices = logs.write("notices", notice.repeat(2));
     for more in [&[][..], &["--dry-run"]] {
         let said = logs.run(&[&notices], &[&server, more].concat()).expect_code(2).stderr;
-        assert!(said.contains("there is no row, but 2 lines that a container wrote to stderr"), "{said}");
+        assert!(said.contains("no rows found; 2 container log lines"), "{said}");
     }
 }
 
@@ -326,7 +328,11 @@ fn rejects_without_a_directory_are_refused_before_anything_is_written() {
     let file = logs.write("log", rows("nowhere", 0..3));
     let nowhere = logs.dir.path().join("none/again.log");
     let refused = logs.run(&[&file], &["--rejects", nowhere.to_str().unwrap()]).expect_code(2);
-    assert!(refused.stderr.contains("/none: make it, or name another file"), "{}", refused.stderr);
+    assert!(
+        refused.stderr.contains("/none does not exist; create it, or choose another file"),
+        "{}",
+        refused.stderr
+    );
     assert_eq!(logs.import(&[&file]), (3, 0));
 }
 
@@ -337,7 +343,7 @@ fn rejects_do_not_replace_the_log() {
     let content = rows("replaced", 0..3) + "bad\n";
     let file = logs.write("log", &content);
     let refused = logs.run(&[&file], &["--rejects", file.to_str().unwrap()]).expect_code(2);
-    assert!(refused.stderr.contains("name another file"), "{}", refused.stderr);
+    assert!(refused.stderr.contains("choose another file"), "{}", refused.stderr);
     assert_eq!(fs::read_to_string(&file).unwrap(), content);
 }
 

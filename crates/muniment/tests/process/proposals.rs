@@ -34,7 +34,7 @@ fn a_receipt_says_that_a_correction_may_count_for_nothing() {
     // Open for its submitter, withheld for others.
     for reader in ["wuhu", "bozhou"] {
         let verified = verified(ledger, reader, &leaf);
-        assert!(verified.contains("none unless wuhu submitted the record, too"), "{verified}");
+        assert!(verified.contains("none unless wuhu also submitted the target record"), "{verified}");
     }
 }
 

@@ -55,7 +55,7 @@ fn a_record_is_encoded_submitted_read_proven_and_verified_offline() {
         assert!(found["included_in"].as_u64() > submitted["leaf"].as_u64(), "{found}");
     }
     let table = ledger.run("hefei", &["record", "get", &leaf]).expect_code(0);
-    assert!(table.stdout.contains("in the tree of the cosigned checkpoint"), "{}", table.stdout);
+    assert!(table.stdout.contains("included in the cosigned checkpoint"), "{}", table.stdout);
     let foreign = json(&ledger.run("wuhu", &["record", "get", &leaf, "-o", "json"]).expect_code(0));
     assert_eq!((foreign["withheld"].clone(), foreign["record"].clone()), (true.into(), Value::Null));
 
@@ -107,7 +107,7 @@ fn lists_and_watches_print_tables_json_and_csv() {
     assert!(csv.stdout.contains(",access_executed,bozhou,"), "{}", csv.stdout);
     let cut = list(&["--limit", "1"]).expect_code(0);
     assert_eq!(cut.stdout.lines().count(), 2, "{}", cut.stdout);
-    assert!(cut.stderr.contains("there are more"), "{}", cut.stderr);
+    assert!(cut.stderr.contains("more records match"), "{}", cut.stderr);
 
     let watch = [&["record", "watch"], &filter[..], &["--count", "2", "-o", "json"]].concat();
     let watched = ledger.run("bozhou", &watch).expect_code(0);
@@ -137,7 +137,7 @@ fn a_local_time_is_refused_where_the_zone_is_mistyped() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
     command.env("TZ", "Asia/Shangai").args(["record", "list", "--since", "2026-12-16"]);
     let said = ended(&mut command).expect_code(2).stderr;
-    assert!(said.contains("TZ=Asia/Shangai names no time zone"), "{said}");
+    assert!(said.contains("TZ=Asia/Shangai is not a known time zone"), "{said}");
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn records_are_asked_for_by_when_they_happened_in_local_time_and_by_names() {
 
     let table = list(&["--limit", "1"]);
     assert!(table.stdout.contains("bozhou     2020-03-01 00:00:00 +08:00"), "{}", table.stdout);
-    assert!(table.stderr.contains("1 more happened then or later: raise --limit"), "{}", table.stderr);
+    assert!(table.stderr.contains("1 later records also match: raise --limit"), "{}", table.stderr);
     assert!(table.stderr.contains("A01: no authorisation is cited"), "{}", table.stderr);
     let accepted = ["record", "list", "--accepted", "--until", "2020-03-02", "-o", "json"];
     assert_eq!(json(&run_in_china(&accepted).expect_code(0)), json!([]));
@@ -272,7 +272,7 @@ fn a_licence_of_another_time_is_there_all_the_same() {
     assert_eq!(shown.as_array().unwrap().len(), 1);
     let later = [&show[..], &["--since", "2999-01-01"]].concat();
     let later = ledger().run("hefei", &later).expect_code(0);
-    assert!(later.stderr.contains("none of that time"), "{}", later.stderr);
+    assert!(later.stderr.contains("none in that period"), "{}", later.stderr);
     assert_eq!(json(&later), json!([]));
 }
 
@@ -320,7 +320,7 @@ fn the_example_of_every_kind_is_complete() {
         ("hefei", "annotated", "access_executed"),
     ] {
         let printed = muniment(["record", "example", kind]).expect_code(0);
-        assert!(printed.stderr.contains("must be in the ledger before it: "), "{}", printed.stderr);
+        assert!(printed.stderr.contains("prerequisite: "), "{}", printed.stderr);
         let leaf = leaves.get(cites).map_or(17, |leaf: &Value| leaf.as_u64().unwrap());
         let text = printed.stdout.replace("\"index\": 17", &format!("\"index\": {leaf}"));
         let submitted = ledger.submit(context, &serde_json::from_str(&text).unwrap());
@@ -335,11 +335,9 @@ fn the_example_of_every_kind_is_complete() {
 fn every_sort_of_failure_has_its_exit_code_and_says_what_to_do() {
     let ledger = ledger();
     let missing = ledger.run("hefei", &["record", "get", "99999999"]).expect_code(4);
-    assert!(
-        missing.stderr.contains("NOT_FOUND") && missing.stderr.contains("what to do"),
-        "{}",
-        missing.stderr
-    );
+    let lines: Vec<&str> = missing.stderr.lines().collect();
+    let [error, advice] = lines[..] else { panic!("{lines:?}") };
+    assert!(error.contains("NOT_FOUND") && advice.starts_with("muniment: what to do: "), "{lines:?}");
     ledger.run("hefei", &["receipt", "get", "99999999"]).expect_code(4);
     ledger.run("hefei", &["licence", "show", "licence:none"]).expect_code(4);
     let operator = ledger.run("hefei", &["cluster", "status"]).expect_code(6);
@@ -378,7 +376,7 @@ fn without_a_server_and_with_another_ledger_s_trust_file_the_exit_code_says_so()
     let config = config.to_str().unwrap();
     let began = std::time::Instant::now();
     let gone = muniment(["--config", config, "--deadline", "2", "record", "list"]).expect_code(5);
-    assert!(gone.stderr.contains("no member answered"), "{}", gone.stderr);
+    assert!(gone.stderr.contains("no member responded"), "{}", gone.stderr);
     assert!(began.elapsed() < std::time::Duration::from_secs(10), "{:?}", began.elapsed());
     muniment(["--config", config, "--context", "hefei-admin", "--deadline", "2", "cluster", "status"])
         .expect_code(5);
@@ -400,7 +398,7 @@ fn without_a_server_and_with_another_ledger_s_trust_file_the_exit_code_says_so()
     let mixed = mixed.to_str().unwrap();
     // The wrong file, and no evidence against anybody.
     let refused = muniment(["--config", mixed, "checkpoint", "show"]).expect_code(2);
-    assert!(refused.stderr.contains("name the trust file of the ledger"), "{}", refused.stderr);
+    assert!(refused.stderr.contains("use the trust file of the ledger"), "{}", refused.stderr);
 }
 
 #[test]
@@ -449,7 +447,7 @@ fn checkpoints_are_shown_and_compared_and_members_say_how_they_fare() {
 fn a_drain_refuses_where_no_majority_would_be_left() {
     let ledger = Ledger::of_members("1");
     let told = ledger.run("hefei-admin", &["cluster", "drain", "hefei"]).expect_code(7);
-    assert!(told.stderr.contains("hefei must not be stopped now: nobody would be left"), "{}", told.stderr);
+    assert!(told.stderr.contains("hefei must not be stopped now: no member would remain"), "{}", told.stderr);
     ledger.end();
 }
 

@@ -94,7 +94,7 @@ fn every_changed_byte_of_a_receipt_is_refused_or_costs_a_signature_that_was_one_
         let ended = run(&changed_receipt, &trust, &[]);
         tried += 1;
         assert!([2, 3, 5].contains(&ended.code), "byte {position}: exit code {}", ended.code);
-        assert!(ended.stdout.contains(" FAILS: "), "byte {position}: {}", ended.stdout);
+        assert!(ended.stdout.contains(" FAILED: "), "byte {position}: {}", ended.stdout);
         refused += 1;
     }
     say(&format!("{refused} of {tried} refused by the command"));
@@ -118,7 +118,7 @@ fn the_exit_code_tells_tampered_from_malformed_from_undecidable() {
 
     run(&changed("trailing.txt", &format!("{text}\n")), &trust, &[]).expect_code(2);
     let edited = run(&changed("windows.txt", &text.replace('\n', "\r\n")), &trust, &[]).expect_code(2);
-    assert!(edited.stdout.contains("line ends"), "{}", edited.stdout);
+    assert!(edited.stdout.contains("Windows line endings"), "{}", edited.stdout);
     let marked = run(&changed("marked.txt", &format!("\u{feff}{text}")), &trust, &[]).expect_code(2);
     assert!(marked.stdout.contains("byte order mark"), "{}", marked.stdout);
     let json = run(&changed("view.json", "{\"leaf\": 1}"), &trust, &[]).expect_code(2);
@@ -185,7 +185,7 @@ fn a_conflict_file_that_holds_is_no_forgery() {
     fs::write(&file, vectors["sha256"]["conflicts"][0]["text"].as_str().unwrap()).unwrap();
     fs::write(&trust, vectors["sha256"]["trust"].to_string()).unwrap();
     let convicted = run(&file, &trust, &[]).expect_code(3);
-    assert!(convicted.stdout.starts_with("conflict       holds: the key "), "{}", convicted.stdout);
+    assert!(convicted.stdout.starts_with("conflict       ok: the key "), "{}", convicted.stdout);
     assert!(convicted.last_line().starts_with("convicted: "), "{}", convicted.stdout);
     let found: Value =
         serde_json::from_str(&run(&file, &trust, &["-o", "json"]).expect_code(3).stdout).unwrap();

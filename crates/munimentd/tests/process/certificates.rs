@@ -41,9 +41,9 @@ fn a_certificate_that_the_others_would_refuse_is_told_with_what_must_stand_in_it
         ("no name", 0, named(&[]), "has 0 URI names"),
         ("two names", 0, named(&[&right, &other_name]), "has 2 URI names"),
         ("another node", 0, named(&[&other_name]), "it names spiffe://hefei.dev.anhui.example/node/node-1"),
-        ("a service", 0, named(&[&ledger.uri(0, "client")]), "it names"),
+        ("a service", 0, named(&[&ledger.uri(0, "client")]), "it identifies"),
         ("expired", 0, Wanted { until: 2021, ..named(&[&right]) }, "expired on"),
-        ("another CA", 1, named(&[&right]), "does not hold under its bureau's CA"),
+        ("another CA", 1, named(&[&right]), "is not valid under its bureau's CA"),
     ];
     for (about, authority, wanted, expected) in cases {
         let issued = ledger.issue(authority, about, &wanted);
@@ -65,29 +65,32 @@ fn a_certificate_that_the_others_would_refuse_is_told_with_what_must_stand_in_it
     }
     let good = ledger.bureau_dir(0).join("munimentd.toml").display().to_string();
     let check = ["config", "check", "--config", &good];
-    assert_eq!(said(&check), ("the configuration holds\n".to_owned(), true));
+    assert_eq!(said(&check), ("the configuration is valid\n".to_owned(), true));
     let taken = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let port = format!("internal.listen={}", taken.local_addr().expect("it is bound"));
     let (told, content) = said(&[&check[..], &["--set", &port]].concat());
-    assert!(!content && told.contains("can't be opened: Address already in use"), "{told}");
+    assert!(
+        !content && told.contains("cannot listen on") && told.contains(": Address already in use"),
+        "{told}"
+    );
     let another = format!("data={}", ledger.data_dir(1).display());
     let (told, content) = said(&[&check[..], &["--set", &another]].concat());
     assert!(!content && told.contains("node 2 of bureau 2"), "it is another member's: {told}");
     let (told, content) = said(&[&check[..], &["--set", "data=/tmp/nowhere"]].concat());
     assert!(
-        content && told.contains("/nowhere is no node's directory: make it with `munimentd init`"),
+        content && told.contains("/nowhere is not a data directory; create it with `munimentd init`"),
         "{told}"
     );
     for (setting, expected) in [
-        ("client.listen=192.0.2.1:7443", "client.listen = 192.0.2.1:7443 can't be opened"),
-        ("disk.log_segment_bytes=5000000000", "at least 2097152 bytes, and at most 4294967295"),
-        ("disk.log_segment_bytes=65536", "at least 2097152 bytes, and at most 4294967295"),
+        ("client.listen=192.0.2.1:7443", "cannot listen on client.listen = 192.0.2.1:7443"),
+        ("disk.log_segment_bytes=5000000000", "between 2097152 and 4294967295"),
+        ("disk.log_segment_bytes=65536", "between 2097152 and 4294967295"),
         ("client.connections_max=100000000", "file descriptors"),
         ("rate.bytes_per_second=0", "rate.bytes_per_second must be at least 1"),
         ("client.handshake_timeout_ms=0", "at least 500"),
         ("submit_timeout_ms=0", "at least 500"),
-        ("disk.reserve_bytes=0", "a member needs 16777216 at least"),
-        ("disk.reserve_bytes=999999999999999999", "take a larger disk, or lower these"),
+        ("disk.reserve_bytes=0", "must be at least 16777216"),
+        ("disk.reserve_bytes=999999999999999999", "use a larger disk, or lower these"),
     ] {
         let (told, content) = said(&[&check[..], &["--set", setting]].concat());
         assert!(!content && told.contains(expected), "{setting}: {told}");
@@ -100,7 +103,7 @@ fn a_certificate_that_the_others_would_refuse_is_told_with_what_must_stand_in_it
     let (data, reserve) =
         (format!("data={}", crowded.path().display()), format!("disk.reserve_bytes={reserve}"));
     let (told, content) = said(&[&check[..], &["--set", &data, "--set", &reserve]].concat());
-    assert!(content && told.contains("the member takes no records until there is more room"), "{told}");
+    assert!(content && told.contains("the member accepts no records until space is freed"), "{told}");
 }
 
 /// The check ordered `munimentd init`, and that made another member within the evidence.
@@ -111,7 +114,10 @@ fn a_data_directory_within_a_member_s_own_is_refused() {
     let inner = format!("data={}/ledger", ledger.data_dir(0).display());
     for verb in [&["config", "check"][..], &["init"]] {
         let (told, content) = said(&[verb, &["--config", &config, "--set", &inner]].concat());
-        assert!(!content && told.contains("lies in the directory of node 1 of bureau 1: name"), "{told}");
+        assert!(
+            !content && told.contains("is inside the directory of node 1 of bureau 1; set `data` to"),
+            "{told}"
+        );
     }
 }
 
@@ -135,7 +141,7 @@ fn a_file_of_another_user_in_the_data_directory_is_told_before_the_member_starts
             command.args(["--bounding-set=-all", "--inh-caps=-all"]).arg(program);
         }
         let (told, content) = run(command.args(verb).args(["--config", &config]));
-        let expected = format!("{} is closed to user", file.display());
+        let expected = format!("{} is not accessible to user", file.display());
         assert_eq!((content, told.contains(&expected)), (mode > 0, mode == 0), "{told}");
     }
 }
@@ -187,25 +193,25 @@ fn root_is_told_what_the_member_s_own_user_may_not_open_and_how_to_mend_it() {
     run_by(&format!("mv {root}/closed/data {data}"));
     for verb in ["serve", "init"] {
         let (told, content) = said(&[verb, "--config", &config]);
-        assert!(!content && told.contains(&format!("{data} is user 10001's")), "{told}");
+        assert!(!content && told.contains(&format!("{data} belongs to user 10001,")), "{told}");
     }
     // The same advice for whoever can't even read the configuration.
     let program = ledger.dir.path().join("munimentd");
     fs::copy(env!("CARGO_BIN_EXE_munimentd"), &program).expect("there is room");
     run_by(&format!("chmod 700 {bureau}"));
     let (told, _) = run(Command::new(program).args(["config", "check", "--config", &config]).uid(10_001));
-    assert!(told.contains(&format!("`chmod a+x {bureau}` mends it")), "{told}");
+    assert!(told.contains(&format!("run `chmod a+x {bureau}`")), "{told}");
     run_by(&format!("chmod 755 {bureau}"));
     // A volume that Kubernetes gives to a group stays root's.
     run_by(&format!("chown 0:10001 {data} && chmod 2775 {data}"));
     let (told, content) = said(&["serve", "--config", &config]);
-    assert!(!content && told.contains(&format!("{data}/identity is user 10001's")), "{told}");
+    assert!(!content && told.contains(&format!("{data}/identity belongs to user 10001,")), "{told}");
     // There is no directory yet, and the member's user will have to open it.
     let home = ledger.dir.path().join("home");
     run_by(&format!("install --directory --owner 10001 {}", home.display()));
     let new = format!("data={}/new", home.display());
     let (told, content) = said(&["init", "--config", &config, "--set", &new]);
-    assert!(!content && told.contains(&format!("{} is user 10001's", home.display())), "{told}");
+    assert!(!content && told.contains(&format!("{} belongs to user 10001,", home.display())), "{told}");
     fs::create_dir(home.join("new")).expect("root may");
     let (told, content) = said(&["init", "--config", &config, "--set", &new]);
     assert!(content, "root said that it is root's: {told}");
@@ -241,12 +247,12 @@ fn files_in_disorder_are_told_by_what_stands_in_them_and_what_must() {
     let (node, key, ca) = (read("node.pem"), read("node.key"), read("ca.pem"));
     let encrypted = key.replace("PRIVATE KEY", "ENCRYPTED PRIVATE KEY");
     let cases = [
-        (format!("{ca}{node}"), key.clone(), "certificate number 2, which must come first"),
-        (node[..200].to_owned(), key.clone(), "its section CERTIFICATE begins and does not end"),
-        (key.clone(), key.clone(), "has no certificate (BEGIN CERTIFICATE), but PRIVATE KEY"),
+        (format!("{ca}{node}"), key.clone(), "certificate number 2 in the file: put that certificate first"),
+        (node[..200].to_owned(), key.clone(), "its CERTIFICATE section has no END line"),
+        (key.clone(), key.clone(), "has no certificate (BEGIN CERTIFICATE), only PRIVATE KEY"),
         (node.clone(), encrypted, "the private key is encrypted"),
-        (node.clone(), key[..100].to_owned(), "its section PRIVATE KEY begins and does not end"),
-        (node.clone(), node.clone(), "has no private key (BEGIN PRIVATE KEY), but CERTIFICATE"),
+        (node.clone(), key[..100].to_owned(), "its PRIVATE KEY section has no END line"),
+        (node.clone(), node.clone(), "has no private key (BEGIN PRIVATE KEY), only CERTIFICATE"),
         (node.clone(), ca, "has no private key"),
         (node.clone(), P_521.to_owned(), "make one of ECDSA with P-256 or P-384"),
     ];
@@ -313,7 +319,7 @@ fn a_ca_that_has_expired_is_told_with_both_times() {
     let curve = ledger.dir.path().join("p-521.pem");
     fs::write(&curve, P_521_CA).expect("written");
     let (told, content) = keys(&curve);
-    assert!(!content && told.contains("make a CA with one of ECDSA with P-256"), "{told}");
+    assert!(!content && told.contains("create a CA with one of ECDSA with P-256"), "{told}");
     assert!(keys(&good).1, "with one that is in date");
 
     let founder = out.join("founder.toml");
@@ -357,7 +363,11 @@ fn another_member_s_address_is_told() {
         let (told, content) =
             said(&["config", "check", "--config", &config, "--set", &format!("peer.addresses={addresses}")]);
         assert_eq!(content, holds, "{told}");
-        assert_eq!(told.contains("of node 2 is node 3's in the founding file"), !holds, "{told}");
+        assert_eq!(
+            told.contains("of node 2 is the address of node 3 in the founding file"),
+            !holds,
+            "{told}"
+        );
     }
 }
 
@@ -368,16 +378,16 @@ fn revocation_lists_that_have_ended_or_are_another_bureau_s_are_told() {
     let list = ledger.dir.path().join("bozhou.crl");
     let config = ledger.bureau_dir(0).join("munimentd.toml").display().to_string();
     for (until, bureau, holds, expected) in [
-        (2100, 2, true, "the configuration holds"),
-        (2025, 2, true, "a revocation list of bureau 2 has ended"),
-        (2100, 7, false, "bureau 7, and this ledger has none of that number"),
-        (2100, 3, false, "no list of the bureau's CA"),
+        (2100, 2, true, "the configuration is valid"),
+        (2025, 2, true, "a revocation list of bureau 2 has expired"),
+        (2100, 7, false, "bureau 7, which this ledger does not have"),
+        (2100, 3, false, "no list from the bureau's CA"),
     ] {
         fs::write(&list, ledger.revocation_list_until(until, 1, 1, &[])).expect("written");
         let lists = format!("crls={bureau}={}", list.display());
         let (told, content) = said(&["config", "check", "--config", &config, "--set", &lists]);
         assert!(content == holds && told.contains(expected), "{told}");
-        assert_eq!(told.contains("has ended"), until == 2025, "{told}");
+        assert_eq!(told.contains("has expired"), until == 2025, "{told}");
     }
 }
 
@@ -418,11 +428,14 @@ async fn a_member_whose_certificate_expired_is_back_with_a_new_one_and_never_tak
     // It runs on its own ports. One that was changed may be another program's, and the next start would fail.
     let config = ledger.bureau_dir(2).join("munimentd.toml").display().to_string();
     let check = ["config", "check", "--config", &config];
-    assert_eq!(said(&check), ("the configuration holds\n".to_owned(), true));
+    assert_eq!(said(&check), ("the configuration is valid\n".to_owned(), true));
     let taken = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let port = format!("client.listen={}", taken.local_addr().expect("it is bound"));
     let (told, content) = said(&[&check[..], &["--set", &port]].concat());
-    assert!(!content && told.contains("can't be opened: Address already in use"), "{told}");
+    assert!(
+        !content && told.contains("cannot listen on") && told.contains(": Address already in use"),
+        "{told}"
+    );
 
     // Whoever has no list of that bureau goes on with it, and nobody was told.
     fs::write(&list, ledger.revocation_list(2, 2, &[wanted.serial])).expect("written");
@@ -469,11 +482,11 @@ async fn a_member_that_would_not_come_back_from_a_restart_says_so() {
     for (changed, expected) in [
         (format!("crls = {{ 1 = \"/nowhere.crl\" }}\n{written}"), "/nowhere.crl"),
         (format!("crls = {{ 2 = {:?} }}\n{written}", list), "would refuse the certificate of node 2"),
-        (written.replace("/data\"", "/date\""), "is not the directory on which this member runs"),
+        (written.replace("/data\"", "/date\""), "is not the directory that this member is running on"),
         (format!("{before}[peer]\n{other_port}"), "the other members dial 127.0.0.1:"),
         (
             format!("{before}[peer]\naddresses = {{ 1 = \"127.0.0.1:1\", 2 = \"127.0.0.1:2\" }}\n{peer}"),
-            "no new connection to node 1",
+            "cannot open a new connection to node 1",
         ),
     ] {
         fs::write(&config, changed).expect("written");
@@ -489,7 +502,7 @@ async fn a_member_that_would_not_come_back_from_a_restart_says_so() {
     for _ in 0..2 {
         let told = hindrances().await;
         assert!(
-            told.len() == 1 && told[0].contains("not those that this member writes its Raft log to"),
+            told.len() == 1 && told[0].contains("not the Raft log that this member has open"),
             "{told:?}"
         );
         fs::copy(&aside, &log).expect("copied");

@@ -175,12 +175,12 @@ async fn a_record_that_was_altered_moved_or_swapped_is_refused() {
         (
             |answer| answer.record.as_mut().expect("a record").leaf_index = 1,
             Class::Tampered,
-            "not what was asked for",
+            "does not match the request",
         ),
         (
             |answer| answer.record.as_mut().expect("a record").verdict = Some(v1::Verdict::default()),
             Class::Other,
-            "is not what the stub says",
+            "does not match the stub",
         ),
         (
             |answer| {
@@ -189,7 +189,7 @@ async fn a_record_that_was_altered_moved_or_swapped_is_refused() {
             },
             // The wrong trust file would look the same: nobody gains by this lie.
             Class::Malformed,
-            "the trust file is of",
+            "the trust file is for",
         ),
     ];
     for (change, class, said) in changes {
@@ -232,11 +232,11 @@ async fn leaves_left_out_of_a_list_or_a_watch_or_sent_twice_are_noticed() {
         let client = deceived(&ledger, lie).await;
         let listed = client.list(ListOptions::default()).collect::<Vec<_>>().await;
         let listed = listed.into_iter().find_map(Result::err).expect("the list is not whole");
-        insist_on(&listed, Class::Tampered, "missing or come twice");
+        insist_on(&listed, Class::Tampered, "missing or repeated");
         let watch = client.watch(WatchOptions::default());
         let watched = watch.filter_map(|watched| std::future::ready(watched.err()));
         let watched = std::pin::pin!(watched).next().await.expect("the watch is not whole");
-        insist_on(&watched, Class::Tampered, "missing or come twice");
+        insist_on(&watched, Class::Tampered, "missing or repeated");
     }
 }
 
@@ -279,7 +279,7 @@ async fn a_listed_or_watched_record_that_is_not_in_the_signed_tree_is_refused() 
     insist_on(
         &watched.expect("nothing is shown"),
         Class::Tampered,
-        "nothing shows that it is in a cosigned tree",
+        "without a proof of inclusion in a cosigned tree",
     );
 }
 

@@ -107,13 +107,13 @@ fn connections_that_the_process_has_no_descriptors_for_are_said_before_a_port_is
     let hard = getrlimit(Resource::Nofile).maximum.expect("a limit");
     let cases = [
         // 256 handshakes and 1,024 files of the node's own come on top.
-        ("-n 300", "client.connections_max=50", "needs 1330", "may have 300:".to_owned()),
+        ("-n 300", "client.connections_max=50", "needs 1330", "limited to 300;".to_owned()),
         // The soft limit is raised.
         (
             "-S -n 300",
             "client.connections_max=9000000000000",
             "needs 9000000001280",
-            format!("may have {hard}:"),
+            format!("limited to {hard};"),
         ),
     ];
     for (limit, setting, needed, found) in cases {
@@ -141,9 +141,9 @@ fn what_does_not_fit_together_is_said_before_a_port_is_opened() {
     let bozhou = |file: &str| dir.path().join("bozhou").join(file).display().to_string();
     let cases = [
         (vec!["nod=1".to_owned()], "unknown key"),
-        (vec!["node=9".to_owned()], "names no node 9"),
-        (vec!["node=2".to_owned()], "is not the key that the founding file names"),
-        (vec![format!("keys={}", bozhou("keys"))], "is not the key that the founding file names"),
+        (vec!["node=9".to_owned()], "has no node 9"),
+        (vec!["node=2".to_owned()], "is not the key that the founding file lists"),
+        (vec![format!("keys={}", bozhou("keys"))], "is not the key that the founding file lists"),
         (
             vec![
                 format!("peer.certificate={}", bozhou("node.pem")),
@@ -151,9 +151,9 @@ fn what_does_not_fit_together_is_said_before_a_port_is_opened() {
             ],
             "it names spiffe://bozhou.dev.anhui.example/node/bozhou",
         ),
-        (vec![format!("peer.key={}", bozhou("node.key"))], "it is not the key of the certificate"),
-        (vec![format!("data={}", dir.path().join("nowhere").display())], "make it with `munimentd init`"),
-        (vec![format!("data={}", bozhou("data"))], "never run a node on another's directory"),
+        (vec![format!("peer.key={}", bozhou("node.key"))], "the key does not match the certificate"),
+        (vec![format!("data={}", dir.path().join("nowhere").display())], "create it with `munimentd init`"),
+        (vec![format!("data={}", bozhou("data"))], "never run a node on another node's directory"),
     ];
     for (sets, expected) in cases {
         let sets: Vec<&str> = sets.iter().map(String::as_str).collect();
@@ -188,9 +188,9 @@ async fn a_directory_that_was_made_for_another_founding_file_is_made_anew_unless
         )
     };
     let (holds, told) = run(&["config", "check"]);
-    assert!(!holds && told.contains("`munimentd init` makes the directory anew"), "{told}");
+    assert!(!holds && told.contains("run `munimentd init` again"), "{told}");
     let (made, told) = run(&["init", "--if-needed"]);
-    assert!(made && told.contains("which never began there: it is made anew for"), "{told}");
+    assert!(made && told.contains("which never ran there; reinitialised it for"), "{told}");
     assert_eq!(run(&["init", "--if-needed"]), (true, String::new()));
     ledger.start(0);
     ledger.start(1);
@@ -206,7 +206,7 @@ async fn a_directory_that_was_made_for_another_founding_file_is_made_anew_unless
     let output = output.expect("munimentd runs");
     let told = String::from_utf8_lossy(&output.stderr);
     assert!(
-        !output.status.success() && told.contains("of another ledger") && told.contains("was used"),
+        !output.status.success() && told.contains("of another ledger") && told.contains("has been used"),
         "{told}"
     );
 }
@@ -234,13 +234,13 @@ async fn a_ledger_begins_by_an_operator_s_command_and_never_by_a_start() {
         assert_eq!(init(member, &["--if-needed"]), Ok(()));
     }
     ledger.start_all();
-    let waits = |told: &String| told.contains("if it is new, one founder runs `munimentd init --first`");
+    let waits = |told: &String| told.contains("for a new ledger, one founder runs `munimentd init --first`");
     until(async || ledger.ask(0, "/readyz?verbose").await.filter(waits)).await;
 
     assert_eq!(init(0, &["--first"]), Ok(()));
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
     let told = init(0, &["--first"]).expect_err("it is said once");
-    assert!(told.contains("the ledger has begun"), "{told}");
+    assert!(told.contains("the ledger is already bootstrapped"), "{told}");
     until(async || (!ledger.data_dir(0).join("FIRST").exists()).then_some(())).await;
 }
 
@@ -250,7 +250,8 @@ async fn a_founder_that_was_restarted_while_it_waited_still_begins_the_ledger() 
     let mut ledger = Ledger::found();
     ledger.start(0);
     let log = ledger.bureau_dir(0).join("munimentd.log");
-    let waits = || std::fs::read_to_string(&log).is_ok_and(|log| log.contains("every founder is reached"));
+    let waits =
+        || std::fs::read_to_string(&log).is_ok_and(|log| log.contains("once all members are reachable"));
     until(async || waits().then_some(())).await;
     ledger.stop(&[0]).await;
     ledger.start_all();
@@ -264,7 +265,7 @@ async fn a_ledger_does_not_begin_before_every_founder_reaches_every_other() {
     ledger.start(0);
     ledger.start(1);
     ledger.start_with(2, &["peer.addresses=1=127.0.0.1:1"]);
-    let waits = |told: &String| told.contains("every founder's reaches all others, and nodes 3 don't");
+    let waits = |told: &String| told.contains("waiting for nodes 3 to reach all other members");
     until(async || ledger.ask(0, "/readyz?verbose").await.filter(waits)).await;
     ledger.kill(2);
     ledger.start(2);

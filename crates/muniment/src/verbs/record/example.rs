@@ -16,33 +16,21 @@ const LEAF: u64 = 17;
 
 /// Kinds with an example, in the order in which a ledger gets them, and what must be there before.
 const KINDS: &[(&str, &str)] = &[
-    ("catalogue_published", "nothing"),
+    ("catalogue_published", "none"),
     ("sharing_applied", "the data set (catalogue_published)"),
-    (
-        "authorisation_granted",
-        "the application whose leaf stands at `application` (sharing_applied): put its leaf there",
-    ),
-    (
-        "access_executed",
-        "the grant whose leaf stands at `authorisation` (authorisation_granted): put its leaf there",
-    ),
-    (
-        "data_delivered",
-        "the grant whose leaf stands at `authorisation` (authorisation_granted): put its leaf there",
-    ),
-    (
-        "authorisation_revoked",
-        "the grant whose leaf stands at `authorisation` (authorisation_granted): put its leaf there",
-    ),
-    ("licence_issued", "nothing; put your own tag of the holder and digest of the document"),
+    ("authorisation_granted", "the application (sharing_applied); set `application` to its leaf index"),
+    ("access_executed", "the grant (authorisation_granted); set `authorisation` to its leaf index"),
+    ("data_delivered", "the grant (authorisation_granted); set `authorisation` to its leaf index"),
+    ("authorisation_revoked", "the grant (authorisation_granted); set `authorisation` to its leaf index"),
+    ("licence_issued", "none; supply your own holder tag and document digest"),
     ("licence_used", "the licence (licence_issued)"),
-    ("annotated", "the record whose leaf stands at `target`: put its leaf there"),
+    ("annotated", "the annotated record; set `target` to its leaf index"),
 ];
 
 /// Arguments of `muniment record example`.
 #[derive(Debug, Args)]
 pub(crate) struct ExampleArguments {
-    /// Kind of the record.
+    /// Record kind.
     #[arg(value_name = "KIND", value_parser = PossibleValuesParser::new(KINDS.iter().map(|(kind, _)| *kind)))]
     kind: String,
 }
@@ -57,8 +45,8 @@ pub(crate) fn example(arguments: &ExampleArguments) -> anyhow::Result<Exit> {
         &arguments.kind: body(&arguments.kind),
     });
     console::result(serde_json::to_string_pretty(&record)?)?;
-    console::note(format_args!("must be in the ledger before it: {before}"))?;
-    console::note("change what it says, and append it: muniment record submit FILE")?;
+    console::note(format_args!("prerequisite: {before}"))?;
+    console::note("edit the record, then append it: muniment record submit FILE")?;
     Ok(Exit::Ok)
 }
 

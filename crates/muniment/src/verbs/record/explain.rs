@@ -31,7 +31,7 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
         lines.push(("rule", format!("{}: {}", flag.code(), meaning(*flag))));
     }
     if view::flags(stub.verdict).is_empty() {
-        lines.push(("rule", "none that was judged was broken".to_owned()));
+        lines.push(("rule", "no checked rule was violated".to_owned()));
     }
     let cited = record.record.as_ref().and_then(cited);
     let authorisation = match cited {
@@ -87,7 +87,7 @@ async fn explain_authorisation(
         } else {
             utc(UnixMillis(version.effective_ms))
         };
-        let until = until.map_or_else(|| "now on".to_owned(), |until| utc(UnixMillis(until)));
+        let until = until.map_or_else(|| "further notice".to_owned(), |until| utc(UnixMillis(until)));
         let (from, to) = version.valid.map_or((0, 0), |valid| (valid.from_ms, valid.to_ms));
         lines.push(("version", format!("by leaf {}, from {effective} to {until}", version.leaf_index)));
         lines.push(("valid", format!("[{}, {})", utc(UnixMillis(from)), view::end(to))));

@@ -24,6 +24,7 @@ use futures::channel::mpsc;
 use futures::{StreamExt as _, stream};
 use indicatif::{ProgressBar, ProgressStyle};
 use muniment_client::{Answered, Class, Client, Error, Prepared, StreamOptions, Submitted};
+use muniment_core::Reason;
 use muniment_intake::{Import, Mapping, Rows};
 use muniment_proto::submission::Level;
 use serde_json::json;
@@ -68,7 +69,7 @@ pub(super) async fn import(
         problems::check_place(rejects)?;
     }
     let submitter = client.bureau().ok_or_else(|| {
-        UsageError("the context names no bureau: `muniment context set NAME --bureau NUMBER`".to_owned())
+        UsageError("the context has no bureau: run `muniment context set NAME --bureau NUMBER`".to_owned())
     })?;
     let citations = arguments.citations.iter().cloned().collect();
     let import = Import { ledger_id: client.trust().ledger_id, submitter, citations, now };
@@ -80,11 +81,11 @@ pub(super) async fn import(
     known::insist_on_key(dir, key_file)?;
     let key = ImportKey::open(key_file)?;
     let known = Known::open(dir, client, submitter, key.clone()).await?;
-    let events = known.read(client, &bar(None, "reading what the ledger has: {pos} records")?).await?;
+    let events = known.read(client, &bar(None, "reading existing records: {pos}")?).await?;
 
     let sizes = files.iter().map(|file| file.bytes);
     let bar = bar(Some(sizes.sum()), "importing {wide_bar} {bytes} of {total_bytes}, {msg}, {eta} left")?;
-    let making = || format!("make files in {}", dir.display());
+    let making = || format!("create files in {}", dir.display());
     let problems = Problems::new(bar.clone(), arguments.rejects.clone(), dir).with_context(making)?;
     let problems = Arc::new(Mutex::new(problems));
     let (records, prepared) = mpsc::channel(AHEAD / TOGETHER);
@@ -110,9 +111,9 @@ pub(super) async fn import(
     };
     let reading = tokio::task::spawn_blocking(move || reader.read(&files));
     let written = write(client, prepared, sent_rows, arguments.strict, &problems).await;
-    let (counts, mut recogniser) = reading.await.context("the reader of rows ended early")??;
+    let (counts, mut recogniser) = reading.await.context("the row reader stopped early")??;
     bar.finish_and_clear();
-    let problems = Arc::into_inner(problems).context("the reader of rows goes on after its end")?;
+    let problems = Arc::into_inner(problems).context("the row reader is still running")?;
     let mut problems = problems.into_inner().unwrap_or_else(PoisonError::into_inner);
     // Where the import ended early, the file for rejects stays as it was: it may be what was imported.
     let mut written = written?;
@@ -127,8 +128,8 @@ pub(super) async fn import(
     tell_of_equal_rows(counts, doubled)?;
     if counts.holes > 0 {
         console::note(format_args!(
-            "{} stretches of zeros were passed over: a crash leaves them in place of rows, and no file has these; or a program has taken \
-             the room for later ones",
+            "skipped {} runs of NUL bytes: either a crash lost the rows there, or the writer preallocated \
+             the space",
             counts.holes
         ))?;
     }
@@ -138,13 +139,15 @@ pub(super) async fn import(
 
 /// What to do about a call that ended an import.
 pub(crate) fn advice(error: &Error) -> String {
-    match error {
-        Error::Unreachable { last, .. } | Error::OutcomeUnknown { last, .. } => format!(
-            "an import writes through a member of its own bureau only, and got no answer from {last}. Check that address, and whether \
-             the member runs. It is safe to run the same command again later, with the same rows: what the ledger has is not written twice"
-        ),
-        error => error.advice().to_owned(),
-    }
+    let first = match error {
+        Error::Unreachable { .. } | Error::OutcomeUnknown { .. } => {
+            "check the address of your own bureau's member, and that it is running"
+        }
+        error if matches!(error.reason(), Some(Reason::NotLeader | Reason::Overloaded)) => "wait",
+        error if error.class() == Class::Tampered => return error.advice().to_owned(),
+        error => error.advice(),
+    };
+    format!("{first}; then run the same import again: rows already in the ledger are skipped")
 }
 
 /// The mapping for the logs of the server that the user names.
@@ -164,8 +167,8 @@ fn mapping(arguments: &ImportArguments) -> anyhow::Result<Mapping> {
 fn tell_of_withheld(Counts { withheld, .. }: Counts) -> anyhow::Result<()> {
     if withheld > 0 {
         console::note(format_args!(
-            "{withheld} values are withheld, because the ledger takes none such: their records have what `refused` says in the mapping. If that \
-             is more than a few people may have sent, check the mapping's fields and `encoding`"
+            "{withheld} values that the ledger would refuse were replaced by the mapping's `refused` text. \
+             If that is unexpectedly many, check the mapping's fields and `encoding`"
         ))?;
     }
     Ok(())
@@ -175,20 +178,21 @@ fn tell_of_withheld(Counts { withheld, .. }: Counts) -> anyhow::Result<()> {
 fn tell_of_equal_rows(Counts { copied, repeated, .. }: Counts, doubled: u64) -> anyhow::Result<()> {
     if doubled > 0 {
         console::note(format_args!(
-            "another import wrote rows at the same time that equal {doubled} of these: the ledger has them twice, and flags those with ids \
-             (S04). Import one after the other next time, or with the same state directory: then the second waits for the first"
+            "a concurrent import also wrote {doubled} of these rows: the ledger has them twice, and flags \
+             those with IDs (S04). Run imports one at a time, or with the same state directory so that they \
+             queue"
         ))?;
     }
     if copied > 0 {
         console::note(format_args!(
-            "{copied} of the rows that were there came from other files, and were taken for copies. If these are logs of their own, as other \
-             servers' or sites', import each with a `--terminal` of its own"
+            "{copied} rows were skipped as copies of rows from other files. If these are separate logs, \
+             such as those of other servers or sites, import each with its own `--terminal`"
         ))?;
     }
     if repeated > 0 {
         console::note(format_args!(
-            "{repeated} of the rows that were written equal others that came from other files, as where a log is rotated within a \
-             second: if your files overlap, import the next ones with `--equal-rows same`"
+            "{repeated} appended rows are identical to rows from other files, which can happen when a log \
+             is rotated within a second. If your files overlap, use `--equal-rows same` for later imports"
         ))?;
     }
     Ok(())
@@ -202,13 +206,14 @@ fn without_row(file: &Path, rows: &Rows) -> Option<String> {
     }
     if untold > 0 {
         return Some(format!(
-            "{file}: every row was passed over, {untold} of them because none has the field that `only` names in the mapping: correct it, or say \
-             by `remark` which lines are no rows"
+            "{file}: every row was skipped, {untold} of them because no row has the field that the \
+             mapping's `only` names: correct `only`, or set `remark` to match lines that are not rows"
         ));
     }
     Some(format!(
-        "{file}: there is no row, but {remarks} lines that a container wrote to stderr and that are not as the mapping describes rows, or elsewhere than \
-         its `stream`: check `format`, `row` and `stream` there, and whether this is the right log"
+        "{file}: no rows found; {remarks} container log lines are on another stream, or on stderr and do \
+         not match the mapping: check that this is the right log, and the mapping's `format`, `row` and \
+         `stream`"
     ))
 }
 
@@ -225,18 +230,19 @@ async fn write(
     let mut answers = std::pin::pin!(client.submit_stream(prepared.flat_map(stream::iter), options));
     let mut written = Written::default();
     while let Some(answer) = answers.next().await {
-        let Answered { result, .. } = answer.context(AGAIN)?;
-        let Sent { source, at, text, remark } = sent.try_recv().context("an answer to no row")?;
+        let Answered { result, .. } = answer.context(STOPPED)?;
+        let Sent { source, at, text, remark } =
+            sent.try_recv().context("received a result without a matching row")?;
         let why = match result {
             Ok(submitted) => {
                 written.take(&submitted);
                 continue;
             }
             // Whether it is there is not known, and nothing after it was written.
-            Err(error) if error.class() == Class::Unavailable => return Err(error).context(AGAIN),
+            Err(error) if error.class() == Class::Unavailable => return Err(error).context(STOPPED),
             // It would be the same with each further row.
             Err(error) if error.class() == Class::NotPermitted => {
-                return Err(error).context("the import ended early");
+                return Err(error).context("the import stopped early");
             }
             Err(error) => format!("{error}; {}", error.advice()),
         };
@@ -248,8 +254,8 @@ async fn write(
     Ok(written)
 }
 
-/// What to do when an import ends early.
-const AGAIN: &str = "the import ended early: rows after that are not in the ledger, and no rejects were kept; run it again, and it goes on where it ended";
+/// The context of an error that stops an import.
+const STOPPED: &str = "the import stopped early, without saving rejected rows";
 
 /// Reads back what was written: that every row is in the ledger is for the ledger to say. Missing are those that are not, though it
 /// acknowledged them.
@@ -259,8 +265,8 @@ async fn read_back(
     recogniser: &mut Recogniser,
     problems: &Problems,
 ) -> anyhow::Result<ReadBack> {
-    let events = known.read(client, &bar(None, "reading back what was written: {pos} records")?).await?;
-    let mut found = recogniser.end_import(&events).context("look for what was written")?;
+    let events = known.read(client, &bar(None, "verifying the import: {pos} records")?).await?;
+    let mut found = recogniser.end_import(&events).context("verify the imported rows")?;
     // Those that it refused are not there, and were named.
     found.missing = found.missing.saturating_sub(problems.refused);
     Ok(found)
@@ -286,14 +292,14 @@ impl Written {
     fn lose(&mut self, lost: u64, problems: &mut Problems) -> anyhow::Result<()> {
         if lost > self.unplaced {
             return Err(anyhow!(
-                "the ledger acknowledged rows that it does not list, {lost} of them: tell the members' operators"
+                "the ledger acknowledged {lost} rows that it does not list: notify the operators"
             ));
         }
         if lost > 0 {
             self.duplicates -= lost;
             problems.refused += lost;
             problems.say(format_args!(
-                "{lost} rows are not in the ledger, because another import wrote other rows to their places meanwhile: \
+                "{lost} rows are not in the ledger because a concurrent import took their stream positions: \
                  import the same files again"
             ))?;
         }
@@ -331,11 +337,11 @@ fn report(
     let lines = [
         ("rows", counts.rows.to_string()),
         ("appended", written.appended.to_string()),
-        ("were there", there.to_string()),
+        ("already present", there.to_string()),
         ("flagged", written.flagged.to_string()),
-        ("passed over", counts.passed_over.to_string()),
+        ("skipped", counts.passed_over.to_string()),
         ("refused", problems.refused.to_string()),
-        ("doubtful", problems.doubtful.to_string()),
+        ("ambiguous", problems.doubtful.to_string()),
         ("bad rows", problems.unreadable.to_string()),
         ("bad files", problems.files.to_string()),
         ("leaves", format!("{} to {}", leaf(written.first_leaf), leaf(written.last_leaf))),

@@ -20,7 +20,7 @@ pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Re
     let record = client.get(arguments.record, Freshness::Linearizable).await?;
     let json = view::json(&record)?;
     let stub = &record.stub;
-    let proven = record.included_in.map(|size| format!("in the tree of the cosigned checkpoint of {size}"));
+    let proven = record.included_in.map(|size| format!("included in the cosigned checkpoint of size {size}"));
     let mut lines = vec![
         ("leaf", record.leaf.to_string()),
         ("kind", view::kind_name(stub.kind).to_owned()),

@@ -21,6 +21,7 @@ use crate::cli::OutputFormat;
 use crate::console;
 use crate::draft::{Draft, Readers};
 use crate::exit::{Exit, UsageError};
+use crate::failure::Resend;
 use crate::proto_json;
 use crate::rows::print_one;
 use crate::utc::{now, utc};
@@ -47,20 +48,18 @@ pub(super) async fn submit(client: &Client, arguments: &SubmitArguments) -> anyh
     let submitted = tokio::select! {
         submitted = client.submit(&prepared, arguments.wait.into()) => submitted,
         _ = tokio::signal::ctrl_c() => {
-            console::note("interrupted: it may or may not be in the ledger")?;
+            console::note("interrupted: the record may or may not be in the ledger")?;
             console::note(format_args!("submit exactly this again: {}", to_json(&prepared)))?;
             return Ok(Exit::Interrupted);
         }
     };
     let submitted = match submitted {
         Ok(submitted) => submitted,
-        Err(error) => {
-            if matches!(error, muniment_client::Error::OutcomeUnknown { .. }) {
-                // Only these very bytes are safe to send.
-                console::note(format_args!("submit exactly this again: {}", to_json(&prepared)))?;
-            }
-            return Err(error.into());
+        // Only these exact bytes are safe to resend.
+        Err(error @ muniment_client::Error::OutcomeUnknown { .. }) => {
+            return Err(error).context(Resend(to_json(&prepared).to_string()));
         }
+        Err(error) => return Err(error.into()),
     };
     let receipt = submitted.receipt.as_ref().map(|receipt| &receipt.text);
     let written = match (receipt_file, receipt) {
@@ -102,7 +101,8 @@ pub(super) async fn submit(client: &Client, arguments: &SubmitArguments) -> anyh
     written?;
     if arguments.receipt.is_some() && receipt.is_none() {
         console::note(
-            "the record is in the ledger, and its receipt is not there yet: `muniment receipt get` waits for it",
+            "the record is in the ledger, but its receipt is not ready: fetch it with `muniment receipt \
+             get`",
         )?;
         return Ok(Exit::Undecidable);
     }
@@ -116,7 +116,7 @@ fn tell_of_clock(renewed: RequestId) -> std::io::Result<()> {
     }
     let (own, ledger) = (utc(now()), utc(renewed.time()));
     console::note(format_args!(
-        "by this machine's clock it is {own}, by the ledger's {ledger}: set the clock"
+        "this machine's time is {own}, but the ledger's is {ledger}: correct the clock"
     ))
 }
 
@@ -132,7 +132,9 @@ pub(in crate::verbs) fn read(path: &Path) -> anyhow::Result<String> {
         file.take(INPUT_BYTES_MAX + 1).read_to_string(&mut text)
     };
     if u64::try_from(read.map_err(wrong)?).is_ok_and(|bytes| bytes > INPUT_BYTES_MAX) {
-        return Err(UsageError(format!("{name} has over {INPUT_BYTES_MAX} bytes: it is no record")).into());
+        return Err(
+            UsageError(format!("{name} is too large for a record: over {INPUT_BYTES_MAX} bytes")).into()
+        );
     }
     Ok(text)
 }
@@ -157,8 +159,11 @@ fn prepare(client: &Client, text: &str) -> anyhow::Result<Prepared> {
     let Some(encoded) = value.filter(|value| value.get("blind").is_some()) else {
         return Ok(client.prepare(read_record(text)?)?);
     };
-    let wrong =
-        |field: &str| UsageError(format!("field `{field}` is not what `muniment record encode` printed"));
+    let wrong = |field: &str| {
+        UsageError(format!(
+            "field `{field}` is invalid: use the unmodified output of `muniment record encode`"
+        ))
+    };
     let field = |name: &str| encoded[name].as_str().ok_or_else(|| wrong(name));
     let request_id = RequestId(hex(field("request_id")?).ok_or_else(|| wrong("request_id"))?);
     let blind = STANDARD.decode(field("blind")?).ok().and_then(|bytes| bytes.try_into().ok());

@@ -28,15 +28,15 @@ impl ImportKey {
     /// Reads the key, or draws it where there is none yet.
     pub(super) fn open(file: &Path) -> anyhow::Result<Self> {
         if !file.exists() {
-            draw(file).with_context(|| {
-                let advice = "name another place by `muniment context set NAME --import-key FILE`";
-                format!("make the import key {}; {advice}", file.display())
+            draw(file).map_err(|error| {
+                let advice = "choose another path with `muniment context set NAME --import-key FILE`";
+                anyhow!("cannot create the import key {}: {error:#}; {advice}", file.display())
             })?;
         }
         let key = fs::read(file).with_context(|| format!("read the import key {}", file.display()))?;
-        let key = key
-            .try_into()
-            .map_err(|_| UsageError(format!("{} is no import key: it must have 32 bytes", file.display())))?;
+        let key = key.try_into().map_err(|_| {
+            UsageError(format!("{} is not an import key: it must have 32 bytes", file.display()))
+        })?;
         Ok(Self(key))
     }
 
@@ -90,14 +90,14 @@ fn draw(file: &Path) -> anyhow::Result<()> {
     let dir = file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     fs::create_dir_all(dir)?;
     let mut key = [0; 32];
-    getrandom::fill(&mut key).map_err(|error| anyhow!("no random numbers: {error}"))?;
+    getrandom::fill(&mut key).map_err(|error| anyhow!("cannot generate random numbers: {error}"))?;
     let mut draft = tempfile::NamedTempFile::new_in(dir)?;
     draft.write_all(&key)?;
     draft.as_file().sync_all()?;
     match draft.persist_noclobber(file) {
         Ok(_) => {
-            let what = "keep a copy with those of the bureau's other keys";
-            console::note(format_args!("made the import key {}: {what}", file.display()))?;
+            let what = "back it up with the bureau's other keys";
+            console::note(format_args!("created the import key {}: {what}", file.display()))?;
             Ok(())
         }
         // Another import was faster: its key is the key.

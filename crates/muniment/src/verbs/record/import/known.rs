@@ -47,8 +47,8 @@ pub(super) fn insist_on_key(dir: &Path, key_file: &Path) -> Result<(), UsageErro
         return Ok(());
     }
     Err(UsageError(format!(
-        "the import key {} is not there, and earlier imports had one: put it back. If it is lost for good, delete {}: a new key is made then, and \
-         old logs should not be imported again",
+        "the import key {} is missing, but earlier imports used one: restore it. If it is lost, delete {} \
+         to create a new key, and do not import old logs again",
         key_file.display(),
         cache.display()
     )))
@@ -62,14 +62,14 @@ impl Known {
         bureau: BureauNumber,
         key: ImportKey,
     ) -> anyhow::Result<Self> {
-        fs::create_dir_all(dir).with_context(|| format!("make {}", dir.display()))?;
+        fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
         let path = dir.join("import.lock");
         let locking = || format!("lock {}", path.display());
         let turn = File::create(&path).with_context(locking)?;
         match turn.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                console::note("another import of this context is running: waiting for its end")?;
+                console::note("waiting for another import in this context to finish")?;
                 let waiting = turn.try_clone().with_context(locking)?;
                 tokio::task::spawn_blocking(move || waiting.lock()).await?.with_context(locking)?;
             }

@@ -65,9 +65,9 @@ pub(super) fn preview(
         }
     }
     super::tell_of_withheld(counts)?;
-    let what = "nothing was written, and no ledger was asked which rows it has";
+    let what = "dry run: nothing was written or compared with the ledger";
     console::note(format_args!(
-        "{good} rows would be records, {bad} could not be read, {} were passed over; {what}",
+        "{good} rows would become records, {bad} could not be read, {} were skipped; {what}",
         counts.passed_over
     ))?;
     Ok(if bad == 0 { Exit::Ok } else { Exit::Malformed })

@@ -126,7 +126,9 @@ impl Problems {
                 }
                 if *place != wanted {
                     let (place, wanted) = (place.display(), wanted.display());
-                    console::note(format_args!("{place} has rejected rows, because {wanted} has others"))?;
+                    console::note(format_args!(
+                        "rejected rows were saved to {place}, because {wanted} contains other rows"
+                    ))?;
                 }
             }
             file.finish().with_context(writing)?;
@@ -149,7 +151,7 @@ impl Problems {
 /// Refuses a file for rejects that can't be made, before anything is written.
 pub(super) fn check_place(rejects: &Path) -> Result<(), UsageError> {
     if rejects.is_dir() {
-        return Err(UsageError(format!("--rejects {}: it is a directory: name a file", rejects.display())));
+        return Err(UsageError(format!("--rejects {}: it is a directory; choose a file", rejects.display())));
     }
     let dir = rejects.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if dir.is_dir() {
@@ -157,7 +159,7 @@ pub(super) fn check_place(rejects: &Path) -> Result<(), UsageError> {
     }
     let (rejects, dir) = (rejects.display(), dir.display());
     Err(UsageError(format!(
-        "--rejects {rejects}: there is no directory {dir}: make it, or name another file"
+        "--rejects {rejects}: the directory {dir} does not exist; create it, or choose another file"
     )))
 }
 

@@ -113,7 +113,8 @@ const HELD_MAX: usize = 256;
 pub(super) const TOGETHER: usize = 256;
 
 /// Why a row was not written, and what to do.
-const DOUBT: &str = "the ledger has an equal row that may be another access, and the log gives no ids: say `--equal-rows same` if it is the same access, or `other`";
+const DOUBT: &str = "the row has no ID and matches a record in the ledger: pass `--equal-rows same` if it is the same \
+     event, or `--equal-rows other` if not";
 
 /// Nobody takes records any more, and whoever did says why.
 struct Stopped;
@@ -154,11 +155,12 @@ impl Reader {
         let mut rows = Rows::open(path, &self.mapping, self.import.clone())?.growing(!self.complete);
         let is_rejects = |rejects: &PathBuf| identity(rejects) == identity(path);
         if !rows.were_kept() && self.rejects.as_ref().is_some_and(is_rejects) {
-            let what = "--rejects would put rejected rows in the place of this log: name another file";
+            let what = "--rejects would overwrite this log: choose another file";
             return Err(UsageError(format!("{}: {what}", path.display())).into());
         }
         if file.was_replaced() {
-            let what = "it was rotated or written anew since the import began; import it again, and the file that its rows were moved to";
+            let what = "the file was rotated or rewritten after the import began; import it again, together with \
+                 the rotated file";
             self.bad_file(format_args!("{}: {what}", path.display()))?;
         }
         let read = self.rows(&mut rows, path, begun);
@@ -233,8 +235,10 @@ impl Reader {
             return Ok(None);
         }
         let row = rows.to_keep();
-        let text =
-            self.spool.put(&row).with_context(|| format!("keep a row in {}", self.spool.dir().display()))?;
+        let text = self
+            .spool
+            .put(&row)
+            .with_context(|| format!("buffer a row in {}", self.spool.dir().display()))?;
         Ok(Some(RowText { writing: rows.writing().of_row(&row), text }))
     }
 
