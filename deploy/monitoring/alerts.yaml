@@ -1,6 +1,6 @@
-# When somebody must do something about a member. `page`: now, at night too. `ticket`: on the next working day.
+# Alerts for a member. Severity `page` needs a response now; `ticket` can wait for the next working day.
 #
-# This is the only copy of the rules. A Prometheus without the operator loads what `spec` holds, and names the job `muniment`:
+# This is the only copy of the rules. Without the Prometheus operator, name the job `muniment` and extract `spec`:
 #     sed -e '1,/^spec:/d' -e 's/^  //' alerts.yaml > rules.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -10,34 +10,34 @@ spec:
   groups:
     - name: muniment
       rules:
-        # After a kill a member reads its own log again before it opens any port: that takes minutes at most.
-        # A pod that is not there at all is no target, and has no `up`.
+        # After a crash a member replays its log before it opens any port, which takes minutes at most.
+        # A missing pod is not a target, and has no `up`.
         - alert: MunimentMemberDown
           expr: up{job="muniment"} == 0 or absent(up{job="muniment"})
           for: 5m
           labels:
             severity: page
           annotations:
-            summary: The member {{ or $labels.instance "(no target is left)" }} is down. Its bureau can't submit through it, and the ledger has one failure less to spare.
+            summary: The member {{ or $labels.instance "(no target is left)" }} is down. Its bureau cannot submit through it, and the ledger tolerates one failure fewer.
             runbook_url: docs/operate/runbooks/MunimentMemberDown.md
 
-        # A start is over in seconds. Fetching files after a long absence may lawfully take hours: the runbook tells them apart.
+        # A start takes seconds. Fetching a snapshot after a long outage can take hours; the runbook tells the two apart.
         - alert: MunimentNotRunning
           expr: muniment_runs == 0
           for: 10m
           labels:
             severity: page
           annotations:
-            summary: The member {{ $labels.instance }} is up but takes no part. It still recovers, has halted, or its disk was rolled back.
+            summary: The member {{ $labels.instance }} is up but neither votes nor signs. It is recovering or halted, or its disk was rolled back.
             runbook_url: docs/operate/runbooks/MunimentNotRunning.md
 
-        # The metric counts from when a write last got through, so no `for`. Two members that restart at once are back within a minute.
+        # No `for`: the metric is already a duration. Two members that restart together are back within a minute.
         - alert: MunimentMajorityLost
           expr: muniment_quorum_lost_seconds > 60
           labels:
             severity: page
           annotations:
-            summary: Nothing that is submitted through {{ $labels.instance }} reaches a majority.
+            summary: Writes through {{ $labels.instance }} do not reach a majority.
             runbook_url: docs/operate/runbooks/MunimentMajorityLost.md
 
         - alert: MunimentNotReached
@@ -46,50 +46,50 @@ spec:
           labels:
             severity: page
           annotations:
-            summary: The other members can't open connections to {{ $labels.instance }}. Its copy stands still, and its bureau reads nothing new.
+            summary: The other members cannot connect to {{ $labels.instance }}. Replication to it is stalled, and its clients see no new records.
             runbook_url: docs/operate/runbooks/MunimentNotReached.md
 
-        # Longer than a restart with its recovery. No page: the silent member's own bureau has that.
+        # Longer than a restart with recovery. Not a page: the silent member's own bureau gets that.
         - alert: MunimentOtherMemberSilent
           expr: muniment_peer_silence_seconds > 600
           labels:
             severity: ticket
           annotations:
-            summary: Node {{ $labels.node_id }} has not answered {{ $labels.instance }} for over 10 minutes. The ledger has one failure less to spare.
+            summary: Node {{ $labels.node_id }} has not responded to {{ $labels.instance }} for over 10 minutes. The ledger tolerates one failure fewer.
             runbook_url: docs/operate/runbooks/MunimentOtherMemberSilent.md
 
-        # Members repair themselves, small ledgers in seconds; that is told by MunimentAlarmRaised. This one is about repairs that don't end.
+        # Members repair themselves, which MunimentAlarmRaised reports. This alert is for repairs that do not finish.
         - alert: MunimentEvidenceDamaged
           expr: muniment_damaged_places > 0
           for: 15m
           labels:
             severity: ticket
           annotations:
-            summary: Evidence files of {{ $labels.instance }} are damaged in {{ $value }} places and not yet repaired. It signs nothing meanwhile.
+            summary: Evidence files of {{ $labels.instance }} have {{ $value }} damaged ranges that are not yet repaired. It does not sign meanwhile.
             runbook_url: docs/operate/runbooks/MunimentEvidenceDamaged.md
 
-        # Damage and halts have alerts of their own. What is left: its tree differs from the leader's, and too few members answer to settle it.
+        # Damage and halts have their own alerts. This one covers a root mismatch that too few members respond to decide.
         - alert: MunimentDoesNotSign
           expr: muniment_signs == 0 and muniment_runs == 1 and muniment_damaged_places == 0
           for: 5m
           labels:
             severity: page
           annotations:
-            summary: The member {{ $labels.instance }} runs but signs nothing. Its ledger may differ from the others'.
+            summary: The member {{ $labels.instance }} runs but does not sign. Its ledger may differ from the others'.
             runbook_url: docs/operate/runbooks/MunimentDoesNotSign.md
 
-        # Leaves of five minutes ago; a seal takes milliseconds. A member that does not sign itself says so by another alert.
+        # Compares with the tree size of five minutes ago. A member that does not sign has its own alert.
         - alert: MunimentNotCosigned
           expr: muniment_cosigned_size < muniment_tree_size offset 5m and muniment_signs == 1
           for: 1m
           labels:
             severity: page
           annotations:
-            summary: Records reach {{ $labels.instance }} but too few bureaus sign them. Nobody gets a receipt for what is new.
+            summary: Records reach {{ $labels.instance }}, but too few bureaus sign checkpoints. New records get no receipts.
             runbook_url: docs/operate/runbooks/MunimentNotCosigned.md
 
-        # Alarms stay listed until the member restarts, so only new ones count: more than within the last hour, or a member
-        # that was not there an hour ago, or has started since.
+        # Alarms stay listed until a restart, so only new ones count: the number rose within the last hour, or the
+        # member appeared or restarted within it.
         - alert: MunimentAlarmRaised
           expr: |
             muniment_alarms > min_over_time(muniment_alarms[1h])
@@ -101,43 +101,43 @@ spec:
             summary: The member {{ $labels.instance }} raised an alarm within the last hour.
             runbook_url: docs/operate/runbooks/MunimentAlarmRaised.md
 
-        # Somebody has seen a larger ledger than there is. It is how a majority that was rolled back together shows.
-        # No page: one caller with a wrong number can bring it about.
+        # A caller has seen a larger tree than the ledger has. This is how a rollback of a majority shows.
+        # Not a page: one caller with a wrong number can trigger it.
         - alert: MunimentRollbackReported
           expr: increase(muniment_resume_points_beyond_total[1h]) > 0
           labels:
             severity: ticket
           annotations:
-            summary: A caller of {{ $labels.instance }} knows a larger ledger than there is. Records may have been lost.
+            summary: A caller of {{ $labels.instance }} asked for a tree size beyond the end of the ledger. Records may have been lost.
             runbook_url: docs/operate/runbooks/MunimentRollbackReported.md
 
-        # 1,000 entries is where a member calls itself not ready.
+        # At 1,000 entries a member reports itself not ready.
         - alert: MunimentLags
           expr: muniment_lag_entries > 1000
           for: 10m
           labels:
             severity: ticket
           annotations:
-            summary: The member {{ $labels.instance }} is {{ $value }} entries behind. Its bureau's services are sent elsewhere or see old data.
+            summary: The member {{ $labels.instance }} is {{ $value }} entries behind. Its clients are routed elsewhere or see stale data.
             runbook_url: docs/operate/runbooks/MunimentLags.md
 
-        # 268435456 is the default of `disk.reserve_bytes`, below which submissions are refused. Four days: a long weekend.
+        # 268435456 is the default of `disk.reserve_bytes`, below which submissions are refused. Four days cover a long weekend.
         - alert: MunimentDiskFilling
           expr: predict_linear(muniment_disk_available_bytes[1d], 4 * 86400) < 268435456
           for: 1h
           labels:
             severity: ticket
           annotations:
-            summary: The disk of {{ $labels.instance }} will be full within four days. The member then takes no more records.
+            summary: The disk of {{ $labels.instance }} will be full within four days. The member then accepts no more records.
             runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
-        # One bureau may write 57 GiB an hour to every member's disk, by the default of `rate.bytes_per_second`.
+        # With the default `rate.bytes_per_second`, one bureau can write 57 GiB an hour to every member's disk.
         - alert: MunimentDiskFilling
           expr: predict_linear(muniment_disk_available_bytes[30m], 4 * 3600) < 268435456
           for: 10m
           labels:
             severity: page
           annotations:
-            summary: The disk of {{ $labels.instance }} will be full within four hours. The member then takes no more records.
+            summary: The disk of {{ $labels.instance }} will be full within four hours. The member then accepts no more records.
             runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
         # Four times the reserve: a busy ledger writes the difference within minutes.
         - alert: MunimentDiskFilling
@@ -146,10 +146,10 @@ spec:
           labels:
             severity: page
           annotations:
-            summary: The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. The member is about to take no more records.
+            summary: The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free. The member is about to stop accepting records.
             runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
 
-        # A time service needs some minutes after a boot.
+        # A time service needs a few minutes after boot.
         - alert: MunimentClockWrong
           expr: muniment_clock_unsynced == 1
           for: 5m
@@ -159,23 +159,23 @@ spec:
             summary: The clock of {{ $labels.instance }} is over 5 seconds from the other members'. The member does not lead.
             runbook_url: docs/operate/runbooks/MunimentClockWrong.md
 
-        # Three weeks for a CA with forms and signatures; three days for whoever overlooked that.
+        # Three weeks allow for a manual CA process; three days catch an overlooked ticket.
         - alert: MunimentCertificateExpiring
           expr: muniment_certificate_expiry_timestamp_seconds - time() < 21 * 86400
           labels:
             severity: ticket
           annotations:
-            summary: The {{ $labels.port }} port's certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Nobody connects to it after that.
+            summary: The {{ $labels.port }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that the port gets no new connections.
             runbook_url: docs/operate/runbooks/MunimentCertificateExpiring.md
         - alert: MunimentCertificateExpiring
           expr: muniment_certificate_expiry_timestamp_seconds - time() < 3 * 86400
           labels:
             severity: page
           annotations:
-            summary: The {{ $labels.port }} port's certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Nobody connects to it after that.
+            summary: The {{ $labels.port }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that the port gets no new connections.
             runbook_url: docs/operate/runbooks/MunimentCertificateExpiring.md
 
-        # Most CAs issue a list anew long before the last one ends: each hour, some of them, one that holds for a day.
+        # Most CAs reissue a list long before it expires; some issue one every hour that is valid for a day.
         - alert: MunimentRevocationListsExpiring
           expr: |-
             muniment_revocation_lists_expiry_timestamp_seconds - time() < 2 * 86400
@@ -185,26 +185,26 @@ spec:
           labels:
             severity: page
           annotations:
-            summary: A revocation list that {{ $labels.instance }} uses ends in {{ $value | humanizeDuration }}. After that it has no new connection with the list's bureau.
+            summary: A revocation list that {{ $labels.instance }} uses expires in {{ $value | humanizeDuration }}. After that it refuses new connections with that list's bureau.
             runbook_url: docs/operate/runbooks/MunimentRevocationListsExpiring.md
 
-        # A member that stops hands over: one or two terms. More are lines on which heartbeats come too late.
+        # A graceful stop costs one or two Raft terms. More indicate late heartbeats.
         - alert: MunimentElections
           expr: changes(muniment_raft_term[15m]) > 5
           labels:
             severity: page
           annotations:
-            summary: The members have elected {{ $value }} leaders in 15 minutes, as {{ $labels.instance }} saw it. Writes stand still meanwhile.
+            summary: The member {{ $labels.instance }} saw {{ $value }} elections in 15 minutes. Writes wait during each.
             runbook_url: docs/operate/runbooks/MunimentElections.md
 
-        # A rotation replaces two files one after the other: that is over in seconds.
+        # A rotation replaces two files in turn, which takes seconds.
         - alert: MunimentCertificateRefused
           expr: muniment_certificate_refused == 1
           for: 5m
           labels:
             severity: ticket
           annotations:
-            summary: The {{ $labels.port }} port's certificate or key on the disk of {{ $labels.instance }} can't be used. The one before is in use until the next restart, which will fail.
+            summary: The {{ $labels.port }} certificate or key on the disk of {{ $labels.instance }} is unusable. The previous one stays in use until the next restart, which will fail.
             runbook_url: docs/operate/runbooks/MunimentCertificateRefused.md
 
         - alert: MunimentRevocationListsRefused
@@ -213,10 +213,10 @@ spec:
           labels:
             severity: ticket
           annotations:
-            summary: A revocation list on the disk of {{ $labels.instance }} can't be used. The one before is in use until the next restart, which will fail.
+            summary: A revocation list on the disk of {{ $labels.instance }} is unusable. The previous one stays in use until the next restart, which may fail.
             runbook_url: docs/operate/runbooks/MunimentRevocationListsRefused.md
 
-        # Limits are far above ordinary use. Whoever meets one for half an hour has no burst but a fault, or needs more.
+        # The limits are far above normal use. Hitting one for 30 minutes means a faulty client or a limit that is too low.
         - alert: MunimentBureauRateLimited
           expr: rate(muniment_rate_limited_total[5m]) > 0
           for: 30m
@@ -226,12 +226,12 @@ spec:
             summary: The member {{ $labels.instance }} keeps refusing calls of bureau {{ $labels.bureau }}, which is over its limit.
             runbook_url: docs/operate/runbooks/MunimentBureauRateLimited.md
 
-        # A restart closes a few. Whoever is refused for half an hour shows a wrong certificate, or is no member.
+        # A restart closes a few connections. Refusals for 30 minutes mean an invalid certificate or an outsider.
         - alert: MunimentPeerConnectionsRefused
           expr: rate(muniment_peer_connections_closed_total[5m]) > 0
           for: 30m
           labels:
             severity: ticket
           annotations:
-            summary: The member {{ $labels.instance }} keeps refusing connections on its port for members ({{ $labels.reason }}).
+            summary: The member {{ $labels.instance }} keeps refusing connections on its peer port ({{ $labels.reason }}).
             runbook_url: docs/operate/runbooks/MunimentPeerConnectionsRefused.md

@@ -179,5 +179,5 @@ tests:
               job: muniment
               severity: page
             exp_annotations:
-              summary: The member (no target is left) is down. Its bureau can't submit through it, and the ledger has one failure less to spare.
+              summary: The member (no target is left) is down. Its bureau cannot submit through it, and the ledger tolerates one failure fewer.
               runbook_url: docs/operate/runbooks/MunimentMemberDown.md
