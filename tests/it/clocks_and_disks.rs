@@ -12,8 +12,8 @@ use harness::ledger::{founding, keys, submission};
 use muniment_core::founding::Founding;
 use muniment_core::{NodeId, Suite, UnixMillis};
 use muniment_raft::{
-    Environment, Handle, Limits, MemoryNetwork, Node, NodeState, Options, OwnState, PerfectLinks, ReadError,
-    Refusal, SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
+    AlarmCode, Environment, Handle, Limits, MemoryNetwork, Node, NodeState, Options, OwnState, PerfectLinks,
+    ReadError, Refusal, SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
 };
 use muniment_store::FileDisk;
 use muniment_store::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
@@ -226,7 +226,7 @@ impl Three {
     }
 
     fn has_had_slow_flush(&self, id: u64) -> bool {
-        self.nodes[&id].status().alarms.concat().contains("a flush of the Raft log takes over 1 s")
+        self.nodes[&id].status().has_alarm(AlarmCode::SlowFlush)
     }
 
     async fn make_leader(&self, id: u64) {
@@ -291,7 +291,7 @@ async fn a_leader_whose_clock_jumps_ten_years_ahead_hands_over_and_moves_no_ledg
     three.led_by_another().await;
     let status = three.nodes[&1].status();
     assert!(status.clock_unsynced && status.clock_ahead_ms.is_some_and(|ahead| ahead > TEN_YEARS_MS / 2));
-    assert!(status.alarms.iter().any(|alarm| alarm.contains("CLOCK_UNSYNCED")), "{:?}", status.alarms);
+    assert!(status.has_alarm(AlarmCode::ClockUnsynced), "{:?}", status.alarms);
     let told = status.hindrance().expect("it leads no more");
     assert!(told.contains("ahead of the members' median"), "{told}");
     let outcome = three.submit(2).await;
@@ -325,7 +325,7 @@ async fn a_ledger_goes_on_whose_clocks_were_all_an_hour_ahead() {
     // And nobody was told.
     until("it is told", || {
         let status = three.nodes[&2].status();
-        let is_raised = status.alarms.iter().any(|alarm| alarm.starts_with("LEDGER_AHEAD"));
+        let is_raised = status.has_alarm(AlarmCode::LedgerAhead);
         is_raised && status.hindrance().is_some_and(|told| told.contains("clocks were ahead"))
     })
     .await;
@@ -391,8 +391,10 @@ async fn an_entry_that_is_stamped_behind_a_followers_clock_is_taken_and_raises_a
     three.machines[&3].ahead_ms.store(60_000, Ordering::SeqCst);
     let outcome = three.submit(1).await;
     three.at_the_right_time(&outcome).await;
-    let alarm = "entries of node 1 are stamped more than 10000 ms behind this node's clock";
-    let raised = |id: u64| three.nodes[&id].status().alarms.iter().any(|raised| raised.starts_with(alarm));
+    let alarm = "node 1 are timestamped more than 10000 ms";
+    let raised = |id: u64| {
+        three.nodes[&id].status().alarm_texts(AlarmCode::LeaderClockBehind).any(|text| text.contains(alarm))
+    };
     until("member 3 says so", || raised(3)).await;
     assert!(!raised(2), "the others' clocks are right");
 }
@@ -442,7 +444,14 @@ async fn a_full_disk_of_the_leader_is_told_before_anything_is_written_and_ends_n
     let error = three.try_submit(2).await.expect_err("the leader's reserve is reached");
     assert!(matches!(error, SubmitError::NotWritten(Refusal::StorageFull { .. })), "{error}");
     let alarms = three.nodes[&1].status().alarms;
-    assert_eq!(alarms.iter().filter(|alarm| alarm.contains("STORAGE_FULL")).count(), 1, "{alarms:?}");
+    assert_eq!(
+        alarms
+            .iter()
+            .filter(|alarm| matches!(alarm.code, AlarmCode::StorageFull | AlarmCode::StorageLow))
+            .count(),
+        1,
+        "{alarms:?}"
+    );
     assert_eq!(three.leader(), Some(NodeId(1)), "heartbeats go on");
     three.nodes[&1].read_index().await.expect("reads go on");
     three.disks[&1].available.store(u64::MAX, Ordering::SeqCst);
@@ -484,10 +493,7 @@ async fn a_full_disk_of_a_follower_refuses_entries_before_raft_sees_them_and_cat
     assert!(matches!(read, Err(ReadError::StandsStill(_))), "{read:?}");
     // No other member signs for its bureau, and the ledger has room.
     let outcome = three.try_submit(3).await.expect("it needs no room to sign and to forward");
-    until("it says so", || {
-        three.nodes[&3].status().alarms.iter().any(|alarm| alarm.contains("STORAGE_FULL"))
-    })
-    .await;
+    until("it says so", || three.nodes[&3].status().has_alarm(AlarmCode::StorageFull)).await;
     three.disks[&3].available.store(u64::MAX, Ordering::SeqCst);
     three.at_the_right_time(&outcome).await;
 }
@@ -645,7 +651,7 @@ async fn a_world_dump_that_would_take_the_reserve_is_left_out_until_there_is_roo
     three.disks[&3].available.store(RESERVE, Ordering::SeqCst);
     assert_eq!(newest_after(1).await, last);
     let alarms = node.status().alarms;
-    assert!(alarms.concat().contains("there is no room for a world dump"), "{alarms:?}");
+    assert!(alarms.iter().any(|alarm| alarm.code == AlarmCode::StorageLow), "{alarms:?}");
     three.disks[&3].available.store(u64::MAX, Ordering::SeqCst);
     assert!(newest_after(1).await > last);
 }

@@ -20,7 +20,9 @@ use muniment_core::leaf::Content;
 use muniment_core::reader::Reader;
 use muniment_core::verify::{Outcome as Verified, verify};
 use muniment_core::{Kind, NodeId, Suite, TreeSize};
-use muniment_raft::{Handle, Lane, NodeState, Silence, Status, SystemEnvironment, Transport, Unreachable};
+use muniment_raft::{
+    AlarmCode, Handle, Lane, NodeState, Silence, Status, SystemEnvironment, Transport, Unreachable,
+};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{check_leaves, fsck};
@@ -108,7 +110,7 @@ async fn members_sign_what_each_derived_and_it_becomes_a_leaf_with_a_receipt() {
     let second = derive(&scene).await;
     assert!(second > size);
     for node in scene.cluster.running() {
-        assert_eq!(node.status().alarms, Vec::<String>::new());
+        assert_eq!(node.status().alarms, []);
     }
 }
 
@@ -246,7 +248,7 @@ async fn a_member_comes_back_from_damage_in_its_log_before_the_newest_segment() 
             .await;
         let name = damaged.file_name().and_then(|name| name.to_str()).expect("a plain name");
         let alarms = node.status().alarms;
-        assert!(alarms.iter().any(|alarm| alarm.contains(name)), "{alarms:?}");
+        assert!(alarms.iter().any(|alarm| alarm.text.contains(name)), "{alarms:?}");
         scene.stop(2).await;
         scene.submit(3, 5).await;
         scene.start(2).await;
@@ -366,9 +368,7 @@ async fn another_point_is_made_where_all_others_have_damaged_world_dumps() {
     scene.start(3).await;
     let node = scene.cluster.node(3);
     until("it has caught up", || node.status().size >= size).await;
-    let told = |id: u64| {
-        scene.cluster.node(id).status().alarms.concat().contains("another derived point is asked for")
-    };
+    let told = |id: u64| scene.cluster.node(id).status().has_alarm(AlarmCode::SnapshotDamaged);
     assert!(told(1) || told(2), "whose disk is damaged says so");
 }
 
@@ -421,9 +421,9 @@ async fn damaged_files_of_peers_are_named_and_never_installed() {
     scene.start(3).await;
     let node = scene.cluster.node(3);
     until("the damage is told", || {
-        node.status().alarms.iter().any(|alarm| {
-            alarm.contains("catch up by files from node") && alarm.contains("as it was fetched is damaged")
-        })
+        node.status()
+            .alarm_texts(AlarmCode::SnapshotFetchFailed)
+            .any(|text| text.contains("the fetched copy of"))
     })
     .await;
     assert!(damaged.load(Ordering::SeqCst) > 0);
@@ -485,7 +485,7 @@ async fn a_member_takes_a_point_that_is_newer_than_the_one_that_it_was_told_to_i
     until("it has caught up", || node.status().size >= size).await;
     let Status { offered_size, alarms, .. } = node.status();
     assert_eq!(offered_size, Some(newer));
-    assert!(!alarms.concat().contains("catch up by files"), "{alarms:?}");
+    assert!(!alarms.iter().any(|alarm| alarm.code == AlarmCode::SnapshotFetchFailed), "{alarms:?}");
 }
 
 /// Changes one byte of each offer that a member is answered: that which `place` finds in it.
@@ -534,16 +534,16 @@ async fn nothing_is_fetched_for_an_offer_that_proves_less_than_it_must() {
     leave_behind(&mut scene, 8).await;
     let size = scene.submit(2, 5).await;
     let lies: [(PlaceInOffer, &str); 3] = [
-        (|receipt, _| receipt.start.midpoint(receipt.end), "receipt of the derived leaf"),
+        (|receipt, _| receipt.start.midpoint(receipt.end), "receipt of the state digest's leaf"),
         // Behind the number of the first path's hashes.
-        (|receipt, _| receipt.end + 4, "consistency of the point's root"),
-        (|_, length| length - 1, "leaves are the beginning of the ledger"),
+        (|receipt, _| receipt.end + 4, "consistency proof for the snapshot's root"),
+        (|_, length| length - 1, "leaves are a prefix of the ledger"),
     ];
     for (lie, told) in lies {
         *place.lock().expect("nobody panicked") = Some(lie);
         scene.start(3).await;
         let node = scene.cluster.node(3);
-        until(told, || node.status().alarms.iter().any(|alarm| alarm.contains(told))).await;
+        until(told, || node.status().alarms.iter().any(|alarm| alarm.text.contains(told))).await;
         assert!(
             node.status().size == TreeSize(20) && !scene.dir(3).join("ledger.incoming").exists(),
             "{told}"
@@ -572,10 +572,7 @@ async fn a_member_whose_damaged_bytes_were_fetched_is_told_and_repaired() {
     std::os::unix::fs::FileExt::write_all_at(&file, &bytes[middle..=middle], middle as u64).expect("written");
     scene.start(3).await;
     let damaged = scene.cluster.node(leader);
-    until("it is repaired", || {
-        damaged.status().alarms.iter().any(|alarm| alarm.contains("are repaired from a peer"))
-    })
-    .await;
+    until("it is repaired", || damaged.status().has_alarm(AlarmCode::EvidenceRepaired)).await;
     let size = scene.submit(1, 1).await;
     until("the other one has caught up", || scene.cluster.node(3).status().size >= size).await;
 }

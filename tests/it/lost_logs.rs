@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use harness::cluster::ClusterOptions;
 use muniment_core::TreeSize;
-use muniment_raft::{NodeState, Wait};
+use muniment_raft::{AlarmCode, NodeState, Wait};
 use muniment_store::FileDisk;
 use muniment_store::raft_log::{self, Options};
 
@@ -84,10 +84,23 @@ async fn a_member_without_its_raft_directory_says_that_the_log_was_lost_and_when
     stop_and_lose(&mut scene, 3, |dir| fs::remove_dir_all(dir.join("raft")).expect("removed")).await;
     scene.start(3).await;
     let alarms = || scene.cluster.node(3).status().alarms;
-    until("it says that it is done", || alarms().iter().any(|alarm| alarm.ends_with("that is done"))).await;
+    until("it says that it is done", || {
+        alarms().iter().any(|alarm| alarm.code == AlarmCode::RaftLogRestored)
+    })
+    .await;
     let alarms = alarms();
-    assert!(alarms.iter().any(|alarm| alarm.contains("raft is missing or empty")), "{alarms:?}");
-    assert!(!alarms.iter().any(|alarm| alarm.contains("damaged")), "{alarms:?}");
+    assert!(
+        alarms
+            .iter()
+            .any(|alarm| alarm.code == AlarmCode::RaftLogLost
+                && alarm.text.contains("raft is missing or empty")),
+        "{alarms:?}"
+    );
+    let damage = [AlarmCode::EvidenceDamaged, AlarmCode::LocalFileDamaged, AlarmCode::LocalFileRecovered];
+    assert!(
+        !alarms.iter().any(|alarm| damage.contains(&alarm.code) || alarm.text.contains("damaged")),
+        "{alarms:?}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -108,9 +121,9 @@ async fn a_member_that_lost_its_log_or_the_end_of_it_comes_back_with_all_of_its_
                 sound(&scene, id, lost).await;
                 assert!(scene.cluster.node(id).status().size >= size);
                 let alarms = scene.cluster.node(id).status().alarms;
-                let told = ["the leader sends its entries again", "it gets from them what it lacks"];
                 assert!(
-                    alarms.iter().any(|alarm| told.iter().any(|told| alarm.contains(told))),
+                    alarms.iter().any(|alarm| alarm.code == AlarmCode::Rejoining
+                        || alarm.text.contains("the leader will resend its entries")),
                     "{lost}, member {id}: {alarms:?}"
                 );
                 // Nobody but the two is there: it signs and votes.

@@ -11,7 +11,9 @@ use muniment_core::{Flag, NodeId, RulesVersion, TreeSize};
 use muniment_ledger::World;
 use muniment_ledger::judge::{Candidate, Judgement, Rules};
 use muniment_ledger::rules::V1;
-use muniment_raft::{CheckpointContext, NodeState, Notary, OwnState, Refusal, SubmitError, Timings, Wait};
+use muniment_raft::{
+    AlarmCode, CheckpointContext, NodeState, Notary, OwnState, Refusal, SubmitError, Timings, Wait,
+};
 use muniment_store::StorageError;
 use muniment_store::ledger::View;
 
@@ -48,12 +50,12 @@ async fn a_member_with_another_tree_than_the_majority_signs_nothing_and_halts() 
     until("node 3 halts", || matches!(scene.state(3), NodeState::Halted(_))).await;
     let status = scene.cluster.node(3).status();
     assert_eq!(status.signed_size, TreeSize(0), "divergence is found before anything is signed");
-    assert!(status.alarms.iter().any(|alarm| alarm.contains("nothing is signed")), "{:?}", status.alarms);
+    assert!(status.has_alarm(AlarmCode::RootMismatch), "{:?}", status.alarms);
     // It keeps its data and answers reads of its own; the others go on and reach q without it.
     assert!(scene.cluster.node(3).view().expect("reads go on").size.0 > 0);
     let outcome = scene.try_submit(2, 1, Wait::Cosigned).await.expect("it is written");
     scene.cluster.node(2).wait_cosigned(outcome.size).await.expect("q bureaus sign");
-    assert_eq!(scene.cluster.node(1).status().alarms, Vec::<String>::new());
+    assert_eq!(scene.cluster.node(1).status().alarms, []);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -75,7 +77,10 @@ async fn a_leader_with_another_tree_than_the_majority_loses_its_office_and_halts
     until("node 1 halts", || matches!(scene.state(1), NodeState::Halted(_))).await;
     let alarms = scene.cluster.node(2).status().alarms;
     let seen = format!("that of the leader of Raft term {term} ");
-    assert!(alarms.iter().any(|alarm| alarm.contains(&seen)), "{alarms:?}");
+    assert!(
+        alarms.iter().any(|alarm| alarm.code == AlarmCode::RootMismatch && alarm.text.contains(&seen)),
+        "{alarms:?}"
+    );
     assert!(matches!(scene.state(2), NodeState::Running) && matches!(scene.state(3), NodeState::Running));
 }
 
@@ -103,7 +108,10 @@ async fn a_leader_that_was_refused_for_its_tree_is_believed_again_in_a_later_ter
     for node in &others {
         let seen = format!("that of the leader of Raft term {refused_term} ");
         until("it has seen the other tree", || {
-            node.status().alarms.iter().any(|alarm| alarm.contains(&seen))
+            node.status()
+                .alarms
+                .iter()
+                .any(|alarm| alarm.code == AlarmCode::RootMismatch && alarm.text.contains(&seen))
         })
         .await;
     }
@@ -189,7 +197,7 @@ async fn a_node_that_panicked_twice_at_one_entry_stays_up_for_reads_and_names_th
     }
     until("node 3 halts", || matches!(scene.state(3), NodeState::Halted(_))).await;
     let NodeState::Halted(reason) = scene.state(3) else { panic!("it was halted") };
-    assert!(reason.contains("ended this node 2 times"), "{reason}");
+    assert!(reason.contains("crashed this node 2 times"), "{reason}");
     assert_eq!(scene.cluster.node(3).view().expect("reads go on").size, TreeSize(5));
     scene.try_submit(2, 1, Wait::Committed).await.expect("the others go on");
     tokio::time::sleep(Duration::from_secs(1)).await;

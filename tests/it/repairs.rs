@@ -15,7 +15,8 @@ use harness::cluster::ClusterOptions;
 use muniment_core::verify::{Outcome as Verified, verify};
 use muniment_core::{LeafIndex, NodeId, Suite, TreeSize};
 use muniment_raft::{
-    CheckpointContext, Lane, NodeState, Notary as _, OwnState, ReadError, Transport, Unreachable, Wait,
+    AlarmCode, CheckpointContext, Lane, NodeState, Notary as _, OwnState, ReadError, Transport, Unreachable,
+    Wait,
 };
 use muniment_store::FileDisk;
 use muniment_store::StorageError;
@@ -153,10 +154,10 @@ async fn recovered(scene: &mut Scene, name: &str, damaged: &[u8]) {
     })
     .await;
     let alarms = scene.cluster.node(2).status().alarms;
-    let is_told = |what: &str| alarms.iter().any(|alarm| alarm.contains(what));
+    let is_told = |code| alarms.iter().any(|alarm| alarm.code == code);
     assert_eq!(
-        is_told("checking all evidence files"),
-        is_told("no peer has bytes that lead to"),
+        is_told(AlarmCode::FullCheckStarted),
+        is_told(AlarmCode::NoValidCopy),
         "the copies of damaged files are enough, if they hold: {alarms:?}"
     );
     let size = scene.submit(2, 3).await;
@@ -201,7 +202,7 @@ async fn damage_while_stopped(
     }
     let status = node.status();
     assert!(!status.signs && status.signed_size == TreeSize(0), "{name}: signed {}", status.signed_size);
-    until("an alarm", || node.status().alarms.iter().any(|alarm| alarm.contains(&name))).await;
+    until("an alarm", || node.status().alarms.iter().any(|alarm| alarm.text.contains(&name))).await;
     until("it asks peers", || tap.asked() > asked).await;
     let status = scene.cluster.node(2).status();
     assert!(!status.signs && status.signed_size == TreeSize(0), "{name}: signed {}", status.signed_size);
@@ -266,10 +267,7 @@ async fn wrong_bytes_of_peers_are_never_put_in_place_of_damaged_ones() {
     let (mut scene, tap, name, damaged) = damage_while_stopped(None, |path| flip(path, 3_000)).await;
     tap.turn(DIRTY);
     let node = scene.cluster.node(2);
-    until("the peers' bytes are refused", || {
-        node.status().alarms.iter().any(|alarm| alarm.contains("no peer has bytes that lead to"))
-    })
-    .await;
+    until("the peers' bytes are refused", || node.status().has_alarm(AlarmCode::NoValidCopy)).await;
     assert!(fs::read(file(&scene, 2, &name)).expect("it is there").starts_with(&damaged));
     assert!(!scene.dir(2).join("damaged").exists() && !node.status().signs);
     tap.turn(OPEN);

@@ -243,7 +243,7 @@ async fn a_member_that_gets_no_files_says_why_until_they_come() {
     let (mut scene, meter) = left_behind().await;
     scene.start(3).await;
     let node = scene.cluster.node(3);
-    until("it says why", || node.status().hindrance().is_some_and(|why| why.contains("no member answered")))
+    until("it says why", || node.status().hindrance().is_some_and(|why| why.contains("no member returned")))
         .await;
     meter.slow_s.store(2, Ordering::SeqCst);
     meter.allowed.store(u64::MAX, Ordering::SeqCst);

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use muniment_core::{Hash, NodeId, Reason, TreeSize};
-use muniment_raft::{Lane, NodeState, Status, Timings, Transport, Unreachable, Wait};
+use muniment_raft::{AlarmCode, Lane, NodeState, Status, Timings, Transport, Unreachable, Wait};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
 use muniment_store::raft_log::{self, Frame, Intent, LogReader, LogWriter};
@@ -52,14 +52,10 @@ async fn refused(scene: &Scene, id: u64) -> (Status, String) {
     let status = scene.cluster.node(id).status();
     let text = status.state.to_string();
     assert!(
-        text.starts_with("DISK_ROLLED_BACK: ") && text.contains("never a backup or another member's"),
+        text.starts_with("DISK_ROLLED_BACK: ") && text.contains("never use a backup or another member's"),
         "{text}"
     );
-    assert!(
-        status.alarms.iter().any(|alarm| alarm.starts_with("DISK_ROLLED_BACK: ")),
-        "the alarm says so: {:?}",
-        status.alarms
-    );
+    assert!(status.has_alarm(AlarmCode::DiskRolledBack), "the alarm says so: {:?}", status.alarms);
     assert!(!status.signs && status.signed_size == TreeSize(0));
     (status, text)
 }
@@ -122,7 +118,7 @@ async fn an_old_copy_of_the_directory_is_refused_until_all_others_are_there_or_t
     scene.start(3).await;
     let (status, text) = refused(&scene, 3).await;
     assert_eq!(status.size, TreeSize(20), "it shows what it holds");
-    assert!(text.contains("node 2 has not answered"), "{text}");
+    assert!(text.contains("node 2 has not responded"), "{text}");
     takes_no_part(&mut scene, 3, 1).await;
     scene.stop(3).await;
     copy(&newest, &scene.dir(3));
@@ -169,7 +165,7 @@ async fn a_wiped_member_that_nobody_was_promised_anything_by_begins_no_second_le
     scene.start(2).await;
     scene.start(3).await;
     let error = scene.cluster.node(3).initialize().await.expect_err("the ledger was begun before");
-    assert!(error.to_string().contains("begun before"), "{error}");
+    assert!(error.to_string().contains("already bootstrapped"), "{error}");
     assert_eq!(scene.cluster.node(3).status().last_log_index, None);
 }
 
@@ -193,7 +189,7 @@ async fn a_majority_of_new_disks_begins_no_second_ledger() {
     scene.start(3).await;
     let error = beginning.await.expect_err("the ledger was begun before");
     assert!(
-        ["DISK_ROLLED_BACK", "begun before"].iter().any(|why| error.to_string().contains(why)),
+        ["DISK_ROLLED_BACK", "already bootstrapped"].iter().any(|why| error.to_string().contains(why)),
         "{error}"
     );
     assert_eq!(node.status().last_log_index, None);
@@ -235,7 +231,7 @@ async fn a_vote_alone_that_was_rolled_back_is_refused_until_all_others_are_there
     scene.stop(leader).await;
     scene.start(3).await;
     let (_, text) = refused(&scene, 3).await;
-    assert!(text.contains(&format!("its disk knows of no term after {first}")), "{text}");
+    assert!(text.contains(&format!("its disk has no term after {first}")), "{text}");
     takes_no_part(&mut scene, 3, other).await;
     comes_back(&mut scene, 3, leader).await;
 }
@@ -279,7 +275,7 @@ async fn a_ledger_whose_members_all_restart_goes_on_with_the_one_that_has_an_old
         let size = scene.submit(2, 5).await;
         until("member 3 signs", || scene.cluster.node(3).status().signed_size >= size).await;
         let alarms = scene.cluster.node(3).status().alarms;
-        let has_forgotten = alarms.iter().any(|alarm| alarm.contains("remembers more of this node"));
+        let has_forgotten = alarms.iter().any(|alarm| alarm.text.contains("disk has lost durable state"));
         assert_eq!(has_forgotten, !honest, "{alarms:?}");
     }
 }
@@ -424,7 +420,7 @@ async fn a_ledger_of_one_member_asks_nobody_and_halts_when_its_log_ends_below_wh
     }
     scene.start(1).await;
     let (_, text) = refused(&scene, 1).await;
-    assert!(text.contains("signed a tree of 27 leaves") && text.contains("makes 20"), "{text}");
+    assert!(text.contains("signed a tree of 27 leaves") && text.contains("have only 20"), "{text}");
 }
 
 /// What is known to be committed is written with whatever is written next, perhaps before the entries themselves. A member that was
@@ -502,6 +498,6 @@ async fn a_member_with_committed_records_that_the_others_forgot_keeps_them_and_s
     until("it sees that they forgot", || matches!(scene.state(1), NodeState::Halted(_))).await;
     let status = scene.cluster.node(1).status();
     assert_eq!(status.last_log_index, kept, "{status:?}");
-    assert!(status.alarms.iter().any(|alarm| alarm.contains("forgotten")), "{:?}", status.alarms);
+    assert!(status.has_alarm(AlarmCode::CommittedEntryLost), "{:?}", status.alarms);
     scene.submit(2, 1).await;
 }

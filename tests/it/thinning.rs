@@ -143,7 +143,7 @@ async fn notes_are_thinned_in_a_running_node_and_receipts_restart_and_catch_up_g
     for id in 1..=3 {
         let last = segments(&scene.dir(id));
         assert!(last <= 9, "{last} segments of notes made last at node {id}");
-        assert_eq!(scene.cluster.node(id).status().alarms, Vec::<String>::new());
+        assert_eq!(scene.cluster.node(id).status().alarms, []);
         scene.stop(id).await;
         let (kept, seen) = (check_sound(&scene.dir(id)).counts.checkpoints, made[&1].len() as u64);
         assert!(kept < seen, "node {id} keeps {kept} notes, {seen} were seen");

@@ -144,7 +144,7 @@ pub struct AdmissionOutcome {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum DerivedRefusal {
     /// Too few current members signed it.
-    #[error("derived statement at size {size}: {held} of {needed} signatures by current members hold")]
+    #[error("state digest at tree size {size}: {held} of {needed} required member signatures are valid")]
     Signatures {
         /// The statement's size.
         size: TreeSize,
@@ -154,7 +154,7 @@ pub enum DerivedRefusal {
         needed: u32,
     },
     /// It speaks of a size or log index that the ledger has not reached.
-    #[error("derived statement at size {size}, log index {log_index}: the ledger has not come that far")]
+    #[error("state digest at tree size {size}, log index {log_index}: it is ahead of the ledger")]
     Beyond {
         /// The statement's size.
         size: TreeSize,
@@ -162,7 +162,7 @@ pub enum DerivedRefusal {
         log_index: LogIndex,
     },
     /// A statement of that size or a later one is a leaf already.
-    #[error("derived statement at size {size}: one at size {newest} is there already")]
+    #[error("state digest at tree size {size}: superseded by the one at size {newest}")]
     Superseded {
         /// The statement's size.
         size: TreeSize,
@@ -170,7 +170,7 @@ pub enum DerivedRefusal {
         newest: TreeSize,
     },
     /// Checking it panicked.
-    #[error("derived statement: checking it failed")]
+    #[error("state digest: verification panicked")]
     Fault,
 }
 
@@ -187,7 +187,7 @@ pub enum PartOutcome {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Alarm {
     /// The entry is no batch: it applied to nothing.
-    #[error("log index {log_index}: entry is no batch and applies to nothing: {error}")]
+    #[error("log index {log_index}: the entry is not a batch and has no effect: {error}")]
     NoBatch {
         /// Its log index.
         log_index: LogIndex,
@@ -195,7 +195,7 @@ pub enum Alarm {
         error: BatchError,
     },
     /// The entry is of another ledger: it applied to nothing.
-    #[error("log index {log_index}: entry is of ledger {found} and applies to nothing")]
+    #[error("log index {log_index}: the entry belongs to ledger {found} and has no effect")]
     OtherLedger {
         /// Its log index.
         log_index: LogIndex,
@@ -205,8 +205,8 @@ pub enum Alarm {
     /// The leader's batch names other rules than those in force; the latter judged it. An honest leader does so only for entries
     /// that were on their way when a version was raised.
     #[error(
-        "log index {log_index}: the leader of term {raft_term} names rules version {named}, but {in_force} is in force and judged \
-         it: unless the version was raised just then, look into that member"
+        "log index {log_index}: the leader of Raft term {raft_term} used rules version {named}, but version \
+         {in_force} is in force and was applied; unless the version was just raised, investigate that member"
     )]
     RulesDiffer {
         /// Its log index.
@@ -229,7 +229,7 @@ pub enum Alarm {
         rejection: Rejection,
     },
     /// Checking a part or a record panicked; it was refused.
-    #[error("log index {log_index}, part {part}: checking it failed by a fault of this build; it is refused")]
+    #[error("log index {log_index}, part {part}: verification panicked; the part is refused")]
     VerifyFault {
         /// Its log index.
         log_index: LogIndex,
@@ -237,7 +237,7 @@ pub enum Alarm {
         part: u32,
     },
     /// A rule panicked: the record was appended with X01 and without effects.
-    #[error("leaf {leaf}: a rule failed by a fault of this build (X01): {message}")]
+    #[error("leaf {leaf}: a rule panicked (X01): {message}")]
     RuleFault {
         /// The leaf.
         leaf: LeafIndex,

@@ -42,9 +42,9 @@ pub(crate) enum DialError {
     /// This process refuses the node's certificate.
     #[error("{0}")]
     Refused(String),
-    #[error("the dial panicked, by a fault of this build: report it with the log")]
+    #[error("the dial panicked; report this bug with the log")]
     Panicked,
-    #[error("the last dial failed, the next waits: {0}")]
+    #[error("waiting to redial after a failure: {0}")]
     Pausing(Box<Self>),
 }
 
@@ -146,7 +146,7 @@ impl Dialler {
         failures.last = Some((error.clone(), Instant::now() + pause));
         drop(failures);
         if before == 0 {
-            tracing::warn!(address, %error, "can't connect to a peer; trying on");
+            tracing::warn!(address, %error, "cannot connect to a peer; retrying");
         }
     }
 

@@ -57,14 +57,12 @@ impl Introductions {
         let has_majority = 2 * (self.0.len() + 1 - failed.len()) > self.0.len() + 1;
         let hindrance = |(node, error): &(NodeId, DialError)| match error {
             DialError::Alerted(reason) => Some(format!(
-                "node {node} refuses this member's certificate, and its log says why ({reason})"
+                "node {node} refuses this member's certificate ({reason}); its log has the cause"
             )),
             DialError::Refused(reason) => {
                 Some(format!("this member would refuse the certificate of node {node}: {reason}"))
             }
-            error => {
-                (!has_majority).then(|| format!("no new connection to node {node} comes about: {error}"))
-            }
+            error => (!has_majority).then(|| format!("cannot open a new connection to node {node}: {error}")),
         };
         let hindrances = failed.iter().filter_map(hindrance).collect();
         let mut failed: Vec<NodeId> = failed.into_iter().map(|(node, _)| node).collect();
@@ -97,7 +95,8 @@ impl Introductions {
                 tracing::error!(
                     node = node.0,
                     reason,
-                    "a peer refuses this member's certificate, and its log says why: don't restart this member before that is mended"
+                    "a peer refuses this member's certificate; its log has the cause. Do not restart this \
+                     member until that is fixed"
                 );
             }
             credentials.note_refusal_by_peer(refusal.is_some());

@@ -14,27 +14,27 @@ use crate::tls::SpiffeId;
 pub(crate) enum Refused {
     #[error("the connection has no certificate")]
     Unauthenticated,
-    #[error("{id} is no node")]
+    #[error("{id} is not a node")]
     NoNode { id: SpiffeId },
-    #[error("the message names no route")]
+    #[error("the message has no route")]
     NoRoute,
-    #[error("the sender's founding file is another one: this ledger is {0}")]
+    #[error("the sender has a different founding file: this ledger is {0}")]
     OtherLedger(LedgerId),
     #[error("this is node {me}, not node {to}")]
     OtherAddressee { me: NodeId, to: NodeId },
-    #[error("{id} does not speak for node {from}")]
+    #[error("{id} is not the identity of node {from}")]
     OtherSender { id: SpiffeId, from: NodeId },
-    #[error("the message names no lane")]
+    #[error("the message has no lane")]
     NoLane,
-    #[error("only the first message of a stream names a route")]
+    #[error("only the first message of a stream may have a route")]
     SecondRoute,
     #[error("the stream began without a message")]
     EmptyStream,
-    #[error("a message of {0} bytes; at most {MESSAGE_BYTES_MAX} are taken")]
+    #[error("a message of {0} bytes exceeds the limit of {MESSAGE_BYTES_MAX}")]
     TooLarge(usize),
     #[error("the queue of the {0:?} lane is full")]
     Full(Lane),
-    #[error("all streams are taken")]
+    #[error("all streams are in use")]
     NoStream,
     #[error("the node is stopping")]
     Stopping,

@@ -84,7 +84,7 @@ pub struct PeerServerOptions {
 #[derive(Debug, Error)]
 pub enum PeerServerError {
     /// The port can't be had.
-    #[error("listen on {address}: {error}")]
+    #[error("cannot listen on {address}: {error}")]
     Listen {
         /// Where.
         address: SocketAddr,
@@ -95,7 +95,7 @@ pub enum PeerServerError {
     #[error("TLS configuration: {0}")]
     Tls(#[from] rustls::Error),
     /// The runtime has ended.
-    #[error("the peers' runtime has ended")]
+    #[error("the peer runtime has stopped")]
     NoRuntime,
 }
 
@@ -159,10 +159,10 @@ impl PeerServer {
         let serving = async move {
             let served = server.serve_with_incoming_shutdown(incoming, end(stopped)).await;
             if let Err(error) = served {
-                tracing::error!(%error, "the peers' server ended");
+                tracing::error!(%error, "the peer server stopped");
             }
         };
-        let task = options.supervisor.spawn("the port for peers", Box::pin(serving));
+        let task = options.supervisor.spawn("the peer port", Box::pin(serving));
         Ok(Self { address, stop, cutters, port, closed, task })
     }
 
@@ -189,7 +189,7 @@ impl PeerServer {
         if timeout(deadline, &mut task).await.is_err() {
             let open = std::mem::take(&mut *cutters.lock().unwrap_or_else(PoisonError::into_inner));
             let cut = open.iter().filter(|connection| connection.cut()).count();
-            tracing::warn!(connections = cut, "cut peers that did not finish in time");
+            tracing::warn!(connections = cut, "cancelling peer calls that did not finish in time");
             task.abort();
             // What it answers is that it was aborted.
             drop(task.await);

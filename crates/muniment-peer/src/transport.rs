@@ -153,7 +153,7 @@ impl GrpcTransport {
     }
 
     fn client(&self, to: NodeId, lane: Lane) -> Result<Client, Unreachable> {
-        let unknown = || Unreachable { to, reason: "it is no node of this ledger".to_owned() };
+        let unknown = || Unreachable { to, reason: "it is not a node of this ledger".to_owned() };
         let link = self.route.get(&to).ok_or_else(unknown)?;
         Ok(match lane {
             Lane::Urgent => link.urgent.clone(),
@@ -225,7 +225,10 @@ impl Transport for GrpcTransport {
             let unreachable = |reason| Unreachable { to, reason };
             let mut client = client?;
             if request.len() > MESSAGE_BYTES_MAX {
-                return Err(unreachable(format!("a message of {} bytes is not sent", request.len())));
+                return Err(unreachable(format!(
+                    "a message of {} bytes is too large to send",
+                    request.len()
+                )));
             }
             let message = pb::CallRequest { route, lane: on_wire.into(), payload: request };
             let mut message = tonic::Request::new(message);
@@ -236,7 +239,7 @@ impl Transport for GrpcTransport {
             if answer.answered {
                 Ok(answer.payload)
             } else {
-                Err(unreachable("it does not answer".to_owned()))
+                Err(unreachable("it does not respond".to_owned()))
             }
         }
         .boxed()
@@ -337,7 +340,7 @@ impl Answers {
 }
 
 fn late(limit: Duration) -> String {
-    format!("no answer within {} ms", limit.as_millis())
+    format!("no response within {} ms", limit.as_millis())
 }
 
 /// A status with what lies under it: a dial that failed is only in the sources.

@@ -12,6 +12,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::{AsyncRuntime, Instant as _, ServerState};
 use tokio::sync::oneshot;
 
+use crate::alarm::AlarmCode;
 use crate::apply::published::{LedgerView, ReadError};
 use crate::environment::Environment;
 use crate::health::confirmation::InitializeError;
@@ -117,7 +118,7 @@ impl<R: Environment> Handle<R> {
     }
 
     async fn answer(result: oneshot::Receiver<PartResult>) -> Result<SubmissionOutcome, SubmitError> {
-        let gone = |_| SubmitError::OutcomeUnknown("the node stopped before it answered".to_owned());
+        let gone = |_| SubmitError::OutcomeUnknown("the node stopped before it responded".to_owned());
         result.await.map_err(gone)?
     }
 
@@ -157,7 +158,10 @@ impl<R: Environment> Handle<R> {
             }),
             Some(failure) => {
                 let reason = format!("{:?}: {}", failure.step, failure.reason);
-                self.core.lifecycle.alarm(format!("leaf {leaf}: own proof does not hold: {reason}"));
+                self.core.lifecycle.alarm(
+                    AlarmCode::ProofInvalid,
+                    format!("this node's proof for leaf {leaf} is invalid: {reason}"),
+                );
                 Err(ReceiptError::DoesNotVerify { leaf, reason })
             }
         }
@@ -205,10 +209,9 @@ impl<R: Environment> Handle<R> {
         let answer = R::Runtime::timeout(waited, read).await;
         answer.map_err(|_| match confirmed {
             None => ReadError::NoQuorum(waited),
-            Some(index) => ReadError::TimedOut {
-                what: format!("applying log index {index}, which a majority has"),
-                waited,
-            },
+            Some(index) => {
+                ReadError::TimedOut { what: format!("committed log index {index} to be applied"), waited }
+            }
         })?
     }
 
@@ -249,7 +252,7 @@ impl<R: Environment> Handle<R> {
     pub async fn wait_applied(&self, index: LogIndex) -> Result<Arc<LedgerView>, ReadError> {
         let waited = self.core.timings.submit;
         let wait = self.core.published.wait_applied(index);
-        let what = format!("applying log index {index}");
+        let what = format!("log index {index} to be applied");
         R::Runtime::timeout(waited, wait).await.map_err(|_| ReadError::TimedOut { what, waited })
     }
 
@@ -411,7 +414,7 @@ impl<R: Environment> Handle<R> {
         }
         self.core.lifecycle.stop();
         if let Err(error) = self.core.raft.shutdown().await {
-            tracing::warn!(%error, "Raft did not end in order");
+            tracing::warn!(%error, "Raft did not shut down cleanly");
         }
         let mut workers = self.core.workers.lock().await;
         // Ends when the last worker has dropped its sender.

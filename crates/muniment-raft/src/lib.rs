@@ -9,6 +9,7 @@
 //!
 //! Must never: know users, TLS or gRPC; let anything but entry and state reach `apply`; acknowledge before a flush.
 
+mod alarm;
 mod apply;
 mod bureau_rates;
 mod catch_up;
@@ -32,6 +33,7 @@ mod tasks;
 mod workers;
 mod write;
 
+pub use alarm::{Alarm, AlarmCode};
 pub use apply::published::{LedgerView, ReadError};
 pub use apply::start_error::StartError;
 pub use apply::state_machine::StateMachine;

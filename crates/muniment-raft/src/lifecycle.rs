@@ -11,6 +11,8 @@ use futures::future::Either;
 use muniment_store::fsck::Finding;
 use tokio::sync::{Notify, mpsc};
 
+use crate::alarm::{Alarm, AlarmCode};
+
 /// The life of a node, in the order in which states can follow.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeState {
@@ -34,7 +36,7 @@ impl fmt::Display for NodeState {
             Self::Recovering => f.write_str("recovering"),
             Self::Running => f.write_str("running"),
             Self::Halted(reason) => write!(f, "halted: {reason}"),
-            Self::RolledBack(reason) => write!(f, "DISK_ROLLED_BACK: {reason}"),
+            Self::RolledBack(reason) => write!(f, "{}: {reason}", AlarmCode::DiskRolledBack),
             Self::Failed(reason) => write!(f, "failed: {reason}"),
             Self::Stopped => f.write_str("stopped"),
         }
@@ -67,7 +69,7 @@ struct Shared {
 #[derive(Default)]
 struct Alarms {
     /// The newest [`ALARMS_MAX`], oldest first.
-    kept: Vec<String>,
+    kept: Vec<Alarm>,
     /// All since the node started.
     raised: u64,
 }
@@ -76,8 +78,6 @@ struct Alarms {
 const ALARMS_MAX: usize = 64;
 /// What a finding names that is about the lost Raft log, and about no evidence file.
 pub(crate) const RAFT_DIR: &str = "raft";
-/// How an alarm begins that tells of a lost Raft log.
-pub(crate) const LOG_LOST: &str = "the Raft log was lost";
 
 impl fmt::Debug for Lifecycle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -187,11 +187,17 @@ impl Lifecycle {
     /// Says what is damaged. Until it is repaired nothing is signed and nothing of it is read.
     pub(crate) fn set_damage(&self, findings: Vec<Finding>) {
         for finding in &findings {
-            self.alarm(if finding.file == RAFT_DIR {
-                format!("{}; nothing is signed until they are fetched from the leader", finding.what)
+            if finding.file == RAFT_DIR {
+                self.alarm(
+                    AlarmCode::RaftLogLost,
+                    format!("{}; signing is suspended until they are fetched from the leader", finding.what),
+                );
             } else {
-                format!("damaged: {finding}; nothing is signed until it is repaired from a peer")
-            });
+                self.alarm(
+                    AlarmCode::EvidenceDamaged,
+                    format!("{finding}; signing is suspended until the file is repaired from a peer"),
+                );
+            }
         }
         *self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner) = findings;
     }
@@ -200,8 +206,11 @@ impl Lifecycle {
     pub(crate) fn clear_damage(&self) {
         let was = std::mem::take(&mut *self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner));
         if was.iter().any(|finding| finding.file == RAFT_DIR) {
-            // Whoever read that it was lost reads this in the same place.
-            self.alarm(format!("{LOG_LOST}, and what this member lacked is fetched: that is done"));
+            // An alarm, so that it is listed beside the one that reported the loss.
+            self.alarm(
+                AlarmCode::RaftLogRestored,
+                "this member has fetched what it lost with its Raft log".to_owned(),
+            );
         } else {
             tracing::info!("evidence files are repaired");
         }
@@ -233,17 +242,18 @@ impl Lifecycle {
         self.change(NodeState::Running, |state| matches!(state, NodeState::Recovering));
     }
 
-    pub(crate) fn halt(&self, reason: String) {
-        self.alarm(reason.clone());
+    pub(crate) fn halt(&self, code: AlarmCode, reason: String) {
+        self.alarm(code, reason.clone());
         self.change(NodeState::Halted(reason), |state| {
             matches!(state, NodeState::Recovering | NodeState::Running)
         });
     }
 
     pub(crate) fn roll_back(&self, reason: String) {
-        let state = NodeState::RolledBack(reason);
-        self.alarm(state.to_string());
-        self.change(state, |state| matches!(state, NodeState::Recovering | NodeState::Running));
+        self.alarm(AlarmCode::DiskRolledBack, reason.clone());
+        self.change(NodeState::RolledBack(reason), |state| {
+            matches!(state, NodeState::Recovering | NodeState::Running)
+        });
     }
 
     /// Says more plainly why a node does not take part that has forgotten what it promised.
@@ -251,17 +261,16 @@ impl Lifecycle {
         self.change(NodeState::RolledBack(reason), |state| matches!(state, NodeState::RolledBack(_)));
     }
 
-    /// A node that had forgotten what it promised takes part again, and gets what it lacks. Whoever reads its alarms must not mend what is mended.
+    /// Rejoins after a disk rollback. Removes the rollback's alarms, whose advice no longer applies.
     pub(crate) fn come_back(&self) {
-        let is_over = |alarm: &String| alarm.starts_with("DISK_ROLLED_BACK");
         let mut alarms = self.shared.alarms.lock().unwrap_or_else(PoisonError::into_inner);
-        alarms.kept.retain(|alarm| !is_over(alarm));
+        alarms.kept.retain(|alarm| alarm.code != AlarmCode::DiskRolledBack);
         drop(alarms);
         self.change(NodeState::Recovering, |state| matches!(state, NodeState::RolledBack(_)));
     }
 
     pub(crate) fn fail(&self, reason: String) {
-        self.alarm(reason.clone());
+        self.alarm(AlarmCode::NodeFailed, reason.clone());
         self.change(NodeState::Failed(reason), |state| {
             !matches!(state, NodeState::Failed(_) | NodeState::Stopped)
         });
@@ -272,34 +281,34 @@ impl Lifecycle {
     }
 
     /// Notes something that an operator must look at; the node goes on.
-    pub(crate) fn alarm(&self, text: String) {
-        tracing::error!(alarm = %text, "alarm");
+    pub(crate) fn alarm(&self, code: AlarmCode, text: String) {
+        let alarm = Alarm { code, text };
+        tracing::error!(%alarm, "alarm");
         let mut alarms = self.shared.alarms.lock().unwrap_or_else(PoisonError::into_inner);
-        if alarms.kept.last() == Some(&text) {
+        if alarms.kept.last() == Some(&alarm) {
             return;
         }
         alarms.raised += 1;
         if alarms.kept.len() == ALARMS_MAX {
-            // What somebody can bring about again and again makes room for itself, and erases no other alarm.
-            let kind = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
-            let new = kind(&text);
-            let oldest = alarms.kept.iter().position(|alarm| kind(alarm) == new).unwrap_or_default();
+            // An alarm that a peer can trigger repeatedly must not evict those with other codes.
+            let oldest = alarms.kept.iter().position(|kept| kept.code == code).unwrap_or_default();
             alarms.kept.remove(oldest);
         }
-        alarms.kept.push(text);
+        alarms.kept.push(alarm);
     }
 
-    /// Tells which files of this member's own were damaged when they were opened, and what was done about it.
+    /// Raises an alarm for each local file that was found damaged when it was opened.
     pub(crate) fn tell_mended(&self, mended: &[String]) {
         for mended in mended {
-            let of =
-                if mended.starts_with(LOG_LOST) { "" } else { "a file of this member's own was damaged: " };
-            self.alarm(format!("{of}{mended}"));
+            match AlarmCode::RaftLogLost.text_of(mended) {
+                Some(text) => self.alarm(AlarmCode::RaftLogLost, text.to_owned()),
+                None => self.alarm(AlarmCode::LocalFileRecovered, mended.clone()),
+            }
         }
     }
 
     /// The newest alarms, oldest first, and how many there were since the node started.
-    pub(crate) fn alarms(&self) -> (Vec<String>, u64) {
+    pub(crate) fn alarms(&self) -> (Vec<Alarm>, u64) {
         let alarms = self.shared.alarms.lock().unwrap_or_else(PoisonError::into_inner);
         (alarms.kept.clone(), alarms.raised)
     }
@@ -358,13 +367,23 @@ mod tests {
     fn alarms_are_counted_beyond_those_that_are_kept() {
         let lifecycle = Lifecycle::new();
         for number in 0..100 {
-            lifecycle.alarm(format!("alarm {number}"));
-            lifecycle.alarm(format!("alarm {number}"));
+            lifecycle.alarm(AlarmCode::PeerMessageRefused, format!("alarm {number}"));
+            lifecycle.alarm(AlarmCode::PeerMessageRefused, format!("alarm {number}"));
         }
         let (kept, raised) = lifecycle.alarms();
         assert_eq!(
-            (kept.len(), kept.last().map(String::as_str), raised),
+            (kept.len(), kept.last().map(|alarm| alarm.text.as_str()), raised),
             (ALARMS_MAX, Some("alarm 99"), 100)
         );
+    }
+
+    #[test]
+    fn a_repeated_alarm_evicts_only_its_own_code() {
+        let lifecycle = Lifecycle::new();
+        lifecycle.alarm(AlarmCode::CheckpointConflict, "first".to_owned());
+        for number in 0..100 {
+            lifecycle.alarm(AlarmCode::PeerMessageRefused, "x".repeat(number));
+        }
+        assert_eq!(lifecycle.alarms().0[0].to_string(), "CHECKPOINT_CONFLICT: first");
     }
 }

@@ -88,7 +88,8 @@ pub(crate) fn root_at(suite: Suite, size: TreeSize, files: &View) -> Result<Hash
     match head.verify_consistency(size, found, &path, root) {
         Ok(()) => Ok(found),
         Err(error) => {
-            Err(files.tree_is_damaged(format!("its hashes at size {size} don't lead to the root: {error}")))
+            Err(files
+                .tree_is_damaged(format!("its hashes at tree size {size} do not match the root: {error}")))
         }
     }
 }

@@ -216,7 +216,7 @@ impl<R: Environment> Service<R> {
     /// A peer's derived statement; this node's own is the answer, if it has one of that size.
     async fn derived(core: &Core<R>, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
         let Ok(statement) = DerivedStatement::read(reader) else {
-            return Err(CodecError::Unknown { what: "derived statement of length", found: 0 });
+            return Err(CodecError::Unknown { what: "signed state digest of length", found: 0 });
         };
         reader.end()?;
         let (sender, answer) = oneshot::channel();

@@ -75,7 +75,7 @@ pub enum Refusal {
     #[error("the admission was refused: {} ({})", .0.detail, .0.reason.name())]
     Rejected(Rejection),
     /// The submission itself can't be carried.
-    #[error("{what}: {found}, at most {limit}; split the submission")]
+    #[error("{what}: {found} exceeds the limit of {limit}; split the submission")]
     TooLarge {
         /// What there is too much of.
         what: &'static str,
@@ -85,7 +85,7 @@ pub enum Refusal {
         limit: usize,
     },
     /// A submission without a record.
-    #[error("the submission holds no record")]
+    #[error("the submission has no records")]
     Empty,
     /// The node can't keep up.
     #[error("overloaded: {what}; retry after {} ms", .retry_after.as_millis())]
@@ -99,14 +99,14 @@ pub enum Refusal {
     #[error("bureau {} is {} at the leader; retry after {} ms", .0.bureau, .0, .0.retry_after.as_millis())]
     RateLimited(OverRate),
     /// The leader's disk is at its reserve, or those that a majority needs.
-    #[error("storage full: the disk of each of these nodes is at its reserve: {}; free or grow it", nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))]
+    #[error("storage full: the disk reserve is reached on nodes {}; free space or grow the disks", nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))]
     StorageFull {
         /// Whose.
         nodes: Vec<NodeId>,
     },
     /// The leader's clock is off; it hands leadership over.
     #[error(
-        "clock unsynced: this node's clock is {}; ask another member", off_by(*.ahead_ms)
+        "clock unsynced: this node's clock is {}; use another member", off_by(*.ahead_ms)
     )]
     ClockUnsynced {
         /// How far ahead, in milliseconds; negative if behind.
@@ -119,13 +119,13 @@ pub enum Refusal {
         waited: Duration,
     },
     /// Another node leads; answered between nodes, retried inside.
-    #[error("this node does not lead")]
+    #[error("this node is not the leader")]
     NotLeader {
         /// Who leads, as far as it knows.
         leader: Option<NodeId>,
     },
     /// The node's disk is older than what it promised.
-    #[error("this node does not accept writes, ask another member: {0}")]
+    #[error("this node does not accept writes: {0}; use another member")]
     RolledBack(String),
     /// The node does not run.
     #[error("this node does not accept writes: {0}")]

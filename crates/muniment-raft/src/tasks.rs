@@ -68,7 +68,7 @@ pub(crate) async fn raft_end<R: Environment>(core: Arc<Core<R>>) {
     };
     // It ends with a node that is stopped, too.
     if !core.lifecycle.is_over() {
-        core.lifecycle.fail(format!("Raft has ended: {reason}"));
+        core.lifecycle.fail(format!("Raft has stopped: {reason}"));
     }
 }
 

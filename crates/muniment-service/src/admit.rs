@@ -59,14 +59,14 @@ pub(crate) fn decode(
     let record = record::decode(bytes, Some(&service.ledger_id)).map_err(FieldError::from);
     let record = record.map_err(|error| error.within("record"))?;
     if record.submitter != caller.bureau.0 {
-        let detail = format!("is not bureau {}, for which the caller's certificate speaks", caller.bureau);
+        let detail = format!("is not bureau {}, to which the caller's certificate belongs", caller.bureau);
         return Err(FieldError::new(Reason::NotPermitted, "record.submitter", detail));
     }
     let kind = record::kind(&record);
     if caller.role != Role::Admin && kind.is_some_and(is_for_administrators) {
         let name = kind.map_or("body", |kind| kind.row().name);
         let detail =
-            "concerns the ledger or the keys that sign for a bureau: it takes an administrator's certificate";
+            "governs the ledger or a bureau's signing keys, which requires an administrator's certificate";
         return Err(FieldError::new(Reason::NotPermitted, format!("record.{name}"), detail));
     }
     Ok(record)
@@ -110,7 +110,7 @@ pub(crate) fn check_clock(service: &Service, id: RequestId, record: &records::Re
     }
     let ledger_time = ledger_time(service);
     if id.time().0 > ledger_time.0.saturating_add(REQUEST_ID_WINDOW_MS) {
-        let detail = "is more than 2 minutes ahead of the ledger's time: set the clock";
+        let detail = "is more than 2 minutes ahead of the ledger's time; fix the client's clock";
         let rejection = Rejection::new(Reason::Expired, "request_id", detail);
         return Err(Refused::rejected(&rejection, id.time(), ledger_time));
     }
@@ -144,8 +144,8 @@ pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) 
     if caller.bureau != service.bureau {
         let (ours, theirs) = (service.bureau, caller.bureau);
         let message = format!(
-            "this node is of bureau {ours} and signs for no client of bureau {theirs}: sign an admission with a bound \
-             key, or call a node of your own bureau"
+            "this node belongs to bureau {ours} and does not sign for clients of bureau {theirs}; sign an \
+             admission with a bound key, or call your own bureau's node"
         );
         return Err(Refused::new(Reason::AttributionRequired, message));
     }
@@ -168,7 +168,7 @@ fn check_signature(
     let digests = candidates.records().map(|record| record_digest(suite, &record.blind, &record.bytes));
     if Admission::root_over(suite, digests) != admission.root {
         return Err(bad(
-            "was signed over other records, or in another order, than the request has".to_owned()
+            "was signed over different records, or a different order, than the request has".to_owned()
         ));
     }
     let view = service.node.view()?;
@@ -210,7 +210,7 @@ pub(crate) async fn deliver(
     });
     let outcome = match timeout_at(deadline.soft, under_way).await {
         Ok(Ok(outcome)) => outcome,
-        Ok(Err(_)) => Err(SubmitError::OutcomeUnknown("this node stopped before it answered".to_owned())),
+        Ok(Err(_)) => Err(SubmitError::OutcomeUnknown("this node stopped before it responded".to_owned())),
         Err(_) => {
             Err(SubmitError::OutcomeUnknown("no outcome within 90 % of the call's deadline".to_owned()))
         }
@@ -230,7 +230,8 @@ pub(crate) async fn deliver(
 /// The refusal of an I01: it was written all the same.
 pub(crate) fn reused(leaf: muniment_core::LeafIndex) -> Refused {
     let message = format!(
-        "the request id was used before with other content; this was appended as leaf {leaf}, flagged I01"
+        "the request ID was already used with different content; this record was appended as leaf {leaf}, \
+         flagged I01"
     );
     ErrorReport::new(Reason::RequestIdReused, message).with(metadata::LEAF_INDEX, leaf).into()
 }

@@ -19,8 +19,8 @@ pub(crate) async fn get_authorisation(
     let leaf = LeafIndex(request.leaf_index);
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let authorisation = view.world.get::<Authorisation>(&leaf);
-    let authorisation =
-        authorisation.ok_or_else(|| Refused::not_found(format!("leaf {leaf} granted no authorisation")))?;
+    let authorisation = authorisation
+        .ok_or_else(|| Refused::not_found(format!("leaf {leaf} is not an authorisation grant")))?;
     if !may_read_authorisation(authorisation, call.caller.bureau, &view.world) {
         return Err(not_a_party());
     }
@@ -39,7 +39,7 @@ pub(crate) async fn get_authorisation(
 
 /// The caller may not know what an authorisation allows.
 pub(crate) fn not_a_party() -> Refused {
-    let message = "the caller's bureau is none of the authorisation's parties, nor auditor or supervisor";
+    let message = "the caller's bureau is not a party to the authorisation, an auditor or a supervisor";
     Refused::new(Reason::NotPermitted, message)
 }
 

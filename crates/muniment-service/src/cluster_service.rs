@@ -126,7 +126,7 @@ fn node_status(status: NodeStatus) -> v1::NodeStatus {
         signed_size: status.signed_size.0,
         cosigned_size: status.cosigned_size.0,
         sync_point_size: status.sync_point_size.0,
-        alarms: status.alarms,
+        alarms: status.alarms.iter().map(ToString::to_string).collect(),
         catch_up: status.catching_up.or(status.repairing).map(|progress| v1::CatchUp {
             tree_size: progress.size.0,
             fetched_bytes: progress.fetched_bytes,

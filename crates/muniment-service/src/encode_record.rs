@@ -48,6 +48,7 @@ pub(crate) fn encode_record(
 
 fn random<const N: usize>() -> Answer<[u8; N]> {
     let mut bytes = [0; N];
-    getrandom::fill(&mut bytes).map_err(|error| Refused::internal(format!("no random bytes: {error}")))?;
+    getrandom::fill(&mut bytes)
+        .map_err(|error| Refused::internal(format!("cannot get random bytes: {error}")))?;
     Ok(bytes)
 }

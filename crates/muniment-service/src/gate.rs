@@ -70,7 +70,7 @@ impl Gate {
         }
         let Some(caller) = caller else { return Ok(()) };
         let deadline = Deadline::of(request.headers(), self.limits.call).map_err(|_| {
-            let detail = "leaves no time, or is none: nothing was done";
+            let detail = "has passed or is malformed; nothing was done";
             let report = ErrorReport::new(Reason::InvalidRequest, format!("the call's deadline {detail}"));
             report.violating("grpc-timeout", detail).into_status()
         })?;
@@ -152,8 +152,11 @@ pub(crate) fn explain(status: &Status) -> Option<ErrorReport> {
             Some(report.with(metadata::LIMIT, MESSAGE_BYTES_MAX).violating("request", "is too large"))
         }
         Code::Internal => {
-            let report = ErrorReport::new(Reason::InvalidRequest, "the bytes are no message of this method");
-            Some(report.violating("request", "can't be decoded"))
+            let report = ErrorReport::new(
+                Reason::InvalidRequest,
+                "the request is not a valid message for this method",
+            );
+            Some(report.violating("request", "cannot be decoded"))
         }
         _ => None,
     }

@@ -50,7 +50,7 @@ async fn find(service: &Service, call: &Call, view: &Arc<LedgerView>, name: Reco
         }
     };
     let found = service.lookups.find(query, view, call.deadline).await?;
-    found.ok_or_else(|| Refused::not_found(format!("there is no {what} in a ledger of {}", view.size)))
+    found.ok_or_else(|| Refused::not_found(format!("there is no {what} in a ledger of {} leaves", view.size)))
 }
 
 /// The leaf's path under the newest cosigned checkpoint; none while no such checkpoint covers it.

@@ -33,7 +33,7 @@ impl LeafReader<'_> {
     pub(crate) fn insist_on(&self, leaf: LeafIndex) -> Answer<()> {
         let size = self.view.size;
         if leaf.0 >= size.0 {
-            return Err(Refused::not_found(format!("there is no leaf {leaf} in a ledger of {size}")));
+            return Err(Refused::not_found(format!("there is no leaf {leaf} in a ledger of {size} leaves")));
         }
         Ok(())
     }
@@ -77,13 +77,13 @@ impl LeafReader<'_> {
         let terms_digest = terms_digest.map_err(|error| unreadable(leaf, &error.to_string()))?;
         let record_digest = record_digest(self.suite, &blind, &bytes);
         if content_digest(self.suite, &record_digest, &terms_digest) != stub.content {
-            return Err(unreadable(leaf, "its record does not lead to its stub"));
+            return Err(unreadable(leaf, "its record does not match its stub"));
         }
         Ok(Body { blind, bytes, record, record_digest, terms_digest })
     }
 }
 
 fn unreadable(leaf: LeafIndex, what: &str) -> Refused {
-    tracing::error!(leaf = leaf.0, what, "a leaf can't be read");
-    Refused::new(Reason::Damaged, format!("leaf {leaf}: {what}; ask another member"))
+    tracing::error!(leaf = leaf.0, what, "cannot read a leaf");
+    Refused::new(Reason::Damaged, format!("leaf {leaf}: {what}; use another member"))
 }

@@ -22,7 +22,7 @@ pub(crate) struct LedgerApi(pub(crate) Arc<Service>);
 /// What the gate said about the call.
 pub(crate) fn call_of<T>(request: &Request<T>) -> Result<Call, Status> {
     let call = request.extensions().get::<Call>().cloned();
-    call.ok_or_else(|| Refused::internal("the call passed no gate").into())
+    call.ok_or_else(|| Refused::internal("the call was not validated").into())
 }
 
 /// An answer of ours as one of gRPC's.

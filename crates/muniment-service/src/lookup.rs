@@ -120,10 +120,10 @@ impl Lookups {
         });
         let filler = Filler::new(Arc::clone(&shared), node.clone(), rings);
         let filled = Arc::clone(&shared);
-        let filling = node.guard("the look-ups", async move {
+        let filling = node.guard("secondary index", async move {
             if let Err(panic) = catch_unwind(AssertUnwindSafe(|| filler.run())) {
                 // Before the node fails: a damaged database would else end each start in the same way.
-                filled.suspect("their thread panicked");
+                filled.suspect("its thread panicked");
                 resume_unwind(panic);
             }
         });
@@ -133,7 +133,7 @@ impl Lookups {
             drop(running);
         });
         if let Err(error) = started {
-            shared.set_state(State::Absent(format!("its thread was not started: {error}")));
+            shared.set_state(State::Absent(format!("cannot start its thread: {error}")));
         }
         Self { shared }
     }
@@ -183,7 +183,7 @@ impl Lookups {
     pub(crate) fn watch_over(&self) {
         let stuck = lock(&self.shared.busy_since).is_some_and(|since| since.elapsed() > STUCK);
         if stuck {
-            self.shared.suspect("an operation of the database does not end");
+            self.shared.suspect("a database operation is stuck");
         }
     }
 
@@ -195,30 +195,28 @@ impl Lookups {
         self.shared.doorbell.try_send(()).ok();
         // Nothing is ever sent: it is over when the other end is gone.
         if lock(&self.shared.ended).recv_timeout(STOP) == Err(std::sync::mpsc::RecvTimeoutError::Timeout) {
-            tracing::warn!(
-                "the look-ups did not end in time; what they lack is read again at the next start"
-            );
+            tracing::warn!("the secondary index did not stop in time; it catches up at the next start");
         }
     }
 
     async fn ask(&self, query: Query, view: &Arc<LedgerView>) -> Answer<Option<LeafIndex>> {
         let rows = match &*lock(&self.shared.state) {
             State::Open(rows) if !self.shared.is_stuck.load(Ordering::SeqCst) => Arc::clone(rows),
-            State::Open(_) => return Err(unavailable("are stuck")),
-            State::Opening => return Err(unavailable("are being opened")),
-            State::Absent(why) => return Err(unavailable(&format!("are not there: {why}"))),
+            State::Open(_) => return Err(unavailable("is stuck")),
+            State::Opening => return Err(unavailable("is being opened")),
+            State::Absent(why) => return Err(unavailable(&format!("is unavailable: {why}"))),
         };
         let (shared, view) = (Arc::clone(&self.shared), Arc::clone(view));
         let question = tokio::task::spawn_blocking(move || rows.find(query, &shared.tail, &view));
         match timeout(QUESTION, question).await {
             Ok(Ok(found)) => found,
             Ok(Err(error)) => {
-                self.shared.suspect(&format!("a question failed: {error}"));
+                self.shared.suspect(&format!("a query failed: {error}"));
                 Err(unavailable("failed"))
             }
             Err(_) => {
-                self.shared.suspect("a question was not answered");
-                Err(unavailable("do not answer"))
+                self.shared.suspect("a query got no response");
+                Err(unavailable("does not respond"))
             }
         }
     }
@@ -232,7 +230,7 @@ impl Lookups {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(_)) | Err(_) => {
                 let reached = self.size();
-                Err(unavailable(&format!("know {reached} leaves of the {size} that this read must see")))
+                Err(unavailable(&format!("covers {reached} of the {size} leaves that this read must see")))
             }
         }
     }
@@ -241,7 +239,7 @@ impl Lookups {
 impl Shared {
     fn set_state(&self, state: State) {
         if let State::Absent(why) = &state {
-            tracing::error!(why, "there are no look-ups by digest and submission");
+            tracing::error!(why, "the secondary index is unavailable: reads by digest or submission fail");
         }
         *lock(&self.state) = state;
     }
@@ -259,11 +257,11 @@ impl Shared {
         if self.is_stuck.swap(true, Ordering::SeqCst) {
             return;
         }
-        tracing::error!(why, "the look-ups are given up; the next start rebuilds them");
+        tracing::error!(why, "the secondary index is disabled; the next start rebuilds it");
         if let Some(dir) = &self.dir
             && let Err(error) = std::fs::write(open::suspect_file(dir), why)
         {
-            tracing::error!(%error, "note that the look-ups are suspect");
+            tracing::error!(%error, "cannot mark the secondary index for a rebuild");
         }
     }
 
@@ -273,7 +271,7 @@ impl Shared {
 }
 
 fn unavailable(what: &str) -> Refused {
-    Refused::new(Reason::MemberNotCaughtUp, format!("this node's look-ups {what}; ask another member"))
+    Refused::new(Reason::MemberNotCaughtUp, format!("this node's secondary index {what}; use another member"))
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

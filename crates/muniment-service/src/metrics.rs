@@ -145,95 +145,106 @@ impl Metrics {
 
     fn register(&self) {
         let mut registry = self.registry.lock().unwrap_or_else(PoisonError::into_inner);
-        let help = "Calls by method and by the code at the head of the answer";
+        let help = "gRPC calls by method and by the status code in the response headers";
         registry.register("grpc_server_handled", help, self.handled.clone());
-        let help = "Time from a call's head to the head of its answer";
+        let help = "Time from request headers to response headers";
         registry.register_with_unit("grpc_server_handling", help, Unit::Seconds, self.handling.clone());
-        let help = "Time to read, prove and verify one receipt, without any wait for its checkpoint";
+        let help = "Time to read, prove and verify one receipt, excluding any wait for its checkpoint";
         registry.register_with_unit(
             "muniment_receipt_making",
             help,
             Unit::Seconds,
             self.receipt_making.clone(),
         );
-        let help = "Submissions and watches refused by a bureau's limit";
+        let help = "Submissions, reads, streams and watches refused by a per-bureau limit";
         registry.register("muniment_rate_limited", help, self.rate_limited.clone());
-        let help = "Connections that the public port refused or cut by itself, by reason";
+        let help = "Connections that the client port refused or closed, by reason";
         registry.register("muniment_connections_closed", help, self.connections_closed.clone());
-        let help = "Connections that the peers' port refused or cut by itself, by reason";
+        let help = "Connections that the peer port refused or closed, by reason";
         registry.register("muniment_peer_connections_closed", help, self.peer_connections_closed.clone());
-        let help =
-            "Callers that named a size or leaf beyond the tree: evidence of a rollback, if it was cosigned";
+        let help = "Requests for a tree size or leaf beyond the ledger's end; evidence of a rollback if that size \
+             was cosigned";
         registry.register("muniment_resume_points_beyond", help, self.resume_points_beyond.clone());
-        let help = "Streams cut off because their reader was too slow";
+        let help = "Streams closed because the client read too slowly";
         registry.register("muniment_slow_readers", help, self.slow_readers.clone());
-        let help = "Time since a write through this node last got through to a majority; 0 while it would";
+        let help =
+            "Time since a write through this node could last reach a majority; 0 until that exceeds 10 s";
         registry.register_with_unit("muniment_quorum_lost", help, Unit::Seconds, self.quorum_lost.clone());
-        let help = "Time since another member last answered this node over both connections to it";
+        let help = "Time since the peer last responded to this node on both connections";
         registry.register_with_unit("muniment_peer_silence", help, Unit::Seconds, self.peer_silence.clone());
-        let help = "Bytes that the data directory's file system has left";
+        let help = "Free space on the data directory's file system";
         registry.register_with_unit(
             "muniment_disk_available",
             help,
             Unit::Bytes,
             self.disk_available.clone(),
         );
-        let help = "When the certificate that a port shows expires, since 1970";
+        let help = "Unix time at which the port's certificate expires";
         let name = "muniment_certificate_expiry_timestamp";
         registry.register_with_unit(name, help, Unit::Seconds, self.certificate_expiry.clone());
-        let help = "When the first revocation list ends, of those that are nearly over if there are any, since 1970; 0 without any";
+        let help = "Unix time at which the first revocation list expires, preferring lists near the end of their \
+             validity; 0 if there is none";
         let name = "muniment_revocation_lists_expiry_timestamp";
         registry.register_with_unit(name, help, Unit::Seconds, self.revocations_expiry.clone());
-        let help = "When that list was issued, since 1970; 0 without any";
+        let help = "Unix time at which the list that expires first was issued; 0 if there is none";
         let name = "muniment_revocation_lists_issued_timestamp";
         registry.register_with_unit(name, help, Unit::Seconds, self.revocations_issued.clone());
-        let help = "1 while a revocation list on disk can't be used, and the one before stays in use";
+        let help = "1 while a revocation list on disk is unusable and the previous one stays in use";
         registry.register("muniment_revocation_lists_refused", help, self.revocations_refused.clone());
         let help =
-            "1 while a port's certificate or key on disk can't be used, and the one before stays in use";
+            "1 while the port's certificate or key on disk is unusable and the previous one stays in use";
         registry.register("muniment_certificate_refused", help, self.certificate_refused.clone());
         self.register_gauges(&mut registry);
     }
 
     fn register_gauges(&self, registry: &mut Registry) {
         let gauges = [
-            ("muniment_runs", "1 while the node runs; 0 while it recovers or is halted", &self.runs),
+            ("muniment_runs", "1 while the node is running; 0 while it is recovering or halted", &self.runs),
             (
                 "muniment_clock_unsynced",
-                "1 while the node's clock is too far from the members' median for a leader's",
+                "1 while the node's clock is too far from the members' median for it to lead",
                 &self.clock_unsynced,
             ),
-            ("muniment_watches", "Watches that run", &self.watches),
+            ("muniment_watches", "Open watches", &self.watches),
             (
                 "muniment_unreached",
-                "1 while the other members, or the one that leads, can't open connections to this node",
+                "1 while the other members, or the leader, cannot connect to this node",
                 &self.unreached,
             ),
             ("muniment_tree_size", "Leaves applied by this node", &self.tree_size),
-            ("muniment_sealed_size", "Newest size that the log marks for signing", &self.sealed_size),
-            ("muniment_signed_size", "Newest size that this node signed", &self.signed_size),
-            ("muniment_cosigned_size", "Newest size that q bureaus cosigned", &self.cosigned_size),
+            (
+                "muniment_sealed_size",
+                "Latest tree size for which the log requests a checkpoint",
+                &self.sealed_size,
+            ),
+            ("muniment_signed_size", "Latest tree size that this node signed", &self.signed_size),
+            (
+                "muniment_cosigned_size",
+                "Latest tree size that a quorum of bureaus cosigned",
+                &self.cosigned_size,
+            ),
             (
                 "muniment_sync_point_size",
-                "Leaves that are there at once after a crash",
+                "Tree size of the recovery point: leaves that need no replay after a crash",
                 &self.sync_point_size,
             ),
-            ("muniment_raft_term", "Raft's term as this node knows it", &self.raft_term),
-            ("muniment_leads", "1 while this node leads", &self.leads),
+            ("muniment_raft_term", "This node's current Raft term", &self.raft_term),
+            ("muniment_leads", "1 while this node is the leader", &self.leads),
             (
                 "muniment_lag_entries",
-                "Entries committed but not yet applied here, or the records that the leader has and this member does not, if they are more",
+                "Committed entries not yet applied on this node or, if greater, records that the leader has \
+                 and this node lacks",
                 &self.lag_entries,
             ),
-            ("process_start_time_seconds", "When the node started, in seconds since 1970", &self.started),
-            ("muniment_alarms", "Alarms that the node raised since it started", &self.alarms),
+            ("process_start_time_seconds", "Unix time at which the node started", &self.started),
+            ("muniment_alarms", "Alarms raised since the node started", &self.alarms),
             (
                 "muniment_damaged_places",
-                "Places of evidence files that wait for a repair",
+                "Damaged ranges of evidence files that await repair",
                 &self.damaged_places,
             ),
-            ("muniment_signs", "1 while this node signs what it computes", &self.signs),
-            ("muniment_lookup_size", "Leaves that the look-ups know", &self.lookup_size),
+            ("muniment_signs", "1 while this node is able to sign checkpoints", &self.signs),
+            ("muniment_lookup_size", "Leaves covered by the secondary index", &self.lookup_size),
         ];
         for (name, help, gauge) in gauges {
             registry.register(name, help, gauge.clone());
@@ -324,4 +335,68 @@ impl Metrics {
 pub(crate) fn lag_entries(status: &Status) -> u64 {
     let index = |index: Option<muniment_core::LogIndex>| index.map_or(0, |index| index.0 + 1);
     index(status.committed_index).saturating_sub(index(status.applied_index))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HEAD: &str = "\
+# Metrics
+
+<!-- Generated from crates/muniment-service/src/metrics.rs. To update, run its tests with MUNIMENT_UPDATE_DOCS=1. -->
+
+A member serves these at `/metrics` on `internal.listen`, in the OpenMetrics text format. Series with a
+`bureau` or `grpc_` label appear with their first event. `port` is `client` or `peer`. `deploy/monitoring` has
+alerts and a dashboard for them; each alert has a [runbook](../operate/runbooks/README.md).
+
+| Metric | Type | Labels | Description |
+|---|---|---|---|
+";
+
+    /// The exposition text with one series in every family: empty families are not encoded.
+    fn exposition() -> String {
+        let metrics = Metrics::new();
+        metrics.handled(None, Code::Ok, Duration::ZERO);
+        metrics.rate_limited(BureauNumber(1));
+        metrics.peer_silence.get_or_create(&OfNode { node_id: 1 }).set(0);
+        for family in [&metrics.connections_closed, &metrics.peer_connections_closed] {
+            family.get_or_create(&Why { reason: "age" }).inc();
+        }
+        for family in [&metrics.certificate_expiry, &metrics.certificate_refused] {
+            family.get_or_create(&OfPort { port: "peer" }).set(0);
+        }
+        let mut text = String::new();
+        encode(&mut text, &metrics.registry.lock().expect("not poisoned")).expect("it is encoded");
+        text
+    }
+
+    /// The table row for one metric, from its part of the exposition text.
+    fn row(part: &str) -> Option<String> {
+        let mut lines = part.lines();
+        let (name, help) = lines.next()?.split_once(' ')?;
+        let (_, kind) = lines.next()?.rsplit_once(' ')?;
+        let sample = lines.find(|line| !line.starts_with('#'))?;
+        let labels =
+            sample.split(['{', ',']).filter_map(|pair| Some(format!("`{}`", pair.split_once('=')?.0)));
+        let labels = labels.collect::<Vec<_>>().join(", ");
+        let suffix = if kind == "counter" { "_total" } else { "" };
+        Some(format!("| `{name}{suffix}` | {kind} | {labels} | {help} |\n"))
+    }
+
+    #[test]
+    fn the_reference_page_is_current() {
+        let text = exposition();
+        let mut rows: Vec<String> =
+            text.split("# HELP ").skip(1).map(|part| row(part).expect(part)).collect();
+        rows.sort();
+        let reasons = Closed::ALL.map(|reason| format!("`{}`", reason.label())).join(", ");
+        let page = format!("{HEAD}{}\nThe values of `reason` are:\n{reasons}.\n", rows.concat());
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/metrics.md");
+        if std::env::var_os("MUNIMENT_UPDATE_DOCS").is_some_and(|value| value == "1") {
+            std::fs::write(path, &page).expect("the page is writable");
+        }
+        let is_current = std::fs::read_to_string(path).is_ok_and(|found| found == page);
+        assert!(is_current, "{path} is out of date: run this test with MUNIMENT_UPDATE_DOCS=1");
+    }
 }

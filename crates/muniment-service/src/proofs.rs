@@ -39,7 +39,8 @@ pub(crate) async fn get_receipt(
     let may_read = reader.may_read(record.as_ref());
     if !may_read {
         let checked = receipt.leaf.check(service.suite(), &service.ledger_id);
-        let checked = checked.map_err(|error| Refused::internal(format!("withhold leaf {leaf}: {error}")))?;
+        let checked =
+            checked.map_err(|error| Refused::internal(format!("cannot withhold leaf {leaf}: {error}")))?;
         receipt.leaf.withhold(&checked);
         text = receipt.encode();
     }
@@ -102,7 +103,7 @@ pub(crate) async fn get_consistency_proof(
     let from = TreeSize(from_size);
     if from > to {
         return Err(Refused::not_found(format!(
-            "the newest cosigned checkpoint has {to} leaves, not {from}"
+            "the latest cosigned checkpoint has {to} leaves, fewer than {from}"
         )));
     }
     let tree = TreeAt { suite: service.suite(), tree: Tree::Ledger, size: to };
@@ -182,8 +183,8 @@ async fn sized(service: &Service, asked: u64, deadline: Deadline) -> Answer<(Arc
 
 fn not_cosigned(size: TreeSize) -> Refused {
     let message = format!(
-        "no checkpoint of {size} leaves was cosigned within 90 % of the call's deadline; what is recorded is durable all \
-         the same"
+        "no checkpoint of {size} leaves was cosigned within 90 % of the call's deadline; the records are \
+         still durable"
     );
     Refused::new(Reason::NoQuorum, message)
 }
@@ -193,8 +194,8 @@ pub(crate) fn prove_error(error: ProveError<StorageError>) -> Refused {
     match error {
         ProveError::Read(error) => error.into(),
         other => {
-            tracing::error!(error = %other, "make a proof");
-            Refused::internal("the proof can't be made")
+            tracing::error!(error = %other, "cannot build a proof");
+            Refused::internal("the proof cannot be built")
         }
     }
 }

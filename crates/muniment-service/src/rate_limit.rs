@@ -116,7 +116,7 @@ impl Places {
         let mut running = self.lock();
         let own = running.get(&bureau).copied().unwrap_or_default();
         if own >= max {
-            let message = format!("bureau {bureau} has its {max} {what} at this node");
+            let message = format!("bureau {bureau} has reached its limit of {max} {what} at this node");
             return Err(ErrorReport::new(Reason::RateLimited, &message)
                 .with(metadata::LIMIT, max)
                 .violating(format!("bureau {bureau}"), message)

@@ -83,15 +83,20 @@ pub(crate) fn readiness(
 /// Whether every client refuses the certificate, which has expired, or is refused itself.
 fn expiry(shown: &Credentials) -> Option<String> {
     let file = shown.files().0.display();
-    let expired = || format!("every client refuses this port's, which has expired: replace {file}");
-    let ended = "every client of this bureau is refused: a revocation list of it has ended, get a new one from its CA";
+    let expired =
+        || format!("the client port's certificate has expired, so every client refuses it; replace {file}");
+    let ended = "a revocation list of this bureau has expired, so all its clients are refused; get a new list from \
+         its CA";
     shown.has_expired().then(expired).or_else(|| shown.has_ended_list().then(|| ended.to_owned()))
 }
 
 /// What is to be done about the certificate, or about callers' ones, though calls get through.
 fn remark(shown: &Credentials) -> Option<String> {
     let revoked = || {
-        format!("it is revoked, and whoever has the list refuses it: replace {}", shown.files().0.display())
+        format!(
+            "it is revoked, and clients that have the revocation list refuse it; replace {}",
+            shown.files().0.display()
+        )
     };
     let refused = |refusal| format!("callers are refused: {refusal}");
     shown.is_revoked().then(revoked).or_else(|| shown.undecided_caller().map(refused))
@@ -101,7 +106,7 @@ fn remark(shown: &Credentials) -> Option<String> {
 fn damage(status: &Status) -> Option<String> {
     let first = status.damaged.first()?;
     let more = status.damaged.len() - 1;
-    Some(format!("{first}; {more} more places; being repaired from a peer, nothing is signed"))
+    Some(format!("{first}; {more} more damaged ranges; signing is suspended during repair from a peer"))
 }
 
 /// Whether all of it holds.

@@ -60,10 +60,11 @@ impl Refused {
         let subject = if field.is_empty() { "record" } else { field };
         let report = |message| ErrorReport::new(reason, message).violating(subject, detail);
         let (what, advice) = match reason {
-            Reason::ClientClock => ("ahead of", "set the client's clock, or go by the ledger's time"),
+            Reason::ClientClock => ("ahead of", "fix the client's clock, or use the ledger's time"),
             Reason::Expired => (
                 "behind",
-                "if the client's clock says so now, set it, or go by the ledger's time. Submit under a new id only what no earlier try wrote",
+                "if the client's clock is behind, fix it or use the ledger's time. Resubmit under a new ID \
+                 only what no earlier attempt wrote",
             ),
             _ => return report(format!("{subject}: {detail}")).into(),
         };
@@ -165,12 +166,14 @@ impl From<StorageError> for Refused {
         let (reason, message) = match &error {
             // Paths are the operators' business: they go to the log.
             StorageError::Corrupt { .. } => (Reason::Damaged, "this node's copy of it is damaged"),
-            StorageError::Io { .. } => (Reason::Damaged, "this node can't read its copy of it"),
+            StorageError::Io { .. } => (Reason::Damaged, "this node cannot read its copy of it"),
             StorageError::Full { .. } => (Reason::StorageFull, "this node's disk is full"),
-            StorageError::Refused { .. } => (Reason::Internal, "this node asked its files for what can't be"),
+            StorageError::Refused { .. } => {
+                (Reason::Internal, "this node made an invalid request to its storage")
+            }
         };
-        tracing::error!(%error, "read evidence files");
-        Self::new(reason, format!("{message}; ask another member"))
+        tracing::error!(%error, "cannot read evidence files");
+        Self::new(reason, format!("{message}; use another member"))
     }
 }
 

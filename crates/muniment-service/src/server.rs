@@ -46,7 +46,7 @@ const SERVICES: [&str; 3] = ["", "muniment.v1.LedgerService", "muniment.admin.v1
 #[derive(Debug, Error)]
 pub enum StartError {
     /// The port is taken, or not ours to take.
-    #[error("listen on {address}: {error}")]
+    #[error("cannot listen on {address}: {error}")]
     Listen {
         /// The address asked for.
         address: SocketAddr,
@@ -54,13 +54,13 @@ pub enum StartError {
         error: std::io::Error,
     },
     /// TLS.
-    #[error("configure TLS: {0}")]
+    #[error("cannot configure TLS: {0}")]
     Tls(#[from] rustls::Error),
     /// The node is none of the founding file's.
-    #[error("node {0} is no founder's: the founding file is another ledger's")]
+    #[error("node {0} is not in the founding file, which belongs to another ledger")]
     NotAFounder(NodeId),
     /// The descriptors for reflection.
-    #[error("read the service descriptors: {0}")]
+    #[error("cannot read the service descriptors: {0}")]
     Reflection(#[from] tonic_reflection::server::Error),
 }
 
@@ -124,7 +124,7 @@ impl Server {
         let closed = incoming.closed();
         let end = ended(stopping_seen.clone());
         let serving = transport(&limits).add_routes(routes).serve_with_incoming_shutdown(incoming, end);
-        let public = spawn(&node, "the port for clients", logged("public", serving));
+        let public = spawn(&node, "the client port", logged("public", serving));
 
         let inside = Internal {
             service: Arc::clone(&service),
@@ -177,7 +177,7 @@ impl RunningServer {
         self.stopping.send_replace(true);
         for mut port in [self.public, self.internal] {
             if tokio::time::timeout(self.drain, &mut port).await.is_err() {
-                tracing::warn!("calls still ran when their time was over; they are cut off");
+                tracing::warn!("cancelling calls that did not finish before shutdown");
                 port.abort();
             }
         }
@@ -187,7 +187,7 @@ impl RunningServer {
         let lookups = self.lookups;
         // It flushes what it has, which may take a moment.
         if let Err(error) = tokio::task::spawn_blocking(move || lookups.stop()).await {
-            tracing::error!(%error, "stop the look-ups");
+            tracing::error!(%error, "cannot stop the secondary index");
         }
     }
 }

@@ -143,7 +143,10 @@ impl Service {
                 asked.map_err(|refused| match refused.reason() {
                     Reason::NoQuorum => Refused::new(
                         Reason::MemberNotCaughtUp,
-                        format!("this node has not been current within {} ms", max_lag.as_millis()),
+                        format!(
+                            "this node has not been up to date within the last {} ms",
+                            max_lag.as_millis()
+                        ),
                     ),
                     _ => refused,
                 })
@@ -176,8 +179,13 @@ impl Service {
     /// A size that lies beyond the tree after a linearizable read: evidence of a rollback, if it was cosigned.
     pub(crate) fn beyond(&self, what: &str, asked: u64, size: TreeSize) -> Refused {
         self.metrics.resume_points_beyond.inc();
-        tracing::error!(asked, size = size.0, what, "a caller knows a larger tree than this ledger has");
-        let message = format!("{what} {asked} lies beyond the tree of {size} leaves");
+        tracing::error!(
+            asked,
+            size = size.0,
+            what,
+            "a caller requested a tree size beyond the end of this ledger"
+        );
+        let message = format!("{what} {asked} is beyond the tree of {size} leaves");
         Refused::new(Reason::ResumePointUnavailable, message).with(metadata::TREE_SIZE, size)
     }
 
@@ -188,6 +196,6 @@ impl Service {
 
     /// What a stream ends with when the server does.
     pub(crate) fn stopped() -> Refused {
-        Refused::new(Reason::Halted, "this node stops; go on with another member")
+        Refused::new(Reason::Halted, "this node is stopping; continue with another member")
     }
 }

@@ -33,7 +33,7 @@ pub(crate) async fn submit(
     let (id, wait_for) = (submission.request_id, submission.wait_for);
     let outcome = write(service, &call.caller, submission, |_| "record".to_owned(), call.deadline).await?;
     let Some(first) = outcome.outcomes.first() else {
-        return Err(Refused::internal("the node answered no outcome"));
+        return Err(Refused::internal("the node returned no outcome"));
     };
     let mut submitted = submitted(service, first, id, &outcome, call.deadline).await?;
     let place = submitted.place;
@@ -48,7 +48,9 @@ pub(crate) async fn submit(
                 submitted.receipt = proven.text.into();
             }
             // It is written: an error now would lose that. The acknowledgement says how far it came.
-            Err(error) => tracing::error!(leaf = leaf.0, %error, "make the receipt of a record just written"),
+            Err(error) => {
+                tracing::error!(leaf = leaf.0, %error, "cannot build the receipt of a record that was just written")
+            }
         }
     }
     Ok(v1::SubmitResponse { header: Some(service.header()), submitted: Some(submitted.into()) })
@@ -119,12 +121,12 @@ async fn earlier_try(
     let leaves = tokio::time::timeout_at(deadline.soft, look_up).await.ok().flatten();
     match (leaves.as_deref(), records.len()) {
         (None, _) => {
-            "This member can't tell now what is in the ledger: look each record up by its digest".to_owned()
+            "This member cannot tell now what is in the ledger; look up each record by its digest".to_owned()
         }
-        (Some([]), _) => "Nothing of it is in the ledger".to_owned(),
+        (Some([]), _) => "None of it is in the ledger".to_owned(),
         (Some([leaf]), 1) => format!("The record is in the ledger, as leaf {leaf}"),
         (Some(leaves), all) => {
-            format!("{} of its {all} records are in the ledger: look each up by its digest", leaves.len())
+            format!("{} of its {all} records are in the ledger; look up each by its digest", leaves.len())
         }
     }
 }
@@ -200,7 +202,7 @@ async fn submitted(
         Outcome::Duplicate { leaf: Some(leaf) } => {
             let stub = first_stub(service, *leaf, whole, deadline).await.ok_or_else(|| {
                 let message =
-                    format!("it is there as leaf {leaf}, which this node can't read now: ask again");
+                    format!("it is in the ledger as leaf {leaf}, which this node cannot read now; retry");
                 Refused::new(Reason::OutcomeUnknown, message)
             })?;
             let place = Place { leaf: *leaf, accepted_at: stub.accepted_at, verdict: stub.verdict };
@@ -222,7 +224,7 @@ async fn first_stub(
     match view.files.stub(leaf) {
         Ok(bytes) => Stub::decode(&bytes).ok(),
         Err(error) => {
-            tracing::error!(leaf = leaf.0, %error, "read the stub of a duplicate");
+            tracing::error!(leaf = leaf.0, %error, "cannot read the stub of a duplicate");
             None
         }
     }

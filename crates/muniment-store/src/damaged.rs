@@ -22,7 +22,7 @@ pub(crate) fn new_directory(disk: &dyn Disk, data_dir: &Path, found: &str) -> Re
     for path in numbered {
         if !is_dir(disk, &path)? {
             disk.create_dir_all(&path).at("create", &path)?;
-            disk.sync_dir(&parent).at("flush the names of", &parent)?;
+            disk.sync_dir(&parent).at("flush directory", &parent)?;
             replace_file(disk, &path.join(FINDINGS_FILE), found.as_bytes())?;
             return Ok(path);
         }
@@ -36,7 +36,7 @@ pub(crate) fn make_way(disk: &dyn Disk, path: &Path) -> Result<Option<String>, S
         Err(error) if error.kind() == std::io::ErrorKind::NotADirectory => {
             let aside = path.with_added_extension("aside");
             disk.rename(path, &aside).at("move aside", path)?;
-            Ok(Some(format!("{} was no directory, and is {} now", path.display(), aside.display())))
+            Ok(Some(format!("{} was not a directory, and was moved to {}", path.display(), aside.display())))
         }
         // Whoever needs it is told the rest.
         _ => Ok(None),

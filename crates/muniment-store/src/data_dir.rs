@@ -36,13 +36,14 @@ pub struct DataDir {
 #[derive(Clone, Debug, Error)]
 pub enum OpenError {
     /// Another process has it.
-    #[error("{path} is in use by another process: stop it first", path = path.display())]
+    #[error("{path} is in use by another process; stop that process first", path = path.display())]
     Locked {
         /// The lock file.
         path: PathBuf,
     },
     /// There is nothing of a node's in it.
-    #[error("{path} has neither a member's `identity` nor its ledger: name the directory that `data` names in its configuration", path = path.display())]
+    #[error("{path} has neither an `identity` file nor a ledger; give the directory that `data` is set to in the \
+         member's configuration", path = path.display())]
     NoDataDir {
         /// The directory.
         path: PathBuf,
@@ -165,7 +166,7 @@ impl DataDir {
         }
         self.mended.push(found);
         let Some(dir) = paths.first().and_then(|path| path.parent()) else { return Ok(()) };
-        self.disk.sync_dir(dir).at("flush the names of", dir)
+        self.disk.sync_dir(dir).at("flush directory", dir)
     }
 
     /// The newest sync point; `None` if there is none, or if it is damaged.
@@ -206,10 +207,8 @@ impl DataDir {
             derived => derived,
         };
         let (name, what) = match &point {
-            Some(_) => {
-                ("ledger/world", "ledger/world: no world dump is left that the Raft log leads on from")
-            }
-            None => ("ledger", "ledger: no sync point is left that its files go with, and they begin anew"),
+            Some(_) => ("ledger/world", "ledger/world: no state dump reaches the start of the Raft log"),
+            None => ("ledger", "ledger: no recovery point matches its files, so they are rebuilt"),
         };
         let useless = self.path.join(name);
         let has_dumps = disk.list(&dumps(&ledger_dir)).is_ok_and(|dumps| !dumps.is_empty());
@@ -222,7 +221,7 @@ impl DataDir {
                 }
             }
             self.mended
-                .push(format!("{what}; what was there is kept in {}, and may be deleted", kept.display()));
+                .push(format!("{what}; the old files are kept in {}, and may be deleted", kept.display()));
         }
         disk.create_dir_all(&useless).at("create", &useless)?;
         let point = point.unwrap_or_else(|| Current::empty(&self.identity));
@@ -252,7 +251,7 @@ fn insist_on_newest(disk: &dyn Disk, ledger_dir: &Path) -> Result<Option<String>
         take_for_current(disk, ledger_dir, derived)?;
     }
     Ok(is_older.then(|| {
-        format!("ledger/{CURRENT_FILE}: it is lost, or older than {DERIVED_FILE}, which is in its place")
+        format!("ledger/{CURRENT_FILE}: it is missing or older than {DERIVED_FILE}, which replaces it")
     }))
 }
 
@@ -286,7 +285,7 @@ fn sync_ancestors(disk: &dyn Disk, path: &Path) -> Result<(), StorageError> {
         match disk.sync_dir(dir) {
             // A directory that this process may not read is none that it made, nor are those above.
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => break,
-            other => other.at("flush the names of", dir)?,
+            other => other.at("flush directory", dir)?,
         }
     }
     Ok(())
@@ -297,11 +296,11 @@ fn sync_ancestors(disk: &dyn Disk, path: &Path) -> Result<(), StorageError> {
 /// # Errors
 /// [`StorageError::Full`] with what is there and what is needed.
 pub fn insist_on_room(disk: &dyn Disk, path: &Path, bytes: u64) -> Result<(), StorageError> {
-    let available = disk.available_bytes(path).at("measure the room of", path)?;
+    let available = disk.available_bytes(path).at("get the free space of", path)?;
     let needed = RESERVE_BYTES.saturating_add(bytes);
     if available < needed {
         return Err(StorageError::Full {
-            action: "take in more below",
+            action: "accept more data in",
             path: path.to_owned(),
             available,
             needed,

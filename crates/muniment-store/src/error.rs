@@ -13,7 +13,7 @@ use thiserror::Error;
 #[derive(Clone, Debug, Error)]
 pub enum StorageError {
     /// The operating system refused. What was being written may be there in part; nothing of it was acknowledged.
-    #[error("cannot {action} {path}: {error}; stop this node and look at the disk", path = path.display())]
+    #[error("cannot {action} {path}: {error}; stop this node and check the disk", path = path.display())]
     Io {
         /// Verb phrase.
         action: &'static str,
@@ -23,7 +23,7 @@ pub enum StorageError {
         error: Arc<io::Error>,
     },
     /// No room. Nothing was acknowledged.
-    #[error("no space left to {action} {path}{room}; free some, then restart", path = path.display(), room = room(*available, *needed))]
+    #[error("no space left to {action} {path}{room}; free some space, then restart", path = path.display(), room = room(*available, *needed))]
     Full {
         /// Verb phrase.
         action: &'static str,
@@ -35,7 +35,7 @@ pub enum StorageError {
         needed: u64,
     },
     /// Bytes on disk are not what was written. Nothing was cut or changed.
-    #[error("{path} is damaged at byte {offset}: {what}; keep the directory as it is: the other members go on",
+    #[error("{path} is damaged at byte {offset}: {what}; keep the data directory unchanged for diagnosis",
         path = path.display())]
     Corrupt {
         /// The file.

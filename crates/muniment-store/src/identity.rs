@@ -48,7 +48,8 @@ pub enum IdentityError {
         found: u16,
     },
     /// Another ledger's.
-    #[error("{path} belongs to ledger {found}, not {expected}: check the data directory and the founding file. If the founding file was made anew before anything was written, `munimentd init` makes the directory anew, too",
+    #[error("{path} belongs to ledger {found}, not {expected}; check the data directory and the founding file. \
+         If the founding file was recreated before anything was written, run `munimentd init` again",
         path = path.display())]
     OtherLedger {
         /// The file.
@@ -59,7 +60,7 @@ pub enum IdentityError {
         expected: LedgerId,
     },
     /// Another node's.
-    #[error("{path} belongs to {found}, not {expected}: never run a node on another's directory",
+    #[error("{path} belongs to {found}, not {expected}; never run a node on another node's directory",
         path = path.display())]
     OtherNode {
         /// The file.
@@ -70,7 +71,7 @@ pub enum IdentityError {
         expected: String,
     },
     /// Neither it nor its copy can be read.
-    #[error("{path} and its copy are damaged: move both away, run `munimentd init`, and start the member", path = path.display())]
+    #[error("{path} and its copy are damaged; move both away, run `munimentd init`, and start the member", path = path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
@@ -165,10 +166,10 @@ impl Identity {
         match version {
             Some(FORMAT_VERSION) => {}
             Some(found) => return Err(IdentityError::Format { path: path.to_owned(), found }),
-            None => return Err(damaged("the file is cut off").into()),
+            None => return Err(damaged("the file is truncated").into()),
         }
         let Some((content, digest)) = bytes.split_last_chunk::<32>() else {
-            return Err(damaged("the file is cut off").into());
+            return Err(damaged("the file is truncated").into());
         };
         if blake3::hash(content).as_bytes() != digest {
             return Err(damaged("the digest at its end does not match").into());

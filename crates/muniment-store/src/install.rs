@@ -88,9 +88,7 @@ impl Incoming {
         let point = &manifest.current.point;
         if point.dump.is_none_or(|dump| Some(dump.position) != point.position) {
             // Behind the dump this node's own log would be needed, and it has none of these entries.
-            return Err(StorageError::refused(
-                "the peer's files have no world dump of the entry that they end at",
-            ));
+            return Err(StorageError::refused("the peer's files have no state dump for their last entry"));
         }
         let (own, dir) = (data_dir.ledger_dir(), data_dir.path().join(INCOMING));
         let held = Current::load(&*disk, &own)?.unwrap_or_else(|| Current::empty(&identity));
@@ -186,7 +184,9 @@ impl Incoming {
             return Err(StorageError::corrupt(&path, finding.offset, finding.what.as_str()));
         }
         if self.dumped_ends.get() != Some(&current.cursors) {
-            return Err(self.in_dump(0, "the world dump has other ends than the sync point".to_owned()));
+            return Err(
+                self.in_dump(0, "the state dump's end offsets do not match the recovery point".to_owned())
+            );
         }
         Ok(())
     }
@@ -322,7 +322,7 @@ impl Fetched {
         sync_dirs(&*disk, &dir)?;
         // From here on the next start finishes what a crash interrupts.
         current.store(&*disk, &dir)?;
-        disk.sync_dir(data_dir.path()).at("flush the names of", data_dir.path())?;
+        disk.sync_dir(data_dir.path()).at("flush directory", data_dir.path())?;
         put_in_place(&*disk, data_dir.path())
     }
 }

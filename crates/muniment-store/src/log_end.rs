@@ -36,7 +36,7 @@ pub fn insist_on_log_start(
     let incoming = ledger_dir.with_file_name(INCOMING).join(CURRENT_FILE);
     if synced < purged && !exists(disk, &incoming)? {
         let what = format!(
-            "it is missing, or older than the log: its last entry is {}, and the log begins behind {}",
+            "it is missing, or older than the log: its last entry is {}, and the log starts after {}",
             index(synced),
             index(purged)
         );
@@ -63,7 +63,7 @@ pub fn insist_on_log_end(disk: &dyn Disk, ledger_dir: &Path, log: &Recovered) ->
         return Ok(());
     }
     let what = format!(
-        "its end is lost: its last entry is {}, and entries up to {} were applied from it",
+        "the log is truncated: its last entry is {}, but entries up to {} were applied from it",
         index(log.last),
         index(synced)
     );

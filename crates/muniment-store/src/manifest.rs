@@ -146,7 +146,7 @@ impl Manifest {
         let current = Current::decode(Path::new(CURRENT_FILE), bytes);
         let current = current.map_err(|error| refused(error.to_string()))?;
         if current.lengths.keys().any(|file| !file.is_common()) {
-            return Err(refused("it names files that each node has for itself".to_owned()));
+            return Err(refused("it lists files that are local to each node".to_owned()));
         }
         Ok(Self { current })
     }

@@ -79,7 +79,7 @@ pub(crate) fn put_in_place(disk: &dyn Disk, data_dir: &Path) -> Result<(), Stora
     }
     // A file that is moved into a directory which a crash then takes back is gone.
     sync_dirs(disk, &ledger)?;
-    disk.sync_dir(data_dir).at("flush the names of", data_dir)?;
+    disk.sync_dir(data_dir).at("flush directory", data_dir)?;
     for ManifestFile { name, .. } in files {
         let (fetched, path, start) = (incoming.join(&name), ledger.join(&name), plan.start(&name));
         if start > 0 {
@@ -96,7 +96,7 @@ pub(crate) fn put_in_place(disk: &dyn Disk, data_dir: &Path) -> Result<(), Stora
     // A directory goes name by name. First the one that says that there is something to finish.
     let finished = incoming.join(CURRENT_FILE);
     disk.remove_file(&finished).at("remove", &finished)?;
-    disk.sync_dir(&incoming).at("flush the names of", &incoming)?;
+    disk.sync_dir(&incoming).at("flush directory", &incoming)?;
     remove_dir(disk, &incoming)
 }
 
@@ -144,7 +144,7 @@ pub(crate) fn clear_placing(disk: &dyn Disk, data_dir: &Path) -> Result<(), Stor
         if !exists(disk, &file.path(&ledger))? {
             remove_dir(disk, &repair)?;
             disk.rename(&placing, &repair).at("rename", &placing)?;
-            return disk.sync_dir(data_dir).at("flush the names of", data_dir);
+            return disk.sync_dir(data_dir).at("flush directory", data_dir);
         }
     }
     remove_dir(disk, &placing)

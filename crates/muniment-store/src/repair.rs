@@ -326,7 +326,7 @@ impl SoundRepair {
         sync_dirs(&**disk, &fetched)?;
         // By this name a start knows copies that no repair may come for.
         disk.rename(&fetched, &copies).at("rename", &fetched)?;
-        disk.sync_dir(data_dir).at("flush the names of", data_dir)?;
+        disk.sync_dir(data_dir).at("flush directory", data_dir)?;
         let found: String = own.iter().map(|finding| format!("{finding}\n")).collect();
         let kept = new_directory(&**disk, data_dir, &found)?;
         for file in copied {
@@ -335,11 +335,11 @@ impl SoundRepair {
             let parent = damaged.parent().unwrap_or(&ledger);
             disk.create_dir_all(parent).at("create", parent)?;
             disk.rename(&file.path(&copies), &damaged).at("put in place", &damaged)?;
-            disk.sync_dir(parent).at("flush the names of", parent)?;
+            disk.sync_dir(parent).at("flush directory", parent)?;
         }
         // From here on the copies are the files, whatever happens.
         sync_dirs(&**disk, &kept)?;
-        disk.sync_dir(data_dir).at("flush the names of", data_dir)?;
+        disk.sync_dir(data_dir).at("flush directory", data_dir)?;
         remove_dir(&**disk, &copies)?;
         Ok(Some(kept))
     }

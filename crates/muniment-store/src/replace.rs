@@ -15,7 +15,7 @@ pub(crate) fn replace_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result
     file.sync_data().at("flush", &temporary)?;
     disk.rename(&temporary, path).at("replace", path)?;
     let dir = path.parent().unwrap_or_else(|| Path::new("."));
-    disk.sync_dir(dir).at("flush the names of", dir)
+    disk.sync_dir(dir).at("flush directory", dir)
 }
 
 /// Bytes of a small file, at most: a `CURRENT` of 10^10 leaves has 8 MiB.
@@ -54,7 +54,7 @@ pub(crate) fn sync_dirs(disk: &dyn Disk, dir: &Path) -> Result<(), StorageError>
     for entry in disk.list(dir).at("list", dir)?.into_iter().filter(|entry| entry.is_dir) {
         sync_dirs(disk, &dir.join(entry.name))?;
     }
-    disk.sync_dir(dir).at("flush the names of", dir)
+    disk.sync_dir(dir).at("flush directory", dir)
 }
 
 pub(crate) fn is_dir(disk: &dyn Disk, path: &Path) -> Result<bool, StorageError> {

@@ -76,7 +76,7 @@ impl SegmentHeader {
     ) -> Result<Self, StorageError> {
         let mut bytes = [0; SEGMENT_HEADER];
         if file.len().at("measure", path)? < SEGMENT_HEADER as u64 {
-            return Err(StorageError::corrupt(path, 0, "the segment's header is cut off"));
+            return Err(StorageError::corrupt(path, 0, "the segment's header is truncated"));
         }
         file.read_at(&mut bytes, 0).at("read", path)?;
         let version = u16::from_be_bytes([bytes[8], bytes[9]]);
@@ -90,11 +90,7 @@ impl SegmentHeader {
         let first_sequence = first_sequence.unwrap_or(u64::from_be_bytes(sequence));
         let expected = Self { kind, class, generation, first_sequence };
         if bytes != expected.encode() {
-            return Err(StorageError::corrupt(
-                path,
-                0,
-                "the segment's header is not the one that belongs here",
-            ));
+            return Err(StorageError::corrupt(path, 0, "the segment's header does not belong to this file"));
         }
         Ok(expected)
     }

@@ -64,7 +64,7 @@ pub(crate) fn mend<T: PartialOrd>(
                 false if is_older => "it is older than its copy",
                 false => "its digest does not match",
             };
-            let found = format!("{name}: {what}; its copy is in its place");
+            let found = format!("{name}: {what}; restored from its copy");
             let kept = new_directory(disk, data_dir, &found)?;
             move_aside(disk, &path, &kept, name)?;
             replace_file(disk, &path, &second)?;
@@ -80,7 +80,7 @@ pub(crate) fn give_up(disk: &dyn Disk, data_dir: &Path, name: &str) -> Result<Op
     if matches!(exists(disk, &path), Ok(false)) || whole(disk, &path)?.is_some() {
         return Ok(None);
     }
-    let found = format!("{name}: neither its digest matches nor that of its copy");
+    let found = format!("{name}: the digests of both the file and its copy do not match");
     let kept = new_directory(disk, data_dir, &found)?;
     for path in [&copy_of(&path), &path] {
         let name = path.strip_prefix(data_dir).unwrap_or(path).display().to_string();
@@ -106,7 +106,7 @@ pub(crate) fn fault_of(disk: &dyn Disk, path: &Path) -> Result<Option<String>, S
         (true, true) => format!("its digest does not match{COPY_INSTEAD}"),
         (false, true) => format!("it is missing{COPY_INSTEAD}"),
         (true, false) => {
-            "its digest does not match, and no copy of it holds; the next start puts it aside".to_owned()
+            "its digest does not match, and it has no valid copy; the next start moves it aside".to_owned()
         }
         (false, false) => return Ok(None),
     };
@@ -114,7 +114,7 @@ pub(crate) fn fault_of(disk: &dyn Disk, path: &Path) -> Result<Option<String>, S
 }
 
 /// What becomes of a damaged file that has a copy.
-pub(crate) const COPY_INSTEAD: &str = "; the next start puts its copy in its place";
+pub(crate) const COPY_INSTEAD: &str = "; the next start restores it from its copy";
 
 /// A file's bytes if it is there, can be read, and ends in the BLAKE3 of all before, as each of these files does.
 fn whole(disk: &dyn Disk, path: &Path) -> Result<Option<Vec<u8>>, StorageError> {

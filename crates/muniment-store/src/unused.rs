@@ -46,6 +46,6 @@ pub fn clear_unused(disk: &Arc<dyn Disk>, path: &Path, found: &Identity) -> Resu
     remove_dir(&**disk, &data.ledger_dir())?;
     remove_dir(&**disk, &data.raft_dir())?;
     remove_both(&**disk, &path.join(IDENTITY_FILE))?;
-    disk.sync_dir(path).at("flush the names of", path)?;
+    disk.sync_dir(path).at("flush directory", path)?;
     Ok(true)
 }

@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{self, Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow, bail};
 use rustix::fs::{Access, AtFlags, CWD, accessat};
 use rustix::io::Errno;
 use rustix::process::{Gid, Uid, geteuid};
@@ -39,11 +39,11 @@ pub(crate) fn insist_on_owner(data: &Path) -> anyhow::Result<()> {
     let (place, user) = (place.display(), found.uid());
     let or_root = match data.exists() {
         true => String::new(),
-        false => format!(". If root is to run the member, make {} first", data.display()),
+        false => format!(". To run the member as root, create {} first", data.display()),
     };
     bail!(
-        "{place} is user {user}'s, who could not open what root writes there: run this as that user (`sudo --user '#{user}' munimentd ...`), or \
-         let systemd start the member{or_root}"
+        "{place} belongs to user {user}, who could not open files that root writes there; run this as that \
+         user (`sudo --user '#{user}' munimentd ...`), or let systemd start the member{or_root}"
     )
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn become_owner(data: &Path) -> anyhow::Result<Option<u32>> {
     let done = set_thread_groups(&groups)
         .and_then(|()| set_thread_gid(groups[0]))
         .and_then(|()| set_thread_uid(Uid::from_raw(found.uid())));
-    done.with_context(|| format!("look at files as user {}, whose {} is", found.uid(), place.display()))?;
+    done.with_context(|| format!("cannot switch to user {}, who owns {}", found.uid(), place.display()))?;
     Ok(Some(found.uid()))
 }
 
@@ -93,19 +93,16 @@ pub(crate) fn insist_on_data(data: &Path) -> anyhow::Result<()> {
         // What is in a directory that this user may not enter looks as if it were not there.
         insist(above, Access::EXEC_OK, &whole)?;
         let user = geteuid().as_raw();
-        return look(above, Access::WRITE_OK | Access::EXEC_OK).with_context(|| {
-            format!(
-                "user {user} can't make {0} in {1}: `install --directory --owner {user} {0}` by root makes it",
+        return look(above, Access::WRITE_OK | Access::EXEC_OK).map_err(|error| {
+            anyhow!(
+                "user {user} cannot create {0} in {1}: {error}; as root, run `install --directory --owner {user} {0}`",
                 whole.display(),
                 above.display()
             )
         });
     }
     if !whole.is_dir() {
-        bail!(
-            "{} is no directory: `data` names the one that the member keeps its ledger in",
-            whole.display()
-        );
+        bail!("{} is not a directory; set `data` to the member's data directory", whole.display());
     }
     insist(data, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK, data)?;
     for entry in entries(data)? {
@@ -133,7 +130,7 @@ fn insist_on_all(path: &Path, data: &Path) -> anyhow::Result<()> {
 fn entries(dir: &Path) -> anyhow::Result<Vec<fs::DirEntry>> {
     match fs::read_dir(dir).and_then(Iterator::collect) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
-        done => done.with_context(|| format!("read {}", dir.display())),
+        done => done.with_context(|| format!("cannot read {}", dir.display())),
     }
 }
 
@@ -148,8 +145,8 @@ fn insist(path: &Path, access: Access, whole: &Path) -> anyhow::Result<()> {
     let is_own = owner == user.as_raw();
     let remedy = match (error, on_the_way) {
         (Errno::ROFS, _) => bail!(
-            "{file} is on a file system that is read-only: look at the disk or, where systemd starts the member, name the data directory by \
-             `ReadWritePaths=` in its unit, which may write nowhere else"
+            "{file} is on a read-only file system; check the disk or, under systemd, add the data directory \
+             to `ReadWritePaths=` in the unit"
         ),
         (Errno::PERM, _) => format!("chattr -R -i {whole_name}"),
         (_, Some(dir)) => format!("chmod a+x {}", dir.display()),
@@ -158,11 +155,11 @@ fn insist(path: &Path, access: Access, whole: &Path) -> anyhow::Result<()> {
     };
     let user = user.as_raw();
     if owner == 0 || is_own {
-        bail!("{file} is closed to user {user}, who runs the member: `{remedy}` mends it ({error})");
+        bail!("{file} is not accessible to user {user}, who runs the member: {error}; run `{remedy}`");
     }
     bail!(
-        "{file} is closed to user {user}. If user {owner}, whose it is, runs the member, run this as that user (`sudo --user '#{owner}' munimentd ...`); \
-         else `{remedy}` mends it ({error})"
+        "{file} is not accessible to user {user}: {error}. If its owner, user {owner}, runs the member, run \
+         this as that user (`sudo --user '#{owner}' munimentd ...`); otherwise run `{remedy}`"
     )
 }
 

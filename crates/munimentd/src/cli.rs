@@ -11,9 +11,9 @@ use crate::founding::{FoundingArguments, KeysArguments};
 use crate::init::{self, Manner};
 use crate::{access, dev, fsck};
 
-/// The Muniment node.
+/// The Muniment node: one member of a replicated, tamper-evident audit log.
 #[derive(Debug, Parser)]
-#[command(version, about)]
+#[command(version)]
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Command,
@@ -21,51 +21,56 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Make a node's signing keys, and the file by which its bureau becomes a founder.
+    /// Generate a node's signing keys and its bureau's founder file.
     Keys(KeysArguments),
-    /// Put a founding file together from the founders' files. It is the same on every member.
+    /// Assemble the founding file, which all members share, from the founder files.
     Founding(FoundingArguments),
-    /// Make the node's data directory, once.
+    /// Create the node's data directory.
     Init {
         #[command(flatten)]
         given: Given,
         #[command(flatten)]
         manner: Manner,
     },
-    /// Run the node until SIGTERM or SIGINT; a second one ends it at once.
+    /// Run the node.
+    ///
+    /// SIGTERM or SIGINT stops it gracefully; a second signal exits immediately. SIGHUP reloads certificates
+    /// and revocation lists.
     Serve(Given),
-    /// Run a ledger to try things on: some bureaus in one process, with CAs and certificates made for it.
+    /// Run a development cluster in one process, with generated CAs and certificates.
     Dev(dev::Arguments),
-    /// Look at the configuration.
+    /// Check or print the configuration.
     #[command(subcommand)]
     Config(ConfigCommand),
-    /// Check every byte of a stopped node's data directory. Exit code: 0 sound, 1 damaged, 2 not checked.
+    /// Verify the whole data directory of a stopped node.
+    ///
+    /// Exit code: 0 sound, 1 damaged, 2 not checked.
     Fsck(fsck::Arguments),
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConfigCommand {
-    /// Check everything that can be checked without starting the node: values, founding file, signing keys, certificates.
+    /// Check values, founding file, signing keys and certificates without starting the node.
     Check(Given),
-    /// Print every value that is in force.
+    /// Print the effective value of every key.
     Show {
         #[command(flatten)]
         given: Given,
-        /// Print where each comes from.
+        /// Also print where each value was set.
         #[arg(long)]
         origin: bool,
     },
-    /// Print a file with every key, its meaning and its default.
+    /// Print a configuration file with every key, its description and its default.
     Default,
 }
 
 /// Where the configuration comes from.
 #[derive(Debug, Args)]
 pub(crate) struct Given {
-    /// The configuration file, TOML.
-    #[arg(long, env = "MUNIMENTD_CONFIG")]
+    /// The configuration file (TOML).
+    #[arg(long, env = "MUNIMENTD_CONFIG", value_name = "FILE")]
     pub(crate) config: Option<PathBuf>,
-    /// A value that comes before file and environment: --set name=value.
+    /// Set a configuration key, overriding the file and the environment. Repeatable.
     #[arg(long = "set", value_name = "NAME=VALUE")]
     set: Vec<String>,
 }

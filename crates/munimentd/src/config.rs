@@ -9,7 +9,6 @@ mod layers;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
-use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -22,6 +21,8 @@ use muniment_raft::{Limits, RateLimits, Timings};
 use muniment_service::ServiceLimits;
 
 use crate::serve::descriptors;
+#[cfg(test)]
+pub(crate) use keys::KEYS;
 pub(crate) use layers::{Layers, default_file};
 
 /// Least milliseconds for a call or a handshake: two ways there and back between distant bureaus.
@@ -107,7 +108,7 @@ impl Config {
             for (other, taken) in &ports[..at] {
                 anyhow::ensure!(
                     !collide(*address, *taken),
-                    "{name}.listen and {other}.listen are both port {}: give each a port of its own",
+                    "{name}.listen and {other}.listen both use port {}; give each its own port",
                     address.port()
                 );
             }
@@ -127,7 +128,8 @@ impl Config {
         let own = self.peer.listen;
         anyhow::ensure!(
             own.port() != 0,
-            "peer.listen = {own}: port 0 is another one at each start, and the others look for this member at one"
+            "peer.listen = {own}: port 0 changes at each start; set a fixed port so that the other members \
+             can connect"
         );
         let is_own = |address: &str| {
             address.parse::<SocketAddr>().is_ok_and(|address| {
@@ -143,7 +145,7 @@ impl Config {
                 "peer.addresses: {address} of node {node} is this member's own port, peer.listen"
             );
             if let Some(other) = nodes.insert(address, node) {
-                anyhow::bail!("peer.addresses: nodes {other} and {node} have one address, {address}");
+                anyhow::bail!("peer.addresses: nodes {other} and {node} have the same address, {address}");
             }
         }
         Ok(())
@@ -159,7 +161,7 @@ impl Config {
             let is_own = || own.iter().any(|own| collide(*own, address));
             match TcpListener::bind(address) {
                 Err(error) if error.kind() == io::ErrorKind::AddrInUse && is_own() => {}
-                done => drop(done.with_context(|| format!("{name}.listen = {address} can't be opened"))?),
+                done => drop(done.with_context(|| format!("cannot listen on {name}.listen = {address}"))?),
             }
         }
         descriptors::raise();
@@ -182,7 +184,7 @@ fn timings(layers: &Layers, wide: bool) -> anyhow::Result<Timings> {
     };
     anyhow::ensure!(
         (base.election_min..=ELECTION_TIMEOUT_MAX).contains(&election_min),
-        "election_timeout_ms = {}: on this network it is at least {} and at most {}, or 0 for the least",
+        "election_timeout_ms = {}: with this `network` it must be between {} and {}, or 0 for the minimum",
         election_min.as_millis(),
         base.election_min.as_millis(),
         ELECTION_TIMEOUT_MAX.as_millis()
@@ -204,12 +206,13 @@ fn limits(layers: &Layers) -> anyhow::Result<Limits> {
     let (least, most) = (2 * BATCH_BYTES_MAX as u64, u64::from(u32::MAX));
     anyhow::ensure!(
         (least..=most).contains(&log_segment_bytes),
-        "disk.log_segment_bytes = {log_segment_bytes}: a segment has at least {least} bytes, and at most {most}"
+        "disk.log_segment_bytes = {log_segment_bytes}: must be between {least} and {most}"
     );
     let disk_reserve_bytes: u64 = layers.parse("disk.reserve_bytes")?;
     anyhow::ensure!(
         disk_reserve_bytes >= RESERVE_BYTES_MIN,
-        "disk.reserve_bytes = {disk_reserve_bytes}: a member needs {RESERVE_BYTES_MIN} at least to come to an end on a full disk"
+        "disk.reserve_bytes = {disk_reserve_bytes}: must be at least {RESERVE_BYTES_MIN}, so that a member \
+         can stop cleanly on a full disk"
     );
     let log_keep_bytes: u64 = layers.parse("disk.log_keep_bytes")?;
     // The log goes only where both a dump of the state and a derived point stand for what it said.
@@ -254,22 +257,20 @@ fn service(layers: &Layers) -> anyhow::Result<ServiceLimits> {
 /// How long something may take that goes over the network.
 fn patience(layers: &Layers, key: &str) -> anyhow::Result<Duration> {
     let millis = layers.parse(key)?;
-    anyhow::ensure!(
-        millis >= PATIENCE_MIN_MS,
-        "{key} = {millis}: at least {PATIENCE_MIN_MS}, or nobody is ever in time"
-    );
+    anyhow::ensure!(millis >= PATIENCE_MIN_MS, "{key} = {millis}: must be at least {PATIENCE_MIN_MS}");
     Ok(Duration::from_millis(millis))
 }
 
 fn at_least_one<T: TryFrom<u64>>(layers: &Layers, key: &str) -> anyhow::Result<T> {
-    let value = layers.parse::<NonZeroU64>(key).with_context(|| format!("{key} must be at least 1"))?.get();
-    T::try_from(value).ok().with_context(|| format!("{key} = {value} is more than this machine can count"))
+    let value = layers.parse::<u64>(key)?;
+    anyhow::ensure!(value > 0, "{key} = 0{}: must be at least 1", layers.whence(key));
+    T::try_from(value).ok().with_context(|| format!("{key} = {value} is too large"))
 }
 
 fn addresses(layers: &Layers) -> anyhow::Result<BTreeMap<NodeId, String>> {
     let mut addresses = BTreeMap::new();
     for (node, address) in pairs(layers, "peer.addresses")? {
-        let node = node.parse().with_context(|| format!("peer.addresses: {node:?} is no node id"))?;
+        let node = node.parse().with_context(|| format!("peer.addresses: {node:?} is not a node ID"))?;
         let whence = layers.whence("peer.addresses");
         anyhow::ensure!(
             is_address(address),
@@ -283,7 +284,7 @@ fn addresses(layers: &Layers) -> anyhow::Result<BTreeMap<NodeId, String>> {
 fn crls(layers: &Layers) -> anyhow::Result<BTreeMap<BureauNumber, Vec<PathBuf>>> {
     let mut files: BTreeMap<BureauNumber, Vec<PathBuf>> = BTreeMap::new();
     for (bureau, file) in pairs(layers, "crls")? {
-        let bureau = bureau.parse().with_context(|| format!("crls: {bureau:?} is no bureau number"))?;
+        let bureau = bureau.parse().with_context(|| format!("crls: {bureau:?} is not a bureau number"))?;
         files.entry(BureauNumber(bureau)).or_default().push(file.into());
     }
     Ok(files)
@@ -318,7 +319,7 @@ mod tests {
     fn two_listeners_on_one_port_are_refused_before_the_second_fails_to_open() {
         read("client.listen", "127.0.0.1:7444").expect_err("the peer port's, on all addresses");
         let told = read("peer.listen", "0.0.0.0:7443").expect_err("the client port's").to_string();
-        assert!(told.starts_with("peer.listen and client.listen are both port 7443"), "{told}");
+        assert!(told.starts_with("peer.listen and client.listen both use port 7443"), "{told}");
         read("client.listen", "127.0.0.1:0").expect("any free port");
     }
 
@@ -334,9 +335,9 @@ mod tests {
         let told = read("peer.addresses", "2=127.0.0.1:7444").expect_err("its own").to_string();
         assert!(told.contains("of node 2 is this member's own port"), "{told}");
         let told = read("peer.addresses", "2=a:1,3=a:1").expect_err("one for two").to_string();
-        assert!(told.contains("nodes 2 and 3 have one address, a:1"), "{told}");
+        assert!(told.contains("nodes 2 and 3 have the same address, a:1"), "{told}");
         let told = read("peer.listen", "0.0.0.0:0").expect_err("nobody finds it").to_string();
-        assert!(told.contains("port 0 is another one at each start"), "{told}");
+        assert!(told.contains("port 0 changes at each start"), "{told}");
     }
 
     #[test]
@@ -348,7 +349,7 @@ mod tests {
         assert_eq!(of("election_timeout_ms", "4000"), (Duration::from_secs(4), Duration::from_secs(5)));
         for value in ["399", "4001"] {
             let told = read("election_timeout_ms", value).expect_err("out of bounds").to_string();
-            assert!(told.contains("at least 400 and at most 4000"), "{told}");
+            assert!(told.contains("between 400 and 4000"), "{told}");
         }
     }
 

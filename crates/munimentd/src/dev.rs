@@ -29,16 +29,17 @@ use bureau::{BUREAUS, Bureau};
 /// Arguments of `munimentd dev`.
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Members, 1 to 7.
+    /// Number of members, 1 to 7.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=7))]
     nodes: u8,
-    /// Keep the ledger here, and go on with the one that is there. Without it, it is gone when the process ends.
+    /// Keep the ledger in this directory, and resume it if it exists. By default a temporary directory is
+    /// used and deleted on exit.
     #[arg(long)]
     data: Option<PathBuf>,
     /// The hash suite of a new ledger: blake3, sha256 or sm3.
     #[arg(long, default_value = "blake3", value_parser = suite)]
     suite: Suite,
-    /// Make the files of a new ledger and end: its members are then run by `munimentd serve`.
+    /// Create the files of a new ledger and exit. Run its members with `munimentd serve`.
     #[arg(long, requires = "data")]
     files_only: bool,
 }
@@ -52,7 +53,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     // All members are one process; who tries things out has few connections.
     descriptors::raise();
     // Only where it is needed: a container may have no other writable place than `--data`.
-    let scratch = arguments.data.is_none().then(tempfile::tempdir).transpose().context("make a directory")?;
+    let scratch = arguments
+        .data
+        .is_none()
+        .then(tempfile::tempdir)
+        .transpose()
+        .context("cannot create a temporary directory")?;
     let kept = arguments.data.as_deref();
     let dir = kept.or_else(|| scratch.as_ref().map(tempfile::TempDir::path)).context("a directory")?;
     let bureaus: Vec<Bureau> =
@@ -64,13 +70,13 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
             init::run(&config(&bureau.config_file())?, Manner { first: position == 0, if_needed: false })?;
         }
     } else if configured.iter().any(|there| !there) {
-        bail!("{} holds a ledger of fewer than {} members", dir.display(), bureaus.len());
+        bail!("{} has a ledger with fewer than {} members", dir.display(), bureaus.len());
     }
     if arguments.files_only {
         return Ok(());
     }
     let runtime =
-        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
+        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start threads")?;
     let done = runtime.block_on(serve(dir, &bureaus));
     runtime.shutdown_timeout(std::time::Duration::from_secs(1));
     done
@@ -87,12 +93,12 @@ async fn serve(dir: &Path, bureaus: &[Bureau]) -> anyhow::Result<()> {
             checked.map_err(|error| format!("{error:#}"))
         });
         let started = Running::start(&config(&bureau.config_file())?, start_check).await;
-        members.push(started.with_context(|| format!("start the member of {}", bureau.about.name))?);
+        members.push(started.with_context(|| format!("cannot start the member of {}", bureau.about.name))?);
     }
     for member in &members {
         member.wait_running().await?;
     }
-    introduce(dir, bureaus, &members).context("print where the ledger is")?;
+    introduce(dir, bureaus, &members).context("cannot print the ledger's addresses")?;
     while signals.next().await != Signal::Stop {
         for member in &members {
             member.reload().await;

@@ -55,8 +55,9 @@ impl Files {
         let remark = |founder: &Founder| {
             let what = out_of_date(&founder.contact.ca_certificate)?;
             Some(format!(
-                "the CA certificate of bureau {} in the founding file is out of date: {what}. Members go on taking what is issued \
-                 under it; clients of other makers may refuse it",
+                "the CA certificate of bureau {} in the founding file is outside its validity period: \
+                 {what}. Members still accept certificates issued under it; third-party clients may refuse \
+                 them",
                 founder.code
             ))
         };
@@ -68,8 +69,8 @@ impl Files {
             .filter(|(_, term)| u64::try_from(term.end).is_ok_and(|end| end < now));
         let ended = ended.map(|(bureau, _)| {
             format!(
-                "a revocation list of bureau {bureau} has ended: certificates of the CA that issued it are refused until `crls` names a new \
-                 one. If that CA issues none any more, take its list out"
+                "a revocation list of bureau {bureau} has expired, so certificates of its CA are refused; \
+                 put a new list in `crls`, or remove the list if that CA is retired"
             )
         });
         self.founding.founders.iter().filter_map(remark).chain(ended).chain(little_room(config)).collect()
@@ -88,7 +89,7 @@ fn insist_on_peers(config: &Config, founding: &Founding) -> anyhow::Result<()> {
         };
         if let Some(other) = founding.founders.iter().find(is_taken) {
             anyhow::bail!(
-                "peer.addresses: {address} of node {node} is node {}'s in the founding file",
+                "peer.addresses: {address} of node {node} is the address of node {} in the founding file",
                 other.node_id
             );
         }
@@ -110,15 +111,16 @@ pub(crate) fn insist_on_disk(config: &Config) -> anyhow::Result<()> {
     let (size, needed) = (usable.saturating_mul(disk.f_frsize), reserve.saturating_add(2 * segment));
     anyhow::ensure!(
         size >= needed,
-        "{} is on a disk with room for {size} bytes, and a member needs {needed}: disk.reserve_bytes = {reserve}, and two files of its log, \
-         disk.log_segment_bytes = {segment} each; take a larger disk, or lower these",
+        "{} is on a disk of {size} bytes, but a member needs {needed}: disk.reserve_bytes = {reserve}, plus \
+         two log segments of disk.log_segment_bytes = {segment}; use a larger disk, or lower these values",
         data.display()
     );
     let available = disk.f_bavail.saturating_mul(disk.f_frsize);
     let missing = segment.saturating_sub(allocated(&data.join("raft")));
     anyhow::ensure!(
         !data.exists() || available >= missing,
-        "{} has {available} bytes left, and the member can't start before its log has {missing} more: free some",
+        "{} has {available} bytes free, and the Raft log needs {missing} more before the member can start; \
+         free some space",
         data.display()
     );
     Ok(())
@@ -137,8 +139,8 @@ fn little_room(config: &Config) -> Option<String> {
         (FileDisk.available_bytes(&config.data).ok()?, config.limits.disk_reserve_bytes);
     (available < reserve).then(|| {
         format!(
-            "{} has {available} bytes left, and disk.reserve_bytes is {reserve}: the member takes no records until there is more \
-             room",
+            "{} has {available} bytes free, below disk.reserve_bytes = {reserve}; the member accepts no \
+             records until space is freed",
             config.data.display()
         )
     })

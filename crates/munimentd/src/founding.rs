@@ -31,8 +31,8 @@ const CA_DAYS_MIN: i64 = 360;
 /// Arguments of `munimentd keys`.
 #[derive(Debug, Args)]
 pub(crate) struct KeysArguments {
-    /// The ledger's origin, agreed among the founders, as in anhui.example/ledger/2026. No other ledger may have it: receipts
-    /// are told apart by it.
+    /// The ledger's origin: a name that the founders agree on, such as anhui.example/ledger/2026. It must be
+    /// unique, because it identifies the ledger in receipts.
     #[arg(long)]
     pub(crate) origin: String,
     /// The ledger's hash suite: blake3, sha256 or sm3.
@@ -41,25 +41,26 @@ pub(crate) struct KeysArguments {
     /// The bureau's code: lower-case letters, digits, dots and hyphens.
     #[arg(long)]
     pub(crate) code: String,
-    /// The bureau's region, scheme-qualified, as in gbt2260:340100.
+    /// The bureau's region with its scheme, such as gbt2260:340100.
     #[arg(long)]
     pub(crate) region: String,
-    /// The bureau's official code, scheme-qualified, as in uscc:91350100M000100Y43. Nobody else decides in this name then.
+    /// The bureau's official code with its scheme, such as uscc:91350100M000100Y43. No other bureau can then
+    /// record decisions under that code.
     #[arg(long)]
     pub(crate) official_code: Option<String>,
     /// The bureau's SPIFFE trust domain.
     #[arg(long)]
     pub(crate) trust_domain: String,
-    /// Where the other members reach the node: host:port.
+    /// The host:port at which other members reach the node.
     #[arg(long)]
     pub(crate) peer_address: String,
-    /// Where services reach the node: host:port.
+    /// The host:port at which clients reach the node.
     #[arg(long)]
     pub(crate) client_address: String,
-    /// The bureau's CA certificate, PEM.
+    /// The bureau's CA certificate (PEM).
     #[arg(long)]
     pub(crate) ca: PathBuf,
-    /// Directory for the keys and founder.toml; made if it is not there.
+    /// Output directory for the keys and founder.toml. Created if missing.
     #[arg(long)]
     pub(crate) out: PathBuf,
 }
@@ -67,16 +68,16 @@ pub(crate) struct KeysArguments {
 /// Arguments of `munimentd founding`.
 #[derive(Debug, Args)]
 pub(crate) struct FoundingArguments {
-    /// The ledger's origin.
+    /// The ledger's origin, as given to `munimentd keys`.
     #[arg(long)]
     pub(crate) origin: String,
     /// The ledger's hash suite: blake3, sha256 or sm3.
     #[arg(long, value_parser = suite)]
     pub(crate) suite: Suite,
-    /// The founding file to write. The trust file, by which anybody verifies receipts, is written beside it: trust.json.
+    /// The founding file to write. The trust file for verifying receipts, trust.json, is written beside it.
     #[arg(long)]
     pub(crate) out: PathBuf,
-    /// The founders' files, in the order of their numbers.
+    /// The founder files. Their order assigns the node IDs and bureau numbers, starting at 1.
     #[arg(required = true)]
     pub(crate) founders: Vec<PathBuf>,
 }
@@ -121,7 +122,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<()> {
     // Others believe no certificate that is issued under one that is no CA's, and the founding file never changes.
     let is_ca = parse_x509_certificate(&ca_certificate).is_ok_and(|(_, certificate)| certificate.is_ca());
     if !is_ca {
-        bail!("{ca} is no CA's certificate: its basic constraints must say CA:TRUE");
+        bail!("{ca} is not a CA certificate: its basic constraints must have CA:TRUE");
     }
     insist_on_authority(&ca_certificate).with_context(|| format!("CA certificate {ca}"))?;
     let (keys, mut files) = secrets::draw(origin, code, *suite)?;
@@ -140,7 +141,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<()> {
     // Checked alone before anybody relies on it.
     let founding = Founding { origin: origin.clone(), suite: *suite, founders: vec![founder(&file, 1)?] };
     founding.validate()?;
-    files.push((FOUNDER_FILE, toml::to_string(&file).context("write the founder's file")?));
+    files.push((FOUNDER_FILE, toml::to_string(&file).context("cannot write the founder file")?));
     secrets::keep(&arguments.out, &files)
 }
 
@@ -154,9 +155,9 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
         .iter()
         .zip(1..)
         .map(|(path, number)| {
-            let text = fs::read_to_string(path).with_context(|| format!("read {}", path.display()))?;
+            let text = fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
             let file =
-                toml::from_str(&text).with_context(|| format!("{}: no founder's file", path.display()))?;
+                toml::from_str(&text).with_context(|| format!("{}: not a founder file", path.display()))?;
             let founder = founder(&file, number).with_context(|| path.display().to_string())?;
             insist_on_authority(&founder.contact.ca_certificate)
                 .with_context(|| format!("CA certificate in {}", path.display()))?;
@@ -165,19 +166,20 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
         .collect();
     let founding = Founding { origin: arguments.origin.clone(), suite: arguments.suite, founders: founders? };
     founding.validate().map_err(|error| {
-        anyhow!("{error}; each founder's file must be made with this origin and suite, and be named once")
+        anyhow!("{error}; create each founder file with this origin and suite, and list it once")
     })?;
     let trust = arguments.out.with_file_name(TRUST_FILE);
     for path in [&trust, &arguments.out] {
         if path.exists() {
             bail!(
-                "{} is there already, and a founding file and its trust file are never replaced: if the ledger has not begun, move both away",
+                "{} already exists, and founding and trust files are never overwritten; if the ledger is not \
+                 bootstrapped yet, move both away",
                 path.display()
             );
         }
     }
     let write = |path: &Path, bytes: &[u8]| {
-        fs::write(path, bytes).with_context(|| format!("write {}", path.display()))
+        fs::write(path, bytes).with_context(|| format!("cannot write {}", path.display()))
     };
     let written = write(&trust, TrustFile::of_founding(&founding).to_json().as_bytes())
         .and_then(|()| write(&arguments.out, &founding.encode()));
@@ -191,7 +193,7 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
 /// Insists that a CA's certificate is in date, and its key of a kind that members can use: the founding file keeps it for ever.
 fn insist_on_authority(ca_certificate: &[u8]) -> anyhow::Result<()> {
     if !has_usable_key(ca_certificate) {
-        bail!("no member could verify what is issued under its key: make a CA with one of {KINDS_OF_KEYS}");
+        bail!("its key type is not supported; create a CA with one of {KINDS_OF_KEYS}");
     }
     let ends_soon = || {
         let days =
@@ -199,7 +201,10 @@ fn insist_on_authority(ca_certificate: &[u8]) -> anyhow::Result<()> {
         (days < CA_DAYS_MIN).then(|| format!("it expires in {days} days"))
     };
     let Some(what) = out_of_date(ca_certificate).or_else(ends_soon) else { return Ok(()) };
-    bail!("{what}: a ledger can't change it later, so make one that lives as long as the ledger")
+    bail!(
+        "{what}; a ledger cannot replace a CA certificate, so create one that is valid for the ledger's \
+         lifetime"
+    )
 }
 
 /// Reads a founding file.
@@ -207,7 +212,7 @@ fn insist_on_authority(ca_certificate: &[u8]) -> anyhow::Result<()> {
 /// # Errors
 /// Names the line or the founder that does not hold.
 pub(crate) fn read(path: &Path) -> anyhow::Result<Founding> {
-    let bytes = fs::read(path).with_context(|| format!("read {}", path.display()))?;
+    let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
     Founding::decode(&bytes).with_context(|| path.display().to_string())
 }
 
@@ -217,9 +222,7 @@ pub(crate) fn read(path: &Path) -> anyhow::Result<Founding> {
 /// If the founding file names no such node.
 pub(crate) fn founder_of(founding: &Founding, node: NodeId) -> anyhow::Result<&Founder> {
     let found = founding.founders.iter().find(|founder| founder.node_id == node);
-    found.with_context(|| {
-        format!("the founding file names no node {node}: it has {}", founding.founders.len())
-    })
+    found.with_context(|| format!("the founding file has no node {node}: it has {}", founding.founders.len()))
 }
 
 fn founder(file: &FounderFile, number: u32) -> anyhow::Result<Founder> {
@@ -230,7 +233,10 @@ fn founder(file: &FounderFile, number: u32) -> anyhow::Result<Founder> {
     for address in [&file.peer_address, &file.client_address] {
         let host = address.rsplit_once(':').map_or("", |(host, _)| host.trim_matches(['[', ']']));
         if host.parse().is_ok_and(|host: IpAddr| host.is_unspecified()) {
-            bail!("nobody can connect to {address}: name the host by which others reach the member");
+            bail!(
+                "{address} is not an address that others can connect to; give the member's host name or IP \
+                 address"
+            );
         }
     }
     Ok(Founder {

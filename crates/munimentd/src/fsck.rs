@@ -14,7 +14,7 @@ use serde_json::json;
 /// Arguments of `munimentd fsck`.
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// The node's data directory: the one with the file `identity`.
+    /// The node's data directory, which contains the file `identity`.
     dir: PathBuf,
     /// Print the report as JSON.
     #[arg(long)]
@@ -27,7 +27,7 @@ const NOT_CHECKED: u8 = 2;
 /// Checks and prints. Exit code 0 sound, 1 damaged, 2 not checked.
 pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     if !arguments.dir.is_dir() {
-        return not_checked(&format!("{} is no directory", arguments.dir.display()));
+        return not_checked(&format!("{} is not a directory", arguments.dir.display()));
     }
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     let report = match fsck(&disk, &arguments.dir, &check_leaves) {

@@ -24,12 +24,12 @@ const LOCK: &str = "LOCK";
 /// How a data directory is made.
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct Manner {
-    /// This node begins the ledger, as soon as it runs and reaches every founder. Typed once, by one founder, before or after its member is
-    /// started. Never for a ledger that has had records.
+    /// Bootstrap the ledger once this node runs and reaches all other members. One founder runs this once,
+    /// before or after starting its member. Never use it for a ledger that has had records.
     #[arg(long)]
     pub(crate) first: bool,
-    /// End well if the directory is this node's already: for what runs before each start, as an init container does. A node
-    /// whose directory was lost gets an empty one, and everything back when all other members are there.
+    /// Succeed if the directory already belongs to this node; for init containers and other pre-start steps.
+    /// A node that lost its directory gets an empty one, and rejoins once all other members are reachable.
     #[arg(long)]
     pub(crate) if_needed: bool,
 }
@@ -41,8 +41,9 @@ pub(crate) struct Manner {
 pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<String>> {
     if manner.first && manner.if_needed {
         bail!(
-            "`--first` is no part of a start: if all members lost their data, it would begin a second ledger of the same name and keys. Take it \
-             out, and for a new ledger type `munimentd init --first` once"
+            "`--first` must not run at every start: if all members lost their data, it would bootstrap a \
+             second ledger with the same name and keys. Remove it, and for a new ledger run `munimentd init \
+             --first` once"
         );
     }
     access::insist_on_owner(&config.data)?;
@@ -60,10 +61,11 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
         && *found == identity(&founding, config, found.incarnation)?
     {
         if config.data.join(SideFile::Vote.name()).exists() {
-            bail!("the ledger has begun, and this member has taken part in it: leave `--first` out");
+            bail!("the ledger is already bootstrapped, and this member has taken part in it; omit `--first`");
         }
         mark_first(&config.data)?;
-        let said = "this member begins the ledger as soon as it runs and reaches every founder, unless one of them has begun it";
+        let said = "this member will bootstrap the ledger once it runs and reaches all other members, unless one of \
+             them already has";
         return Ok(Some(said.to_owned()));
     }
     let mut made_anew = None;
@@ -76,7 +78,8 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
             .with_context(|| format!("{whose} of another ledger, {}", found.ledger_id))?;
         if !is_cleared {
             bail!(
-                "{whose} of another ledger, {}, and was used: check `data` and `founding`, whose ledger is {}",
+                "{whose} of another ledger, {}, and has been used; check `data` and `founding`, whose ledger \
+                 is {}",
                 found.ledger_id,
                 founding.ledger_id()
             );
@@ -86,14 +89,14 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
             begun(&config.data)?;
         }
         made_anew = Some(format!(
-            "{} was made for ledger {}, which never began there: it is made anew for {}",
+            "{} was initialised for ledger {}, which never ran there; reinitialised it for {}",
             config.data.display(),
             found.ledger_id,
             founding.ledger_id()
         ));
     }
     let mut incarnation = [0; 8];
-    getrandom::fill(&mut incarnation).context("draw an incarnation")?;
+    getrandom::fill(&mut incarnation).context("cannot generate an incarnation ID")?;
     let identity = identity(&founding, config, u64::from_be_bytes(incarnation))?;
     let data = DataDir::open(disk, &config.data, &identity)?;
     if manner.first {
@@ -105,9 +108,9 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
 /// Lets the node begin the ledger, if it holds nothing of one by then and no member does.
 fn mark_first(data: &Path) -> anyhow::Result<()> {
     let path = data.join(FIRST);
-    let file = std::fs::File::create(&path).with_context(|| format!("make {}", path.display()))?;
-    file.sync_all().with_context(|| format!("flush {}", path.display()))?;
-    FileDisk.sync_dir(data).context("flush the names of the data directory")
+    let file = std::fs::File::create(&path).with_context(|| format!("cannot create {}", path.display()))?;
+    file.sync_all().with_context(|| format!("cannot flush {}", path.display()))?;
+    FileDisk.sync_dir(data).context("cannot flush the data directory")
 }
 
 /// The identity of the configured node.
@@ -147,7 +150,8 @@ fn insist_on_place(data: &Path) -> anyhow::Result<()> {
     for outer in data.ancestors().skip(1) {
         if let Ok(Some(found)) = Identity::load(&FileDisk, outer) {
             bail!(
-                "{} lies in the directory of node {} of bureau {}: name {} itself, or one beside it",
+                "{} is inside the directory of node {} of bureau {}; set `data` to {} itself, or to a \
+                 directory outside it",
                 data.display(),
                 found.node_id,
                 found.bureau,
@@ -159,7 +163,7 @@ fn insist_on_place(data: &Path) -> anyhow::Result<()> {
 }
 
 fn unmade(data: &Path) -> String {
-    format!("{} is no node's directory: make it with `munimentd init`", data.display())
+    format!("{} is not a data directory; create it with `munimentd init`", data.display())
 }
 
 /// The incarnation of a directory that `init` made.
@@ -176,7 +180,7 @@ pub(crate) fn incarnation(data: &Path) -> anyhow::Result<u64> {
 pub(crate) fn note_ports(config: &Config) {
     let ports = config.ports().map(|(_, address)| format!("{address}\n"));
     if let Err(error) = std::fs::write(config.data.join(LOCK), ports.concat()) {
-        tracing::warn!(%error, "`munimentd config check` will take this member's ports for another program's");
+        tracing::warn!(%error, "cannot record this member's ports; `munimentd config check` will report them as in use");
     }
 }
 
@@ -204,6 +208,6 @@ pub(crate) fn is_first(data: &Path) -> bool {
 /// What the disk answers.
 pub(crate) fn begun(data: &Path) -> anyhow::Result<()> {
     let path = data.join(FIRST);
-    std::fs::remove_file(&path).with_context(|| format!("remove {}", path.display()))?;
-    FileDisk.sync_dir(data).context("flush the names of the data directory")
+    std::fs::remove_file(&path).with_context(|| format!("cannot remove {}", path.display()))?;
+    FileDisk.sync_dir(data).context("cannot flush the data directory")
 }

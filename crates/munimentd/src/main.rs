@@ -11,6 +11,8 @@ mod founding;
 mod fsck;
 mod init;
 mod own;
+#[cfg(test)]
+mod reference;
 mod secrets;
 mod serve;
 
@@ -43,10 +45,17 @@ fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             // Nobody is left to tell if standard error is closed.
-            drop(writeln!(io::stderr(), "munimentd: {error:#}"));
+            drop(writeln!(io::stderr(), "munimentd: {}", describe(&error)));
             ExitCode::FAILURE
         }
     }
+}
+
+/// An error followed by its causes. A cause that an outer error already quotes is not repeated.
+fn describe(error: &anyhow::Error) -> String {
+    error.chain().skip(1).map(ToString::to_string).fold(error.to_string(), |text, cause| {
+        if text.contains(&cause) { text } else { format!("{text}: {cause}") }
+    })
 }
 
 /// `munimentd config`.
@@ -58,8 +67,8 @@ fn look(command: &ConfigCommand) -> anyhow::Result<()> {
             let (_, remarks) = given.check(&config, &[])?;
             remarks.iter().try_for_each(|remark| say(remark))?;
             match owner {
-                Some(user) => say(&format!("the configuration holds if user {user} runs the member")),
-                None => say("the configuration holds"),
+                Some(user) => say(&format!("the configuration is valid if user {user} runs the member")),
+                None => say("the configuration is valid"),
             }
         }
         ConfigCommand::Show { given, origin } => {
@@ -82,4 +91,16 @@ fn look(command: &ConfigCommand) -> anyhow::Result<()> {
 fn say(text: &str) -> anyhow::Result<()> {
     writeln!(io::stdout(), "{text}")?;
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cause_is_printed_once_and_before_the_advice() {
+        let error =
+            anyhow::anyhow!("bad byte").context("bad state: bad byte; keep it").context("cannot start");
+        assert_eq!(describe(&error), "cannot start: bad state: bad byte; keep it");
+    }
 }

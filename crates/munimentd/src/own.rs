@@ -46,7 +46,8 @@ impl Own {
         }
         ensure!(
             found.is_ok_and(|found| found == self.place),
-            "data = {} is not the directory on which this member runs, which was {}: put that back, and don't make a new one",
+            "data = {} is not the directory that this member is running on, which was {}; restore that \
+             directory, and do not create a new one",
             data.display(),
             self.data.display()
         );
@@ -55,14 +56,16 @@ impl Own {
         let segments = files.filter(|file| is_segment(file));
         ensure!(
             segments.max().is_some_and(|newest| is_open(&newest)),
-            "the files in {} are not those that this member writes its Raft log to. Without them it must get its log back from the others; with older ones it takes no part before all of them are there. To save them freeze it by `kill -STOP {me}`, \
-             copy those that /proc/{me}/fd shows as deleted or moved to their names there, and end it by `kill -KILL {me}`. A container's process has another number on its \
-             host, and is frozen there",
+            "the files in {} are not the Raft log that this member has open. After a restart it would have \
+             to fetch its log from the others or, with older files, wait for all of them. To save the open \
+             files, run `kill -STOP {me}`, copy those that /proc/{me}/fd shows as deleted or moved back to \
+             their names, then run `kill -KILL {me}`. For a container, do this on the host, with the host's \
+             process ID",
             log.display()
         );
         ensure!(
             Identity::load(&FileDisk, data)?.is_some(),
-            "the identity in {} was deleted: stop the member, make another with `munimentd init`, and start it",
+            "the identity file in {} was deleted; stop the member, run `munimentd init`, and start it",
             data.display()
         );
         Ok(())
@@ -146,7 +149,7 @@ mod tests {
             own.insist_on_data(&data).expect_err("it is closed").to_string()
         });
         let told = told.join().expect("it ends");
-        assert!(told.contains(&format!("`chmod a+x {}` mends it", above.path().display())), "{told}");
+        assert!(told.contains(&format!("run `chmod a+x {}`", above.path().display())), "{told}");
         assert!(!told.contains("kill"), "{told}");
     }
 }

@@ -7,7 +7,7 @@ use std::io::Write as _;
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::Path;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow, bail};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use muniment_core::Suite;
@@ -39,7 +39,7 @@ pub(crate) fn draw(origin: &str, code: &str, suite: Suite) -> anyhow::Result<(No
     let mut files = Files::new();
     let keys = of_seeds(origin, code, suite, |name| {
         let mut seed = [0; 32];
-        getrandom::fill(&mut seed).context("draw a key")?;
+        getrandom::fill(&mut seed).context("cannot generate a key")?;
         files.push((name, to_pem(&seed)));
         Ok(seed)
     })?;
@@ -52,16 +52,16 @@ pub(crate) fn draw(origin: &str, code: &str, suite: Suite) -> anyhow::Result<(No
 /// If one is there already: its key may have signed.
 pub(crate) fn keep(dir: &Path, files: &Files) -> anyhow::Result<()> {
     let is_new = !dir.exists();
-    fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
+    fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
     fs::set_permissions(dir, fs::Permissions::from_mode(0o700))
-        .with_context(|| format!("close {} to others", dir.display()))?;
+        .with_context(|| format!("cannot restrict the permissions of {}", dir.display()))?;
     let mut written = Vec::with_capacity(files.len());
     let kept = files.iter().try_for_each(|(name, text)| {
         let path = dir.join(name);
         let mut file = create(&path)?;
         written.push(path);
-        file.write_all(text.as_bytes()).with_context(|| format!("write {name}"))?;
-        file.sync_all().with_context(|| format!("flush {name}"))
+        file.write_all(text.as_bytes()).with_context(|| format!("cannot write {name}"))?;
+        file.sync_all().with_context(|| format!("cannot flush {name}"))
     });
     let kept = kept.and_then(|()| sync_dir(dir));
     if kept.is_err() {
@@ -90,7 +90,7 @@ fn of_seeds(
     mut seed: impl FnMut(&'static str) -> anyhow::Result<[u8; 32]>,
 ) -> anyhow::Result<NodeKeys> {
     let key_name = format!("{origin}/{code}");
-    let unnamed = || format!("{key_name:?} is no name for a key (C2SP signed-note)");
+    let unnamed = || format!("{key_name:?} is not a valid key name (C2SP signed-note)");
     let cosigning = seed(COSIGNING)?;
     let log = match suite {
         Suite::Sha256 => Some(LogKey::from_seed(origin, &seed(LOG)?).with_context(unnamed)?),
@@ -117,7 +117,7 @@ pub(crate) fn insist_on(keys: &NodeKeys, founder: &Founder) -> anyhow::Result<()
     match same.into_iter().find(|(_, same)| !same) {
         None => Ok(()),
         Some((file, _)) => bail!(
-            "{file} is not the key that the founding file names for node {}: check the directory of keys and the node id",
+            "{file} is not the key that the founding file lists for node {}; check `keys` and `node`",
             founder.node_id
         ),
     }
@@ -130,12 +130,14 @@ fn to_pem(seed: &[u8; 32]) -> String {
 
 fn create(path: &Path) -> anyhow::Result<fs::File> {
     let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
-    file.with_context(|| format!("make {}: a key that is there is never replaced", path.display()))
+    file.map_err(|error| {
+        anyhow!("cannot create {}: {error}; an existing key is never overwritten", path.display())
+    })
 }
 
 fn sync_dir(dir: &Path) -> anyhow::Result<()> {
-    let handle = fs::File::open(dir).with_context(|| format!("open {}", dir.display()))?;
-    handle.sync_all().with_context(|| format!("flush the names of {}", dir.display()))
+    let handle = fs::File::open(dir).with_context(|| format!("cannot open {}", dir.display()))?;
+    handle.sync_all().with_context(|| format!("cannot flush directory {}", dir.display()))
 }
 
 fn read(path: &Path) -> anyhow::Result<[u8; 32]> {
@@ -145,7 +147,7 @@ fn read(path: &Path) -> anyhow::Result<[u8; 32]> {
     let is_mounted = found.uid() == 0 && !rustix::process::geteuid().is_root();
     let mode = found.mode() & 0o777;
     if mode & (if is_mounted { 0o037 } else { 0o077 }) != 0 {
-        bail!("key {} may be read by others (mode {mode:o}): chmod 600 it", path.display());
+        bail!("key {} is accessible to other users (mode {mode:o}); run chmod 600 on it", path.display());
     }
     let text = fs::read_to_string(path).with_context(about)?;
     decode(&text).with_context(|| {
@@ -189,7 +191,7 @@ mod tests {
         assert_eq!(made.admission.public_key(), read.admission.public_key());
         assert!(read.log.is_some());
         let again = keep(&keys, &files).expect_err("they are there");
-        assert!(format!("{again:#}").contains("never replaced"), "{again:#}");
+        assert!(format!("{again:#}").contains("never overwritten"), "{again:#}");
         fs::set_permissions(keys.join(COSIGNING), fs::Permissions::from_mode(0o644)).expect("it is ours");
         let open = load(&keys, "example/ledger", "hefei", Suite::Sha256).expect_err("others may read it");
         assert!(open.to_string().contains("chmod 600"), "{open}");

@@ -35,7 +35,7 @@ pub(crate) fn run(config: &Config, given: Given) -> anyhow::Result<()> {
     descriptors::raise();
     descriptors::insist_on(&config.accept)?;
     let runtime =
-        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
+        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start threads")?;
     let runtime_handle = runtime.handle().clone();
     // The file may say something else by then.
     init::incarnation(&config.data)?;
@@ -62,7 +62,7 @@ async fn serve(config: &Config, start_check: StartCheck) -> anyhow::Result<()> {
         running = Running::start(config, start_check) => running?,
         // Applying the log again may take a while. Whatever the start has done, the next one finds it as after a crash.
         () = signals.stop() => {
-            tracing::info!("told to stop while it was starting: ended at once");
+            tracing::info!("stop requested during start: exiting immediately");
             return Ok(());
         }
     };
@@ -93,8 +93,8 @@ async fn serve(config: &Config, start_check: StartCheck) -> anyhow::Result<()> {
     };
     let cut_short = tokio::select! {
         () = stop => None,
-        () = signals.stop() => Some("told to stop a second time: ended at once".to_owned()),
-        () = tokio::time::sleep(STOP_MAX) => Some(format!("not stopped within {STOP_MAX:?}: ended at once; look at the disk")),
+        () = signals.stop() => Some("second stop signal: exiting immediately".to_owned()),
+        () = tokio::time::sleep(STOP_MAX) => Some(format!("shutdown took over {STOP_MAX:?}: exiting immediately; check the disk")),
     };
     match (failure, cut_short) {
         (Some(reason), _) => bail!("the node failed: {reason}"),

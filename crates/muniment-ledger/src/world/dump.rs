@@ -25,13 +25,13 @@ use super::view::DUMP_TITLE;
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RestoreError {
     /// Too few or too many bytes.
-    #[error("world dump: {0}")]
+    #[error("state dump: {0}")]
     Shape(#[from] ShapeError),
     /// Another file, or another version.
-    #[error("world dump: its first bytes are not {:?}", String::from_utf8_lossy(DUMP_TITLE))]
+    #[error("state dump: it does not start with {:?}", String::from_utf8_lossy(DUMP_TITLE))]
     Title,
     /// Of another ledger.
-    #[error("world dump is of ledger {found}, not of {expected}")]
+    #[error("the state dump belongs to ledger {found}, not {expected}")]
     OtherLedger {
         /// The ledger that it is of.
         found: LedgerId,
@@ -39,7 +39,7 @@ pub enum RestoreError {
         expected: LedgerId,
     },
     /// An object of no type that this build knows.
-    #[error("world dump, bucket {bucket}: key prefix {prefix:#04x} is unknown to this build")]
+    #[error("state dump, bucket {bucket}: key prefix {prefix:#04x} is unknown to this build")]
     Prefix {
         /// The bucket.
         bucket: usize,
@@ -47,7 +47,7 @@ pub enum RestoreError {
         prefix: u8,
     },
     /// A key or value is damaged.
-    #[error("world dump, bucket {bucket}: {error}")]
+    #[error("state dump, bucket {bucket}: {error}")]
     Layout {
         /// The bucket.
         bucket: usize,
@@ -55,19 +55,19 @@ pub enum RestoreError {
         error: LayoutError,
     },
     /// A key lies in another bucket than its hash says, or out of order.
-    #[error("world dump, bucket {bucket}: keys must ascend and lie in the bucket of their hash")]
+    #[error("state dump, bucket {bucket}: keys must ascend and lie in the bucket of their hash")]
     Order {
         /// The bucket.
         bucket: usize,
     },
     /// The member list.
-    #[error("world dump: {0}")]
+    #[error("state dump: {0}")]
     Members(#[from] MembersError),
     /// It is not the state that members signed for.
-    #[error("world dump: {0} is not the one that members derived")]
+    #[error("state dump: {0} does not match the signed state digest")]
     NotDerived(&'static str),
     /// The objects contradict each other.
-    #[error("world dump: {0}")]
+    #[error("state dump: {0}")]
     Contradiction(&'static str),
 }
 

@@ -211,7 +211,7 @@ impl Loop {
                     self.open.under_way(id, tokio::spawn(connecting).abort_handle());
                 }
                 Err(error) => {
-                    tracing::error!(%error, "accept a connection");
+                    tracing::error!(%error, "cannot accept a connection");
                     tokio::time::sleep(REST).await;
                 }
             }

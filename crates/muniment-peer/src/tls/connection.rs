@@ -60,7 +60,10 @@ impl<S> Guarded<S> {
 
     fn is_cut(&self, look: impl FnOnce(&Guard) -> bool) -> io::Result<()> {
         if self.guard.as_ref().is_some_and(look) {
-            return Err(io::Error::new(io::ErrorKind::ConnectionAborted, "the certificate no longer holds"));
+            return Err(io::Error::new(
+                io::ErrorKind::ConnectionAborted,
+                "the certificate is no longer valid",
+            ));
         }
         Ok(())
     }

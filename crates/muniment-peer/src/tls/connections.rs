@@ -47,13 +47,13 @@ pub struct ClosedCounts(Arc<[AtomicU64; Closed::ALL.len()]>);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub(super) enum Full {
     /// The port's.
-    #[error("the port has its {0} connections")]
+    #[error("the port has reached its limit of {0} connections")]
     Port(usize),
     /// One bureau's.
-    #[error("bureau {0} has its {1} connections on this port")]
+    #[error("bureau {0} has reached its limit of {1} connections on this port")]
     Bureau(BureauNumber, usize),
     /// That of connections without a certificate.
-    #[error("the port has its {0} connections without a certificate")]
+    #[error("the port has reached its limit of {0} connections without a certificate")]
     Anonymous(usize),
 }
 

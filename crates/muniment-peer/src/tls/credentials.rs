@@ -189,7 +189,7 @@ impl Holder {
             let named = trust.verify_by_any_list(chain, *purpose, UnixTime::now());
             let named = named.map_err(|refusal| refusal.to_string())?;
             if named.spiffe_id() != *id {
-                return Err(format!("it names {named}"));
+                return Err(format!("it identifies {named}"));
             }
             trust.remember(id, chain, *purpose);
             Ok(())
@@ -197,8 +197,9 @@ impl Holder {
         let uses: Vec<&str> = purposes.iter().map(|purpose| purpose.extended_key_usage()).collect();
         found.map_err(|found| {
             format!(
-                "{found}. The other members take a certificate that has {id} as its only URI name (subjectAltName), is in date, \
-                 is issued under the CA that the founding file has for {}, and allows {} if it limits its use",
+                "{found}. Other members require a certificate that has {id} as its only URI name \
+                 (subjectAltName), is currently valid, is issued under the founding file's CA for {}, and \
+                 allows {} if it restricts key usage",
                 id.trust_domain,
                 uses.join(" and ")
             )
@@ -238,7 +239,8 @@ fn read(
         .map_err(|_| fault(key_file, pem::fault(&key, pem::Wanted::PrivateKey)))?;
     let signing = provider().key_provider.load_private_key(key);
     let signing = signing.map_err(|_| {
-        let reason = format!("the key can't be used: make one of {KINDS_OF_KEYS}, and a certificate for it");
+        let reason =
+            format!("the key is not usable; create a key and certificate with one of {KINDS_OF_KEYS}");
         fault(key_file, reason)
     })?;
     let certified = CertifiedKey::new(chain, signing);
@@ -250,8 +252,8 @@ fn read(
             return Err(match place_of_key(&certified) {
                 None => fault(key_file, format!("it is not the key of the certificate in {of}")),
                 Some(place) => of_certificate(format!(
-                    "the key is that of the file's certificate number {place}, which must come first: the bearer's own, then who \
-                     issued it"
+                    "the key belongs to certificate number {place} in the file; put that certificate first, \
+                     followed by its issuers"
                 )),
             });
         }

@@ -105,14 +105,14 @@ impl Watched {
             Ok(cut) => {
                 let had_fault = self.fault.take().is_some();
                 if is_told || had_fault {
-                    tracing::info!(what, cut, "files changed, and were read again");
+                    tracing::info!(what, cut, "reloaded changed files");
                 }
             }
             Err(fault) => {
                 // The time in it goes on.
                 let without_time = |fault: &String| fault.replace(|sign: char| sign.is_ascii_digit(), "");
                 if self.fault.as_ref().map(without_time) != Some(without_time(&fault)) {
-                    tracing::error!(what, fault, "files changed, and can't be used: what is in use stays");
+                    tracing::error!(what, fault, "changed files are not usable; keeping the current ones");
                 }
                 self.fault = Some(fault);
             }

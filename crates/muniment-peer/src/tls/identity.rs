@@ -56,7 +56,7 @@ pub struct Identity {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum IdentityError {
     /// It is no X.509 certificate, or its names can't be read.
-    #[error("the certificate can't be read: {0}")]
+    #[error("the certificate cannot be parsed: {0}")]
     Malformed(String),
     /// Not exactly one URI among its names; the common name and DNS names don't count.
     #[error("the certificate has {0} URI names, not exactly one")]
@@ -65,7 +65,7 @@ pub enum IdentityError {
     #[error("the certificate's URI {0:?} is not spiffe://<trust domain>/<node, client or admin>/<name>")]
     NotSpiffe(String),
     /// The role is none.
-    #[error("the certificate's role {0:?} is neither node nor client nor admin")]
+    #[error("the certificate's role {0:?} is not node, client or admin")]
     UnknownRole(String),
     /// No bureau of this ledger has that trust domain.
     #[error("no bureau of this ledger has the trust domain {0:?}")]
@@ -132,7 +132,7 @@ impl SpiffeId {
         let (rest, certificate) =
             parse_x509_certificate(der).map_err(|error| IdentityError::Malformed(error.to_string()))?;
         if !rest.is_empty() {
-            return Err(IdentityError::Malformed(format!("{} bytes follow it", rest.len())));
+            return Err(IdentityError::Malformed(format!("{} trailing bytes", rest.len())));
         }
         // Also an error when the extension stands there twice.
         let names = certificate
@@ -145,7 +145,7 @@ impl SpiffeId {
                 GeneralName::URI(uri) => uris.push(*uri),
                 // It might be a URI that this parser reads differently from the next one.
                 GeneralName::Invalid(..) => {
-                    return Err(IdentityError::Malformed("a name of it can't be read".to_owned()));
+                    return Err(IdentityError::Malformed("one of its names cannot be parsed".to_owned()));
                 }
                 _ => {}
             }

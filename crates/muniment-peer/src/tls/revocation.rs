@@ -124,7 +124,8 @@ impl RevocationLists {
             && !found.keys().any(|(issuer, _)| issuer == ca.subject().as_raw())
         {
             let reason = format!(
-                "no list of the bureau's CA, {}, is there: without one all certificates of the bureau would be refused",
+                "there is no list from the bureau's CA, {}; without one, all certificates of the bureau \
+                 would be refused",
                 ca.subject()
             );
             faults.push(RevocationError { file: file.clone(), reason });
@@ -190,13 +191,13 @@ impl RevocationLists {
 fn advice(error: &webpki::Error) -> String {
     let what = match error {
         webpki::Error::InvalidCrlNumber => {
-            "its `crlNumber` is negative or has more than 20 bytes: let the CA count anew"
+            "its `crlNumber` is negative or longer than 20 bytes; reset the CA's counter"
         }
-        webpki::Error::TrailingData(_) => "something follows its end: copy the file again",
+        webpki::Error::TrailingData(_) => "it has trailing data; copy the file again",
         webpki::Error::UnsupportedCrlIssuingDistributionPoint
         | webpki::Error::UnsupportedDeltaCrl
         | webpki::Error::UnsupportedIndirectCrl => {
-            "it says something of some certificates only: name the CA's whole list, of its own certificates"
+            "it is a partial, delta or indirect list; use the CA's complete list of its own certificates"
         }
         _ => return error.to_string(),
     };
@@ -220,8 +221,8 @@ fn add(
     }
     if list.version().is_none() {
         // OpenSSL's default, which names no number and no authority.
-        let how = "issue one of version 2 (in OpenSSL's configuration: `crlnumber` and `crl_extensions`)";
-        return Err(format!("it is a list of version 1: {how}"));
+        let how = "issue a version 2 list (in OpenSSL's configuration: `crlnumber` and `crl_extensions`)";
+        return Err(format!("it is a version 1 list; {how}"));
     }
     let extension = |oid: &Oid<'_>| {
         let found = list.extensions().iter().find(|extension| extension.oid == *oid);
@@ -249,8 +250,9 @@ fn add(
     // Of the bureau's CA there is one key only. Others may have several, and of each one a list.
     if others.iter().any(|other| other.age != found.age && found.key.is_none() && !is_of_ca) {
         return Err(format!(
-            "of two lists in the name of {} neither says which key signed it, so that one may be of an older key: let that CA write \
-             `authorityKeyIdentifier` into its lists (in OpenSSL's configuration: `crl_extensions`), or leave the newest one alone there",
+            "two lists of issuer {} do not identify their signing key, so one may be from an older key; have \
+             that CA add `authorityKeyIdentifier` to its lists (in OpenSSL's configuration: \
+             `crl_extensions`), or keep only the latest list",
             list.issuer()
         ));
     }
@@ -285,13 +287,13 @@ impl Held {
         let found = Self::new(found);
         let (new, used) = (&found.list, &self.list);
         let has_ended = |list: &RevocationList| list.end.is_some_and(|end| end < ASN1Time::now().timestamp());
-        let both = "whom either of them revokes is refused";
+        let both = "certificates revoked by either are refused";
         let reason = if used.is_newer_than(new) && used.is_clearly_newer_than(new) {
             format!("is older than list {}, which stays in use", used.age.1)
         } else if used.is_newer_than(new) {
             format!("is dated before list {}, which stays in use: {both}", used.age.1)
         } else if has_ended(new) && !has_ended(used) {
-            format!("has ended, and the one in use holds and stays: {both}")
+            format!("has expired, so the current list stays in use: {both}")
         } else {
             let Self { list, others, .. } = self.clone();
             return found.beside(others.into_iter().chain([list]));
@@ -332,7 +334,7 @@ fn insist_on_issuer(
     if named.peek().is_none() || named.any(|issuer| list.verify_signature(issuer.public_key()).is_ok()) {
         return Ok(());
     }
-    Err(format!("{}, whose certificates are in use, did not sign the list in its name", list.issuer()))
+    Err(format!("{}, whose certificates are in use, did not sign the list issued in its name", list.issuer()))
 }
 
 /// The id of the key that signed a certificate or a list, as its extensions name it.
@@ -357,7 +359,7 @@ fn own_key(extensions: &[X509Extension<'_>]) -> Option<Vec<u8>> {
 fn read(file: &Path) -> Result<(Vec<CertificateRevocationListDer<'static>>, Vec<String>), String> {
     let length = std::fs::metadata(file).map_err(|error| format!("read: {error}"))?.len();
     if length > FILE_BYTES_MAX {
-        return Err(format!("{length} bytes; at most {FILE_BYTES_MAX} are read"));
+        return Err(format!("{length} bytes exceed the limit of {FILE_BYTES_MAX}"));
     }
     let bytes = std::fs::read(file).map_err(|error| format!("read: {error}"))?;
     // DER begins with a SEQUENCE's tag, which no PEM text does.

@@ -112,10 +112,10 @@ pub enum TrustError {
         reason: String,
     },
     /// Two bureaus share a trust domain or a CA's key, so that one could speak for the other.
-    #[error("trust domains {0} and {1} are not apart: one domain, or one CA key")]
+    #[error("trust domains {0} and {1} are not distinct: they share a name or a CA key")]
     Shared(String, String),
     /// Revocation lists are named for a bureau that is none.
-    #[error("revocation lists are named for bureau {0}, and this ledger has none of that number")]
+    #[error("`crls` has lists for bureau {0}, which this ledger does not have")]
     NoBureau(BureauNumber),
     /// A file of revocation lists.
     #[error(transparent)]
@@ -146,7 +146,7 @@ pub enum Refusal {
         id: SpiffeId,
     },
     /// Another node answered than the one that was called.
-    #[error("{found} answered, not {expected}")]
+    #[error("{found} responded instead of {expected}")]
     OtherNode {
         /// Who was called.
         expected: SpiffeId,
@@ -164,7 +164,7 @@ pub fn out_of_date(ca_certificate: &[u8]) -> Option<String> {
     if now > validity.not_after {
         Some(format!("it expired on {}, and now it is {now}", validity.not_after))
     } else if now < validity.not_before {
-        Some(format!("it holds from {} on, and now it is {now}", validity.not_before))
+        Some(format!("it is not valid before {}, and now it is {now}", validity.not_before))
     } else {
         None
     }
@@ -384,7 +384,7 @@ impl Trust {
 
     fn cut_unless_valid(&self, bearer: &Bearer, now: UnixTime) -> bool {
         let Err(refusal) = self.verify_by_any_list(&bearer.chain, bearer.purpose, now) else { return false };
-        tracing::warn!(%refusal, "cut an open connection");
+        tracing::warn!(%refusal, "closed an open connection");
         bearer.cut()
     }
 
@@ -441,8 +441,8 @@ impl Trust {
             {
                 let file = bureau.revocation_files.first().cloned().unwrap_or_default();
                 let reason = format!(
-                    "they don't say whether the certificate of {id} is revoked ({error}). Those that were read before do; after a restart it would be \
-                     refused, unless it was replaced meanwhile"
+                    "they do not cover the certificate of {id} ({error}). The lists in use do; after a \
+                     restart the certificate would be refused, unless it is replaced first"
                 );
                 return Some(RevocationError { file, reason });
             }
@@ -504,7 +504,7 @@ impl Bureau {
             let (_, ca) =
                 parse_x509_certificate(&ca_certificate).map_err(|error| fault(error.to_string()))?;
             if !ca.is_ca() {
-                return Err(fault("its basic constraints don't make it a CA".to_owned()));
+                return Err(fault("its basic constraints do not make it a CA".to_owned()));
             }
             ca.public_key().raw.to_vec()
         };
@@ -539,10 +539,10 @@ fn why(error: &webpki::Error) -> String {
         time.map_or_else(|| "an unknown time".to_owned(), |time| time.to_string())
     };
     match (error, missing_list(error)) {
-        (_, Some(list)) => format!("may be revoked, which can't be told: {list} ({error})"),
+        (_, Some(list)) => format!("has an unknown revocation status: {list} ({error})"),
         (webpki::Error::CertNotValidYet { time, not_before }, _) => {
             format!(
-                "holds from {} on, and this machine's clock says {}: set it right",
+                "is not valid before {}, and this machine's clock says {}; check the clock",
                 at(not_before),
                 at(time)
             )
@@ -550,7 +550,7 @@ fn why(error: &webpki::Error) -> String {
         (webpki::Error::CertExpired { time, not_after }, _) => {
             format!("expired on {}, and this machine's clock says {}", at(not_after), at(time))
         }
-        _ => format!("does not hold under its bureau's CA: {error}"),
+        _ => format!("is not valid under its bureau's CA: {error}"),
     }
 }
 
@@ -558,12 +558,12 @@ fn why(error: &webpki::Error) -> String {
 const fn missing_list(error: &webpki::Error) -> Option<&'static str> {
     match error {
         webpki::Error::UnknownRevocationStatus => {
-            Some("`crls` has no list of the authority that issued it, or of one above that")
+            Some("`crls` has no list from its issuer, or from a CA above that")
         }
         webpki::Error::InvalidCrlSignatureForPublicKey => {
-            Some("`crls` has a list in its issuer's name by another key, and none by the key that issued it")
+            Some("`crls` has a list in its issuer's name, but signed by a different key")
         }
-        webpki::Error::CrlExpired { .. } => Some("the list of the authority that issued it has ended"),
+        webpki::Error::CrlExpired { .. } => Some("its issuer's revocation list has expired"),
         _ => None,
     }
 }

@@ -79,10 +79,10 @@ async fn a_node_of_another_ledger_with_the_same_bureaus_is_refused() {
         options.ledger_id = muniment_core::LedgerId([9; 32]);
     });
     let call = transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.unwrap_err();
-    assert!(call.reason.contains("founding file is another one"), "{call}");
+    assert!(call.reason.contains("has a different founding file"), "{call}");
     let requests = futures::stream::iter([Bytes::from_static(b"?")]).boxed();
     let stream = transport.stream(ONE, requests).next().await.expect("an error").unwrap_err();
-    assert!(stream.reason.contains("founding file is another one"), "{stream}");
+    assert!(stream.reason.contains("has a different founding file"), "{stream}");
     still_serves(&bench, &served, 0).await;
 }
 

@@ -70,7 +70,7 @@ async fn a_list_that_is_taken_out_still_says_who_is_revoked_and_hinders_no_other
     std::fs::write(&file, format!("{own}{}", new.0.revoke(2, 2100, &[thief.serial]))).expect("written");
     let told =
         served.trust.reload_revocations().expect_err("a restart would refuse who is connected").to_string();
-    assert!(told.contains("after a restart it would be refused"), "{told}");
+    assert!(told.contains("after a restart the certificate would be refused"), "{told}");
     assert!(is_revoked(&bench, &served.trust, &thief) && is_revoked(&bench, &served.trust, &gone));
     call().await.expect("it is not revoked");
     assert_eq!(
@@ -128,7 +128,7 @@ fn a_torn_list_hides_no_other_one_and_an_ended_one_still_revokes() {
     let ended = between.0.revoke(3, 2025, &[thief.serial, late.serial]);
     std::fs::write(&file, format!("{own}{ended}")).expect("written");
     let told = trust.reload_revocations().expect_err("it has ended").to_string();
-    assert!(told.contains("list 3 of CN=between has ended"), "{told}");
+    assert!(told.contains("list 3 of CN=between has expired"), "{told}");
     assert!(is_revoked(&bench, &trust, &late) && is_revoked(&bench, &trust, &thief));
 }
 
@@ -177,7 +177,7 @@ fn a_list_that_a_known_authority_did_not_sign_takes_no_place() {
     forged.replace_range(at..=at, other);
     std::fs::write(&file, format!("{own}{forged}")).expect("written");
     let told = trust.reload_revocations().expect_err("it is forged").to_string();
-    assert!(told.contains("did not sign the list in its name"), "{told}");
+    assert!(told.contains("did not sign the list issued in its name"), "{told}");
     assert!(!is_revoked(&bench, &trust, &good) && is_revoked(&bench, &trust, &revoked));
 }
 
@@ -259,5 +259,5 @@ async fn a_caller_that_is_refused_for_want_of_a_list_is_told_to_its_own_bureau()
     assert_eq!(own.undecided_caller(), None);
     call(&issue(&bench, &between(&bench, "new"), true)).await.expect_err("there is no list of its issuer");
     let told = own.undecided_caller().expect("it is told");
-    assert!(told.contains("`crls` has no list of the authority that issued it"), "{told}");
+    assert!(told.contains("`crls` has no list from its issuer"), "{told}");
 }

@@ -66,7 +66,7 @@ async fn a_certificate_speaks_only_for_whom_its_own_bureau_s_ca_named_by_one_uri
     let early = Wanted { years: (2090, 2100), ..named.clone() };
     let server_only = Wanted { usages: vec![ExtendedKeyUsagePurpose::ServerAuth], ..named.clone() };
     let a_ca = Wanted { is_ca: true, ..named.clone() };
-    let holds_not = "does not hold under its bureau's CA";
+    let holds_not = "is not valid under its bureau's CA";
     let rows = [
         ("two URIs", own(&two), "has 2 URI names"),
         ("URIs of two bureaus", own(&mixed), "has 2 URI names"),
@@ -75,11 +75,11 @@ async fn a_certificate_speaks_only_for_whom_its_own_bureau_s_ca_named_by_one_uri
         ("only a DNS name", own(&dns), "has 0 URI names"),
         ("another scheme", own(&Wanted::named("https://bozhou.example/node/bozhou")), "is not spiffe://"),
         ("a longer path", own(&Wanted::named(&format!("{node}/x"))), "is not spiffe://"),
-        ("an unknown role", own(&Wanted::named(&bench.uri(2, "root"))), "is neither node nor client"),
+        ("an unknown role", own(&Wanted::named(&bench.uri(2, "root"))), "is not node, client or admin"),
         ("a strange domain", own(&Wanted::named("spiffe://strange.example/node/x")), "no bureau"),
         ("the domain in capitals", own(&Wanted::named("spiffe://BOZHOU.example/node/x")), "no bureau"),
         ("expired", own(&old), "expired on"),
-        ("not yet valid", own(&early), "holds from"),
+        ("not yet valid", own(&early), "is not valid before"),
         ("for servers only", own(&server_only), "RequiredEkuNotFound"),
         ("a CA's certificate", own(&a_ca), "CaUsedAsEndEntity"),
         ("made by another bureau's CA", bench.authority(1).issue(&named), "UnknownIssuer"),
@@ -127,7 +127,7 @@ async fn a_caller_talks_only_to_the_node_that_it_called() {
     let served = bench.serve(3).await;
     let transport = bench.transport(2, &bench.node(2), served.server.address());
     let call = transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.unwrap_err();
-    assert!(call.reason.contains("answered, not spiffe://hefei.example/node/hefei"), "{call}");
+    assert!(call.reason.contains("responded instead of spiffe://hefei.example/node/hefei"), "{call}");
     assert_eq!(served.echo.seen.load(Ordering::SeqCst), 0);
 }
 

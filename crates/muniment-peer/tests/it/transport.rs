@@ -49,12 +49,12 @@ async fn calls_come_back_on_both_lanes() {
     let answer = transport.call(ONE, Lane::Bulk, large.clone()).await.expect("4 MiB less one byte");
     assert_eq!(answer.slice(1..), large);
     let unanswered = transport.call(ONE, Lane::Urgent, Bytes::from_static(SILENT)).await.unwrap_err();
-    assert_eq!(unanswered, Unreachable { to: ONE, reason: "it does not answer".to_owned() });
+    assert_eq!(unanswered, Unreachable { to: ONE, reason: "it does not respond".to_owned() });
     let stranger = transport.call(NodeId(9), Lane::Urgent, Bytes::new()).await.unwrap_err();
-    assert_eq!(stranger.reason, "it is no node of this ledger");
+    assert_eq!(stranger.reason, "it is not a node of this ledger");
     let too_large = Bytes::from(vec![7; muniment_peer::MESSAGE_BYTES_MAX + 1]);
     let refused = transport.call(ONE, Lane::Bulk, too_large).await.unwrap_err();
-    assert!(refused.reason.contains("is not sent"), "{refused}");
+    assert!(refused.reason.contains("is too large to send"), "{refused}");
 }
 
 #[tokio::test]
@@ -123,7 +123,7 @@ async fn a_peer_that_comes_back_is_dialled_again() {
     served.server.shutdown(PATIENCE).await;
     // The first finds the connection that just closed, the second dials, the third must not dial again.
     let since = Instant::now();
-    while !ask().await.unwrap_err().reason.contains("the last dial failed") {
+    while !ask().await.unwrap_err().reason.contains("waiting to redial after a failure") {
         assert!(since.elapsed() < PATIENCE, "it dials without a pause");
     }
     let _again = bench.serve_with(1, bench.trust(), |options| options.listen = address).await;
@@ -156,7 +156,7 @@ async fn a_peer_that_hangs_meets_a_deadline() {
     assert!(idle.is_err(), "an idle stream owes nothing: {idle:?}");
     let mut answers = transport.stream(ONE, futures::stream::iter([Bytes::from_static(HANG)]).boxed());
     let late = tokio::time::timeout(PATIENCE, answers.next()).await.expect("a deadline");
-    assert_eq!(late.expect("an error").unwrap_err().reason, "no answer within 300 ms");
+    assert_eq!(late.expect("an error").unwrap_err().reason, "no response within 300 ms");
 
     // The connection lives on, and the caller's requests with it, unless the gate is shut.
     let (sender, stream, polled) = requests();

@@ -12,6 +12,7 @@ use muniment_store::ledger::{Checkpoints, EntryPosition, SyncPointMeta};
 use muniment_store::{Aborts, StorageError};
 use tokio::sync::{mpsc, oneshot};
 
+use crate::alarm::AlarmCode;
 use crate::apply::machine::{ApplyError, Machine, Step};
 use crate::apply::published::Published;
 use crate::apply::reopening::Reopening;
@@ -85,7 +86,7 @@ impl<R: Environment> ApplyWorker<R> {
                 ApplyCommand::Install(data, done) => {
                     let result = self.install(&data).await;
                     if let Err(error) = &result {
-                        self.lifecycle.fail(format!("install a sync point: {error}"));
+                        self.lifecycle.fail(format!("cannot install a recovery point: {error}"));
                     }
                     // A caller that went away has nobody to tell.
                     drop(done.send(result));
@@ -95,7 +96,7 @@ impl<R: Environment> ApplyWorker<R> {
             match done {
                 Ok(()) => {}
                 Err(halt @ (ApplyError::Halt(_) | ApplyError::Aborted(_))) => {
-                    self.lifecycle.halt(halt.to_string());
+                    self.lifecycle.halt(AlarmCode::ApplyHalted, halt.to_string());
                     // Without anybody to hand entries over to Raft would end, and the node with it, which stays up for reads.
                     while self.lifecycle.next(&mut self.commands).await.is_some() {}
                     return;
@@ -124,7 +125,7 @@ impl<R: Environment> ApplyWorker<R> {
             let entries = self.reopening.tail.read(next..upto.index + 1, BACKLOG_BYTES);
             let entries = entries.map_err(|error| unreadable(next, &error))?;
             if entries.first().is_none_or(|entry| entry.log_id.index != next) {
-                return Err(unreadable(next, &"it is not there"));
+                return Err(unreadable(next, &"it is missing"));
             }
             let take = |RaftEntry { log_id, payload }| {
                 // The verify stage counts it again: a leader sees all the time how far behind this node is.
@@ -187,7 +188,10 @@ impl<R: Environment> ApplyWorker<R> {
     /// A panic outside the rules: the node ends, and remembers where.
     fn abort(&self, index: LogIndex, message: &str) {
         if let Err(error) = self.reopening.data_dir.note_abort(index, BUILD) {
-            self.lifecycle.alarm(format!("note that applying log index {index} panicked: {error}"));
+            self.lifecycle.alarm(
+                AlarmCode::InternalError,
+                format!("cannot record that applying log index {index} panicked: {error}"),
+            );
         }
         self.lifecycle.fail(format!("apply panicked at log index {index}: {message}"));
     }
@@ -207,7 +211,7 @@ impl<R: Environment> ApplyWorker<R> {
         self.gauges.sub_unapplied(bytes);
         self.published.publish(self.machine.publish());
         for alarm in &applied.alarms {
-            self.lifecycle.alarm(alarm.to_string());
+            self.lifecycle.alarm(AlarmCode::of_ledger(alarm), alarm.to_string());
         }
         let change = bytes as u64;
         self.pace.note(change, now);
@@ -269,7 +273,7 @@ impl<R: Environment> ApplyWorker<R> {
         // Jobs of the old files end before these are swapped away.
         let (done, idle) = oneshot::channel();
         drop(self.outputs.syncs.send(SyncTask::Barrier(done)));
-        idle.await.map_err(|_| "the sync worker has ended".to_owned())?;
+        idle.await.map_err(|_| "the sync worker has stopped".to_owned())?;
         let (machine, checkpoints) = self.reopening.install(data)?;
         self.take_over(machine, checkpoints).await
     }
@@ -305,7 +309,7 @@ impl<R: Environment> ApplyWorker<R> {
         let taken = worker.present(checkpoints).await;
         match taken {
             Ok(()) => worker.lifecycle.clear_damage(),
-            Err(error) => return worker.lifecycle.fail(format!("open the repaired files: {error}")),
+            Err(error) => return worker.lifecycle.fail(format!("cannot open the repaired files: {error}")),
         }
         worker.run().await;
     }
@@ -326,7 +330,7 @@ impl<R: Environment> ApplyWorker<R> {
         let Some((machine, checkpoints)) = self.reopening.mend(Missing::Bytes).await else { return Ok(()) };
         match self.take_over(machine, checkpoints).await {
             Ok(()) => self.lifecycle.clear_damage(),
-            Err(error) => self.lifecycle.fail(format!("open the repaired files: {error}")),
+            Err(error) => self.lifecycle.fail(format!("cannot open the repaired files: {error}")),
         }
         Ok(())
     }
@@ -341,7 +345,11 @@ impl<R: Environment> ApplyWorker<R> {
         let available_bytes = data_dir.disk().available_bytes(data_dir.path()).unwrap_or(u64::MAX);
         // Below the reserve another alarm says it.
         if (self.limits.disk_reserve_bytes..needed_bytes).contains(&available_bytes) {
-            self.lifecycle.alarm("STORAGE_FULL soon: there is no room for a world dump, so the Raft log can't be cut; free or grow the disk".to_owned());
+            self.lifecycle.alarm(
+                AlarmCode::StorageLow,
+                "no space for a state dump, so the Raft log cannot be compacted; free space or grow the disk"
+                    .to_owned(),
+            );
         }
         available_bytes >= needed_bytes
     }
@@ -386,7 +394,7 @@ impl<R: Environment> ApplyWorker<R> {
 
 /// A committed entry can't be read back from the log.
 fn unreadable(index: u64, error: &dyn std::fmt::Display) -> ApplyError {
-    StorageError::Refused { what: format!("read entry {index} of the Raft log: {error}") }.into()
+    StorageError::Refused { what: format!("cannot read entry {index} of the Raft log: {error}") }.into()
 }
 
 /// What a sync point does with the world state.

@@ -25,7 +25,8 @@ pub(crate) enum ApplyError {
     Halt(#[from] Halt),
     /// Applying this very entry has ended the node before; it stays up for reads and diagnosis instead.
     #[error(
-        "applying log index {} ended this node {} times: it reads and does not vote; start a build that can apply it",
+        "applying log index {} crashed this node {} times; it serves reads but does not vote; install a \
+         build that can apply the entry",
         .0.log_index, .0.count
     )]
     Aborted(Aborts),

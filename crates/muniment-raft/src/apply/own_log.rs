@@ -11,8 +11,8 @@ use muniment_store::fsck::Finding;
 use muniment_store::raft_log::{self, Frame, LogReader, LogWriter, Options};
 use muniment_store::{DataDir, SideFile, StorageError, insist_on_log_end};
 
+use crate::alarm::AlarmCode;
 use crate::apply::start_error::StartError;
-use crate::lifecycle::LOG_LOST;
 use crate::log::codec::{decode_log_id, encode_log_id, encode_vote};
 use crate::log::kept_vote::{KeptVote, Lacks};
 use crate::log::log_tail::LogTail;
@@ -43,9 +43,10 @@ pub(crate) fn open_own_log(
         Err(StartError::Storage(damage)) if has_peers => {
             let found = Finding::of_failure(data_dir.path(), &damage).ok_or(damage)?;
             let found = if is_absent {
-                format!("{LOG_LOST}: {} is missing or empty", data_dir.raft_dir().display())
+                // The store keeps plain text, so the code travels in it to `Lifecycle::tell_mended`.
+                format!("{}: {} is missing or empty", AlarmCode::RaftLogLost, data_dir.raft_dir().display())
             } else {
-                format!("{found}. The whole Raft log is put aside")
+                format!("{found}. The whole Raft log was moved aside")
             };
             // With both gone only the others know how this node voted.
             let kept = kept.map_or_else(|| KeptVote::after_term(0, Lacks::Votes), KeptVote::after_loss);
@@ -75,7 +76,7 @@ fn open_whole(
     let tail = LogTail::open(files.clone(), kept.and_then(|kept| kept.loss));
     let tail = tail.map_err(|error| StartError::Replay(error.to_string()))?;
     if kept.is_some_and(|kept| kept.is_newer_than(tail.vote())) {
-        let what = "its end is lost: it lacks this node's newest vote".to_owned();
+        let what = "the log is truncated: it lacks this node's latest vote".to_owned();
         return Err(StorageError::Corrupt { path: found.tail, offset: found.tail_offset, what }.into());
     }
     if !tail.lacks_entries() {
@@ -113,7 +114,7 @@ fn open_files(
         (_, Some(hint)) if hint.index + 1 == first.0 => hint,
         _ => return Err(damage.into()),
     };
-    data_dir.put_aside(&before, format!("{found}. The Raft log begins behind entry {} now", upto.index))?;
+    data_dir.put_aside(&before, format!("{found}. The Raft log now starts after entry {}", upto.index))?;
     let log_id = encode_log_id(&upto);
     writer.write_group(&[Frame::Purge { upto: LogIndex(upto.index), log_id: &log_id }])?;
     writer.close()?;
@@ -131,10 +132,8 @@ fn begin_anew(
     // First of all: without it a log that is whole and short would pass for one that never had more.
     data_dir.keep(SideFile::Vote, &kept.encode())?;
     let raft_dir = data_dir.raft_dir();
-    data_dir.put_aside(
-        std::slice::from_ref(&raft_dir),
-        format!("{found}, and the leader sends its entries again"),
-    )?;
+    data_dir
+        .put_aside(std::slice::from_ref(&raft_dir), format!("{found}; the leader will resend its entries"))?;
     let derived = data_dir.derived_point()?;
     let behind = derived.map(|point| decode_raft_state(&point.membership)).transpose()?;
     let purged = behind.and_then(|(log_id, _)| log_id);

@@ -32,19 +32,19 @@ pub struct LedgerView {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ReadError {
     /// The node is recovering, or has ended.
-    #[error("this node does not answer reads: {0}")]
+    #[error("this node does not serve reads: {0}")]
     NotReadable(String),
     /// What is asked for waits for the repair of this node's evidence files.
-    #[error("this node's evidence files are damaged and being repaired: {0}; ask another member")]
+    #[error("this node is repairing damaged evidence files: {0}; use another member")]
     Damaged(String),
     /// This node's disk has no room for the entries that a majority has.
-    #[error("{0}; ask another member")]
+    #[error("{0}; use another member")]
     StandsStill(String),
     /// No leader confirmed the read in time.
     #[error("no leader confirmed the read within {} ms; a majority of voters must be reachable", .0.as_millis())]
     NoQuorum(Duration),
     /// What was asked for did not happen in time.
-    #[error("{what} did not happen within {} ms", .waited.as_millis())]
+    #[error("timed out waiting for {what} after {} ms", .waited.as_millis())]
     TimedOut {
         /// What was waited for.
         what: String,

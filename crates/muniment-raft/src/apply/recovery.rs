@@ -211,7 +211,7 @@ pub(crate) fn open_machine(
     let dumped_at = world.as_ref().map(|dumped| dumped.about.position.log_index);
     if let Some(purged) = purged.filter(|purged| dumped_at < Some(*purged)) {
         let what = format!(
-            "no world dump is left from which the log leads on, which begins behind entry {purged}. {}",
+            "no state dump reaches the Raft log, which starts after entry {purged}. {}",
             view.mended().join(". ")
         );
         let path = ledger_dir.join("CURRENT");
@@ -243,7 +243,7 @@ fn identity<R>(options: &Options<R>) -> Result<Identity, StartError> {
     let founding: &Founding = &options.founding;
     founding.validate().map_err(|error| StartError::Founding(error.to_string()))?;
     let founder = founding.founders.iter().find(|founder| founder.node_id == options.node_id);
-    let unknown = || StartError::Founding(format!("it names no node {}", options.node_id));
+    let unknown = || StartError::Founding(format!("it does not list node {}", options.node_id));
     Ok(Identity {
         ledger_id: founding.ledger_id(),
         origin: founding.origin.clone(),
@@ -275,7 +275,7 @@ fn replay(
         let first = entries.first().map(|entry| entry.log_id.index);
         if first != Some(next) {
             return Err(StartError::Replay(format!(
-                "the sync point is at log index {}, but the log holds no entry {next}",
+                "the recovery point is at log index {}, but the log has no entry {next}",
                 sync_point.index
             )));
         }
@@ -288,7 +288,9 @@ fn replay(
     }
     if machine.writer.is_replaying() {
         let (reached, needed) = (machine.size(), machine.files.sync_point().size);
-        return Err(StartError::Replay(format!("it leads to size {reached}, the sync point is at {needed}")));
+        return Err(StartError::Replay(format!(
+            "it ends at tree size {reached}, but the recovery point is at {needed}"
+        )));
     }
     machine.writer.publish();
     Ok(())

@@ -49,7 +49,7 @@ impl Reopening {
             };
             // Unless all files were checked, there may be more damage than was known.
             let Some(found) = damage_behind(&self.data_dir, &error).filter(|_| !all_checked) else {
-                self.lifecycle.fail(format!("open the repaired files: {error}"));
+                self.lifecycle.fail(format!("cannot open the repaired files: {error}"));
                 return None;
             };
             self.lifecycle.set_damage(vec![found]);
@@ -92,7 +92,7 @@ fn put_in_place(data_dir: &DataDir, files: &SnapshotFiles) -> Result<Option<Ledg
             }),
         SnapshotFiles::Fetched(fetched) => {
             let taken = fetched.lock().unwrap_or_else(PoisonError::into_inner).take();
-            let FetchedPoint { files, state } = taken.ok_or("the fetched files were installed before")?;
+            let FetchedPoint { files, state } = taken.ok_or("the fetched files are already installed")?;
             files.install(data_dir).map(|()| Some(state))
         }
     };

@@ -5,7 +5,6 @@ use muniment_ledger::RestoreError;
 use muniment_store::{OpenError, StorageError};
 use thiserror::Error;
 
-use crate::lifecycle::LOG_LOST;
 use crate::log::codec::CodecError;
 
 /// Why a node does not start. Nothing was changed that the next start would not find again.
@@ -27,15 +26,15 @@ pub enum StartError {
     #[error(transparent)]
     NoState(StorageError),
     /// The log was lost, and what led to the sync point, up to this entry, is still to come from the leader.
-    #[error("{LOG_LOST}, and its entries up to {0} are still to come")]
+    #[error("the Raft log was lost, and entries up to {0} are missing")]
     LogLost(LogIndex),
     /// The log does not lead to the sync point.
-    #[error("replay of this node's own log: {0}; keep the directory as it is: the other members go on")]
+    #[error("cannot replay this node's Raft log: {0}; keep the data directory unchanged for diagnosis")]
     Replay(String),
     /// What was kept for Raft.
-    #[error("state kept for Raft: {0}; keep the directory as it is: the other members go on")]
+    #[error("cannot decode the stored Raft state: {0}; keep the data directory unchanged for diagnosis")]
     RaftState(#[from] CodecError),
     /// Raft refused to start.
-    #[error("Raft does not start: {0}")]
+    #[error("cannot start Raft: {0}")]
     Raft(String),
 }

@@ -69,7 +69,7 @@ impl<Rt: AsyncRuntime> StateMachine<Rt> {
 
     fn ended(&self) -> io::Error {
         let reason = self.lifecycle.reason().unwrap_or_else(|| "stopped".to_owned());
-        io::Error::other(format!("the apply worker has ended: {reason}"))
+        io::Error::other(format!("the apply worker has stopped: {reason}"))
     }
 }
 
@@ -137,7 +137,7 @@ impl<Rt: AsyncRuntime> RaftSnapshotBuilder<TypeConfig<Rt>> for SnapshotBuilder<R
     async fn build_snapshot(&mut self) -> Result<RaftSnapshot, io::Error> {
         if let Some(commands) = &self.make {
             let (done, made) = oneshot::channel();
-            let ended = || io::Error::other("the apply worker has ended");
+            let ended = || io::Error::other("the apply worker has stopped");
             commands.send(ApplyCommand::SyncPoint(done)).map_err(|_| ended())?;
             made.await.map_err(|_| ended())?.map_err(io::Error::other)?;
         }

@@ -47,7 +47,7 @@ impl SyncWorker {
                 }
             };
             if let Err(error) = result {
-                self.lifecycle.fail(format!("sync point: {error}"));
+                self.lifecycle.fail(format!("cannot write a recovery point: {error}"));
             }
         }
     }

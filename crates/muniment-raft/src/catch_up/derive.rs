@@ -15,6 +15,7 @@ use muniment_ledger::WorldView;
 use openraft::AsyncRuntime;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::lifecycle::Lifecycle;
 use crate::messages::DeriveTask;
@@ -164,8 +165,9 @@ impl<R: Environment> Board<R> {
         }
         if !contradicting.is_empty() {
             let bureaus: Vec<String> = contradicting.iter().map(ToString::to_string).collect();
-            let text = format!("bureaus {} derived other values at size {size}", bureaus.join(", "));
-            self.core.lifecycle.alarm(text);
+            let text =
+                format!("bureaus {} signed a different state digest at tree size {size}", bureaus.join(", "));
+            self.core.lifecycle.alarm(AlarmCode::StateDigestConflict, text);
         }
     }
 

@@ -24,6 +24,7 @@ use muniment_store::{DataDir, StorageError};
 use openraft::AsyncRuntime;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::alarm::AlarmCode;
 use crate::catch_up::meter::{Meter, Purpose};
 use crate::catch_up::offer::{CheckedOffer, Offer, OfferError};
 use crate::catch_up::point_server::range_question;
@@ -63,7 +64,7 @@ impl fmt::Display for FetchError {
         match self {
             Self::Unanswered(what) => f.write_str(what),
             Self::Storage(error) => error.fmt(f),
-            Self::Over => f.write_str("the node is over"),
+            Self::Over => f.write_str("the node has stopped"),
         }
     }
 }
@@ -76,7 +77,11 @@ pub(crate) async fn run<R: Environment>(
 ) {
     let mut failures = 0;
     while let Some(Order { from, log_id }) = core.lifecycle.next(&mut orders).await {
-        tracing::info!(from = from.0, index = log_id.index, "the log no longer reaches back: fetching files");
+        tracing::info!(
+            from = from.0,
+            index = log_id.index,
+            "too far behind for log replication: fetching a snapshot"
+        );
         // Files of the same point are the same on all members: after a failure another one is asked first.
         let source = core.peers.iter().copied().cycle().skip_while(|peer| *peer != from).nth(failures);
         // If the leader has a newer point by now, its next question is to install that one.
@@ -85,15 +90,15 @@ pub(crate) async fn run<R: Environment>(
             Ok((meta, point)) => {
                 tracing::info!(
                     size = point.files.manifest().size().0,
-                    "the files are fetched and checked; the rest comes by the log"
+                    "the snapshot is fetched and verified; resuming log replication"
                 );
                 CatchUpState::Ready(Box::new(RaftSnapshot { meta, snapshot: SnapshotData::fetched(point) }))
             }
             Err(reason) => {
                 failures = (failures + 1) % core.peers.len().max(1);
-                let fault = format!("catch up by files from node {from}: {reason}");
+                let fault = format!("cannot fetch a snapshot from node {from}: {reason}");
                 core.points.catch_up.set_fault(Some((log_id, fault.clone())));
-                core.lifecycle.alarm(fault);
+                core.lifecycle.alarm(AlarmCode::SnapshotFetchFailed, fault);
                 R::Runtime::sleep(PAUSE).await;
                 CatchUpState::Idle(core.points.catch_up.progress())
             }
@@ -115,7 +120,7 @@ pub(crate) async fn fetch_point<R: Environment>(
     let offer = ask_for_offer(core, from, &question).await?;
     let offer = offer.check(core.trust(), (held.size, held.root)).map_err(|error| error.to_string())?;
     if offer.meta.last_log_id.is_none_or(|log_id| log_id.index < from_entry.0) {
-        return Err("it offers an older point than the one that was asked for".to_owned());
+        return Err("it offers an older snapshot than requested".to_owned());
     }
     let (manifest, expected) = (offer.manifest.clone(), (offer.manifest.size(), offer.manifest.root()));
     let begun = on_disk(core, move |data| Incoming::begin(data, manifest, expected)).await;
@@ -137,7 +142,8 @@ async fn refusal<R: Environment>(core: &Core<R>, error: FetchError) -> String {
     let name = fetched_name(&core.data_dir, &path);
     suspect(core, &name).await;
     format!(
-        "{name} as it was fetched is damaged at byte {offset}: {what}. The members look at theirs, and it is fetched again"
+        "the fetched copy of {name} is damaged at byte {offset}: {what}; the peers will check their copies, \
+         and the fetch will be retried"
     )
 }
 
@@ -256,7 +262,9 @@ async fn ask_for_offer<R: Environment>(
         }
         R::Runtime::sleep(ASK_AGAIN).await;
     }
-    Err("it offers no derived point. If that lasts, read its alarms, and bring up the other members: a new point takes as many signatures as a checkpoint".to_owned())
+    Err("it offers no certified snapshot; if this persists, read its alarms and start the other members: a \
+         new snapshot needs as many signatures as a checkpoint"
+        .to_owned())
 }
 
 /// Who is asked for the bytes of files.
@@ -351,7 +359,7 @@ async fn fetch_range<R: Environment>(
         return Ok(bytes);
     }
     if !is_damaged || length < 2 || core.lifecycle.is_over() {
-        return Err(format!("no member answered {length} bytes at {offset} of {name}"));
+        return Err(format!("no member returned {length} bytes at offset {offset} of {name}"));
     }
     let half = length / 2;
     let first = Box::pin(fetch_range(core, source, name, offset, half)).await?;

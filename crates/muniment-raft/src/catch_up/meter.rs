@@ -106,7 +106,7 @@ impl<'a, R: Environment> Meter<'a, R> {
         let what = match self.purpose {
             Purpose::CatchUp => {
                 self.core.points.catch_up.set(CatchUpState::Fetching(Some(self.progress)));
-                "catching up by files"
+                "fetching a snapshot"
             }
             Purpose::Repair => {
                 self.core.points.set_repair(Some(self.progress));

@@ -109,7 +109,7 @@ impl Offer {
             ("its index root", derived.index_root == root_of_no_runs(suite)),
         ];
         if let Some((what, _)) = holds.into_iter().find(|(_, holds)| !holds) {
-            return Err(OfferError::Unproven(format!("{what} is not the one that members derived")));
+            return Err(OfferError::Unproven(format!("{what} does not match the signed state digest")));
         }
         Ok(CheckedOffer { manifest, derived, meta: RaftSnapshotMeta { last_log_id, last_membership } })
     }
@@ -118,15 +118,17 @@ impl Offer {
     fn derived(&self, trust: &TrustFile, held: (TreeSize, Hash)) -> Result<Derived, OfferError> {
         let unproven = |what: String| OfferError::Unproven(what);
         if let Some(failure) = verify::verify(&self.receipt, trust).failure {
-            return Err(unproven(format!("receipt of the derived leaf: {}", failure.reason)));
+            return Err(unproven(format!("receipt of the state digest's leaf: {}", failure.reason)));
         }
         let receipt = Receipt::decode(&self.receipt).map_err(|error| unproven(error.to_string()))?;
         let kind = receipt.leaf.stub[1];
         let Content::Open { record, .. } = &receipt.leaf.content else {
-            return Err(unproven("the derived leaf's record is withheld".to_owned()));
+            return Err(unproven("the record of the state digest's leaf is withheld".to_owned()));
         };
         if Kind::from_number(kind) != Some(Kind::Derived) {
-            return Err(unproven(format!("the receipt is of a leaf of kind {kind}, not of derived values")));
+            return Err(unproven(format!(
+                "the receipt is for a leaf of kind {kind}, not for a state digest"
+            )));
         }
         let mut reader = Reader::new(record);
         let derived = Derived::read(&mut reader).map_err(|error| unproven(error.to_string()))?;
@@ -135,11 +137,12 @@ impl Offer {
         let body = &receipt.checkpoint.body;
         let tree = TreeAt { suite: trust.suite, tree: Tree::Ledger, size: body.size };
         tree.verify_consistency(derived.size, root, &self.point, body.root)
-            .map_err(|error| unproven(format!("consistency of the point's root: {error}")))?;
+            .map_err(|error| unproven(format!("consistency proof for the snapshot's root: {error}")))?;
         let (size, root) = held;
         tree.verify_consistency(size, root, &self.held, body.root).map_err(|error| {
             unproven(format!(
-                "it does not prove that this node's {size} leaves are the beginning of the ledger ({error}); if no member does, this node's are other ones: move its directory aside, and look into it"
+                "it cannot prove that this node's {size} leaves are a prefix of the ledger ({error}); if no \
+                 member can, this node has diverged: move its data directory aside and investigate"
             ))
         })?;
         Ok(derived)
@@ -162,7 +165,7 @@ impl CheckedOffer {
             self.meta.last_membership.membership().get_joint_config().iter().flatten().copied().collect();
         if !ledger.view().members().members.iter().map(|member| member.node_id.0).eq(voters) {
             return Err(OfferError::Unproven(
-                "the set of Raft voters is not the one that members derived".to_owned(),
+                "the set of Raft voters does not match the signed state digest".to_owned(),
             ));
         }
         Ok(ledger)

@@ -11,6 +11,7 @@ use muniment_store::fsck::Finding;
 use muniment_store::manifest::{DirectorySource, FileSource as _, RANGE_BYTES};
 use openraft::AsyncRuntime;
 
+use crate::alarm::AlarmCode;
 use crate::apply::published::LedgerView;
 use crate::catch_up::offer::Offer;
 use crate::environment::Environment;
@@ -84,9 +85,13 @@ impl<R: Environment> Core<R> {
         }
         let checked = self.files.run(move |data| manifest.check_dump(&*data.disk(), &data.ledger_dir()));
         let Some(Err(error)) = checked.await else { return true };
-        self.lifecycle.alarm(format!(
-            "a file of this member's own was damaged: {error}. Members that were away can't fetch it; another derived point is asked for, which takes as many signatures as a checkpoint, without theirs"
-        ));
+        self.lifecycle.alarm(
+            AlarmCode::SnapshotDamaged,
+            format!(
+                "{error}. Lagging members cannot fetch this snapshot; requesting a new one, which needs a \
+             signing quorum without them"
+            ),
+        );
         self.points.note_damage(name.to_owned());
         false
     }
@@ -146,7 +151,7 @@ impl<R: Environment> Core<R> {
                 tracing::info!(
                     name,
                     offset,
-                    "a peer asks for bytes that this member may not have yet; the file is checked"
+                    "a peer requested bytes that this member may not have yet; checking the file"
                 );
                 self.points.suspects.add(&name);
                 None

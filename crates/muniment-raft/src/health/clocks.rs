@@ -10,6 +10,7 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use openraft::AsyncRuntime;
 
+use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::peers::peer_clocks::{Heard, signed};
 use crate::peers::peer_messages::Kind;
@@ -30,10 +31,13 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         core.abstain(Abstention::Clock, off.is_some());
         if let Some(ahead) = off {
             if !was_off {
-                core.lifecycle.alarm(format!(
-                    "CLOCK_UNSYNCED: this node's clock is {}; it does not lead until its time source is repaired",
-                    off_by(ahead)
-                ));
+                core.lifecycle.alarm(
+                    AlarmCode::ClockUnsynced,
+                    format!(
+                        "this node's clock is {}; it will not lead until its time source is fixed",
+                        off_by(ahead)
+                    ),
+                );
             }
             // Of two members that differ each takes the other's clock for the right one: they would hand over to each other for ever.
             let near = core.peers.iter().find(|peer| {
@@ -48,7 +52,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         was_off = off.is_some();
         let ahead = core.ledger_ahead();
         if let (Some(ahead), false) = (&ahead, was_ahead) {
-            core.lifecycle.alarm(format!("LEDGER_AHEAD: {ahead}"));
+            core.lifecycle.alarm(AlarmCode::LedgerAhead, ahead.clone());
         }
         was_ahead = ahead.is_some();
         R::Runtime::sleep(ROUND).await;
@@ -72,10 +76,10 @@ async fn ask<R: Environment>(core: &Core<R>) {
             async move {
                 let answer = R::Runtime::timeout(core.timings.peer_call, call).await;
                 let answered = core.clock.elapsed();
-                let late = |_| format!("no answer within {} ms", core.timings.peer_call.as_millis());
+                let late = |_| format!("no response within {} ms", core.timings.peer_call.as_millis());
                 let answer = answer.map_err(late).and_then(|answer| answer.map_err(|error| error.reason));
                 let heard = answer.and_then(|answer| {
-                    let theirs = answer.as_ref().try_into().map_err(|_| "its answer is no clock")?;
+                    let theirs = answer.as_ref().try_into().map_err(|_| "its response is not a timestamp")?;
                     let took = answered.saturating_sub(asked);
                     let way = took / 2;
                     let shown_at = u64::try_from((answered - way).as_millis()).unwrap_or(u64::MAX);

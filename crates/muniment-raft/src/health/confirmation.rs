@@ -14,6 +14,7 @@ use muniment_store::SideFile;
 use openraft::AsyncRuntime;
 use thiserror::Error;
 
+use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::log::type_config::RaftVote;
 use crate::messages::SealTask;
@@ -28,11 +29,12 @@ const ASK_LATER: Duration = Duration::from_secs(2);
 /// Between two looks at whether the others' promises are to be kept on disk.
 const KEEP: Duration = Duration::from_secs(10);
 /// Members with empty disks can't tell a new ledger from one that all of them have lost.
-const HOW_TO_BEGIN: &str = "if it is new, one founder runs `munimentd init --first`. If it has had records, mount the members' own volumes again, never older copies";
+const HOW_TO_BEGIN: &str = "for a new ledger, one founder runs `munimentd init --first`; if the ledger has had records, mount the \
+     members' original volumes, never older copies";
 
 /// Why a ledger was not begun.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("the ledger was not begun: {0}")]
+#[error("cannot bootstrap the ledger: {0}")]
 pub struct InitializeError(pub(crate) String);
 
 /// Asks until every member has answered once. The node takes part when all have, or when so many have that with it they are
@@ -44,8 +46,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let patience = core.timings.election_max * 2;
     if core.tail.loss().is_some_and(|loss| loss.lacks_votes()) {
         core.forget(
-            "this node's disk may lack votes and entries that it promised others before it was started again"
-                .to_owned(),
+            "this node's disk may lack votes and entries that it acknowledged before it restarted".to_owned(),
         );
     }
     while !core.lifecycle.is_over() {
@@ -170,7 +171,9 @@ impl<R: Environment> Core<R> {
         let missing = standing.misses(&told.promise, &me.cosigning_key);
         self.confirmation.note(peer, told);
         if let Some(missing) = missing {
-            self.forget(format!("node {peer} remembers more of this node than its disk: {missing}"));
+            self.forget(format!(
+                "node {peer} reports that this node's disk has lost durable state: {missing}"
+            ));
         }
     }
 
@@ -182,7 +185,8 @@ impl<R: Environment> Core<R> {
         };
         let Some((own, other)) = self.tail.vote().zip(told.vote).filter(is_rival) else { return false };
         let what = format!(
-            "in Raft term {} node {peer} followed node {}, and this one node {}: a member had forgotten its vote, as with an older copy of its disk, and the ledger went on without records that were acknowledged",
+            "in Raft term {} node {peer} followed node {}, but this node followed node {}: a member lost its \
+             vote in a disk rollback, and acknowledged records are missing from the ledger",
             own.leader_id.term, other.leader_id.voted_for, own.leader_id.voted_for
         );
         let others = {
@@ -193,9 +197,9 @@ impl<R: Environment> Core<R> {
             heard.rivals.len()
         };
         if 2 * others > self.peers.len() + 1 {
-            self.lifecycle.halt(what);
+            self.lifecycle.halt(AlarmCode::ConflictingLeaders, what);
         } else {
-            self.lifecycle.alarm(what);
+            self.lifecycle.alarm(AlarmCode::ConflictingLeaders, what);
         }
         true
     }
@@ -217,7 +221,7 @@ impl<R: Environment> Core<R> {
                 (heard.are_whole(self.peers.len()), heard.last)
             };
             if let Some(last) = last {
-                let what = "it was begun before: a member's log ends at log index";
+                let what = "it is already bootstrapped: a member's log ends at log index";
                 return Err(InitializeError(format!("{what} {}", last.index)));
             }
             if have_met {
@@ -248,21 +252,23 @@ impl<R: Environment> Core<R> {
         let asking = heard.from.iter().filter(|(_, is_whole)| !**is_whole);
         let asking: Vec<String> = asking.map(|(peer, _)| peer.to_string()).collect();
         match (begins, &silent[..]) {
-            (true, []) if asking.is_empty() => Some("the ledger begins now".to_owned()),
+            (true, []) if asking.is_empty() => Some("the ledger is being bootstrapped".to_owned()),
             (true, []) => Some(format!(
-                "the ledger has not begun: this member begins it as soon as every founder's reaches all others, and nodes {} don't yet: \
-                 `/readyz?verbose` says there whom",
+                "the ledger is not bootstrapped: waiting for nodes {} to reach all other members; \
+                 `/readyz?verbose` on those nodes lists the unreachable ones",
                 asking.join(", ")
             )),
             (true, silent) => Some(format!(
-                "the ledger has not begun: this member begins it as soon as every founder's has answered, and nodes {} have not",
+                "the ledger is not bootstrapped: this member will bootstrap it once all members respond; \
+                 waiting for nodes {}",
                 silent.join(", ")
             )),
             // Nobody has told whether it has.
             (false, silent) if silent.len() == self.peers.len() => None,
-            (false, []) => Some(format!("the ledger has not begun: {HOW_TO_BEGIN}")),
+            (false, []) => Some(format!("the ledger is not bootstrapped: {HOW_TO_BEGIN}")),
             (false, silent) => Some(format!(
-                "the ledger has not begun: every founder's member must be up, and nodes {} have not answered; {HOW_TO_BEGIN}",
+                "the ledger is not bootstrapped: all members must be running, and nodes {} have not \
+                 responded; {HOW_TO_BEGIN}",
                 silent.join(", ")
             )),
         }
@@ -272,7 +278,8 @@ impl<R: Environment> Core<R> {
     pub(crate) async fn keep_promises(&self) {
         let Some(bytes) = self.promises.take_new() else { return };
         if let Some(Err(error)) = self.files.run(move |data| data.keep(SideFile::Promises, &bytes)).await {
-            self.lifecycle.fail(format!("keep what members promised: {error}"));
+            self.lifecycle
+                .fail(format!("cannot persist the peers' votes, acknowledgements and signatures: {error}"));
         }
     }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use openraft::AsyncRuntime;
 
+use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::log::type_config::RaftLogId;
 use crate::shared::abstention::Abstention;
@@ -45,7 +46,8 @@ fn too_slow_to_elect<R: Environment>(core: &Core<R>) -> Option<String> {
     (is_leaderless(core) && 2 * took > time_out).then(|| {
         let (took, time_out) = (took.as_millis(), time_out.as_millis());
         format!(
-            "storing a vote took {took} ms, too long for elections that time out after {time_out} ms: look at the disk, or start all members with election_timeout_ms at three times what a vote takes"
+            "persisting a vote took {took} ms, too long for an election timeout of {time_out} ms; check the \
+             disk, or set election_timeout_ms on all members to three times that duration"
         )
     })
 }
@@ -69,10 +71,10 @@ struct Flush {
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let (mut watched, mut slow_at) = (None::<Flush>, None);
     let (mut was_crowded_out, mut was_too_slow) = (false, false);
-    let alarm_if_new = |why: Option<String>, was: &mut bool| {
+    let alarm_if_new = |code: AlarmCode, why: Option<String>, was: &mut bool| {
         let is_new = !std::mem::replace(was, why.is_some());
         if let Some(why) = why.filter(|_| is_new) {
-            core.lifecycle.alarm(why);
+            core.lifecycle.alarm(code, why);
         }
     };
     while !core.lifecycle.is_over() {
@@ -82,8 +84,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             // While the process was paused, its flush was, too.
             flush.seen_at += core.clock.elapsed().saturating_sub(due);
         }
-        alarm_if_new(core.crowded_out().map(|why| format!("STORAGE_FULL: {why}")), &mut was_crowded_out);
-        alarm_if_new(too_slow_to_elect(&core), &mut was_too_slow);
+        alarm_if_new(AlarmCode::StorageFull, core.crowded_out(), &mut was_crowded_out);
+        alarm_if_new(AlarmCode::SlowVote, too_slow_to_elect(&core), &mut was_too_slow);
         make_way_for_room(&core).await;
         let (number, now) = (core.gauges.flush_under_way(), core.clock.elapsed());
         if watched.as_ref().is_none_or(|flush| Some(flush.number) != number) {
@@ -105,13 +107,15 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         if took > STUCK {
             let seconds = STUCK.as_secs();
             core.lifecycle
-                .fail(format!("a flush of the Raft log has not ended within {seconds} s: look at the disk"));
+                .fail(format!("a flush of the Raft log did not finish within {seconds} s; check the disk"));
             return;
         }
         if took > SLOW {
             if slow_at.replace(now).is_none() {
                 core.lifecycle.alarm(
-                    "a flush of the Raft log takes over 1 s: this node lets members with quicker disks lead"
+                    AlarmCode::SlowFlush,
+                    "a flush of the Raft log is taking over 1 s; leaving leadership to members with faster \
+                     disks"
                         .to_owned(),
                 );
             }

@@ -8,6 +8,7 @@ use futures::stream::FuturesUnordered;
 use openraft::AsyncRuntime;
 use tokio::sync::mpsc;
 
+use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::messages::Divergence;
 use crate::peers::peer_messages::Kind;
@@ -25,8 +26,9 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut found: mpsc::Unb
         }
         core.lifecycle.set_doubtful(true);
         let Divergence { raft_term, size, ours, leaders } = divergence;
-        core.lifecycle.alarm(format!(
-            "at size {size} this node's root starts {ours:02x?}, that of the leader of Raft term {raft_term} {leaders:02x?}: nothing is signed"
+        core.lifecycle.alarm(AlarmCode::RootMismatch, format!(
+            "at tree size {size} this node's root starts with {ours:02x?}, but that of the leader of Raft \
+             term {raft_term} with {leaders:02x?}; signing is suspended"
         ));
         settle(&core, divergence).await;
     }
@@ -56,8 +58,9 @@ async fn settle<R: Environment>(core: &Core<R>, divergence: Divergence) {
             }
         }
         if against_us >= majority {
-            let reason = format!("a majority has another root at size {size}: this node's tree is wrong");
-            core.lifecycle.halt(reason);
+            let reason =
+                format!("a majority has a different root at tree size {size}: this node's tree is wrong");
+            core.lifecycle.halt(AlarmCode::TreeDiverged, reason);
             return;
         }
         if with_us >= majority {

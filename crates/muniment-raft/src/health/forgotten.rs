@@ -13,6 +13,7 @@ use std::time::Duration;
 use openraft::AsyncRuntime as _;
 use openraft::raft::VoteRequest;
 
+use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::log::kept_vote::{KeptVote, Lacks};
 use crate::shared::abstention::Abstention;
@@ -21,7 +22,8 @@ use crate::shared::core::Core;
 /// Between two looks at whether the node recovers again.
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
 /// When another data directory helps. An older copy lacks promises, too, and may lack some that this one has.
-const PUT_BACK: &str = "only if the data directory that this member last ran with still exists, stop the member and put that back, never a backup or another member's";
+const PUT_BACK: &str = "if the data directory that this member last ran with still exists, stop the member and restore it; \
+     never use a backup or another member's directory";
 
 /// The node runs when a leader has confirmed everything that its log held or had lost, and all of it is applied. One that forgot something recovers again.
 pub(crate) async fn recovery_end<R: Environment>(core: Arc<Core<R>>) {
@@ -86,9 +88,10 @@ impl<R: Environment> Core<R> {
             return;
         }
         self.confirmation.lock().forgotten = None;
-        self.lifecycle.alarm(format!(
-            "{forgotten}; all other members have answered, and it gets from them what it lacks"
-        ));
+        self.lifecycle.alarm(
+            AlarmCode::Rejoining,
+            format!("{forgotten}; all other members have responded, and this node is fetching what it lacks"),
+        );
         self.lifecycle.come_back();
     }
 
@@ -96,14 +99,16 @@ impl<R: Environment> Core<R> {
     fn awaits(&self) -> String {
         let heard = self.confirmation.lock();
         let silent = self.peers.iter().filter(|peer| !heard.from.contains_key(peer));
-        let silent: Vec<String> = silent.map(|peer| format!("node {peer} has not answered")).collect();
+        let silent: Vec<String> = silent.map(|peer| format!("node {peer} has not responded")).collect();
         let lacking = heard.from.iter().filter(|(_, is_whole)| !**is_whole);
-        let lacking = lacking
-            .map(|(peer, _)| format!("node {peer} is not sure yet that it has all that it promised itself"));
+        let lacking =
+            lacking.map(|(peer, _)| format!("node {peer} has not yet confirmed its own durable state"));
         let awaited: Vec<String> = silent.into_iter().chain(lacking).collect();
-        let awaited = if awaited.is_empty() { "they do".to_owned() } else { awaited.join(", ") };
+        let awaited = if awaited.is_empty() { "all have responded".to_owned() } else { awaited.join(", ") };
         format!(
-            "{}; it neither votes nor signs until all other members have what they promised, and send it what it lacks: {awaited}. Bring those members up and leave this one running: it comes back by itself, also from an empty disk. If one of them stays away: {PUT_BACK}",
+            "{}; it neither votes nor signs until all other members confirm their durable state: {awaited}. \
+             Start those members and leave this one running: it rejoins automatically, even from an empty \
+             disk. Only if one of them stays down: {PUT_BACK}",
             heard.forgotten.clone().unwrap_or_default(),
         )
     }
@@ -114,7 +119,9 @@ impl<R: Environment> Core<R> {
         let size = self.published.view().size;
         if size < intent.size {
             self.lifecycle.roll_back(format!(
-                "this node signed a tree of {} leaves, and all that its log and its leader have makes {size}; it neither votes nor signs, and does not come back by itself. Keep what is on all disks, and tell the other bureaus; {PUT_BACK}",
+                "this node signed a tree of {} leaves, but its log and its leader have only {size}; it \
+                 neither votes nor signs, and will not rejoin automatically. Keep all data directories and \
+                 notify the other bureaus; {PUT_BACK}",
                 intent.size
             ));
             self.abstain(Abstention::Unconfirmed, true);

@@ -16,6 +16,7 @@ use muniment_core::NodeId;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::{AsyncRuntime, Instant as _};
 
+use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::peers::carriers::{Account, Accounts};
 use crate::peers::peer_clocks::Silence;
@@ -69,7 +70,7 @@ struct Progress {
 /// Looks until the node is over, and asks all other members meanwhile.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     for peer in &core.peers {
-        core.spawn("questions to a member", ask(Arc::clone(&core), *peer));
+        core.spawn("peer health poll", ask(Arc::clone(&core), *peer));
     }
     let mut progress = Progress { committed: None, at_ms: core.clock.now_ms() };
     let (mut was_lost, mut was_unreached, mut made_way_ms) = (false, false, 0);
@@ -82,20 +83,20 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         }
         let leads = core.router.leader();
         if let Some(leads) = leads.filter(|_| leads != leader) {
-            tracing::info!("node {leads} leads now, as far as this member knows");
+            tracing::info!("node {leads} is now the leader");
         }
         leader = leads;
         core.look(&mut progress);
         let lost = core.quorum_lost();
         match &lost {
-            Some(lost) if !was_lost => core.lifecycle.alarm(format!("QUORUM_LOST: {lost}")),
-            None if was_lost => tracing::info!("writes get through again"),
+            Some(lost) if !was_lost => core.lifecycle.alarm(AlarmCode::QuorumLost, lost.to_string()),
+            None if was_lost => tracing::info!("quorum is restored"),
             _ => {}
         }
         was_lost = lost.is_some();
         let unreached = core.unreached();
         if let (Some(unreached), false) = (&unreached, was_unreached) {
-            core.lifecycle.alarm(format!("NOT_REACHED: {unreached}"));
+            core.lifecycle.alarm(AlarmCode::NotReached, unreached.clone());
         }
         was_unreached = unreached.is_some();
         let (is_shut, is_halted) = (core.is_shut(), core.lifecycle.is_halted());
@@ -108,7 +109,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         let now = core.clock.now_ms();
         if leader == Some(core.me) && now.saturating_sub(progress.at_ms.max(made_way_ms)) > as_ms(HELD_UP) {
             made_way_ms = now;
-            core.spawn("way for another leader", make_way(Arc::clone(&core)));
+            core.spawn("leader step-down", make_way(Arc::clone(&core)));
         }
         R::Runtime::sleep(ROUND).await;
     }
@@ -121,12 +122,13 @@ async fn make_way<R: Environment>(core: Arc<Core<R>>) {
     // Without this one they must be a majority.
     let can_elect = 2 * core.present().len() > core.context.members.members.len();
     let what = match can_elect {
-        true => "this node lets another one lead",
-        false => "the ledger goes on at that time, or when more members are there",
+        true => "pausing heartbeats so that another node can be elected",
+        false => "commits resume at that time, or when more members are reachable",
     };
-    core.lifecycle.alarm(format!(
-        "entry {index} is of a time to come, since most clocks were ahead when it was written, and holds all others up: {what}"
-    ));
+    core.lifecycle.alarm(
+        AlarmCode::FutureTimestamp,
+        format!("entry {index} blocks commits because most clocks were ahead when it was written; {what}"),
+    );
     if !can_elect {
         return;
     }
@@ -219,7 +221,7 @@ impl<R: Environment> Core<R> {
         question.push(rounds);
         let call = self.transport.call(peer, Lane::Bulk, question.into());
         let answer = R::Runtime::timeout(limit, call).await;
-        let answer = answer.map_err(|_| format!("no answer within {} ms", limit.as_millis()))?;
+        let answer = answer.map_err(|_| format!("no response within {} ms", limit.as_millis()))?;
         Account::decode(&answer.map_err(|error| error.reason)?).map_err(|error| error.to_string())
     }
 
@@ -310,13 +312,13 @@ impl<R: Environment> Core<R> {
 
     /// That nobody calls this member though others answer it, or not the one that leads, and what to do.
     pub(crate) fn unreached(&self) -> Option<String> {
-        const REMEDY: &str = "open its peer port, or correct the address at which the others look for it";
+        const REMEDY: &str = "open its peer port, or correct its address on the other members";
         let answering = self.answering();
         if self.is_shut() {
             let shortest = self.peers.iter().filter_map(|peer| self.uncalled_by(*peer)).min()?;
             let answering: Vec<String> = answering.iter().map(ToString::to_string).collect();
             return Some(format!(
-                "no member has reached this one for {} s, though it reaches nodes {}: {REMEDY}",
+                "no member has reached this member for {} s, although it reaches nodes {}: {REMEDY}",
                 shortest.as_secs(),
                 answering.join(", ")
             ));
@@ -325,7 +327,8 @@ impl<R: Environment> Core<R> {
         // The others' last calls may have come a moment later.
         let lasting = self.uncalled_by(leader).filter(|lasting| *lasting > SILENCE_MAX + MOMENT)?.as_secs();
         Some(format!(
-            "node {leader}, which leads, has not reached this member for {lasting} s, though it answers: this copy stands still; {REMEDY}"
+            "the leader, node {leader}, responds but has not reached this member for {lasting} s, so \
+             replication is stalled; {REMEDY}"
         ))
     }
 
@@ -395,23 +398,20 @@ impl fmt::Display for QuorumLost {
         let lasting = self.lasting.as_secs();
         let missing: Vec<NodeId> = self.missing.iter().map(|silence| silence.node).collect();
         match (self.leader, &missing[..]) {
-            (None, []) => write!(f, "no majority for {lasting} s, no member leads")?,
+            (None, []) => write!(f, "no majority for {lasting} s, there is no leader")?,
             (Some(leader), []) => {
-                write!(
-                    f,
-                    "no majority for {lasting} s, node {leader} leads and can't commit what it is given"
-                )?;
+                write!(f, "no majority for {lasting} s, node {leader} leads but cannot commit")?;
             }
             // The others may well go on.
             (Some(leader), [only]) if leader == *only => {
-                write!(f, "node {leader}, which leads, has not answered this member for {lasting} s")?;
+                write!(f, "the leader, node {leader}, has not responded to this member for {lasting} s")?;
             }
             (_, missing) => {
                 let missing: Vec<String> = missing.iter().map(ToString::to_string).collect();
-                write!(f, "no majority for {lasting} s, nodes {} don't answer", missing.join(", "))?;
+                write!(f, "no majority for {lasting} s, nodes {} do not respond", missing.join(", "))?;
             }
         }
-        f.write_str(": nothing is written through this member, and it may be unable to read the newest")?;
+        f.write_str(": writes through this member fail, and reads of the latest state may fail")?;
         let mut faults = self.missing.iter().filter(|silence| !silence.fault.is_empty());
         faults.try_for_each(|silence| write!(f, "; node {}: {}", silence.node, silence.fault))
     }
@@ -467,11 +467,11 @@ mod tests {
         };
         let both = told(vec![silence(1, "refused"), silence(3, "")], Some(2));
         assert!(
-            both.contains("for 12 s, nodes 1, 3 don't answer") && both.ends_with("; node 1: refused"),
+            both.contains("for 12 s, nodes 1, 3 do not respond") && both.ends_with("; node 1: refused"),
             "{both}"
         );
-        assert!(told(vec![], Some(2)).contains("node 2 leads and can't commit"));
-        assert!(told(vec![silence(2, "")], Some(2)).starts_with("node 2, which leads, has not answered"));
-        assert!(told(vec![], None).contains("no member leads"));
+        assert!(told(vec![], Some(2)).contains("node 2 leads but cannot commit"));
+        assert!(told(vec![silence(2, "")], Some(2)).starts_with("the leader, node 2, has not responded"));
+        assert!(told(vec![], None).contains("there is no leader"));
     }
 }

@@ -18,6 +18,7 @@ use openraft::AsyncRuntime;
 use thiserror::Error;
 use tokio::sync::mpsc;
 
+use crate::alarm::AlarmCode;
 use crate::catch_up::fetch::{FetchError, Source, fetch_file, fetch_point};
 use crate::catch_up::meter::{Meter, Purpose};
 use crate::environment::Environment;
@@ -41,11 +42,14 @@ enum RepairError {
     /// Peers may answer better next time.
     #[error("{0}")]
     NotYet(String),
+    /// The copies of all peers fail verification. Theirs may be repaired by the next attempt.
+    #[error("{0}")]
+    NoValidCopy(String),
     /// No peer can help.
     #[error("{0}")]
     Beyond(String),
     /// The node is over.
-    #[error("the node is over")]
+    #[error("the node has stopped")]
     Over,
 }
 
@@ -104,10 +108,16 @@ async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Mi
         match attempt {
             Ok(all_checked) => return Some(all_checked),
             Err(RepairError::NotYet(reason)) => {
-                core.lifecycle.alarm(format!("repair evidence files: {reason}; trying again"));
+                core.lifecycle.alarm(
+                    AlarmCode::RepairRetrying,
+                    format!("cannot repair evidence files: {reason}; retrying"),
+                );
+            }
+            Err(RepairError::NoValidCopy(reason)) => {
+                core.lifecycle.alarm(AlarmCode::NoValidCopy, format!("{reason}; retrying"));
             }
             Err(RepairError::Beyond(reason)) => {
-                core.lifecycle.fail(format!("evidence files can't be repaired from a peer: {reason}"));
+                core.lifecycle.fail(format!("cannot repair evidence files from a peer: {reason}"));
                 return None;
             }
             Err(RepairError::Over) => return None,
@@ -138,8 +148,9 @@ async fn take_point<R: Environment>(
         match installed {
             Ok((size, installed)) => {
                 installed?;
-                core.lifecycle.alarm(format!(
-                    "this member lost evidence, its newest states or its Raft log; it took the derived point of size {size} from node {from}, checked against what members signed"
+                core.lifecycle.alarm(AlarmCode::StateRestored, format!(
+                    "this member lost evidence files, state dumps or its Raft log; it installed and verified \
+                     the certified snapshot of tree size {size} from node {from}"
                 ));
                 return Ok(());
             }
@@ -185,12 +196,12 @@ async fn await_log<R: Environment>(
 async fn attempt<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
     let reason = match mend_known(core).await {
         Ok(true) => return Ok(false),
-        Ok(false) => "to replace those that are known to be damaged is not enough".to_owned(),
+        Ok(false) => "replacing the files known to be damaged is not enough".to_owned(),
         // Damage that is not known yet may have been in the way.
         Err(RepairError::Beyond(reason)) => reason,
         Err(error) => return Err(error),
     };
-    core.lifecycle.alarm(format!("checking all evidence files: {reason}"));
+    core.lifecycle.alarm(AlarmCode::FullCheckStarted, format!("checking all evidence files: {reason}"));
     mend_all(core).await.map(|()| true)
 }
 
@@ -259,8 +270,8 @@ async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
         repair = fetch(core, *from, repair, needed, &mut meter).await?;
     }
     core.files.run(|_| repair.discard()).await.ok_or(RepairError::Over)??;
-    Err(RepairError::NotYet(format!(
-        "no peer has bytes that lead to this node's root; the first that do not: {found}"
+    Err(RepairError::NoValidCopy(format!(
+        "no peer has a copy that matches this node's root; first mismatch: {found}"
     )))
 }
 
@@ -298,7 +309,7 @@ async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Res
                 let checkpoint = Checkpoint::parse(&note).map_err(|error| unproven(&error))?;
                 checkpoint.verify(&context.members).map_err(|error| unproven(&error))?;
                 if sound.root_at(signed_size)? != checkpoint.body.root {
-                    return Err(unproven(&"its root is not the one that the files lead to"));
+                    return Err(unproven(&"its root does not match the files"));
                 }
                 format!("the root that the members signed at size {signed_size}")
             }
@@ -308,11 +319,12 @@ async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Res
     });
     let (kept, against) = put.await.ok_or(RepairError::Over)??;
     match kept {
-        Some(kept) => core.lifecycle.alarm(format!(
-            "evidence files were damaged and are repaired from a peer, checked against {against}; the damaged ones are kept in {}",
+        Some(kept) => core.lifecycle.alarm(AlarmCode::EvidenceRepaired, format!(
+            "damaged evidence files were repaired from a peer and verified against {against}; the damaged \
+             files are kept in {}",
             kept.display()
         )),
-        None => tracing::warn!("a check of all evidence files found nothing damaged"),
+        None => tracing::warn!("a check of all evidence files found no damage"),
     }
     Ok(())
 }

@@ -10,6 +10,7 @@ use muniment_store::fsck::{Finding, check_file, newest_files, synced_files};
 use muniment_store::ledger::LedgerFile;
 use openraft::AsyncRuntime;
 
+use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::shared::core::Core;
 
@@ -45,7 +46,11 @@ async fn check_all<R: Environment>(
     let files = match files {
         None => return,
         Some(Ok(files)) => files,
-        Some(Err(error)) => return core.lifecycle.alarm(format!("check evidence files: {error}")),
+        Some(Err(error)) => {
+            return core
+                .lifecycle
+                .alarm(AlarmCode::CheckFailed, format!("cannot list evidence files: {error}"));
+        }
     };
     for file in files {
         if !between.is_zero() {
@@ -84,7 +89,9 @@ async fn check_until_sound<R: Environment>(core: &Core<R>, file: LedgerFile) {
         is_sound = match checked.await {
             None => return,
             Some(Ok(findings)) => !core.note_damage(findings),
-            Some(Err(error)) => return core.lifecycle.alarm(format!("check {file}: {error}")),
+            Some(Err(error)) => {
+                return core.lifecycle.alarm(AlarmCode::CheckFailed, format!("cannot check {file}: {error}"));
+            }
         };
     }
 }
@@ -109,8 +116,10 @@ impl<R: Environment> Core<R> {
     fn note_damage(&self, findings: Vec<Finding>) -> bool {
         let (common, own): (Vec<_>, Vec<_>) = findings.into_iter().partition(Finding::is_of_common_file);
         for finding in own {
-            self.lifecycle
-                .alarm(format!("a file of this member's own is damaged; a restart gets over it: {finding}"));
+            self.lifecycle.alarm(
+                AlarmCode::LocalFileDamaged,
+                format!("{finding}; restart this member to recover the file"),
+            );
         }
         let is_damaged = !common.is_empty();
         self.published.view().files.note_damage(common);

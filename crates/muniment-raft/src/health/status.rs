@@ -3,6 +3,7 @@
 use muniment_core::{LogIndex, NodeId, RaftTerm, TreeSize};
 use muniment_store::fsck::Finding;
 
+use crate::alarm::{Alarm, AlarmCode};
 use crate::health::quorum::QuorumLost;
 use crate::lifecycle::NodeState;
 use crate::peers::peer_clocks::Silence;
@@ -102,18 +103,29 @@ pub struct Status {
     /// Bytes that the data directory's file system has left for this process.
     pub disk_available_bytes: u64,
     /// What an operator must look at, oldest first; the newest 64.
-    pub alarms: Vec<String>,
+    pub alarms: Vec<Alarm>,
     /// Alarms since the node started.
     pub alarms_raised: u64,
 }
 
 impl Status {
+    /// The texts of the listed alarms that have this code, oldest first.
+    pub fn alarm_texts(&self, code: AlarmCode) -> impl Iterator<Item = &str> {
+        self.alarms.iter().filter(move |alarm| alarm.code == code).map(|alarm| alarm.text.as_str())
+    }
+
+    /// Whether an alarm with this code is listed.
+    #[must_use]
+    pub fn has_alarm(&self, code: AlarmCode) -> bool {
+        self.alarm_texts(code).next().is_some()
+    }
+
     /// What an operator should know of a node that runs, as what keeps it from taking its whole part: the first of several.
     #[must_use]
     pub fn hindrance(&self) -> Option<String> {
         let off = self.clock_ahead_ms.filter(|_| self.clock_unsynced);
         let clock = off.map(|ahead| {
-            format!("its clock is {}; it does not lead until its time source is repaired", off_by(ahead))
+            format!("its clock is {}; it will not lead until its time source is fixed", off_by(ahead))
         });
         let rest = clock.or_else(|| self.catch_up_fault.clone()).or_else(|| self.ledger_ahead.clone());
         self.unbegun.clone().or_else(|| self.full.clone()).or_else(|| self.unreached.clone()).or(rest)

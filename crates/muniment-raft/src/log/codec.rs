@@ -51,7 +51,7 @@ pub enum CodecError {
         limit: u32,
     },
     /// An answer to an append that says nothing of the apply worker.
-    #[error("an answer of {0} bytes has no room for the unapplied bytes behind it")]
+    #[error("a response of {0} bytes is too short for its count of unapplied bytes")]
     NoReport(usize),
     /// A membership that Raft could never have written.
     #[error("membership is inconsistent: a voter without a node, or an empty set of voters")]

@@ -101,7 +101,7 @@ impl LogQueue {
 
     fn stopped(&self) -> StorageError {
         let reason = self.lifecycle.reason().unwrap_or_else(|| "the node is stopping".to_owned());
-        StorageError::Refused { what: format!("the log writer has ended: {reason}") }
+        StorageError::Refused { what: format!("the log writer has stopped: {reason}") }
     }
 }
 
@@ -132,7 +132,7 @@ impl LogWorker {
             // What was committed last is written with the next group, and there is none.
             && let Err(error) = self.write_group(&[]).and_then(|()| self.writer.close())
         {
-            tracing::warn!(%error, "close the Raft log: what was acknowledged is durable all the same");
+            tracing::warn!(%error, "cannot close the Raft log; acknowledged entries are still durable");
         }
     }
 

@@ -49,7 +49,7 @@ impl LogReads {
         drop(self.jobs.send(Job { range, bytes_max, answer }));
         answered
             .await
-            .unwrap_or_else(|_| Err(io::Error::other("the log is not read any more: the node ends")))
+            .unwrap_or_else(|_| Err(io::Error::other("cannot read the Raft log: the node is stopping")))
     }
 }
 

@@ -156,7 +156,7 @@ fn entries_in_steps(reads: LogReads, range: Range<u64>) -> BoxStream<'static, Re
                 let Some(entry) = buffered.next() else {
                     // The log ends here, unless it should hold the entry: then it has a hole.
                     let missing = reads.tail.last().is_some_and(|last| last.index >= range.start);
-                    let error = io::Error::other(format!("the log holds no entry {}", range.start));
+                    let error = io::Error::other(format!("the log has no entry {}", range.start));
                     return missing.then_some((Err(error), (reads, range.end..range.end, buffered)));
                 };
                 let next =

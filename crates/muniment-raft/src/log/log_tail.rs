@@ -264,7 +264,7 @@ fn read_files(files: &LogReader, range: Range<u64>, bytes_max: u64) -> io::Resul
             let entry = codec::decode_entry(&Bytes::from(stored.bytes)).map_err(damaged)?;
             if entry.log_id.index != stored.index.0 || entry.log_id.leader_id.term != stored.raft_term.0 {
                 return Err(io::Error::other(format!(
-                    "entry at {} says it is {}",
+                    "the entry at log index {} has index {}",
                     stored.index, entry.log_id
                 )));
             }
@@ -274,5 +274,5 @@ fn read_files(files: &LogReader, range: Range<u64>, bytes_max: u64) -> io::Resul
 }
 
 fn damaged(error: CodecError) -> io::Error {
-    io::Error::other(format!("Raft log: {error}; keep the directory as it is: the other members go on"))
+    io::Error::other(format!("Raft log: {error}; keep the data directory unchanged for diagnosis"))
 }

@@ -125,7 +125,7 @@ impl<R: Environment> Transport for Endpoint<R> {
         async move {
             network.carry(me, to, Message::Request(&request)).await;
             let answer = network.service(to)?.answer(me, request).await;
-            let refused = || Unreachable { to, reason: "it does not answer".to_owned() };
+            let refused = || Unreachable { to, reason: "it does not respond".to_owned() };
             let answer = answer.ok_or_else(refused)?;
             network.carry(to, me, Message::Answer(&answer)).await;
             Ok(answer)

@@ -101,7 +101,7 @@ impl<R: Environment> PeerClient<R> {
         let answer = match R::Runtime::timeout(option.hard_ttl(), call).await {
             Ok(answer) => answer.map_err(|error| RaftUnreachable::new(&error))?,
             Err(_) => {
-                let late = AnyError::error(format!("node {} did not answer in time", self.to));
+                let late = AnyError::error(format!("node {} did not respond in time", self.to));
                 return Err(RaftUnreachable::new(&late));
             }
         };
@@ -193,7 +193,7 @@ fn insist_on_term(own: u64, vote: &RaftVote) -> Result<(), CodecError> {
     if is_credible_term(own, vote.leader_id.term) {
         return Ok(());
     }
-    Err(CodecError::Unknown { what: "term so far ahead of this node's, first byte", found: u8::MAX })
+    Err(CodecError::Unknown { what: "implausibly high Raft term, first byte", found: u8::MAX })
 }
 
 /// Reads the answer to a candidate of this term.

@@ -40,7 +40,7 @@ impl Silence {
     /// forwarded writes.
     pub(crate) fn and(self, entries: Self) -> Self {
         let fault = if self.fault.is_empty() && !entries.fault.is_empty() {
-            format!("it answers, but not over the connection that carries entries: {}", entries.fault)
+            format!("it responds, but not on the replication connection: {}", entries.fault)
         } else {
             self.fault
         };

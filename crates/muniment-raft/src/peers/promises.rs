@@ -246,7 +246,7 @@ impl Standing {
         let voted = promise.vote_term.max(told);
         if self.vote_term < voted {
             return Some(format!(
-                "it voted in Raft term {voted}, its disk knows of no term after {}",
+                "it voted in Raft term {voted}, but its disk has no term after {}",
                 self.vote_term
             ));
         }
@@ -258,14 +258,14 @@ impl Standing {
             let ends =
                 self.last.map_or("is empty".to_owned(), |last| format!("ends at log index {}", last.index));
             return Some(format!(
-                "it acknowledged log index {} of Raft term {leader_term}, its log {ends}",
+                "it acknowledged log index {} of Raft term {leader_term}, but its log {ends}",
                 log_id.index
             ));
         }
         let (body, _) = promise.signed_by(key)?;
         let signed = Some(body.size).filter(|size| *size > self.signed)?;
         Some(format!(
-            "it signed a tree of {signed} leaves, its disk knows of no signature beyond {}",
+            "it signed a tree of {signed} leaves, but its disk has no signature beyond {}",
             self.signed
         ))
     }
@@ -377,13 +377,13 @@ mod tests {
         let cases = [
             (Promise::default(), None),
             (promise(4, Some((4, log_id(4, 20))), 60), None),
-            (promise(5, None, 60), Some("voted in Raft term 5, its disk knows of no term after 4")),
-            (promise(0, Some((5, log_id(2, 3))), 60), Some("Raft term 5, its disk knows of no term after 4")),
+            (promise(5, None, 60), Some("voted in Raft term 5, but its disk has no term after 4")),
+            (promise(0, Some((5, log_id(2, 3))), 60), Some("Raft term 5, but its disk has no term after 4")),
             (
                 promise(4, Some((4, log_id(4, 21))), 60),
                 Some("log index 21 of Raft term 4, its log ends at log index 20"),
             ),
-            (promise(4, None, 61), Some("a tree of 61 leaves, its disk knows of no signature beyond 60")),
+            (promise(4, None, 61), Some("a tree of 61 leaves, but its disk has no signature beyond 60")),
             // The leader of term 4 cut off what the one of term 3 had been told of: nothing is forgotten.
             (promise(4, Some((3, log_id(3, 25))), 60), None),
         ];

@@ -21,7 +21,7 @@ pub enum ReceiptError {
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// The files hold something else than a leaf of this build.
-    #[error("leaf {leaf}: {what}; run fsck on this node")]
+    #[error("leaf {leaf}: {what}; run `munimentd fsck` on this node")]
     Unreadable {
         /// The leaf.
         leaf: LeafIndex,
@@ -29,7 +29,7 @@ pub enum ReceiptError {
         what: String,
     },
     /// The proof made from this node's files does not hold: it is not handed out.
-    #[error("leaf {leaf}: this node's own proof does not hold ({reason}); run fsck on this node")]
+    #[error("leaf {leaf}: this node's proof is invalid ({reason}); run `munimentd fsck` on this node")]
     DoesNotVerify {
         /// The leaf.
         leaf: LeafIndex,

@@ -9,6 +9,7 @@ use muniment_store::ledger::Checkpoints;
 use muniment_store::raft_log::Intent;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::alarm::AlarmCode;
 use crate::apply::published::Published;
 use crate::environment::{Environment, LifeClock};
 use crate::gauges::Gauges;
@@ -78,7 +79,9 @@ impl<R: Environment> SealWorker<R> {
                     Ok(()) => {}
                     // The view has noted it; the mark is looked at again when the files are repaired.
                     Err(StorageError::Corrupt { .. }) => self.postponed = Some(mark),
-                    Err(error) => self.lifecycle.fail(format!("seal size {}: {error}", mark.size)),
+                    Err(error) => {
+                        self.lifecycle.fail(format!("cannot seal tree size {}: {error}", mark.size))
+                    }
                 }
             }
             if !self.is_damaged() {
@@ -94,7 +97,8 @@ impl<R: Environment> SealWorker<R> {
             return;
         }
         if let Err(error) = self.log.write(Write::Intent(intent)).await {
-            self.lifecycle.fail(format!("keep what was signed at size {}: {error}", intent.size));
+            self.lifecycle
+                .fail(format!("cannot persist the signature for tree size {}: {error}", intent.size));
         }
         self.last_intent = Some(intent);
         self.intent_unproven = true;
@@ -158,15 +162,18 @@ impl<R: Environment> SealWorker<R> {
                 self.digest(&body?)
             };
             if now != last.body_digest {
-                self.lifecycle.halt(format!(
-                    "this node signed another tree at size {} before it was restarted",
-                    last.size
-                ));
+                self.lifecycle.halt(
+                    AlarmCode::TreeDiverged,
+                    format!("this node signed a different tree at size {} before it restarted", last.size),
+                );
                 return Ok(false);
             }
         }
         if size == last.size && digest != last.body_digest {
-            self.lifecycle.halt(format!("its tree at size {size} is not the one that it signed"));
+            self.lifecycle.halt(
+                AlarmCode::TreeDiverged,
+                format!("this node's tree at size {size} differs from the one that it signed"),
+            );
             return Ok(false);
         }
         Ok(size > last.size || self.cosigned.signed_size() < size)
@@ -210,12 +217,12 @@ impl<R: Environment> SealWorker<R> {
             Reaction::Cosigned(checkpoint) => self.keep(checkpoint),
             Reaction::Contradicted { size, by } => {
                 let bureaus: Vec<String> = by.iter().map(ToString::to_string).collect();
-                let text = format!("bureaus {} signed another tree at size {size}", bureaus.join(", "));
+                let text = format!("bureaus {} signed a different tree at size {size}", bureaus.join(", "));
                 let quorum = usize::try_from(self.context.members.q).unwrap_or(usize::MAX);
                 if by.len() >= quorum {
-                    self.lifecycle.halt(text);
+                    self.lifecycle.halt(AlarmCode::CheckpointConflict, text);
                 } else {
-                    self.lifecycle.alarm(text);
+                    self.lifecycle.alarm(AlarmCode::CheckpointConflict, text);
                 }
             }
         }
@@ -229,7 +236,7 @@ impl<R: Environment> SealWorker<R> {
         }
         let size = checkpoint.body.size;
         if let Err(error) = self.checkpoints.append(size, checkpoint.to_note().as_bytes()) {
-            self.lifecycle.fail(format!("keep checkpoint {size}: {error}"));
+            self.lifecycle.fail(format!("cannot store checkpoint {size}: {error}"));
             return;
         }
         if let Some(mark) = self.signed.filter(|mark| mark.size == size) {
@@ -252,7 +259,7 @@ impl<R: Environment> SealWorker<R> {
                 // Peers send what they have signed again when the files are repaired.
                 Err(StorageError::Corrupt { .. }) => return,
                 Err(error) => {
-                    self.lifecycle.fail(format!("form checkpoint {size}: {error}"));
+                    self.lifecycle.fail(format!("cannot build checkpoint {size}: {error}"));
                     return;
                 }
             }

@@ -187,7 +187,8 @@ impl<R: Environment> Core<R> {
         let ahead = Duration::from_millis(accepted_at.0.saturating_sub(self.environment.now().0));
         (ahead > LEDGER_AHEAD && is_right).then(|| {
             format!(
-                "most members' clocks were ahead when the last record was accepted: each new one gets its time, which is {} s from now, until that has come",
+                "most members' clocks were ahead when the last record was accepted; new records get its \
+                 timestamp, which is {} s in the future, until real time reaches it",
                 ahead.as_secs()
             )
         })

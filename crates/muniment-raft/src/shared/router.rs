@@ -83,7 +83,7 @@ impl<R: Environment> Router<R> {
         match R::Runtime::timeout(waited, tries).await {
             Ok(answer) => answer,
             Err(_) if unknown => {
-                let why = format!("no answer within {} ms", waited.as_millis());
+                let why = format!("no response within {} ms", waited.as_millis());
                 Err(SubmitError::OutcomeUnknown(why))
             }
             Err(_) => Err(Refusal::NoQuorum { waited }.into()),
@@ -99,7 +99,7 @@ impl<R: Environment> Router<R> {
                 let answer = R::Runtime::timeout(self.timings.peer_call * 5, call).await;
                 let lost = |why: String| SubmitError::OutcomeUnknown(why);
                 let bytes = answer
-                    .map_err(|_| lost(format!("node {leader} did not answer in time")))?
+                    .map_err(|_| lost(format!("node {leader} did not respond in time")))?
                     .map_err(|error| lost(error.to_string()))?;
                 decode_submit_answer(&bytes).map_err(|error| lost(error.to_string()))?
             }
@@ -119,7 +119,7 @@ impl<R: Environment> Router<R> {
         let proposal = Proposal { from, part, charged: None, done };
         let stopped = || Refusal::NotRunning(self.lifecycle.state().to_string());
         self.proposals.send(proposal).map_err(|_| stopped())?;
-        let unknown = |_| SubmitError::OutcomeUnknown("the node stopped before it answered".to_owned());
+        let unknown = |_| SubmitError::OutcomeUnknown("the node stopped before it responded".to_owned());
         result.await.map_err(unknown)?
     }
 

@@ -76,7 +76,7 @@ impl Disk for StoppableDisk {
 impl DiskFile for StoppableFile {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
         if self.lifecycle.is_over() {
-            return Err(io::Error::other("the node is over"));
+            return Err(io::Error::other("the node has stopped"));
         }
         self.file.read_at(buffer, offset)
     }

@@ -11,6 +11,7 @@ use openraft::AsyncRuntime;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::AppendEntriesRequest;
 
+use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::gauges::WaitingBytes;
 use crate::lifecycle::NodeState;
@@ -97,9 +98,11 @@ impl<R: Environment> Core<R> {
         }
         let present = self.present();
         (self.of_quorum(own, &present).room_bytes == 0).then(|| {
-            let full: Vec<String> = self.lags.without_room(&present, 1).iter().map(ToString::to_string).collect();
+            let full: Vec<String> =
+                self.lags.without_room(&present, 1).iter().map(ToString::to_string).collect();
             format!(
-                "the ledger takes no records for want of room on the disks of others (nodes {}): their bureaus must free or grow them",
+                "writes are refused because other members' disks are full (nodes {}); their bureaus must \
+                 free space or grow the disks",
                 full.join(", ")
             )
         })
@@ -121,10 +124,10 @@ impl<R: Environment> Core<R> {
             return Err(overloaded("apply"));
         }
         if quorum.unapplied_bytes > self.limits.unapplied_bytes_max {
-            return Err(overloaded("apply on the members that a quorum needs"));
+            return Err(overloaded("the members needed for a quorum are behind in applying entries"));
         }
         if self.gauges.waiting_bytes() > self.limits.waiting_bytes_max {
-            return Err(overloaded("submissions waiting"));
+            return Err(overloaded("too many submissions are waiting"));
         }
         let lag_max = u64::try_from(self.limits.seal_lag_max.as_millis()).unwrap_or(u64::MAX);
         // Nothing is signed here until a repair is over; the others go on, and entries can be taken to them.
@@ -145,8 +148,8 @@ impl<R: Environment> Core<R> {
         }
         let members = || self.context.members.members.iter().map(|member| member.node_id.0).collect();
         if request.entries.iter().any(|entry| changes_voters(entry, members)) {
-            self.lifecycle.alarm(format!(
-                "node {from} sent an entry that changes who votes, which no honest member does: refused; look into that member"
+            self.lifecycle.alarm(AlarmCode::PeerMessageRefused, format!(
+                "refused an entry from node {from} that changes the set of voters; investigate that member"
             ));
             return None;
         }
@@ -155,8 +158,9 @@ impl<R: Environment> Core<R> {
             return Some(Taken { request, is_whole: true });
         }
         if let Some(index) = self.would_undo(&request) {
-            self.lifecycle.halt(format!(
-                "node {from} leads without entry {index}, which was committed: most members have forgotten it, as with older copies of their disks. This one keeps its Raft log with the records, and takes no part"
+            self.lifecycle.halt(AlarmCode::CommittedEntryLost, format!(
+                "node {from} leads without committed entry {index}: a majority lost it in a disk rollback. \
+                 This node keeps its Raft log with those records, and halts"
             ));
             return None;
         }
@@ -175,9 +179,13 @@ impl<R: Environment> Core<R> {
         }
         let stamps = self.stamps(&request);
         if let Some(first) = stamps.iter().position(|stamped| *stamped == Stamped::Ahead) {
-            self.lifecycle.alarm(format!(
-                "entries of node {from} are stamped more than {STAMP_OFF_MAX_MS} ms ahead of this node's clock: refused until they are committed"
-            ));
+            self.lifecycle.alarm(
+                AlarmCode::LeaderClockAhead,
+                format!(
+                    "entries from node {from} are timestamped more than {STAMP_OFF_MAX_MS} ms ahead of this \
+                 node's clock; refusing them until they are committed"
+                ),
+            );
             // Once the entries before it are applied, this node's ledger may have come to that time.
             request.entries.truncate(first);
             if request.entries.is_empty() {
@@ -186,8 +194,10 @@ impl<R: Environment> Core<R> {
         }
         // An entry that is stamped behind is taken: it may have waited for a majority, and to refuse it could stop the ledger.
         if stamps.contains(&Stamped::Behind) && !self.is_left_behind(from) {
-            self.lifecycle.alarm(format!(
-                "entries of node {from} are stamped more than {STAMP_OFF_MAX_MS} ms behind this node's clock, and nothing held them up: one of the two clocks is wrong, or node {from} dates records back"
+            self.lifecycle.alarm(AlarmCode::LeaderClockBehind, format!(
+                "entries from node {from} are timestamped more than {STAMP_OFF_MAX_MS} ms behind this node's \
+                 clock, with no delay to explain it: one of the two clocks is wrong, or node {from} \
+                 backdates records"
             ));
         }
         let is_whole = request.entries.len() == sent;
@@ -241,8 +251,9 @@ impl<R: Environment> Core<R> {
         let own = self.own_term();
         let is_credible = is_credible_term(own, term);
         if !is_credible {
-            self.lifecycle.alarm(format!(
-                "node {from} names Raft term {term}, this node is in {own}: refused; look into that member"
+            self.lifecycle.alarm(AlarmCode::PeerMessageRefused, format!(
+                "refused Raft term {term} from node {from}, which is implausibly far ahead of this node's \
+                 term {own}; investigate that member"
             ));
         }
         is_credible
@@ -291,12 +302,15 @@ impl<R: Environment> Core<R> {
     pub(crate) fn full(&self) -> Option<String> {
         let (available, reserve) = (self.available_bytes(), self.limits.disk_reserve_bytes);
         let effect = if stands_still(available, reserve) {
-            "this member takes no entries, and its copy stands still"
+            "this member accepts no entries, so replication is stalled"
         } else {
-            "with a majority of such members the ledger takes no records"
+            "writes are refused if a majority is in this state"
         };
         (available < reserve).then(|| {
-            format!("{available} bytes are left on the disk, {reserve} are its reserve: {effect}; free or grow the disk")
+            format!(
+                "{available} bytes are free on the disk, below the reserve of {reserve}: {effect}; free \
+                 space or grow the disk"
+            )
         })
     }
 
@@ -306,9 +320,13 @@ impl<R: Environment> Core<R> {
         let reserve = self.limits.disk_reserve_bytes;
         let is_full = available < reserve;
         if is_full && !self.was_full.swap(is_full, Ordering::Relaxed) {
-            self.lifecycle.alarm(format!(
-                "STORAGE_FULL: less than {reserve} bytes are left; with a majority of such members submissions are refused; votes and reads go on until nothing is left"
-            ));
+            self.lifecycle.alarm(
+                AlarmCode::StorageFull,
+                format!(
+                    "less than {reserve} bytes are free; writes are refused if a majority is in this state; \
+                 votes and reads continue until the disk is full"
+                ),
+            );
         } else if !is_full {
             self.was_full.store(false, Ordering::Relaxed);
         }

@@ -419,7 +419,7 @@ impl<R: Environment> Proposer<R> {
                 }
             }
             Some(Err(error)) => Err(refusal(error)),
-            None => Err(SubmitError::OutcomeUnknown("Raft stopped before it answered".to_owned())),
+            None => Err(SubmitError::OutcomeUnknown("Raft stopped before it responded".to_owned())),
         };
         if flight.mark == SealMark::Derive && result.is_err() {
             self.pace.last_point = None;
@@ -451,7 +451,7 @@ fn part_result(outcome: &Arc<EntryOutcome>, part: usize) -> PartResult {
         },
         Some(PartOutcome::Derived(_)) => Vec::new(),
         None => {
-            let why = "the entry was no batch of this ledger and applied to nothing".to_owned();
+            let why = "the entry was not a batch of this ledger and had no effect".to_owned();
             return Err(SubmitError::NotWritten(Refusal::NotRunning(why)));
         }
     };

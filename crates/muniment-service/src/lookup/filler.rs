@@ -62,7 +62,7 @@ impl Filler {
                 Ok(false) => LOOK,
                 Err(refused) => {
                     let reason = refused.reason();
-                    tracing::error!(leaf = self.size.0, %reason, "the look-ups can't read a leaf");
+                    tracing::error!(leaf = self.size.0, %reason, "the secondary index cannot read a leaf");
                     REST
                 }
             };
@@ -87,7 +87,7 @@ impl Filler {
     fn open(&mut self, view: &LedgerView) {
         let shared = Arc::clone(&self.shared);
         let Some(dir) = &shared.dir else {
-            shared.set_state(State::Absent("this node is configured without".to_owned()));
+            shared.set_state(State::Absent("it is not configured on this node".to_owned()));
             return;
         };
         let opened = shared.watched(|| open::open(dir, shared.suite, &shared.ledger_id, view));

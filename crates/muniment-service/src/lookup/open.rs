@@ -35,7 +35,7 @@ pub(super) fn open(
     remove_aside(dir).map_err(|error| error.to_string())?;
     let suspect = suspect_file(dir);
     if suspect.exists() {
-        move_aside(dir, "the last run gave them up").map_err(|error| error.to_string())?;
+        move_aside(dir, "it was marked for a rebuild").map_err(|error| error.to_string())?;
         std::fs::remove_file(&suspect).map_err(|error| error.to_string())?;
     }
     match try_open(dir, suite, ledger_id, view) {
@@ -96,7 +96,7 @@ fn remove_aside(dir: &Path) -> io::Result<()> {
 /// Keeps the doubtful directory for whoever wants to know, until the next start.
 fn move_aside(dir: &Path, why: &str) -> io::Result<()> {
     let aside = beside(dir, ".aside");
-    tracing::warn!(why, aside = %aside.display(), "the look-ups are moved aside and rebuilt");
+    tracing::warn!(why, aside = %aside.display(), "moving the secondary index aside and rebuilding it");
     remove_aside(dir)?;
     if dir.exists() { std::fs::rename(dir, aside) } else { Ok(()) }
 }

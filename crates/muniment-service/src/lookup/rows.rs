@@ -45,7 +45,7 @@ pub(super) enum RowsError {
     #[error("the database: {0}")]
     Sled(#[from] sled::Error),
     /// Its file.
-    #[error("sync the database's file: {0}")]
+    #[error("cannot sync the database file: {0}")]
     Sync(std::io::Error),
     /// It holds something else than this ledger's rows.
     #[error("{0}")]
@@ -118,9 +118,9 @@ impl Rows {
         let about = [FORMAT, &ledger_id.0].concat();
         match rows.db.get("about")? {
             Some(found) if found == about => {}
-            Some(_) => return Err(RowsError::Doubtful("it is of another ledger or format".to_owned())),
+            Some(_) => return Err(RowsError::Doubtful("it belongs to another ledger or format".to_owned())),
             None if rows.db.tree_names().len() > 1 => {
-                return Err(RowsError::Doubtful("it has rows and says not of what".to_owned()));
+                return Err(RowsError::Doubtful("it has rows but no ledger ID".to_owned()));
             }
             None => {
                 rows.db.insert("about", about)?;
@@ -135,7 +135,7 @@ impl Rows {
         for generation in self.trees("watermarks-").into_iter().rev() {
             let tree = self.db.open_tree(format!("watermarks-{generation:08x}"))?;
             let Some((key, value)) = tree.last()? else { continue };
-            let doubtful = || RowsError::Doubtful("its watermark can't be read".to_owned());
+            let doubtful = || RowsError::Doubtful("its watermark cannot be read".to_owned());
             let size = u64::from_be_bytes(key.as_ref().try_into().map_err(|_| doubtful())?);
             let mut reader = Reader::new(&value);
             let root = Hash(reader.array().map_err(|_| doubtful())?);
@@ -156,11 +156,11 @@ impl Rows {
             return Ok(());
         }
         if size > view.size {
-            return doubtful("it knows more leaves than the ledger has");
+            return doubtful("it covers more leaves than the ledger has");
         }
         let tree = muniment_core::tree::TreeAt { suite: self.suite, tree: muniment_core::Tree::Ledger, size };
         if tree.root(&view.files).ok() != watermark.root {
-            return doubtful("its watermark's root is not the ledger's");
+            return doubtful("the root in its watermark does not match the ledger");
         }
         for leaf in [0, size.0 / 2, size.0 - 1].map(LeafIndex) {
             let Ok(place) = view.files.place(leaf) else { continue };
@@ -258,8 +258,8 @@ impl Rows {
         // The tail first: its rows leave it only when they are in the database.
         let newest = in_tail(tail, name);
         let mut leaves = self.leaves_of(name).map_err(|error| {
-            tracing::error!(%error, "read the look-ups");
-            super::unavailable("can't be read")
+            tracing::error!(%error, "cannot read the secondary index");
+            super::unavailable("cannot be read")
         })?;
         leaves.extend(newest);
         leaves.sort_unstable();
@@ -268,7 +268,7 @@ impl Rows {
 
     /// Leaves of a name in the database, in no order.
     fn leaves_of<N: Name>(&self, name: &N) -> Result<Vec<LeafIndex>, RowsError> {
-        let doubtful = || RowsError::Doubtful("a block of it can't be read".to_owned());
+        let doubtful = || RowsError::Doubtful("one of its blocks cannot be read".to_owned());
         let name_length = name.as_ref().len();
         let mut leaves = Vec::new();
         for generation in self.trees(&format!("{}-", N::TREES)) {

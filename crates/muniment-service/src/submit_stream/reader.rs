@@ -110,7 +110,7 @@ impl Reader {
         if self.next.is_none() {
             self.wait_for.send_replace(wait_for.unwrap_or_default());
         } else if wait_for.is_some_and(|wait_for| wait_for != *self.wait_for.borrow()) {
-            return Err(FieldError::invalid("wait_for", "must be what the first message of the call said"));
+            return Err(FieldError::invalid("wait_for", "must match the first message of the call"));
         }
         Ok(())
     }

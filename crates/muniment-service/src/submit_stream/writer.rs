@@ -193,6 +193,7 @@ impl Writer {
 }
 
 fn unknown(refused: &Refused) -> Refused {
-    let message = format!("outcome unknown after several tries, the last of which said {}", refused.reason());
+    let message =
+        format!("outcome unknown after several attempts; the last one returned {}", refused.reason());
     Refused::new(Reason::OutcomeUnknown, message)
 }

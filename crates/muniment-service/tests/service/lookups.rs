@@ -158,7 +158,7 @@ async fn a_panic_over_damaged_ones_fails_the_node_and_the_next_start_makes_them_
 
     cluster.start_member(1).await;
     let told = failed(&cluster).await;
-    assert!(told.contains("the look-ups panicked"), "{told}");
+    assert!(told.contains("secondary index panicked"), "{told}");
     cluster.stop_member(1).await;
     cluster.start_member(1).await;
     cluster.running().await;

@@ -146,9 +146,7 @@ async fn a_request_id_is_used_once_and_within_its_time() {
     let (name, report) = refusal(client.submit(at(UnixMillis(now().0 - 600_000))).await);
     assert_eq!(name, "EXPIRED");
     assert!(report.number("client_time_ms") < report.number("ledger_time_ms"), "{report:?}");
-    for said in
-        ["s behind the ledger's", &report.metadata["ledger_time_ms"], "Nothing of it is in the ledger"]
-    {
+    for said in ["s behind the ledger's", &report.metadata["ledger_time_ms"], "None of it is in the ledger"] {
         assert!(report.message.contains(said), "{said}: {report:?}");
     }
     let old = request_id_at(UnixMillis(now().0 - 600_000));

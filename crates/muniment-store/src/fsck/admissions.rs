@@ -145,7 +145,11 @@ impl<'a> Admissions<'a> {
     fn close(&self, open: Open, report: &mut Report) {
         let Some(mut covered) = open.covered else { return };
         if covered.free.next().is_some() {
-            self.report(open.place, "records of it are neither leaves nor named as none".to_owned(), report);
+            self.report(
+                open.place,
+                "some of its records are neither leaves nor marked as not appended".to_owned(),
+                report,
+            );
             return;
         }
         // Where a record could not be read, the root can't be told.
@@ -155,11 +159,7 @@ impl<'a> Admissions<'a> {
         if found.root(self.suite) != root {
             self.report(open.place, "the signed root does not cover its records".to_owned(), report);
         } else if found != groups {
-            self.report(
-                open.place,
-                "the roots of its groups are not those of its records".to_owned(),
-                report,
-            );
+            self.report(open.place, "the roots of its groups do not match its records".to_owned(), report);
         }
     }
 

@@ -55,8 +55,7 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
     let (ledger_dir, raft_dir) = (data_dir.join("ledger"), data_dir.join("raft"));
     if !was_written {
         report.notes.push(
-            "nothing was ever written here, or all of it is lost: other members, if there are any, have it"
-                .to_owned(),
+            "nothing was ever written here, or all of it is lost; any other members still have it".to_owned(),
         );
         return Ok(report);
     }
@@ -101,7 +100,7 @@ fn check_small_files(disk: &dyn Disk, data_dir: &Path, report: &mut Report) -> R
         if has_damaged_copy(disk, &path)? {
             let copy = copy_of(&path);
             let name = copy.strip_prefix(data_dir).unwrap_or(&copy).display().to_string();
-            report.find(name, 0, 0, "its digest does not match; the next start writes it again");
+            report.find(name, 0, 0, "its digest does not match; the next start rewrites it");
         }
     }
     Ok(())
@@ -201,7 +200,7 @@ fn check_derived_point(
     let reached = |file| current.lengths.get(file).copied().unwrap_or(0);
     let mut common = point.lengths.iter().filter(|(file, _)| file.is_common());
     if let Some((file, length)) = common.find(|(file, length)| reached(file) < **length) {
-        let what = format!("{file} has {} bytes in the sync point, {length} here", reached(file));
+        let what = format!("{file} has {} bytes in the recovery point, {length} here", reached(file));
         report.find(name, 0, 0, what);
     }
     check_world(disk, dir, identity, point, report)
@@ -301,11 +300,11 @@ fn check_lengths(
                 file.relative(),
                 length,
                 0,
-                format!("{length} bytes are there, {synced} were synced"),
+                format!("it has {length} bytes, but {synced} were synced"),
             );
         }
         if length > *synced {
-            report.notes.push(format!("{file}: {} bytes beyond the sync point", length - synced));
+            report.notes.push(format!("{file}: {} bytes beyond the recovery point", length - synced));
         }
     }
     let counting = counting(&found, &current.lengths);
@@ -313,7 +312,7 @@ fn check_lengths(
         if !current.lengths.contains_key(file) {
             let is_over = !file.is_common() && !counting.contains(file);
             let why = if is_over { "no longer" } else { "not yet" };
-            report.notes.push(format!("{file}: {length} bytes, {why} in a sync point"));
+            report.notes.push(format!("{file}: {length} bytes, {why} in a recovery point"));
         }
     }
     if let Some((bytes, width)) = current.other_rows() {

@@ -95,7 +95,7 @@ impl CopyCheck<'_> {
         let hashes: Result<Vec<Hash>, _> = rows.map(|_| stored.next().map(Hash)).collect();
         if !self.leads_to_root(level, first, hashes?)? {
             let (file, offset) = stored.place(first);
-            report.find(file.relative(), offset, 32, "the hashes do not lead to the root");
+            report.find(file.relative(), offset, 32, "the hashes do not match the root");
         }
         Ok(())
     }
@@ -184,7 +184,7 @@ impl CopyCheck<'_> {
         let is_last = !self.current.lengths.contains_key(&sequence.file(segment + 1));
         if is_last && Some(frames.end()) != self.current.cursors.of(sequence) {
             let file = sequence.file(segment).relative();
-            report.find(file, bytes.start, 0, "the frames end elsewhere than the sync point says");
+            report.find(file, bytes.start, 0, "the frames do not end where the recovery point says");
         }
         Ok(changed)
     }
@@ -254,7 +254,7 @@ impl CopyCheck<'_> {
         let leaf = |stub: [u8; Stub::LENGTH]| self.identity.suite.leaf(Tree::Ledger, &stub);
         let hashes: Result<Vec<Hash>, _> = leaves.clone().map(|_| stubs.next().map(leaf)).collect();
         if !self.leads_to_root(0, leaves.start, hashes?)? {
-            report.find(file.relative(), offset, 0, "the stubs do not lead to the root");
+            report.find(file.relative(), offset, 0, "the stubs do not match the root");
             return Ok(());
         }
         let base = self.point(leaves.start, self.cursors(leaves.clone(), report)?)?;

@@ -161,7 +161,7 @@ impl<'a> Frames<'a> {
         self.chain = header.chain();
         self.other_previous = None;
         if self.bytes.get(..SEGMENT_HEADER) != Some(header.encode().as_slice()) {
-            let what = "the segment's header is not the one that belongs here";
+            let what = "the segment's header does not belong to this file";
             report.find(file.relative(), 0, SEGMENT_HEADER as u64, what);
         }
         self.at = SEGMENT_HEADER.min(self.bytes.len());

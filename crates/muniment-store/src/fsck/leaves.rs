@@ -182,8 +182,7 @@ impl<'a> Leaves<'a> {
         let named = self.cursors.records.iter().chain([&self.cursors.admissions]);
         let found = records.chain([self.admissions.frames.end()]);
         if let Some(position) = found.zip(named).position(|(found, named)| found != *named) {
-            let what =
-                format!("it has the end of segment sequence {position} elsewhere than where its frames end");
+            let what = format!("the recorded end of segment sequence {position} does not match its frames");
             report.find(CURRENT_FILE, 0, 0, what);
         }
     }
@@ -260,20 +259,20 @@ impl<'a> Leaves<'a> {
         if found.class.is_some_and(|class| class != named.class)
             || sound.is_some_and(|item| item.place != named.record)
         {
-            return wrong("the row names another place than the record's");
+            return wrong("the row does not point to the record");
         }
         if digest.is_some_and(|digest| digest != named.record_digest) {
-            return wrong("the row has another digest than the record's");
+            return wrong("the row's digest does not match the record");
         }
         match seat {
             Seat::Unknown => {}
             Seat::At(place, position) => {
                 if named.admission != Some(place) || u32::from(named.position) != position {
-                    wrong("the row names another admission or position than the leaf's");
+                    wrong("the row's admission or position does not match the leaf");
                 }
             }
             Seat::None if named.admission.is_none() => {}
-            Seat::None => wrong("the leaf lies in no admission"),
+            Seat::None => wrong("the leaf belongs to no admission"),
         }
     }
 }
@@ -298,14 +297,14 @@ fn judge(leaves: &[Found], identity: &Identity, leaf_check: LeafCheck<'_>) -> Ve
     let judged = leaves.iter().zip(&records).map(|(found, record)| {
         let Some((blind, record)) = record else {
             let holds = found.item.as_ref().is_some_and(|item| item.content.is_some());
-            return Judged { digest: None, wrong: holds.then(|| "no record lies here".to_owned()) };
+            return Judged { digest: None, wrong: holds.then(|| "there is no record here".to_owned()) };
         };
         let digest = || Some(record_digest(identity.suite, blind, record));
         match found.stub.map(|_| checked.next().expect("each leaf that is asked about is answered")) {
             None => Judged { digest: digest(), wrong: None },
             Some(Ok(digest)) => Judged { digest: Some(digest), wrong: None },
             Some(Err(what)) => {
-                let wrong = format!("the record is not the one that its stub names: {what}");
+                let wrong = format!("the record does not match its stub: {what}");
                 Judged { digest: digest(), wrong: Some(wrong) }
             }
         }

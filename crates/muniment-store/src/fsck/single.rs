@@ -129,13 +129,13 @@ impl Single<'_> {
         for index in first..first + count {
             if self.suite.leaf(Tree::Ledger, &stubs.next()?) != Hash(hashes.next()?) {
                 let (file, offset) = hashes.place(index);
-                report.find(file.relative(), offset, 32, "the leaf hash is not the one of its stub");
+                report.find(file.relative(), offset, 32, "the leaf hash does not match its stub");
                 let (file, offset) = stubs.place(index);
                 report.find(
                     file.relative(),
                     offset,
                     Stub::LENGTH as u64,
-                    "the stub does not lead to its leaf hash",
+                    "the stub does not match its leaf hash",
                 );
             }
         }
@@ -152,7 +152,7 @@ impl Single<'_> {
             let (left, right) = (Hash(children.next()?), Hash(children.next()?));
             if self.suite.node(Tree::Ledger, &left, &right) != Hash(parents.next()?) {
                 let (file, offset) = parents.place(row);
-                report.find(file.relative(), offset, 32, "the hash is not the one of its two children");
+                report.find(file.relative(), offset, 32, "the hash does not match its two children");
             }
         }
         Ok(())

@@ -53,7 +53,7 @@ impl<'a> TreeCheck<'a> {
         let peak = |level: u8, row| levels[usize::from(level)].at(row).map(Hash);
         let frontier = Frontier::open(suite, Tree::Ledger, base.size, peak)?;
         if frontier.root() != base.root {
-            let what = format!("this node's hashes do not lead to its root at size {}", base.size);
+            let what = format!("this node's hashes do not match its root at size {}", base.size);
             return Err(StorageError::corrupt(&dir.join("tree"), 0, what));
         }
         Ok(Self { suite, size, root: point.root, frontier, levels })
@@ -89,7 +89,7 @@ impl<'a> TreeCheck<'a> {
     pub(super) fn finish(&self, current_name: &str, report: &mut Report) {
         let root = self.frontier.root();
         if root != self.root && report.is_sound() {
-            let what = format!("it names root {}, but the stubs lead to {root}", self.root);
+            let what = format!("it has root {}, but the stubs hash to {root}", self.root);
             report.find(current_name, 0, 0, what);
         }
     }
@@ -108,10 +108,10 @@ impl<'a> TreeCheck<'a> {
         let stored_is_right = self.leads_on(before, stored)?;
         let (file, offset) = self.levels[0].place(self.frontier.size().0 + before.len() as u64);
         if !stored_is_right {
-            report.find(file.relative(), offset, 32, "the leaf hash is not the one of its stub");
+            report.find(file.relative(), offset, 32, "the leaf hash does not match its stub");
         }
         if !stub_is_right {
-            report.find(stub_file.relative(), stub_offset, 64, "the stub does not lead to its leaf hash");
+            report.find(stub_file.relative(), stub_offset, 64, "the stub does not match its leaf hash");
         }
         Ok(if stored_is_right { (stored, StubState::Damaged) } else { (computed, StubState::Sound) })
     }
@@ -142,7 +142,7 @@ fn compare(
     for (row, node) in (first..).zip(nodes) {
         if stored.next()? != node.0 {
             let (file, offset) = stored.place(row);
-            report.find(file.relative(), offset, 32, "the hash is not the one of its two children");
+            report.find(file.relative(), offset, 32, "the hash does not match its two children");
         }
     }
     Ok(())

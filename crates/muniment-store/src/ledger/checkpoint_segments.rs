@@ -155,7 +155,7 @@ impl Segments {
         }
         let chain = scanner.chain();
         if sound < synced.unwrap_or(0) || sound < scanner.offset() {
-            let what = format!("checkpoint frame {} fails its checksum, or is none", chain.sequence);
+            let what = format!("checkpoint frame {} fails its checksum, or is not a frame", chain.sequence);
             return Err(StorageError::corrupt(&path, sound, what));
         }
         if self.tier == Tier::Made {

@@ -151,7 +151,7 @@ impl Current {
             return Err(damaged(format!("format version {version}; this build knows {FORMAT_VERSION}")));
         }
         let current = Self::read(&content[10..]).map_err(|error| damaged(error.to_string()))?;
-        current.ok_or_else(|| damaged("it names a file that this build does not know".to_owned()))
+        current.ok_or_else(|| damaged("it lists a file that this build does not know".to_owned()))
     }
 
     fn read(content: &[u8]) -> Result<Option<Self>, ShapeError> {

@@ -115,7 +115,7 @@ impl Files {
             self.open(*file)?.sync_data().map_err(|error| self.failed("flush", *file, error))?;
         }
         for dir in &dirty.dirs {
-            self.disk.sync_dir(dir).at("flush the names of", dir)?;
+            self.disk.sync_dir(dir).at("flush directory", dir)?;
         }
         Ok(())
     }

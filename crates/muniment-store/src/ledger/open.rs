@@ -58,7 +58,7 @@ pub fn open(disk: Arc<dyn Disk>, dir: &Path, identity: &Identity) -> Result<Open
         return Err(StorageError::corrupt(&dir.join(super::current::CURRENT_FILE), 10, what));
     }
     // Nothing that is not durable may be built upon: `CURRENT` may be in the page cache alone.
-    disk.sync_dir(dir).at("flush the names of", dir)?;
+    disk.sync_dir(dir).at("flush directory", dir)?;
     let derived_points = DerivedPoints::load(&*disk, dir)?;
     let (files, notes) = open_notes(&disk, dir, &mut current, &derived_points.sizes(), &mut mended)?;
     cut_back(&*disk, dir, &current)?;
@@ -111,12 +111,10 @@ fn make_directories(disk: &dyn Disk, dir: &Path, mended: &mut Vec<String>) -> Re
         }
     }
     for path in [dir.join("records"), dir.join("checkpoints"), dir.to_owned()] {
-        disk.sync_dir(&path).at("flush the names of", &path)?;
+        disk.sync_dir(&path).at("flush directory", &path)?;
     }
     match dir.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() => {
-            disk.sync_dir(parent).at("flush the names of", parent)
-        }
+        Some(parent) if !parent.as_os_str().is_empty() => disk.sync_dir(parent).at("flush directory", parent),
         _ => Ok(()),
     }
 }
@@ -124,7 +122,7 @@ fn make_directories(disk: &dyn Disk, dir: &Path, mended: &mut Vec<String>) -> Re
 /// Insists that there are no evidence files where there is no `CURRENT`.
 pub(crate) fn insist_on_current(disk: &dyn Disk, dir: &Path) -> Result<(), StorageError> {
     list(disk, dir)?.first_key_value().map_or(Ok(()), |(file, _)| {
-        let what = format!("it is missing, but there is {file}");
+        let what = format!("it is missing, but {file} exists");
         Err(StorageError::corrupt(&dir.join(super::current::CURRENT_FILE), 0, what))
     })
 }
@@ -153,8 +151,8 @@ fn whole_dump(
     let Some(found) = Finding::of_failure(dir, &error) else { return Err(error) };
     let older = older_dump(disk, dir, current.ledger_id, &about)?;
     let instead = older.as_ref().map_or_else(
-        || "all entries are applied again".to_owned(),
-        |(_, dumped)| format!("entries behind {} are applied again", dumped.about.position.log_index),
+        || "all entries are replayed".to_owned(),
+        |(_, dumped)| format!("entries after {} are replayed", dumped.about.position.log_index),
     );
     mended.push(format!("ledger/{found}; {instead}"));
     Ok(older)
@@ -168,7 +166,7 @@ fn cut_back(disk: &dyn Disk, dir: &Path, current: &Current) -> Result<(), Storag
         let length = found.get(file).copied().unwrap_or(0);
         if length < *synced {
             let what = match found.contains_key(file) {
-                true => format!("{length} bytes are there, {synced} were synced"),
+                true => format!("it has {length} bytes, but {synced} were synced"),
                 false => "it is missing".to_owned(),
             };
             return Err(StorageError::corrupt(&file.path(dir), length, what));
@@ -182,7 +180,7 @@ fn cut_back(disk: &dyn Disk, dir: &Path, current: &Current) -> Result<(), Storag
             (_, None) => disk.remove_file(&path).at("remove", &path)?,
             (_, Some(synced)) if length > *synced => {
                 let file = disk.open(&path).at("open", &path)?;
-                file.set_len(*synced).at("cut back", &path)?;
+                file.set_len(*synced).at("truncate", &path)?;
             }
             _ => {}
         }

@@ -35,7 +35,7 @@ pub(super) fn open_notes(
     for (file, synced) in &before {
         let length = found.get(file).copied().unwrap_or(0);
         if !file.is_common() && length < *synced {
-            mended.push(format!("ledger/{file}: {length} of {synced} bytes are there; {GIVEN_UP}"));
+            mended.push(format!("ledger/{file}: it has {length} of {synced} bytes; {GIVEN_UP}"));
             name(&mut current.lengths, *file, length);
         }
     }
@@ -65,7 +65,7 @@ pub(super) fn open_notes(
 }
 
 /// What becomes of notes behind damage.
-const GIVEN_UP: &str = "the checkpoints behind are given up, of which the other members have theirs";
+const GIVEN_UP: &str = "later checkpoints are dropped; the other members keep theirs";
 
 /// Moves a segment aside, and puts what lies before its damage in its place. Answers the bytes that are left.
 fn give_up(disk: &dyn Disk, dir: &Path, file: LedgerFile, damage: &Finding) -> Result<u64, StorageError> {

@@ -44,7 +44,7 @@ impl View {
     pub(super) fn unlike_its_hash(&self, leaf: LeafIndex) -> StorageError {
         let (number, offset) = row_place(leaf.0, Stub::LENGTH as u64);
         let path = self.shared.files.path(LedgerFile::Stubs(number));
-        StorageError::corrupt(&path, offset, "the stub does not lead to its leaf hash")
+        StorageError::corrupt(&path, offset, "the stub does not match its leaf hash")
     }
 
     /// Addresses of leaves.

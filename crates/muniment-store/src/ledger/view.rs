@@ -246,7 +246,7 @@ impl View {
         let mut payload = vec![0; header.length as usize];
         self.shared.files.read(file, offset + FRAME_HEADER as u64, &mut payload)?;
         if header.kind != FrameKind::Admission as u8 {
-            return Err(damaged("no admission lies here".to_owned()));
+            return Err(damaged("there is no admission here".to_owned()));
         }
         KeptAdmission::decode(&payload).map_err(|error| damaged(error.to_string()))
     }

@@ -128,7 +128,7 @@ pub(crate) fn write_dump(
     result?;
     file.sync_data().at("flush", &temporary)?;
     disk.rename(&temporary, &path).at("put in place", &path)?;
-    disk.sync_dir(&dir).at("flush the names of", &dir)?;
+    disk.sync_dir(&dir).at("flush directory", &dir)?;
     Ok(WorldDumpRef { size, position, bytes, digest })
 }
 
@@ -142,7 +142,11 @@ pub(crate) fn check_dump(
     let path = about.path(ledger_dir);
     let (cursors, found) = read_dump(disk, &path, ledger_id, Some(about.bytes))?;
     if found.about != *about {
-        return Err(StorageError::corrupt(&path, 0, "it is another world dump than the sync point names"));
+        return Err(StorageError::corrupt(
+            &path,
+            0,
+            "it is not the state dump that the recovery point refers to",
+        ));
     }
     Ok((cursors, found.world))
 }
@@ -210,7 +214,7 @@ pub(crate) fn read_dump(
 ) -> Result<(Cursors, DumpedWorld), StorageError> {
     let damaged = |what: &str| StorageError::corrupt(path, 0, what);
     if length.is_none() && !digest_holds(disk, path)? {
-        return Err(damaged("the world dump's digest does not match"));
+        return Err(damaged("the state dump's digest does not match"));
     }
     // One byte more shows that there are more.
     let mut bytes = read_up_to(disk, path, length.map_or(u64::MAX, |length| length.saturating_add(1)))?;
@@ -218,10 +222,10 @@ pub(crate) fn read_dump(
         .split_last_chunk::<32>()
         .filter(|(content, digest)| content.len() >= HEADER && blake3::hash(content).as_bytes() == *digest);
     let Some((content, digest)) = whole else {
-        return Err(damaged("the world dump's digest does not match"));
+        return Err(damaged("the state dump's digest does not match"));
     };
     let mut reader = Reader::new(&content[..HEADER]);
-    let short = |_| damaged("the world dump's header is cut off");
+    let short = |_| damaged("the state dump's header is truncated");
     let head = reader.take(10).map_err(short)?;
     let found = LedgerId(reader.array().map_err(short)?);
     let size = TreeSize(reader.u64().map_err(short)?);
@@ -229,7 +233,7 @@ pub(crate) fn read_dump(
     let cursors = Cursors::read(&mut reader).map_err(short)?;
     let expected = [MAGIC.as_slice(), &FORMAT_VERSION.to_be_bytes()].concat();
     if head != expected || found != ledger_id {
-        return Err(damaged("the world dump is of another ledger or format"));
+        return Err(damaged("the state dump belongs to another ledger or format"));
     }
     let about = WorldDumpRef { size, position, bytes: bytes.len() as u64, digest: *digest };
     bytes.truncate(bytes.len() - 32);

@@ -148,7 +148,7 @@ impl Writer {
         self.shared.files.health.check()?;
         if self.is_replaying() {
             let (size, held) = (self.size(), self.held_size);
-            let what = format!("no sync point at size {size}: replay has not reached {held}");
+            let what = format!("no recovery point at size {size}: replay has not reached {held}");
             return Err(StorageError::refused(what));
         }
         Ok(SyncPointJob {
@@ -239,7 +239,7 @@ impl Writer {
         match self.scratch.iter().zip(bytes).position(|(found, expected)| found != expected) {
             None => Ok(()),
             Some(at) => {
-                let what = "it is not what this node's own log says";
+                let what = "it does not match this node's Raft log";
                 Err(StorageError::corrupt(&self.shared.files.path(file), offset + at as u64, what))
             }
         }
@@ -253,7 +253,7 @@ impl Writer {
         if self.size() == self.held_size && self.root() != self.held_root {
             let path = self.shared.files.dir.join(super::current::CURRENT_FILE);
             let (root, held) = (self.root(), self.held_root);
-            let what = format!("it names root {held}, but this node's log leads to {root}");
+            let what = format!("it has root {held}, but replaying this node's log gives {root}");
             return Err(StorageError::corrupt(&path, 0, what));
         }
         if self.size() > self.held_size {

@@ -49,7 +49,7 @@ pub fn open(
     }
     disk.create_dir_all(dir).at("create", dir)?;
     if let Some(parent) = dir.parent() {
-        disk.sync_dir(parent).at("flush the names of", parent)?;
+        disk.sync_dir(parent).at("flush directory", parent)?;
     }
     let (generations, spares) = names(&disk, dir)?;
     let mut segments = Segments::new(disk, dir, options, &spares);

@@ -84,7 +84,7 @@ impl Segments {
         file.sync_data().at("flush the start of", &spare)?;
         let path = Name::Segment(generation).path(&self.dir);
         self.disk.rename(&spare, &path).at("put in place", &path)?;
-        self.disk.sync_dir(&self.dir).at("flush the names of", &self.dir)?;
+        self.disk.sync_dir(&self.dir).at("flush directory", &self.dir)?;
         Ok(Segment { path, file, generation })
     }
 
@@ -117,7 +117,7 @@ impl Segments {
         } else {
             self.disk.remove_file(&path).at("remove", &path)?;
         }
-        self.disk.sync_dir(&self.dir).at("flush the names of", &self.dir)
+        self.disk.sync_dir(&self.dir).at("flush directory", &self.dir)
     }
 
     fn next_spare_path(&mut self) -> PathBuf {

@@ -77,7 +77,7 @@ fn a_sound_directory_is_sound_and_bytes_beyond_the_sync_point_are_no_damage() {
     let dir = data_dir(true);
     let report = check(dir.path());
     assert_eq!(report.findings, []);
-    assert!(report.notes.iter().any(|note| note.contains("beyond the sync point")), "{:?}", report.notes);
+    assert!(report.notes.iter().any(|note| note.contains("beyond the recovery point")), "{:?}", report.notes);
     let leaves: u64 = (1..=23).map(|number| number % 5).sum();
     assert_eq!((report.counts.leaves, report.counts.admissions), (leaves, 19));
     assert_eq!((report.counts.checkpoints, report.counts.log_frames), (23, 5));
@@ -166,7 +166,7 @@ fn an_admission_with_the_group_roots_of_other_records_is_found() {
     let findings = check_all(dir.path()).findings;
     let [Finding { file, what, .. }] = &findings[..] else { panic!("{findings:?}") };
     assert_eq!(file, "ledger/admissions/00000000");
-    assert_eq!(what, "the roots of its groups are not those of its records");
+    assert_eq!(what, "the roots of its groups do not match its records");
 }
 
 #[test]
@@ -212,7 +212,7 @@ fn a_log_that_lost_its_end_is_found() {
     fs::write(&path, log).unwrap();
     let findings = check(dir.path()).findings;
     assert!(matches!(&findings[..], [found] if found.file == "raft/0000000000000001.log"), "{findings:?}");
-    assert!(findings[0].what.starts_with("its end is lost: its last entry is none"), "{findings:?}");
+    assert!(findings[0].what.starts_with("the log is truncated: its last entry is none"), "{findings:?}");
     fs::remove_dir_all(dir.path().join("raft")).unwrap();
     assert!(!check(dir.path()).is_sound(), "it is gone");
 }
@@ -227,5 +227,5 @@ fn evidence_files_that_end_before_the_log_begins_are_found() {
     drop(data);
     let findings = check(dir.path()).findings;
     assert!(matches!(&findings[..], [found] if found.file == "ledger/CURRENT"), "{findings:?}");
-    assert!(findings[0].what.ends_with("and the log begins behind 23"), "{findings:?}");
+    assert!(findings[0].what.ends_with("and the log starts after 23"), "{findings:?}");
 }

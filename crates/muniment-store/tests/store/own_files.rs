@@ -173,7 +173,7 @@ fn of_a_file_and_its_copy_the_newer_one_counts() {
     fs::rename(built.path().join("ledger/DERIVING"), built.path().join("ledger/DERIVED")).unwrap();
     let data = data_dir(built.path());
     assert!(
-        data.mended().concat().contains("CURRENT: it is lost, or older than DERIVED"),
+        data.mended().concat().contains("CURRENT: it is missing or older than DERIVED"),
         "{:?}",
         data.mended()
     );
@@ -209,5 +209,5 @@ fn a_file_in_the_place_of_a_directory_is_put_aside() {
     std::os::unix::fs::symlink("/nowhere", &stubs).unwrap();
     let data = data_dir(built.path());
     let error = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap_err();
-    assert!(error.to_string().contains("0 bytes are there"), "{error}");
+    assert!(error.to_string().contains("it has 0 bytes"), "{error}");
 }

@@ -232,7 +232,11 @@ fn a_segment_that_the_sync_point_names_is_missed_and_one_that_was_dropped_is_not
     drop(data);
     let report = check_all(dir.path());
     assert_eq!(report.findings, []);
-    assert!(report.notes.iter().any(|note| note.contains("no longer in a sync point")), "{:?}", report.notes);
+    assert!(
+        report.notes.iter().any(|note| note.contains("no longer in a recovery point")),
+        "{:?}",
+        report.notes
+    );
     let data = data_dir(dir.path());
     assert_eq!(sizes(&open(&data)), kept);
     assert!(!first.exists());

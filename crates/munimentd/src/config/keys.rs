@@ -34,144 +34,175 @@ const fn key(name: &'static str, form: Form, default: Option<&'static str>, help
 
 /// Every key, in the order in which a file reads well.
 pub(crate) const KEYS: &[Key] = &[
-    key("data", Form::Path, None, "The node's own data directory, made by `munimentd init`."),
-    key("founding", Form::Path, None, "The ledger's founding file, the same on every member."),
-    key("node", Form::Number, None, "This node's id: its founder's position in the founding file, from 1."),
-    key("keys", Form::Path, None, "Directory of the node's signing keys, made by `munimentd keys`."),
+    key("data", Form::Path, None, "The node's data directory, created by `munimentd init`."),
+    key("founding", Form::Path, None, "The ledger's founding file. It is the same on every member."),
+    key(
+        "node",
+        Form::Number,
+        None,
+        "This node's ID: its founder's position in the founding file, starting at 1.",
+    ),
+    key("keys", Form::Path, None, "Directory with the node's signing keys, created by `munimentd keys`."),
     key(
         "network",
         Form::Word(&["lan", "wan"]),
         Some("lan"),
-        "lan: heartbeat 100 ms, election 400-500 ms. wan: 150 and 600-750 ms, for members up to 100 ms apart.",
+        "Raft timing; set the same on all members. `lan`: heartbeat 100 ms, election timeout 400-500 ms. \
+         `wan`: 150 ms and 600-750 ms, for round-trip times up to 100 ms.",
     ),
     key(
         "election_timeout_ms",
         Form::Number,
         Some("0"),
-        "A longer time-out for slow disks, up to 4000: over 10 times what a flush takes. 0: as network says.",
+        "A longer minimum election timeout for slow disks, at most 4000. Choose over 10 times the duration \
+         of a flush. 0 uses the value of `network`.",
     ),
     key(
         "crls",
         Form::Paths,
         Some(""),
-        "Certificate revocation lists, PEM or DER, by the number of the bureau whose CA made them. Read again, like certificates and keys, within 2 s of a change and on SIGHUP.",
+        "Certificate revocation lists (PEM or DER), by the number of the issuing bureau. Like certificates \
+         and their keys, they are reloaded within 2 s of a change and on SIGHUP.",
     ),
-    key("submit_timeout_ms", Form::Number, Some("10000"), "How long a submission is tried and waited for."),
-    key("seal_interval_ms", Form::Number, Some("200"), "Longest time between seals while the ledger grows."),
+    key(
+        "submit_timeout_ms",
+        Form::Number,
+        Some("10000"),
+        "How long the node retries a submission and waits for its outcome. At least 500.",
+    ),
+    key(
+        "seal_interval_ms",
+        Form::Number,
+        Some("200"),
+        "Maximum time between seals (checkpoint requests) while the ledger grows.",
+    ),
     key(
         "seal_interval_min_ms",
         Form::Number,
         Some("5"),
-        "Shortest time between seals while somebody waits for cosignatures.",
+        "Minimum time between seals while a caller waits for cosignatures.",
     ),
     key(
         "client.listen",
         Form::Listen,
         Some("0.0.0.0:7443"),
-        "Where services call: gRPC over TLS, client certificates.",
+        "Address of the client port: gRPC over mutual TLS.",
     ),
-    key("client.certificate", Form::Path, None, "The node's certificate chain for that port, PEM."),
-    key("client.key", Form::Path, None, "Its private key, PEM."),
+    key("client.certificate", Form::Path, None, "The node's certificate chain for this port (PEM)."),
+    key("client.key", Form::Path, None, "The private key of that certificate (PEM)."),
     key(
         "client.handshake_timeout_ms",
         Form::Number,
         Some("10000"),
-        "How long a TLS handshake of that port may take, and how long its caller may say nothing after it.",
+        "Timeout for a TLS handshake, and for the client's first bytes after it. At least 500.",
     ),
     key(
         "client.handshakes_max",
         Form::Number,
         Some("256"),
-        "Unfinished TLS handshakes; at the bound one of the host with most gives way, or one of over a second, else who comes is closed.",
+        "Maximum pending TLS handshakes. At the limit, the node drops one from the host with the most \
+         pending, or one older than 1 s. Otherwise it rejects the new connection.",
     ),
     key(
         "client.connections_max",
         Form::Number,
         Some("4096"),
-        "Open connections in all, each a file descriptor: with client.handshakes_max and 1,024 more they must fit into the process's hard limit, else it does not start.",
+        "Maximum open connections. The node does not start unless this value plus `client.handshakes_max` \
+         plus 1,024 fits the process's hard limit on file descriptors.",
     ),
-    key("client.connections_per_bureau_max", Form::Number, Some("1024"), "Open connections of one bureau."),
+    key(
+        "client.connections_per_bureau_max",
+        Form::Number,
+        Some("1024"),
+        "Maximum open connections per bureau.",
+    ),
     key(
         "client.watches_per_bureau_max",
         Form::Number,
         Some("2048"),
-        "Watches of one bureau at once, at least 1; more are answered RATE_LIMITED.",
+        "Maximum concurrent watches per bureau, at least 1. Further ones get RATE_LIMITED.",
     ),
     key(
         "client.submit_streams_per_bureau_max",
         Form::Number,
         Some("256"),
-        "Submit streams of one bureau at once, at least 1; more are answered RATE_LIMITED.",
+        "Maximum concurrent submit streams per bureau, at least 1. Further ones get RATE_LIMITED.",
     ),
     key(
         "client.reads_per_second",
         Form::Number,
         Some("20000"),
-        "Reads of one bureau a second, at least 1; more are answered RATE_LIMITED.",
+        "Maximum reads per second per bureau, at least 1. Further ones get RATE_LIMITED.",
     ),
     key(
         "client.anonymous_connections_max",
         Form::Number,
         Some("0"),
-        "Open connections without a certificate, which reach health and reflection only; 0 lets none in.",
+        "Maximum open connections without a client certificate. They can use only health checks and \
+         reflection. 0 rejects them.",
     ),
     key(
         "peer.listen",
         Form::Listen,
         Some("0.0.0.0:7444"),
-        "Where other members call: mutual TLS, node certificates only.",
+        "Address of the peer port: mutual TLS, for other members' node certificates only.",
     ),
-    key("peer.certificate", Form::Path, None, "The node's certificate chain for that port, PEM."),
-    key("peer.key", Form::Path, None, "Its private key, PEM."),
+    key("peer.certificate", Form::Path, None, "The node's certificate chain for this port (PEM)."),
+    key("peer.key", Form::Path, None, "The private key of that certificate (PEM)."),
     key(
         "peer.addresses",
         Form::Addresses,
         Some(""),
-        "Where members are reached, by node id, instead of at the founding file's addresses.",
+        "Addresses of other members by node ID. They override those in the founding file.",
     ),
     key(
         "internal.listen",
         Form::Listen,
         Some("127.0.0.1:7445"),
-        "Plain HTTP for probes and metrics (/livez, /readyz, /metrics), cluster-internal.",
+        "Address for /livez, /readyz and /metrics. Plain HTTP without authentication: keep it internal.",
     ),
     key(
         "disk.reserve_bytes",
         Form::Number,
         Some("268435456"),
-        "Bytes kept free, at least 16777216; below, submissions are answered STORAGE_FULL.",
+        "Disk space to keep free, at least 16777216. Below it the member stops leading; when a majority is \
+         below it, submissions get STORAGE_FULL.",
     ),
-    key("disk.log_segment_bytes", Form::Number, Some("67108864"), "Bytes of one Raft log segment."),
+    key(
+        "disk.log_segment_bytes",
+        Form::Number,
+        Some("67108864"),
+        "Size of one Raft log segment, at least 2097152.",
+    ),
     key(
         "disk.log_keep_bytes",
         Form::Number,
         Some("1073741824"),
-        "Bytes of Raft log kept for members that were away; who missed more fetches files.",
+        "How much Raft log to retain for lagging members. A member that is further behind installs a \
+         snapshot.",
     ),
     key(
         "disk.short_log_bytes",
         Form::Number,
         Some("16777216"),
-        "While a member is away the leader keeps only this much log, or as much as its state is large: beyond, files are the quicker way back.",
+        "While a member is down, the leader retains only this much Raft log, or the size of its state if \
+         that is larger. Beyond that, a snapshot is faster than the log.",
     ),
     key(
         "rate.records_per_second",
         Form::Number,
         Some("200000"),
-        "Records a second of one bureau, at least 1; counted by each node for its clients, and by the leader again.",
+        "Maximum records per second per bureau, at least 1. Each node enforces it for its own clients, and \
+         the leader again for all.",
     ),
     key(
         "rate.bytes_per_second",
         Form::Number,
         Some("16777216"),
-        "Record bytes a second of one bureau, at least 1; counted likewise. They fill every member's disk.",
+        "Maximum record bytes per second per bureau, at least 1, enforced in the same way. It bounds how \
+         fast one bureau can fill every member's disk.",
     ),
-    key(
-        "log.format",
-        Form::Word(&["text", "json"]),
-        Some("text"),
-        "How the node's log is written to stderr.",
-    ),
+    key("log.format", Form::Word(&["text", "json"]), Some("text"), "Format of the log on standard error."),
 ];
 
 impl Key {
@@ -191,7 +222,7 @@ impl Key {
             Form::Path => "a path".to_owned(),
             Form::Paths => "bureau numbers with paths".to_owned(),
             Form::Listen => "address:port".to_owned(),
-            Form::Addresses => "node ids with host:port".to_owned(),
+            Form::Addresses => "node IDs with host:port".to_owned(),
             Form::Number => "a number without a unit".to_owned(),
             Form::Word(words) => format!("one of {}", words.join(", ")),
         }

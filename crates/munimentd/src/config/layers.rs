@@ -57,12 +57,15 @@ impl Layers {
             if let Some(key) = KEYS.iter().find(|key| key.variable() == variable) {
                 layers.set(key.name, value, Origin::Variable(variable))?;
             } else if variable.starts_with("MUNIMENT_") && !is_foreign(&variable) {
-                bail!("environment variable {variable} names no key; `munimentd config default` lists them");
+                bail!(
+                    "environment variable {variable} matches no configuration key; `munimentd config \
+                     default` lists the keys"
+                );
             }
         }
         for flag in flags {
             let (name, value) =
-                flag.split_once('=').with_context(|| format!("--set {flag}: not name=value"))?;
+                flag.split_once('=').with_context(|| format!("--set {flag}: expected name=value"))?;
             layers.set(name, value.to_owned(), Origin::Flag)?;
         }
         Ok(layers)
@@ -70,7 +73,8 @@ impl Layers {
 
     fn load_file(&mut self, path: &Path) -> anyhow::Result<()> {
         access::insist_on_files(std::iter::once((path.to_owned(), &path.to_owned())))?;
-        let text = std::fs::read_to_string(path).with_context(|| format!("read {}", path.display()))?;
+        let text =
+            std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
         let table: toml::Table = text.parse().with_context(|| format!("{}: not TOML", path.display()))?;
         let origin = Origin::File(path.to_owned());
         for (name, value) in table {
@@ -105,7 +109,9 @@ impl Layers {
         let value = self.0.get(name).map(|(value, _)| value.as_str());
         value.with_context(|| {
             let variable = Key::find(name).map(Key::variable).unwrap_or_default();
-            format!("{name} is not set: put it into the file, into {variable}, or give --set {name}=...")
+            format!(
+                "{name} is not set; set it in the configuration file, in {variable}, or with --set {name}=..."
+            )
         })
     }
 
@@ -148,8 +154,9 @@ fn plain(value: &toml::Value) -> String {
 
 /// The default file: every key with its meaning, those without a default commented out.
 pub(crate) fn default_file() -> String {
-    let mut text =
-        String::from("# munimentd's configuration. A flag --set name=value and a variable come before it.\n");
+    let mut text = String::from(
+        "# Configuration of munimentd. Environment variables and --set name=value override this file.\n",
+    );
     let mut table = "";
     for key in KEYS {
         let (of, name) = key.name.split_once('.').unwrap_or(("", key.name));
@@ -238,7 +245,7 @@ mod tests {
         refused(load(Some("[peer]\nlissten = \"x\"\n"), &[], &[]), &["unknown key", "peer.lissten"]);
         refused(load(Some("node = \"one\"\n"), &[], &[]), &["node", "one", "number"]);
         refused(load(Some("node = \n"), &[], &[]), &["not TOML"]);
-        refused(load(None, &[("MUNIMENT_NOD", "1")], &[]), &["MUNIMENT_NOD", "names no key"]);
+        refused(load(None, &[("MUNIMENT_NOD", "1")], &[]), &["MUNIMENT_NOD", "matches no configuration key"]);
         refused(load(None, &[("MUNIMENT_NETWORK", "moon")], &[]), &["MUNIMENT_NETWORK", "lan, wan"]);
         refused(load(None, &[], &["node"]), &["name=value"]);
         let layers = load(None, &[], &[]).expect("defaults hold");

@@ -26,8 +26,8 @@ impl Authority {
         params.distinguished_name.push(DnType::CommonName, format!("{name} (for trying things)"));
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        let key = KeyPair::generate().context("draw a CA's key")?;
-        let pem = params.self_signed(&key).context("make a CA certificate")?.pem();
+        let key = KeyPair::generate().context("cannot generate a CA key")?;
+        let pem = params.self_signed(&key).context("cannot create a CA certificate")?.pem();
         Ok(Self { issuer: Issuer::new(params, key), pem })
     }
 
@@ -46,20 +46,20 @@ impl Authority {
     /// What the disk answers.
     pub(super) fn issue(&self, dir: &Path, name: &str, id: &str) -> anyhow::Result<()> {
         let mut params = CertificateParams::new(vec!["localhost".to_owned(), "127.0.0.1".to_owned()])
-            .context("name loopback")?;
+            .context("invalid loopback name")?;
         params.distinguished_name = DistinguishedName::new();
         params.distinguished_name.push(DnType::CommonName, name);
-        params.subject_alt_names.push(SanType::URI(id.try_into().context("name a SPIFFE id")?));
+        params.subject_alt_names.push(SanType::URI(id.try_into().context("invalid SPIFFE ID")?));
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
-        let key = KeyPair::generate().context("draw a key")?;
-        let certificate = params.signed_by(&key, &self.issuer).context("issue a certificate")?;
+        let key = KeyPair::generate().context("cannot generate a key")?;
+        let certificate = params.signed_by(&key, &self.issuer).context("cannot issue a certificate")?;
         write(&dir.join(format!("{name}.pem")), &certificate.pem())?;
         write(&dir.join(format!("{name}.key")), &key.serialize_pem())
     }
 }
 
 fn write(path: &Path, text: &str) -> anyhow::Result<()> {
-    fs::write(path, text).with_context(|| format!("write {}", path.display()))
+    fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
 }

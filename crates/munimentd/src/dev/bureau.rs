@@ -80,12 +80,12 @@ pub(super) fn found(root: &Path, bureaus: &[Bureau], suite: Suite) -> anyhow::Re
     let mut port = || ports.next().context("a free port");
     let founding = root.join("founding");
     let mut random = [0; 4];
-    getrandom::fill(&mut random).context("draw a number")?;
+    getrandom::fill(&mut random).context("cannot get random bytes")?;
     let origin = format!("{ORIGIN}{:08x}", u32::from_be_bytes(random));
     let mut founders = Vec::with_capacity(bureaus.len());
     for (bureau, node) in bureaus.iter().zip(1_u64..) {
         let (client, peer, internal) = (port()?, port()?, port()?);
-        fs::create_dir_all(&bureau.dir).with_context(|| format!("make {}", bureau.dir.display()))?;
+        fs::create_dir_all(&bureau.dir).with_context(|| format!("cannot create {}", bureau.dir.display()))?;
         let keys = bureau.dir.join("keys");
         certify(bureau)?;
         make_keys(&KeysArguments {
@@ -145,20 +145,20 @@ fn configure(
         ("internal".to_owned(), toml::Value::from(internal)),
     ]);
     let file = bureau.config_file();
-    fs::write(&file, table.to_string()).with_context(|| format!("write {}", file.display()))
+    fs::write(&file, table.to_string()).with_context(|| format!("cannot write {}", file.display()))
 }
 
 /// Ports that are free, and stay so until their members are started: they lie below those that systems give to outgoing
 /// connections (from 32,768 on Linux), one of which could come in between.
 fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     let mut random = [0; 2];
-    getrandom::fill(&mut random).context("draw a number")?;
+    getrandom::fill(&mut random).context("cannot get random bytes")?;
     let first = u16::from_be_bytes(random) % PORTS;
     let candidates = (0..PORTS).map(|step| LOWEST_PORT + (first + step) % PORTS);
     // All held until all are found.
     let listeners =
         candidates.filter_map(|port| TcpListener::bind(("127.0.0.1", port)).ok().map(|held| (port, held)));
     let listeners: Vec<(u16, TcpListener)> = listeners.take(count).collect();
-    anyhow::ensure!(listeners.len() == count, "find {count} free ports from {LOWEST_PORT} on");
+    anyhow::ensure!(listeners.len() == count, "cannot find {count} free ports from {LOWEST_PORT} up");
     Ok(listeners.into_iter().map(|(port, _)| port).collect())
 }

@@ -48,7 +48,7 @@ pub(super) fn write(root: &Path, bureaus: &[Bureau], founding: &Founding) -> any
         ("contexts".to_owned(), Value::from(contexts)),
     ]);
     let path = file(root);
-    fs::write(&path, table.to_string()).with_context(|| format!("write {}", path.display()))
+    fs::write(&path, table.to_string()).with_context(|| format!("cannot write {}", path.display()))
 }
 
 fn authority(bureau: &Bureau) -> Table {

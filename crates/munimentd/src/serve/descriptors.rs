@@ -15,7 +15,7 @@ pub(crate) fn raise() {
         return;
     }
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
-        tracing::warn!(%error, "the soft limit of file descriptors stays {current:?}");
+        tracing::warn!(%error, "cannot raise the soft limit on file descriptors from {current:?}");
     }
 }
 
@@ -32,8 +32,9 @@ pub(crate) fn insist_on(accept: &AcceptOptions) -> anyhow::Result<()> {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     if limit < needed {
         bail!(
-            "client.connections_max = {connections_max} needs {needed} file descriptors ({beside} for what else the node opens), \
-             but this process may have {limit}: raise its hard limit (LimitNOFILE=, ulimit -Hn), or lower client.connections_max"
+            "client.connections_max = {connections_max} needs {needed} file descriptors ({beside} of them \
+             for other uses), but this process is limited to {limit}; raise its hard limit (LimitNOFILE=, \
+             ulimit -Hn), or lower client.connections_max"
         );
     }
     Ok(())

@@ -51,6 +51,6 @@ fn start_with(format: LogFormat, level: LevelFilter) {
     // Somebody else logs already: a test that runs two nodes in one process.
     started.unwrap_or_default();
     if let Some(error) = misspelt {
-        tracing::warn!(%error, "RUST_LOG is passed over: it is no list like info,muniment_raft=debug");
+        tracing::warn!(%error, "ignoring RUST_LOG: expected a list such as info,muniment_raft=debug");
     }
 }

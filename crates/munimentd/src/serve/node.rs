@@ -86,7 +86,7 @@ impl Running {
         let files = Files::read(config)?;
         files.remarks(config).iter().for_each(|remark| tracing::warn!("{remark}"));
         let incarnation = init::incarnation(&config.data)?;
-        let runtime = PeerRuntime::start(peer_threads()).context("start the peers' threads")?;
+        let runtime = PeerRuntime::start(peer_threads()).context("cannot start the peer threads")?;
         let transport = transport_options(config, &files, runtime.handle());
         let peers = Arc::clone(&transport.peers);
         let transport = GrpcTransport::new(transport)?;
@@ -106,7 +106,8 @@ impl Running {
             limits: config.limits.clone(),
         };
         // On the peers' runtime: a flood of clients causes no election.
-        let handle = runtime.handle().spawn(Node::start_here(options)).await.context("start the node")??;
+        let handle =
+            runtime.handle().spawn(Node::start_here(options)).await.context("cannot start the node")??;
         init::note_ports(config);
         let server = PeerServer::start(PeerServerOptions {
             ledger_id: founding.ledger_id(),
@@ -141,9 +142,9 @@ impl Running {
         })
         .await?;
         let beginning =
-            tokio::spawn(handle.guard("beginning the ledger", begin(config.data.clone(), handle.clone())));
+            tokio::spawn(handle.guard("ledger bootstrap", begin(config.data.clone(), handle.clone())));
         let introducing = transport.introductions().run(Arc::clone(&peer));
-        runtime.handle().spawn(handle.guard("showing the certificate to peers", introducing));
+        runtime.handle().spawn(handle.guard("certificate probe", introducing));
         let credentials = [client, peer];
         let watch = FileWatch::start(&trust, &credentials, &handle);
         Ok(Self { handle, public, peer: server, runtime, trust, credentials, beginning, _watch: watch })
@@ -181,18 +182,19 @@ impl Running {
     pub(crate) async fn reload(&self) {
         for credentials in &self.credentials {
             match credentials.reload() {
-                Ok(()) => tracing::info!(file = %credentials.files().0.display(), "certificate read again"),
-                Err(error) => tracing::error!(%error, "the certificate in use stays"),
+                Ok(()) => tracing::info!(file = %credentials.files().0.display(), "certificate reloaded"),
+                Err(error) => {
+                    tracing::error!(%error, "cannot reload the certificate; keeping the current one")
+                }
             }
         }
         let trust = Arc::clone(&self.trust);
         match tokio::task::spawn_blocking(move || trust.reload_revocations()).await {
-            Ok(Ok(cut)) => tracing::info!(
-                cut,
-                "revocation lists read again, from the files that `crls` named at the start"
-            ),
-            Ok(Err(error)) => tracing::error!(%error, "revocation lists that are not used"),
-            Err(error) => tracing::error!(%error, "read revocation lists"),
+            Ok(Ok(cut)) => {
+                tracing::info!(cut, "revocation lists reloaded from the files that `crls` listed at start")
+            }
+            Ok(Err(error)) => tracing::error!(%error, "some revocation lists were refused"),
+            Err(error) => tracing::error!(%error, "cannot read revocation lists"),
         }
     }
 
@@ -213,7 +215,7 @@ impl Running {
         let runtime = self.runtime;
         // It blocks, which an async task must not.
         if let Err(error) = tokio::task::spawn_blocking(move || runtime.shutdown(PEER_DRAIN)).await {
-            tracing::error!(%error, "end the peers' threads");
+            tracing::error!(%error, "cannot stop the peer threads");
         }
         tracing::info!("stopped");
     }
@@ -225,11 +227,11 @@ async fn begin(data: PathBuf, handle: Handle<SystemEnvironment>) {
     while handle.status().last_log_index.is_none() {
         if !has_tried && init::is_first(&data) {
             has_tried = true;
-            tracing::info!("the ledger begins as soon as every founder is reached");
+            tracing::info!("the ledger will be bootstrapped once all members are reachable");
             match handle.initialize().await {
-                Ok(()) => tracing::info!("the ledger begins"),
+                Ok(()) => tracing::info!("bootstrapping the ledger"),
                 // It takes part like the others, as far as it may.
-                Err(error) => tracing::warn!(%error, "this node begins no ledger"),
+                Err(error) => tracing::warn!(%error, "this node does not bootstrap the ledger"),
             }
         }
         tokio::time::sleep(LOOK_AGAIN).await;
@@ -237,7 +239,7 @@ async fn begin(data: PathBuf, handle: Handle<SystemEnvironment>) {
     if init::is_first(&data)
         && let Err(error) = init::begun(&data)
     {
-        tracing::error!(%error, "note that the ledger has begun");
+        tracing::error!(%error, "cannot record that the ledger is bootstrapped");
     }
 }
 
@@ -246,8 +248,10 @@ async fn begin(data: PathBuf, handle: Handle<SystemEnvironment>) {
 async fn sync(handle: &Handle<SystemEnvironment>) {
     match tokio::time::timeout(SYNC, handle.trigger_sync_point()).await {
         Ok(Ok(())) => {}
-        Ok(Err(error)) => tracing::warn!(%error, "no sync point at the end; the next start reads the log"),
-        Err(_) => tracing::warn!("no sync point within {SYNC:?}; the next start reads the log"),
+        Ok(Err(error)) => {
+            tracing::warn!(%error, "no recovery point at shutdown; the next start replays the log")
+        }
+        Err(_) => tracing::warn!("no recovery point within {SYNC:?}; the next start replays the log"),
     }
 }
 
@@ -265,6 +269,6 @@ async fn hand_over(handle: &Handle<SystemEnvironment>) {
         }
     };
     if tokio::time::timeout(HAND_OVER, handed).await.is_err() {
-        tracing::warn!("no other member took over; an election follows");
+        tracing::warn!("no other member took over leadership; an election follows");
     }
 }

@@ -25,7 +25,7 @@ impl Signals {
     /// # Errors
     /// If the operating system refuses.
     pub(crate) fn listen() -> anyhow::Result<Self> {
-        let stream = |kind| signal(kind).context("listen to signals");
+        let stream = |kind| signal(kind).context("cannot install signal handlers");
         Ok(Self {
             hangup: stream(SignalKind::hangup())?,
             terminate: stream(SignalKind::terminate())?,

@@ -40,7 +40,12 @@ fn a_certificate_that_the_others_would_refuse_is_told_with_what_must_stand_in_it
     let cases = [
         ("no name", 0, named(&[]), "has 0 URI names"),
         ("two names", 0, named(&[&right, &other_name]), "has 2 URI names"),
-        ("another node", 0, named(&[&other_name]), "it names spiffe://hefei.dev.anhui.example/node/node-1"),
+        (
+            "another node",
+            0,
+            named(&[&other_name]),
+            "it identifies spiffe://hefei.dev.anhui.example/node/node-1",
+        ),
         ("a service", 0, named(&[&ledger.uri(0, "client")]), "it identifies"),
         ("expired", 0, Wanted { until: 2021, ..named(&[&right]) }, "expired on"),
         ("another CA", 1, named(&[&right]), "is not valid under its bureau's CA"),
@@ -86,7 +91,7 @@ fn a_certificate_that_the_others_would_refuse_is_told_with_what_must_stand_in_it
         ("disk.log_segment_bytes=5000000000", "between 2097152 and 4294967295"),
         ("disk.log_segment_bytes=65536", "between 2097152 and 4294967295"),
         ("client.connections_max=100000000", "file descriptors"),
-        ("rate.bytes_per_second=0", "rate.bytes_per_second must be at least 1"),
+        ("rate.bytes_per_second=0", "rate.bytes_per_second = 0 (from flag): must be at least 1"),
         ("client.handshake_timeout_ms=0", "at least 500"),
         ("submit_timeout_ms=0", "at least 500"),
         ("disk.reserve_bytes=0", "must be at least 16777216"),
@@ -185,11 +190,11 @@ fn root_is_told_what_the_member_s_own_user_may_not_open_and_how_to_mend_it() {
     // A directory of its own that the user may not enter, as `chmod -R 600` leaves it, and one that somebody else closed above the ledger.
     run_by(&format!("chmod 600 {bureau}/keys"));
     let (told, _) = said(&["config", "check", "--config", &config]);
-    assert!(told.contains(&format!("`chmod --recursive u+rwX {bureau}/keys` mends it")), "{told}");
+    assert!(told.contains(&format!("run `chmod --recursive u+rwX {bureau}/keys`")), "{told}");
     run_by(&format!("chmod 700 {bureau}/keys && mkdir -m 700 {root}/closed && mv {data} {root}/closed/data"));
     let moved = format!("data={root}/closed/data");
     let (told, _) = said(&["config", "check", "--config", &config, "--set", &moved]);
-    assert!(told.contains(&format!("`chmod a+x {root}/closed` mends it")), "{told}");
+    assert!(told.contains(&format!("run `chmod a+x {root}/closed`")), "{told}");
     run_by(&format!("mv {root}/closed/data {data}"));
     for verb in ["serve", "init"] {
         let (told, content) = said(&[verb, "--config", &config]);
@@ -407,7 +412,7 @@ async fn a_member_whose_certificate_expired_is_back_with_a_new_one_and_never_tak
     until(async || (silence().await == 0.0).then_some(())).await;
     until(async || (silence().await > 3.0).then_some(())).await;
     let ready = ledger.ask(2, "/readyz?verbose").await.expect("it answers");
-    assert!(ready.contains("[-]certificate failed: every client refuses"), "{ready}");
+    assert!(ready.contains("[-]certificate failed: the client port's certificate has expired"), "{ready}");
 
     // Another bureau's, and one with another name: what is in use stays, though it has expired.
     let misnamed = Wanted::named(&ledger.uri(2, "client"));

@@ -13,6 +13,7 @@ use muniment_client::Client;
 use muniment_core::LeafIndex;
 use muniment_proto::admin::v1::NodeState;
 use muniment_proto::submission::Level;
+use muniment_raft::AlarmCode;
 
 use crate::kills::nothing_is_lost;
 use crate::ledger::{Ledger, PATIENCE, leaf, say, until};
@@ -222,6 +223,6 @@ async fn a_member_that_comes_back_takes_no_altered_record_from_another_one() {
     assert_eq!(taken, byte);
     let alarms = ledger.statuses().await[away].clone().expect("it answers").alarms;
     say(&format!("{alarms:?}"));
-    let said = alarms.iter().find(|alarm| alarm.contains("catch up by files"));
+    let said = alarms.iter().find_map(|alarm| AlarmCode::SnapshotFetchFailed.text_of(alarm));
     assert!(said.is_some_and(|alarm| alarm.contains(name.to_str().expect("UTF-8"))), "{alarms:?}");
 }

@@ -8,8 +8,9 @@ use std::process::Stdio;
 use muniment_core::BureauNumber;
 use muniment_proto::admin::v1::NodeState;
 use muniment_proto::submission::Level;
+use muniment_raft::AlarmCode;
 
-use crate::ledger::{Ledger, fsck, program, until};
+use crate::ledger::{Ledger, fsck, has_alarm, program, until};
 
 /// The newest file of the tree's leaf hashes, below `ledger/`; they are far fewer than the 2^20 of one file.
 const FILE: &str = "tree/00/0000";
@@ -82,11 +83,12 @@ async fn a_follower_with_a_damaged_newest_tree_file_signs_nothing_until_a_peer_h
         alarms.into_iter().find(|alarm| alarm.contains(FILE))
     })
     .await;
-    assert!(alarm.starts_with("damaged: "), "{alarm}");
+    assert!(AlarmCode::EvidenceDamaged.text_of(&alarm).is_some(), "{alarm}");
     // It has asked for copies in vain, and follows all the same: it votes and keeps what is handed over.
     until(async || {
         let status = ledger.statuses().await[damaged].clone()?;
-        let asked = status.alarms.iter().any(|alarm| alarm.contains("trying again"));
+        let asked =
+            has_alarm(&status, AlarmCode::RepairRetrying) || has_alarm(&status, AlarmCode::NoValidCopy);
         (asked && status.last_log_index == status.committed_log_index).then_some(())
     })
     .await;
@@ -166,10 +168,10 @@ async fn a_member_whose_log_lost_its_end_gets_it_back() {
     let found = found.expect("munimentd runs");
     let told = String::from_utf8_lossy(&found.stdout);
     assert_eq!(found.status.code(), Some(1), "{told}");
-    assert!(told.contains("raft/0000000000000001.log") && told.contains("its end is lost"), "{told}");
+    assert!(told.contains("raft/0000000000000001.log") && told.contains("the log is truncated"), "{told}");
     ledger.start(0);
     let alarms = alarms_of_running(&ledger, 0).await;
-    assert!(alarms.iter().any(|alarm| alarm.contains("its end is lost")), "{alarms:?}");
+    assert!(alarms.iter().any(|alarm| alarm.contains("the log is truncated")), "{alarms:?}");
     until(async || (ledger.try_metrics(0).await?["muniment_signs"] == 1.0).then_some(())).await;
     ledger.kill(1);
     assert_eq!(cosigned_by(&ledger, 0, 20).await, numbers([0, 2]));
@@ -204,7 +206,7 @@ async fn a_member_comes_back_from_damage_in_the_files_that_it_alone_has() {
     ledger.start(2);
     let alarms = alarms_of_running(&ledger, 2).await;
     for name in names {
-        let told = format!("a file of this member's own was damaged: {name}");
+        let told = format!("{}: {name}", AlarmCode::LocalFileRecovered);
         assert!(alarms.iter().any(|alarm| alarm.starts_with(&told)), "{name}: {alarms:?}");
     }
     ledger.kill(1);
@@ -212,7 +214,9 @@ async fn a_member_comes_back_from_damage_in_the_files_that_it_alone_has() {
     ledger.stop(&[0, 2]).await;
     fsck(&data);
     let log = fs::read_to_string(ledger.bureau_dir(2).join("munimentd.log")).expect("it is there");
-    let unrelated = log.lines().find(|line| line.contains("ERROR") && !line.contains("own was damaged"));
+    let unrelated = log
+        .lines()
+        .find(|line| line.contains("ERROR") && !line.contains(AlarmCode::LocalFileRecovered.as_str()));
     assert_eq!(unrelated, None, "to stop a member is no fault");
 }
 
@@ -236,7 +240,7 @@ async fn a_member_with_an_empty_directory_gets_everything_back_when_all_others_a
         (status.state == i32::from(NodeState::Halted)).then_some(status.state_reason)
     })
     .await;
-    assert!(told.starts_with("DISK_ROLLED_BACK: ") && told.contains("node 2 has not answered"), "{told}");
+    assert!(told.starts_with("DISK_ROLLED_BACK: ") && told.contains("node 2 has not responded"), "{told}");
     ledger.start(1);
     alarms_of_running(&ledger, 2).await;
     ledger.kill(1);

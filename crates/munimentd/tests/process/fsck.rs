@@ -43,9 +43,9 @@ fn a_sound_directory_exits_0_a_damaged_one_1_and_one_that_can_not_be_checked_2()
     drop(data);
     check(&[], dir.path(), 0, "sound: 0 leaves");
     check(&["--json"], dir.path(), 0, "\"sound\": true");
-    check(&[], &dir.path().join("nothing"), 2, "is no directory");
+    check(&[], &dir.path().join("nothing"), 2, "is not a directory");
     let above = tempfile::tempdir().expect("a temporary directory");
-    check(&[], above.path(), 2, "has neither a member's `identity` nor its ledger");
+    check(&[], above.path(), 2, "has neither an `identity` file nor a ledger");
     assert_eq!(fs::read_dir(above.path()).expect("it is there").count(), 0, "nothing is made there");
     let vote = fs::read(dir.path().join("VOTE")).expect("it was kept");
     fs::write(dir.path().join("VOTE"), &vote[1..]).expect("it can be written");
@@ -53,7 +53,7 @@ fn a_sound_directory_exits_0_a_damaged_one_1_and_one_that_can_not_be_checked_2()
         &[],
         dir.path(),
         1,
-        "damaged: VOTE at byte 0: its digest does not match; the next start puts its copy",
+        "damaged: VOTE at byte 0: its digest does not match; the next start restores it from its copy",
     );
     fs::write(dir.path().join("VOTE"), vote).expect("it can be written");
     let current = dir.path().join("ledger/CURRENT");

@@ -7,8 +7,10 @@ use std::process::Command;
 use muniment_client::{Class, Client, RetryPolicy};
 use muniment_core::Reason;
 use muniment_core::verify::{Outcome, verify};
+use muniment_proto::admin::v1::NodeStatus;
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
+use muniment_raft::AlarmCode;
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk as _;
 
@@ -89,12 +91,12 @@ async fn a_leader_without_room_makes_way_for_a_member_that_has_some() {
     let alone = Client::new(&options).expect("the options hold");
     let error = alone.statistics(Freshness::Linearizable).await.expect_err("it lacks the newest records");
     assert_eq!(error.reason(), Some(Reason::MemberNotCaughtUp), "{error}");
-    assert!(error.to_string().contains("free or grow the disk"), "{error}");
+    assert!(error.to_string().contains("free space or grow the disk"), "{error}");
     ledger.stop(&[0]).await;
     start_on(&mut ledger, 0, &volume);
     let told = async || {
         let status = ledger.statuses().await[0].take()?;
-        Some(status).filter(|status| status.state_reason.contains("free or grow the disk"))
+        Some(status).filter(|status| status.state_reason.contains("free space or grow the disk"))
     };
     until(told).await;
     drop(ledger);
@@ -143,8 +145,12 @@ async fn members_whose_disks_fill_up_refuse_what_they_can_t_keep_and_go_on_when_
     // Whoever has room leads, and can't use it: its bureau heard of nothing.
     volumes[1..].iter().for_each(|volume| volume.fill_up_to(RESERVE / 2));
     volumes[0].make_room();
-    let crowded_out = "the ledger takes no records for want of room on the disks of others (nodes 2, 3)";
-    let status = ledger.alarmed(0, &format!("STORAGE_FULL: {crowded_out}")).await;
+    let crowded_out = "writes are refused because other members' disks are full (nodes 2, 3)";
+    let raised = |status: &NodeStatus| {
+        let mut texts = status.alarms.iter().filter_map(|alarm| AlarmCode::StorageFull.text_of(alarm));
+        texts.any(|text| text.starts_with(crowded_out))
+    };
+    let status = until(async || ledger.statuses().await[0].clone().filter(raised)).await;
     assert!(status.state_reason.starts_with(crowded_out), "{}", status.state_reason);
     let error = client.submit_batch(&batch, Level::Committed).await.expect_err("a majority has no room");
     assert!(error.to_string().contains("2, 3"), "{error}");

@@ -13,6 +13,7 @@ use muniment_core::trust::TrustFile;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
 use muniment_proto::admin::v1::{GetStatusResponse, NodeStatus};
 use muniment_proto::submission::Level;
+use muniment_raft::AlarmCode;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
@@ -251,9 +252,9 @@ impl Ledger {
         Client::new(&Options { endpoints, identity, ..self.options(0) }).expect("the options hold")
     }
 
-    /// What a member says about itself once it has raised an alarm of this name.
-    pub(crate) async fn alarmed(&self, member: usize, name: &str) -> NodeStatus {
-        let raised = |status: &NodeStatus| status.alarms.iter().any(|alarm| alarm.starts_with(name));
+    /// What a member says about itself once it has raised an alarm with this code.
+    pub(crate) async fn alarmed(&self, member: usize, code: AlarmCode) -> NodeStatus {
+        let raised = |status: &NodeStatus| has_alarm(status, code);
         until(async || self.statuses().await[member].take().filter(raised)).await
     }
 
@@ -325,4 +326,9 @@ pub(crate) fn copy_dir(from: &Path, to: &Path) {
             std::fs::copy(entry.path(), target).expect("copied");
         }
     }
+}
+
+/// Whether a status lists an alarm with this code.
+pub(crate) fn has_alarm(status: &NodeStatus, code: AlarmCode) -> bool {
+    status.alarms.iter().any(|alarm| code.text_of(alarm).is_some())
 }

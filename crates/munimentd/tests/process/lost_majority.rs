@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use muniment_client::{Class, Client, Options};
 use muniment_proto::submission::Level;
+use muniment_raft::AlarmCode;
 
 use crate::ledger::{Ledger, leaf, program, until};
 
@@ -19,15 +20,15 @@ async fn a_member_without_a_majority_says_since_when_and_who_is_missing() {
     let ready = async |ledger: &Ledger| ledger.ask(left, "/readyz?verbose").await.expect("it answers");
     let told = until(async || Some(ready(&ledger).await).filter(|told| told.contains("[-]quorum"))).await;
     assert!(told.starts_with("HTTP/1.1 503"), "{told}");
-    assert!(told.contains(&format!("nodes {}, {} don't answer", missing[0], missing[1])), "{told}");
+    assert!(told.contains(&format!("nodes {}, {} do not respond", missing[0], missing[1])), "{told}");
     let why = format!("; node {}: ", missing[1]);
     assert!(told.contains(&why) && told.contains("refused"), "and what became of the calls to them: {told}");
     assert!(ledger.ask(left, "/livez").await.expect("it answers").starts_with("HTTP/1.1 200"));
     assert!(ledger.metric(left, "muniment_quorum_lost_seconds").await >= 10.0);
-    let status = ledger.alarmed(left, "QUORUM_LOST").await;
+    let status = ledger.alarmed(left, AlarmCode::QuorumLost).await;
     assert_eq!(status.quorum_lost.expect("it is lost").missing_node_ids, missing);
     assert_eq!(status.carrier_node_ids, [left as u64 + 1]);
-    assert_eq!(status.alarms.iter().filter(|alarm| alarm.starts_with("QUORUM_LOST")).count(), 1);
+    assert_eq!(status.alarms.iter().filter_map(|alarm| AlarmCode::QuorumLost.text_of(alarm)).count(), 1);
     let options = Options { endpoints: vec![ledger.endpoint(left)], ..ledger.options(left) };
     let alone = Client::new(&options).expect("the options hold");
     let record = alone.prepare(ledger.access(&alone, 9)).expect("a valid record");
@@ -98,13 +99,13 @@ async fn members_of_a_ledger_that_has_not_begun_say_so_and_what_they_wait_for() 
     };
     ledger.start(1);
     ledger.start(2);
-    told(&ledger, 1, "every founder's member must be up, and nodes 1 (").await;
+    told(&ledger, 1, "all members must be running, and nodes 1 (").await;
     let status = ledger.statuses().await[1].take().expect("it answers");
-    assert!(status.state_reason.starts_with("the ledger has not begun"), "{}", status.state_reason);
+    assert!(status.state_reason.starts_with("the ledger is not bootstrapped"), "{}", status.state_reason);
     assert_eq!(status.quorum_lost, None, "nobody is missing whom it could reach");
     ledger.signal(2, rustix::process::Signal::STOP);
     ledger.start(0);
-    told(&ledger, 0, "begins it as soon as every founder's has answered, and nodes 3").await;
+    told(&ledger, 0, "will bootstrap it once all members respond; waiting for nodes 3").await;
     ledger.signal(2, rustix::process::Signal::CONT);
     for member in 0..3 {
         told(&ledger, member, "HTTP/1.1 200").await;
@@ -131,10 +132,7 @@ async fn a_member_with_another_founding_file_than_the_others_says_so() {
     ledger.start_with(2, &settings.each_ref().map(String::as_str));
     let ready = async || ledger.ask(2, "/readyz?verbose").await.filter(|told| told.contains("[-]quorum"));
     let told = until(ready).await;
-    assert!(
-        told.contains("node 1: ") && told.contains("the sender's founding file is another one"),
-        "{told}"
-    );
+    assert!(told.contains("node 1: ") && told.contains("the sender has a different founding file"), "{told}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -93,7 +93,7 @@ async fn a_member_catches_up_by_files_over_one_megabit_a_second_and_says_how_far
     let took = began.elapsed();
 
     let log = std::fs::read_to_string(ledger.bureau_dir(AWAY).join("munimentd.log")).expect("it has a log");
-    assert!(log.contains("the log no longer reaches back"), "it did not come by files: {log}");
+    assert!(log.contains("too far behind for log replication"), "it did not come by files: {log}");
     let bytes = shown.iter().map(|progress| progress.bytes).max().expect("its status showed that it fetched");
     let needed = Duration::from_secs(bytes) / BYTES_PER_SECOND;
     say(&format!("back after {took:?}; the line needs {needed:?} for the {bytes} bytes that it fetched"));
@@ -102,7 +102,7 @@ async fn a_member_catches_up_by_files_over_one_megabit_a_second_and_says_how_far
     assert!(took >= needed, "a void run: the files came another way");
 
     // The line needs 16 s at least, and the log tells every 10 s.
-    let parts = ["catching up by files", " fetched_bytes=", " bytes=", " seconds_left="];
+    let parts = ["fetching a snapshot", " fetched_bytes=", " bytes=", " seconds_left="];
     assert!(log.lines().any(|line| parts.iter().all(|part| line.contains(part))), "{log}");
     let under_way = |progress: &&CatchUp| {
         (1..progress.bytes).contains(&progress.fetched_bytes) && progress.seconds_left > Some(0)

@@ -149,7 +149,7 @@ fn what_does_not_fit_together_is_said_before_a_port_is_opened() {
                 format!("peer.certificate={}", bozhou("node.pem")),
                 format!("peer.key={}", bozhou("node.key")),
             ],
-            "it names spiffe://bozhou.dev.anhui.example/node/bozhou",
+            "it identifies spiffe://bozhou.dev.anhui.example/node/bozhou",
         ),
         (vec![format!("peer.key={}", bozhou("node.key"))], "the key does not match the certificate"),
         (vec![format!("data={}", dir.path().join("nowhere").display())], "create it with `munimentd init`"),

@@ -6,6 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use muniment_proto::submission::Level;
+use muniment_raft::AlarmCode;
 
 use crate::ledger::{Ledger, until};
 
@@ -56,7 +57,7 @@ async fn members_whose_disks_are_too_slow_for_an_election_say_so_and_elect_with_
     delay(&ledger, &others, 120);
     ledger.kill(leader);
     for member in others {
-        let alarms = ledger.alarmed(member, "storing a vote took").await.alarms;
+        let alarms = ledger.alarmed(member, AlarmCode::SlowVote).await.alarms;
         assert!(alarms.concat().contains("election_timeout_ms"), "{alarms:?}");
     }
     for member in others {
@@ -74,7 +75,7 @@ async fn a_leader_whose_disk_is_as_slow_as_the_others_stays() {
     let term = ledger.status_now(leader).await.raft_term;
     delay(&ledger, &[0, 1, 2], 2_000);
     ledger.submit(&ledger.client(leader), 20, Level::Committed).await;
-    ledger.alarmed(leader, "a flush of the Raft log takes over 1 s").await;
+    ledger.alarmed(leader, AlarmCode::SlowFlush).await;
     delay(&ledger, &[0, 1, 2], 0);
     ledger.submit(&ledger.client(leader), 21, Level::Cosigned).await;
     assert_eq!(ledger.status_now(leader).await.raft_term, term);
@@ -88,7 +89,7 @@ async fn a_member_whose_flush_never_ends_ends_and_says_why() {
     ledger.submit(&ledger.client(0), 20, Level::Cosigned).await;
     let path = ledger.bureau_dir(2).join("munimentd.log");
     let log = || fs::read_to_string(&path).expect("it has a log");
-    let failure = "a flush of the Raft log has not ended";
+    let failure = "a flush of the Raft log did not finish";
     until(async || log().contains(failure).then_some(())).await;
     let ended = tokio::time::timeout(Duration::from_secs(30), ledger.ended(2)).await;
     assert!(!ended.expect("a stop takes 25 s at most").success());

@@ -8,6 +8,7 @@ use std::time::Duration;
 use muniment_client::{Client, Options, RetryPolicy};
 use muniment_proto::admin::v1::RaftRole;
 use muniment_proto::submission::Level;
+use muniment_raft::AlarmCode;
 
 use crate::ledger::{Ledger, until};
 use crate::proxy::{Way, addresses};
@@ -118,7 +119,7 @@ async fn members_whose_entries_get_nowhere_say_so_though_they_answer_each_other(
         assert!(ledger.metric(member, "muniment_quorum_lost_seconds").await >= 10.0);
     }
     for member in 0..3 {
-        let status = ledger.alarmed(member, "QUORUM_LOST").await;
+        let status = ledger.alarmed(member, AlarmCode::QuorumLost).await;
         assert_eq!(status.carrier_node_ids, [member as u64 + 1], "none may be drained");
     }
     ways.open();
@@ -136,7 +137,7 @@ async fn a_member_that_can_t_forward_writes_says_so_while_the_others_go_on() {
     ways.cut(&ledger, Lane::Entries, cut_off, &[cut_off]).await;
     let told = until(async || Some(ready(&ledger, cut_off).await).filter(|told| told.contains("[-]quorum")));
     let told = told.await;
-    assert!(told.contains("it answers, but not over the connection that carries entries"), "{told}");
+    assert!(told.contains("it responds, but not on the replication connection"), "{told}");
     assert!(!writes(&ledger, cut_off, 51).await, "{told}");
     for other in [(cut_off + 1) % 3, (cut_off + 2) % 3] {
         assert!(writes(&ledger, other, 52 + other as u64).await);
@@ -164,8 +165,8 @@ async fn a_member_whose_port_nobody_reaches_says_so() {
     let (ledger, ways) = Ways::begin().await;
     ways.close_port(2);
     let told = until(async || Some(ready(&ledger, 2).await).filter(|told| told.contains("[-]reached"))).await;
-    assert!(told.contains("though it reaches nodes 1, 2: open its peer port"), "{told}");
-    let status = ledger.alarmed(2, "NOT_REACHED").await;
+    assert!(told.contains("although it reaches nodes 1, 2: open its peer port"), "{told}");
+    let status = ledger.alarmed(2, AlarmCode::NotReached).await;
     assert!(status.state_reason.contains("open its peer port"), "{}", status.state_reason);
     assert_eq!(status.leader_id, 0, "it can't know who leads");
     assert!(ready(&ledger, 0).await.contains("[+]reached"));
@@ -183,7 +184,7 @@ async fn a_member_that_only_the_leader_does_not_reach_says_so() {
     let told = until(async || Some(ready(&ledger, cut_off).await).filter(|told| told.contains("[-]reached")));
     let told = told.await;
     assert!(
-        told.contains(&format!("node {}, which leads, has not reached this member", leader + 1)),
+        told.contains(&format!("the leader, node {}, responds but has not reached this member", leader + 1)),
         "{told}"
     );
     assert_eq!(ledger.leader().await, leader, "the others go on");
@@ -300,7 +301,7 @@ async fn a_member_that_was_away_comes_back_over_a_slow_line_and_accuses_nobody()
     assert!(size(slow).await < whole, "it lacks them");
     until(async || (size(slow).await >= whole).then_some(())).await;
     let alarms = ledger.status_now(slow).await.alarms;
-    assert!(!alarms.iter().any(|alarm| alarm.contains("stamped")), "{alarms:?}");
+    assert!(!alarms.iter().any(|alarm| blames_a_clock(alarm)), "{alarms:?}");
 }
 
 /// The others had long elected another leader, and accused it of dating records back.
@@ -323,7 +324,7 @@ async fn a_leader_whose_last_entries_come_late_is_not_accused() {
     until(async || ready(&ledger, late).await.starts_with("HTTP/1.1 200").then_some(())).await;
     for member in 0..3 {
         let alarms = ledger.status_now(member).await.alarms;
-        assert!(!alarms.iter().any(|alarm| alarm.contains("stamped")), "{alarms:?}");
+        assert!(!alarms.iter().any(|alarm| blames_a_clock(alarm)), "{alarms:?}");
     }
 }
 
@@ -355,4 +356,11 @@ async fn members_too_far_apart_to_write_say_so() {
     for member in 0..3 {
         until(async || (ledger.status_now(member).await.dispensable_node_ids == [3]).then_some(())).await;
     }
+}
+
+/// Whether an alarm is about the timestamps of the leader's entries.
+fn blames_a_clock(alarm: &str) -> bool {
+    [AlarmCode::LeaderClockAhead, AlarmCode::LeaderClockBehind]
+        .iter()
+        .any(|code| code.text_of(alarm).is_some())
 }

@@ -57,7 +57,7 @@ struct Slot {
     is_reported: bool,
     catches_up: bool,
     /// Its last alarm.
-    alarm: Option<String>,
+    alarm: Option<muniment_raft::Alarm>,
 }
 
 impl SimCluster {
@@ -301,7 +301,7 @@ impl SimCluster {
         }
         if slot.alarm.as_ref() != status.alarms.last() {
             slot.alarm = status.alarms.last().cloned();
-            let text = slot.alarm.clone().unwrap_or_default();
+            let text = slot.alarm.as_ref().map(ToString::to_string).unwrap_or_default();
             self.note(Event::Alarm { node, text });
         }
         if slot.machine.is_apply_stalled() && status.applied_index < status.committed_index {
