@@ -412,7 +412,7 @@ mod tests {
             "recovering: fetched 1.00 MiB of a snapshot of 3.00 MiB, 40 s left"
         );
         assert_eq!(shown(3 << 20, (0, 0), Some(0)), "recovering: verifying a snapshot of 3.00 MiB");
-        assert_eq!(shown(3 << 20, (0, 9), None), "recovering: checks 9 leaves");
+        assert_eq!(shown(3 << 20, (0, 9), None), "recovering: verifying 9 leaves");
         assert_eq!(shown(3 << 20, (3, 9), Some(2)), "recovering: verified 3 of 9 leaves, 2 s left");
     }
 
