@@ -9,11 +9,7 @@ lint:
   # Google's, kept as it is.
   ignore:
     - proto/google
+# Against the schema of each release in tests/compat/releases. No file is exempt.
 breaking:
   use:
     - FILE
-  ignore:
-    - proto/google
-    # What is signed and stored is a draft until format 1 (docs/adr/0015): remove these lines then.
-    - proto/muniment/v1/evidence.proto
-    - proto/muniment/v1/record.proto

@@ -1,0 +1,111 @@
+"""The current programs against what each release stored and offered."""
+
+import json
+import re
+import shutil
+import unittest
+
+import fixture
+import interface
+from cluster import BUREAUS, directory, event, run, scratch, wait_until
+
+PROGRAMS = directory("MUNIMENT_PROGRAMS")
+
+
+class Released:
+    """The tests of one release. Each has its own copy of the release's ledger."""
+
+    def setUp(self):
+        self.answers = json.loads((self.release / "answers.json").read_text())
+        self.size = self.answers["history"]["records"]
+        self.home = scratch(self)
+        self.cluster = fixture.unpack(self.release, self.home, PROGRAMS)
+        self.addCleanup(self.cluster.kill_all)
+
+    def assert_eventually_none(self, find):
+        """Some fields and labels appear only once the members have heard from each other."""
+        try:
+            wait_until("nothing is missing", lambda: not find(), patience_s=20)
+        except AssertionError:
+            self.assertEqual(find(), [])
+
+    def test_the_ledger_opens_whole_and_answers_as_it_did(self):
+        self.assertEqual(list(interface.differences(self.answers["fsck"], self.cluster.fsck("hefei"))), [])
+        for bureau in BUREAUS:
+            self.assertEqual(self.cluster.fsck(bureau)["findings"], [], bureau)
+        self.cluster.start_all()
+        for bureau in BUREAUS:
+            self.assertEqual(fixture.history(self.cluster, bureau), self.answers["history"], bureau)
+        for question, released in self.answers["values"].items():
+            current = fixture.answer(self.cluster, question)
+            self.assertEqual(list(interface.differences(released, current)), [], question)
+        # A member that could not read a file would have replaced it from the others, and raised an alarm.
+        for member in self.cluster.json("hefei-admin", "cluster", "status"):
+            for alarm in member["status"]["node"].get("alarms", []):
+                self.assertNotRegex(alarm, r"^\w*(DAMAGED|REPAIRED|RECOVERED|RESTORED|LOG_LOST|ROLLED_BACK)")
+
+    def test_new_records_are_judged_by_the_old_state_and_verify_with_the_old_trust_file(self):
+        self.cluster.start_all()
+        used = self.cluster.json("hefei", "record", "get", str(self.answers["leaves"]["used"]))["record"]
+        for bureau, grant, flags in (("hefei", "granted", []), ("bozhou", "revoked", ["A03"]), ("wuhu", "granted", [])):
+            cited = {"exchange": f"new-{bureau}", "authorisation": {"index": self.answers["leaves"][grant]}}
+            record = event("access_executed", used["access_executed"] | cited)
+            submitted = self.cluster.submit(bureau, record, "--receipt", "receipt.txt")
+            self.assertEqual(submitted["flags"], flags, bureau)
+            self.cluster.muniment(bureau, "verify", "receipt.txt", "--trust", "ledger/trust.json")
+        self.cluster.stop_all()
+        for bureau in BUREAUS:
+            self.assertGreaterEqual(self.cluster.fsck(bureau)["leaves"], self.size)
+        self.cluster.start_all()
+        self.assertEqual(len(self.cluster.records("wuhu")), self.size + 3)
+
+    def test_imported_rows_are_not_written_again(self):
+        self.cluster.start_all()
+        for case in ("with the release's import state", "with the import key alone"):
+            for command in self.answers["imports"]:
+                counts = self.cluster.json("hefei", *command.split())
+                self.assertGreater(counts["rows"], 0)
+                self.assertEqual((counts["appended"], counts["duplicates"]), (0, counts["rows"]), case)
+            shutil.rmtree(self.home / "ledger/state")
+        self.assertEqual(len(self.cluster.records("hefei")), self.size)
+
+    def test_mappings_and_configuration_files_are_accepted(self):
+        (self.home / "empty").touch()
+        for mapping in (self.home / "mappings").iterdir():
+            cited = [f"--cite={name}=0" for name in set(re.findall(r'cite = "(\w+)"', mapping.read_text()))]
+            options = ["--mapping", mapping, "--terminal", "www", "--dry-run", *cited]
+            self.cluster.muniment("hefei", "record", "import", "empty", *options)
+        for bureau in BUREAUS:
+            ports = [f"--set={port}.listen={address}" for port, address in self.cluster.addresses[bureau].items()]
+            check = [PROGRAMS / "munimentd", "config", "check", f"--config=ledger/{bureau}/munimentd.toml"]
+            run([*check, *ports], self.home)
+
+    def test_commands_flags_json_fields_configuration_keys_and_metrics_are_all_there(self):
+        self.cluster.start_all()
+        for question, released in self.answers["fields"].items():
+            with self.subTest(question):
+                self.assert_eventually_none(
+                    lambda old=released, words=question: sorted(set(old) - set(fixture.fields(self.cluster, words)))
+                )
+        for verb, current in fixture.proposal_fields(self.cluster).items():
+            self.assertEqual(set(self.answers["proposal"][verb]) - set(current), set(), verb)
+        released = (self.release / "interface.txt").read_text().splitlines()
+        self.assert_eventually_none(lambda: interface.breaks(released, interface.of(self.cluster)))
+
+    def test_receipts_of_every_suite_verify_with_the_same_findings(self):
+        receipts = list(self.release.glob("receipts/*/*.txt"))
+        self.assertEqual({receipt.parent.name for receipt in receipts}, {"blake3", "sha256", "sm3"})
+        for receipt in receipts:
+            verify = [PROGRAMS / "muniment", "verify", receipt, "--trust", receipt.with_name("trust.json")]
+            current = json.loads(run([*verify, "--output", "json"]).stdout)
+            released = json.loads(receipt.with_suffix(".json").read_text())
+            self.assertEqual(list(interface.differences(released, current)), [], receipt)
+
+    def test_a_program_written_against_the_rust_client_works(self):
+        self.cluster.start_all()
+        run([PROGRAMS / f"examples/client_{self.release.name}", self.home / "ledger", *self.cluster.endpoints])
+
+
+for release in fixture.RELEASES:
+    name = f"Release_{release.name}"
+    globals()[name] = type(name, (Released, unittest.TestCase), {"release": release})
