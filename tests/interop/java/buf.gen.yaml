@@ -1,4 +1,4 @@
-# Java's code from the schema, into gen/: `cargo xtask generate` writes it, `cargo xtask test java` finds it stale.
+# Java's code from the schema, which `cargo xtask test java` generates into target/.
 version: v2
 inputs:
   - directory: .

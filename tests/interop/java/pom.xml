@@ -70,8 +70,8 @@
 
   <build>
     <directory>${project.basedir}/../../../target/interop/java</directory>
-    <!-- The code from the schema, and nothing else: the project is its tests. -->
-    <sourceDirectory>gen</sourceDirectory>
+    <!-- The code that `cargo xtask test java` generates from the schema, and nothing else: the project is its tests. -->
+    <sourceDirectory>${project.basedir}/../../../target/interop/gen/java</sourceDirectory>
     <extensions>
       <extension>
         <groupId>kr.motd.maven</groupId>

@@ -12,7 +12,7 @@ final class Digests {
 
   private Digests() {}
 
-  /** {@code H("muniment/v1/record" 00 blind record)}: docs/data-format.md. */
+  /** {@code H("muniment/v1/record" 00 blind record)}: docs/reference/data-format.md. */
   static byte[] record(String suite, byte[] blind, byte[] record) {
     Digest digest = plain(suite);
     for (byte[] part : new byte[][] {RECORD, blind, record}) {
