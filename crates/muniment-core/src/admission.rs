@@ -32,7 +32,7 @@ pub struct Submission {
     pub count: u32,
 }
 
-/// "These records, in this order, are mine": submissions with the signed statement about them (`docs/data-format.md`,
+/// "These records, in this order, are mine": submissions with the signed statement about them (`docs/reference/data-format.md`,
 /// "Admission").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Admission {

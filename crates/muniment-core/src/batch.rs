@@ -1,4 +1,4 @@
-//! The bytes of one Raft entry: one batch of admitted records (`docs/data-format.md`, "Batch").
+//! The bytes of one Raft entry: one batch of admitted records (`docs/internals/node-format.md`, "Batch").
 
 use thiserror::Error;
 

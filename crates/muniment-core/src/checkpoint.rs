@@ -10,7 +10,7 @@ use crate::signatures::HeldSignatures;
 use crate::tree::TREE_SIZE_MAX;
 use crate::{BureauNumber, Hash, Suite, TreeSize};
 
-/// What members sign (`docs/data-format.md`, "Checkpoint").
+/// What members sign (`docs/reference/data-format.md`, "Checkpoint").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CheckpointBody {
     /// The ledger's origin.

@@ -43,7 +43,7 @@ pub enum Ground {
     TimeWentBack,
 }
 
-/// Two checkpoints of one origin that one key signed (`docs/data-format.md`, "Conflict file").
+/// Two checkpoints of one origin that one key signed (`docs/reference/data-format.md`, "Conflict file").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conflict {
     /// The key that contradicts itself.

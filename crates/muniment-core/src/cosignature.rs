@@ -64,7 +64,7 @@ impl CosigningKey {
     }
 
     /// Signs a body at a time in seconds since 1970 UTC. The caller has stored (body, time) durably and never signs two
-    /// bodies of one size (`docs/data-format.md`, "Cosignature").
+    /// bodies of one size (`docs/reference/data-format.md`, "Cosignature").
     #[must_use]
     pub fn sign(&self, body: &CheckpointBody, time_s: u64) -> Line {
         let time_s = time_s.min(TIME_S_MAX);

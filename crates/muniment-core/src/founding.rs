@@ -6,6 +6,7 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::contact::Contact;
+use crate::format_8001::{self, EXPORT_ADVICE};
 use crate::identifier::Identifier;
 use crate::keys::PUBLIC_KEY_LENGTH;
 use crate::lines::{LineError, Lines, decimal};
@@ -46,7 +47,7 @@ pub struct Founder {
     pub contact: Contact,
 }
 
-/// A ledger's beginning (`docs/data-format.md`, "Founding file").
+/// A ledger's beginning (`docs/reference/data-format.md`, "Founding file").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Founding {
     /// The ledger's origin: first line of every checkpoint.
@@ -95,6 +96,9 @@ pub enum FoundingError {
     /// The cosigning keys are of another suite.
     #[error("founding file: the cosigning keys are not of the type that suite {0} has")]
     KeyType(Suite),
+    /// Written in format 8001.
+    #[error("this is a founding file of format 8001, which this build does not read: {EXPORT_ADVICE}")]
+    Format8001,
 }
 
 impl Founding {
@@ -172,6 +176,9 @@ impl Founding {
         let shape = "suite and its name: blake3, sha256 or sm3";
         let suite = lines.next(shape)?.strip_prefix("suite ").and_then(Suite::from_name);
         let suite = lines.require(suite, shape)?;
+        if lines.peek().is_some_and(format_8001::is_founder_line) {
+            return Err(FoundingError::Format8001);
+        }
         let mut founders = Vec::new();
         while lines.peek().is_some() {
             if founders.len() == MEMBERS_MAX {

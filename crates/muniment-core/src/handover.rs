@@ -9,7 +9,7 @@ use crate::signatures::HeldSignatures;
 use crate::v1;
 
 /// The next epoch's members, and a checkpoint that names them and that both epochs' bureaus cosigned
-/// (`docs/data-format.md`, "Handover").
+/// (`docs/reference/data-format.md`, "Handover").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Handover {
     /// Text of the new epoch's member list.

@@ -17,6 +17,7 @@ pub mod contact;
 pub mod cosignature;
 pub mod derived;
 pub mod digest;
+pub mod format_8001;
 pub mod founding;
 pub mod handover;
 pub mod identifier;

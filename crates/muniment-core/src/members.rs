@@ -30,7 +30,7 @@ pub struct Member {
     pub log_key: Option<VerifierKey>,
 }
 
-/// The members of one epoch (`docs/data-format.md`, "Member list").
+/// The members of one epoch (`docs/reference/data-format.md`, "Member list").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberList {
     /// The ledger's origin.

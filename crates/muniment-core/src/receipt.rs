@@ -43,7 +43,7 @@ pub struct KeyBinding {
     pub admission: AdmissionProof,
 }
 
-/// One leaf, bound to a cosigned checkpoint (`docs/data-format.md`, "Receipt"). Nothing is verified yet.
+/// One leaf, bound to a cosigned checkpoint (`docs/reference/data-format.md`, "Receipt"). Nothing is verified yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
     /// Suite that the first line names.

@@ -14,7 +14,7 @@ const IMPRECISE: u8 = 1 << 5;
 /// Bits of stub byte 3 that this version gives no meaning.
 const UNKNOWN_BITS: u8 = 0b1100_0000;
 
-/// One row of the ledger as every member keeps it (`docs/data-format.md`, "Stub").
+/// One row of the ledger as every member keeps it (`docs/reference/data-format.md`, "Stub").
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stub {
     /// Number of the record's kind; kept as a number, since a verifier may be older than the kind.

@@ -22,7 +22,7 @@ impl AsRef<[u8]> for Hash {
     }
 }
 
-/// The trees of a ledger. Each has a leaf and a node domain of its own (`docs/data-format.md`, "Trees").
+/// The trees of a ledger. Each has a leaf and a node domain of its own (`docs/reference/data-format.md`, "Trees").
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tree {
     /// The ledger's leaves; a leaf's input is its 64-byte stub.

@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use thiserror::Error;
 
+use crate::format_8001::{self, VERIFY_ADVICE};
 use crate::founding::{Founding, cosigning_key_type};
 use crate::lines::{array_from_base64, to_base64};
 use crate::members::{Member, MemberList, MembersError};
@@ -21,7 +22,7 @@ pub const TRUST_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The only format that this build reads.
 const FORMAT: &str = "muniment/v1/trust";
 
-/// A ledger, and the members of one or more consecutive epochs of it (`docs/data-format.md`, "Trust file").
+/// A ledger, and the members of one or more consecutive epochs of it (`docs/reference/data-format.md`, "Trust file").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrustFile {
     /// The ledger's origin.
@@ -58,6 +59,9 @@ pub enum TrustError {
     /// Another format.
     #[error("trust file of format {0:?}; this build reads {FORMAT:?}")]
     Format(String),
+    /// Written in format 8001.
+    #[error("this is a trust file of format 8001, which this build does not read: {VERIFY_ADVICE}")]
+    Format8001,
     /// Another suite.
     #[error("trust file has suite {0:?}, which this build does not support: use a newer build")]
     Suite(String),
@@ -214,11 +218,11 @@ struct MemberJson {
 }
 
 impl TrustError {
-    /// Whether a later build may read the file: it is not malformed then.
+    /// Whether another build may read the file: it is not malformed then.
     #[must_use]
     pub const fn is_undecidable(&self) -> bool {
         match self {
-            Self::Format(_) | Self::Suite(_) => true,
+            Self::Format(_) | Self::Format8001 | Self::Suite(_) => true,
             Self::Members { error, .. } => error.is_undecidable(),
             _ => false,
         }
@@ -260,7 +264,9 @@ impl TrustFile {
         if let Some(suite) = head.suite.as_str().filter(|suite| Suite::from_name(suite).is_none()) {
             return Err(TrustError::Suite(shortened(suite)));
         }
-        let Object(json): Object<TrustJson> = serde_json::from_slice(bytes)?;
+        let Object(json): Object<TrustJson> = serde_json::from_slice(bytes).map_err(|error| {
+            if format_8001::is_trust_file(bytes) { TrustError::Format8001 } else { TrustError::Json(error) }
+        })?;
         let suite = Suite::from_name(&json.suite).ok_or_else(|| TrustError::Suite(json.suite.clone()))?;
         let ledger_id = LedgerId::from_hex(&json.ledger_id);
         let ledger_id =

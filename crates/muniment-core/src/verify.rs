@@ -13,6 +13,7 @@ pub use report::{Existed, Failure, Outcome, Proven, Step, Verification};
 use crate::admission::{AdmissionStatement, is_timely};
 use crate::checkpoint::{Checkpoint, CheckpointBody, CosignedAt};
 use crate::conflict::{Conflict, Ground};
+use crate::format_8001::{self, VERIFY_ADVICE};
 use crate::leaf::{CheckedLeaf, Content, LeafProof};
 use crate::members::MemberList;
 use crate::receipt::{AdmissionProof, KeyBinding, Receipt};
@@ -78,7 +79,15 @@ struct Verifier<'a> {
 
 impl<'a> Verifier<'a> {
     fn receipt(&mut self, bytes: &[u8]) -> Result<Proven, Failure> {
-        let receipt = Receipt::decode(bytes).map_err(|error| Failure::of_receipt(&error))?;
+        let receipt = Receipt::decode(bytes).map_err(|error| {
+            let mut failure = Failure::of_receipt(&error);
+            if failure.outcome == Outcome::Undecidable && format_8001::is_receipt(bytes) {
+                failure.reason = format!(
+                    "this is a receipt of format 8001, which this build does not read: {VERIFY_ADVICE}"
+                );
+            }
+            failure
+        })?;
         self.steps.push(Step::Format);
         let body = &receipt.checkpoint.body;
         self.same_ledger(Step::Ledger, receipt.suite, body)?;

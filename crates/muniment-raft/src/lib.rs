@@ -2,7 +2,7 @@
 //! checkpoints of it that the members cosign.
 //!
 //! Owns: proposing, the Raft log's queue, the apply worker, sync points, seals and cosignatures, what nodes say to each
-//! other. `OVERVIEW.md` tells how they work together.
+//! other. `docs/internals/consensus.md` tells how they work together.
 //!
 //! Promises: an acknowledged record is flushed on a majority; every member applies the same entries in the same order;
 //! nothing is signed that this node did not recompute; a failure is definite or says that it is not.

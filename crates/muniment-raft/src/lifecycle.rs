@@ -22,7 +22,7 @@ pub enum NodeState {
     Running,
     /// Reads go on; it neither votes nor signs, because what it holds may contradict what others signed.
     Halted(String),
-    /// Its disk is older than what it acknowledged, voted or signed: reads go on, and it neither votes nor signs until all other members are there (ADR 23).
+    /// Its disk is older than what it acknowledged, voted or signed: reads go on, and it neither votes nor signs until all other members are there (`docs/internals/recovery.md`, "Rejoining after a rollback").
     RolledBack(String),
     /// A storage failure or a panic outside the rules: in production the process ends.
     Failed(String),

@@ -1,4 +1,4 @@
-//! Frames: the unit of every segment file (`docs/data-format.md`, "Frame").
+//! Frames: the unit of every segment file (`docs/internals/node-format.md`, "Segment").
 
 /// Bytes before a frame's payload: payload length u32, kind u8, sequence u64, CRC32C u32.
 pub(crate) const FRAME_HEADER: usize = 4 + 1 + 8 + 4;

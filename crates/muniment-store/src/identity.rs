@@ -1,9 +1,9 @@
-//! Whose directory this is: written once, never changed (`docs/data-format.md`, "Identity").
+//! Whose directory this is: written once, never changed (`docs/internals/node-format.md`, "Identity").
 
 use std::path::{Path, PathBuf};
 
 use muniment_core::reader::{Reader, ShapeError};
-use muniment_core::{BureauNumber, LedgerId, NodeId, Suite};
+use muniment_core::{BureauNumber, LedgerId, NodeId, Suite, format_8001};
 use thiserror::Error;
 
 use crate::disk::Disk;
@@ -39,8 +39,8 @@ pub struct Identity {
 #[derive(Clone, Debug, Error)]
 pub enum IdentityError {
     /// Written by a build with another disk format.
-    #[error("{path} has disk format {found}; this build knows {FORMAT_VERSION}: use the build that wrote it",
-        path = path.display())]
+    #[error("{path} has disk format {found:04x}, and this build reads {FORMAT_VERSION:04x}: {remedy}",
+        path = path.display(), remedy = format_remedy(*found))]
     Format {
         /// The file.
         path: PathBuf,
@@ -79,6 +79,14 @@ pub enum IdentityError {
     /// Not readable as an identity.
     #[error(transparent)]
     Storage(#[from] StorageError),
+}
+
+/// What to do with a directory of another disk format.
+const fn format_remedy(found: u16) -> &'static str {
+    match found {
+        format_8001::DISK_FORMAT => format_8001::EXPORT_ADVICE,
+        _ => "use the build that wrote it",
+    }
 }
 
 impl Identity {

@@ -1,4 +1,4 @@
-//! Segment files: a header and a chain of frames (`docs/data-format.md`, "Segment").
+//! Segment files: a header and a chain of frames (`docs/internals/node-format.md`, "Segment").
 
 use std::path::Path;
 

@@ -7,6 +7,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use crate::bench::BenchArguments;
 use crate::demo::Scenes;
 use crate::generate::GenerateArguments;
+use crate::mappings::MappingVerb;
 use crate::verbs::access::AccessVerb;
 use crate::verbs::authorisation::AuthorisationVerb;
 use crate::verbs::bureau::BureauVerb;
@@ -71,6 +72,9 @@ pub(crate) enum Command {
     /// Submit, import and read records.
     #[command(subcommand)]
     Record(RecordVerb),
+    /// Print the built-in mappings, which turn log rows into records.
+    #[command(subcommand)]
+    Mapping(MappingVerb),
     /// Check an access against the rules before making it.
     #[command(subcommand)]
     Access(AccessVerb),
@@ -136,8 +140,8 @@ pub(crate) struct DemoArguments {
     /// synthetic traffic.
     #[arg(long, value_name = "FILE")]
     pub(crate) input: Vec<PathBuf>,
-    /// How the files' rows become records. Default: X-Road operational monitoring.
-    #[arg(long, value_name = "FILE", requires = "input")]
+    /// How rows become records: a mapping file, or the name of a built-in mapping. Default: xroad-opmon.
+    #[arg(long, value_name = "MAPPING", requires = "input")]
     pub(crate) mapping: Option<PathBuf>,
     /// Hash suite of the ledger.
     #[arg(long, value_enum, default_value_t = SuiteName::Blake3)]

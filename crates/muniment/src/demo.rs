@@ -35,6 +35,7 @@ use narrator::Narrator;
 use scenario::{Scenario, Source, importer};
 use stage::Stage;
 
+use crate::mappings;
 use crate::utc::now;
 
 pub(crate) use act::Scenes;
@@ -103,7 +104,9 @@ fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
         Source::Generated { seed: arguments.seed, until_ms: now().0 }
     } else {
         let inputs = arguments.input.iter().map(full).collect::<anyhow::Result<Vec<_>>>()?;
-        let file = arguments.mapping.as_ref().map(full).transpose()?;
+        let name_or_full =
+            |given: &PathBuf| if mappings::is_name(given) { Ok(given.clone()) } else { full(given) };
+        let file = arguments.mapping.as_ref().map(name_or_full).transpose()?;
         let mapping = scenario::mapping(file.as_deref())?;
         for (position, input) in inputs.iter().enumerate() {
             let citations = sent::any_citations(&mapping);

@@ -13,6 +13,7 @@ mod draft;
 mod exit;
 mod failure;
 mod generate;
+mod mappings;
 mod processes;
 mod proto_json;
 mod rows;
@@ -33,6 +34,7 @@ fn main() -> ExitCode {
         Command::Demo(arguments) => demo::run(&arguments),
         Command::Generate(arguments) => generate::run(&arguments),
         Command::Verify(arguments) => verify::run(&arguments),
+        Command::Mapping(verb) => mappings::run(&verb),
         Command::Context(verb) => verbs::context::run(&connection, verb),
         Command::Completions(arguments) => verbs::shell::completions(&arguments),
         Command::Man(arguments) => verbs::shell::man(&arguments),

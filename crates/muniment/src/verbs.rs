@@ -84,6 +84,7 @@ async fn verb(client: &Client, import_key: &Path, command: Command) -> anyhow::R
         | Command::Bench(_)
         | Command::Generate(_)
         | Command::Verify(_)
+        | Command::Mapping(_)
         | Command::Context(_)
         | Command::Completions(_)
         | Command::Man(_) => anyhow::bail!("this command calls no ledger"),

@@ -46,6 +46,16 @@ pub(crate) enum Command {
     ///
     /// Exit code: 0 sound, 1 damaged, 2 not checked.
     Fsck(fsck::Arguments),
+    /// Print a shell completion script.
+    Completions {
+        /// The shell.
+        shell: clap_complete::Shell,
+    },
+    /// Write man pages into a directory.
+    Man {
+        /// Where to write `munimentd.1` and a page for each command.
+        dir: PathBuf,
+    },
 }
 
 #[derive(Debug, Subcommand)]

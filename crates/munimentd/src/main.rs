@@ -15,6 +15,7 @@ mod own;
 mod reference;
 mod secrets;
 mod serve;
+mod shell;
 
 use std::io::{self, Write as _};
 use std::process::ExitCode;
@@ -40,6 +41,8 @@ fn main() -> ExitCode {
         Command::Serve(given) => given.config().and_then(|config| serve::run(&config, given)),
         Command::Dev(arguments) => dev::run(&arguments),
         Command::Config(command) => look(&command),
+        Command::Completions { shell } => shell::completions(shell),
+        Command::Man { dir } => shell::man(&dir),
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,

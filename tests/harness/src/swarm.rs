@@ -1,7 +1,7 @@
 //! A swarm of whole-cluster runs: every fault that the machine can have, every sort of client, one checker.
 //!
 //! Machines with a clock, links and a disk under real nodes ([`cluster`]), seeded clients ([`workload`]) and a nemesis, the
-//! history of a run, and the checker of the invariants I1 to I12 (design part 07), which is itself proven on spoilt
+//! history of a run, and the checker of the invariants I1 to I12 (`swarm/violation.rs`), which is itself proven on spoilt
 //! histories. A run follows from its seed alone; a violation names seed, invariant, what was expected and what was seen;
 //! the checker reads histories and files, never what a node believes about itself.
 

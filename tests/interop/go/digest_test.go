@@ -24,7 +24,7 @@ func hash(t *testing.T, suite string, input []byte) [32]byte {
 	return [32]byte{}
 }
 
-// recordDigest is H("muniment/v1/record" 00 blind record): docs/data-format.md.
+// recordDigest is H("muniment/v1/record" 00 blind record): docs/reference/data-format.md.
 func recordDigest(t *testing.T, suite string, blind, record []byte) []byte {
 	t.Helper()
 	digest := hash(t, suite, slices.Concat([]byte("muniment/v1/record\x00"), blind, record))

@@ -8,7 +8,7 @@ use crate::Hash;
 use crate::derived::{DerivedError, DerivedStatement};
 use crate::reader::{Reader, ShapeError};
 
-/// What stays for ever of a part of a batch that became at least one leaf (`docs/data-format.md`, "Admissions file").
+/// What stays for ever of a part of a batch that became at least one leaf (`docs/internals/node-format.md`, "Admissions file").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KeptAdmission {
     /// A signed admission, and what its records that became no leaf were: with the digests of those that did, its root

@@ -136,7 +136,7 @@ impl TreeAt {
     }
 
     /// Compact multiproof of several leaves, ascending: the hash of each largest subtree without any of them, from left
-    /// to right (`docs/data-format.md`, "Multiproof").
+    /// to right (`docs/reference/data-format.md`, "Multiproof").
     ///
     /// # Errors
     /// [`ProveError`].

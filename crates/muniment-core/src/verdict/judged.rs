@@ -4,7 +4,7 @@ use crate::v1::Record;
 use crate::v1::record::Body;
 use crate::{Flag, Kind, Nature, RulesVersion, Stub, Verdict};
 
-/// The flags whose rules had something to judge in a record (`docs/data-format.md`, "Verdict"). That any other flag is missing
+/// The flags whose rules had something to judge in a record (`docs/reference/data-format.md`, "Verdict"). That any other flag is missing
 /// says nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Judged {

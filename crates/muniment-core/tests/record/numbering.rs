@@ -150,7 +150,7 @@ fn the_schema_is_one_that_has_a_canonical_form() {
     assert!(depth(&schema, "Record", 0) <= 8, "messages lie at most 8 deep");
 }
 
-/// The term that a field of a body is, by its name alone: the rule of docs/data-format.md.
+/// The term that a field of a body is, by its name alone: the rule of docs/reference/data-format.md.
 fn term_of_name(name: &str) -> Option<Field> {
     Some(match name {
         "authorisation" => Field::Authorisation,

@@ -160,7 +160,7 @@ impl WorldView {
         look::signer(self, public_key, now)
     }
 
-    /// Root over the 4,096 buckets (`docs/data-format.md`, "World state"). Costs a hash of the whole state: for the
+    /// Root over the 4,096 buckets (`docs/internals/node-format.md`, "State"). Costs a hash of the whole state: for the
     /// background, at derived points.
     #[must_use]
     pub fn digest(&self) -> Hash {

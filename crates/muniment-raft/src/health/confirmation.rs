@@ -1,5 +1,5 @@
 //! Before a node takes part in Raft again it asks the others what it ever promised them: a disk that was rolled back or
-//! wiped forgets acknowledgements, votes and signatures, and who forgets them can undo what a majority was told (ADR 11).
+//! wiped forgets acknowledgements, votes and signatures, and who forgets them can undo what a majority was told (`docs/internals/recovery.md`, "Rollback detection").
 //! What follows where something is forgotten is told in `health/forgotten.rs`.
 
 use std::sync::Arc;

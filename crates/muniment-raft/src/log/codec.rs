@@ -1,4 +1,4 @@
-//! Our own bytes for what openraft stores and sends (`docs/data-format.md`, "Raft log").
+//! Our own bytes for what openraft stores and sends (`docs/internals/node-format.md`, "Messages between nodes").
 //!
 //! openraft's serde derives promise no stable form, so votes, log ids, memberships and entries have fixed big-endian
 //! layouts here. An entry has room for data *and* membership at one log id, which later openraft versions may need.

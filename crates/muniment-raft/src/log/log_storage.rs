@@ -94,7 +94,7 @@ impl<Rt: AsyncRuntime> RaftLogStorage<TypeConfig<Rt>> for LogStorage<Rt> {
         Ok(())
     }
 
-    /// For members that ask this one after a restart what was committed (ADR 11); the next group takes it along.
+    /// For members that ask this one after a restart what was committed (`docs/internals/recovery.md`, "Rollback detection"); the next group takes it along.
     async fn save_committed(&mut self, committed: Option<RaftLogId>) -> Result<(), io::Error> {
         self.reads.tail.note_committed(committed);
         Ok(())

@@ -307,7 +307,7 @@ pub(crate) fn read_text(reader: &mut Reader<'_>) -> Result<String, CodecError> {
 mod tests {
     use super::*;
 
-    const DOCUMENT: &str = include_str!("../../../../docs/node-format.md");
+    const DOCUMENT: &str = include_str!("../../../../docs/internals/node-format.md");
 
     /// Number and name of each kind, as the table of the document has them.
     fn documented() -> Vec<(String, String)> {

@@ -1,5 +1,5 @@
 //! What the other members acknowledged, voted and signed to this node. A member whose disk was rolled back or wiped has
-//! forgotten what it promised; its peers have not, and tell it before it takes part again (`health/confirmation.rs`, ADR 11).
+//! forgotten what it promised; its peers have not, and tell it before it takes part again (`health/confirmation.rs`, `docs/internals/recovery.md`, "Rollback detection").
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;

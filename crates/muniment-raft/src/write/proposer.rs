@@ -45,7 +45,7 @@ const FAR: Duration = Duration::from_millis(10);
 /// only take the members' time from that. It waits no longer than this for members that are far away.
 const ROUND_MAX: Duration = Duration::from_millis(30);
 /// Records that come together share a seal: the next one begins no sooner than after the time of so many entries, which
-/// grows with the members' load (`docs/adr/0013-*`).
+/// grows with the members' load (`docs/internals/consensus.md`, "Seal pacing").
 const ENTRIES_A_SEAL: u32 = 5;
 
 /// An entry on its way.

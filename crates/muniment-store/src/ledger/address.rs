@@ -1,4 +1,4 @@
-//! Where a leaf's record and admission lie, and the record's digest: derived, 64 bytes per leaf (`docs/data-format.md`,
+//! Where a leaf's record and admission lie, and the record's digest: derived, 64 bytes per leaf (`docs/internals/node-format.md`,
 //! "Addresses"). The digests of an admission's records lie side by side here: a receipt's path is made of them.
 
 use muniment_core::{Hash, LeafIndex, RetentionClass};

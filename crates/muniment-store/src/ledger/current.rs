@@ -1,4 +1,4 @@
-//! `CURRENT`: the sync point on disk (`docs/node-format.md`, "CURRENT").
+//! `CURRENT`: the sync point on disk (`docs/internals/node-format.md`, "CURRENT").
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,5 +1,5 @@
 //! The evidence files: records, admissions, addresses, stubs, tree, checkpoints, world dumps, and the sync point that
-//! binds them (`docs/data-format.md`, "Files on disk").
+//! binds them (`docs/internals/node-format.md`, "Files on disk").
 //!
 //! Nothing here is on the path of an acknowledgement: what a crash takes beyond the sync point is written again from
 //! this node's own Raft log, by the same [`Writer::append`] that wrote it first.

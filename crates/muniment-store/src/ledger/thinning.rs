@@ -1,5 +1,5 @@
 //! How long checkpoint notes are kept: all of the last hour, one a minute for a day, one an hour and what marks the
-//! ledger's history for ever (`docs/adr/0012-checkpoint-thinning.md`).
+//! ledger's history for ever (`docs/internals/storage.md`, "Checkpoint thinning").
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::cosignature::stated_time_s;

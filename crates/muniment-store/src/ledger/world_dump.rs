@@ -1,4 +1,4 @@
-//! World dumps: the ledger's state at some size, opaque here (`docs/data-format.md`, "World dump").
+//! World dumps: the ledger's state at some size, opaque here (`docs/internals/node-format.md`, "State dump").
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

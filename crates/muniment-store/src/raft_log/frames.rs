@@ -1,4 +1,4 @@
-//! Payloads of the Raft log's frames (`docs/data-format.md`, "Raft log").
+//! Payloads of the Raft log's frames (`docs/internals/node-format.md`, "Segment").
 
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_core::{Hash, LogIndex, RaftTerm, TreeSize};

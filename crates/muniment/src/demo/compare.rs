@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 
-/// The families of files that must be equal on every member (`docs/data-format.md`).
+/// The families of files that must be equal on every member (`docs/internals/node-format.md`, "Files on disk").
 pub(crate) const FAMILIES: [&str; 4] = ["records", "admissions", "stubs", "tree"];
 
 /// What the comparison found.

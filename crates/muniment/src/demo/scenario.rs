@@ -10,13 +10,12 @@ use muniment_intake::generator::{Options, Traffic};
 use serde::{Deserialize, Serialize};
 
 use crate::exit::UsageError;
+use crate::mappings;
 
 /// Name of the scenario's file in the demo's directory.
 const FILE: &str = "demo.json";
 /// Members of the demo's ledger: Hefei, Bozhou, Wuhu.
 pub(crate) const MEMBERS: usize = 3;
-/// The mapping of X-Road operational monitoring, as the project ships it.
-const XROAD_MAPPING: &str = include_str!("../../../../mappings/xroad-opmon.toml");
 
 /// Where the records came from. Holds no count: those are taken from the sources and the ledger anew.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -97,10 +96,7 @@ impl Scenario {
 /// # Errors
 /// [`muniment_intake::MappingError`].
 pub(crate) fn mapping(path: Option<&Path>) -> anyhow::Result<Mapping> {
-    Ok(match path {
-        Some(path) => Mapping::read(path)?,
-        None => Mapping::parse("xroad-opmon.toml (built in)", XROAD_MAPPING)?,
-    })
+    path.map_or_else(|| mappings::built_in(Path::new("xroad-opmon")), mappings::read)
 }
 
 /// The made-up traffic of a seed.

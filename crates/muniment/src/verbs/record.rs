@@ -157,8 +157,10 @@ pub(crate) struct ImportArguments {
     /// Files to import, plain or gzip, or - for stdin.
     #[arg(value_name = "FILE", required = true, value_parser = PathBufValueParser::new().map(log_file))]
     files: Vec<PathBuf>,
-    /// How the files' rows become records.
-    #[arg(long, value_name = "FILE")]
+    /// How rows become records: a mapping file, or the name of a built-in mapping, such as nginx.
+    ///
+    /// `muniment mapping show --help` lists the names.
+    #[arg(long, value_name = "MAPPING")]
     mapping: PathBuf,
     /// Leaf index for a citation that the mapping names. May be repeated.
     #[arg(long = "cite", value_name = "NAME=LEAF", value_parser = citation)]

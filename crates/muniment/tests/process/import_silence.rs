@@ -291,7 +291,7 @@ fn rows_that_a_container_wrote_to_stderr_are_written() {
     let notice = line("2026/12/16 09:29:59 [notice] 1#1: start worker processes");
     let both = logs.write("both", notice.clone() + &access);
     let whose = logs.run(&[&both], &[]).expect_code(2).stderr;
-    assert!(whose.contains("say by `--terminal NAME` whose logs these are"), "{whose}");
+    assert!(whose.contains("name it with `--terminal NAME`"), "{whose}");
     let server = ["--terminal", "web-1"];
     let both = json(&logs.run(&[&both], &server).expect_code(0));
     assert_eq!((&both["appended"], &both["passed_over"]), (&1.into(), &1.into()), "{both}");

@@ -23,7 +23,7 @@ const CALLERS: u64 = 2;
 const BETWEEN: u64 = 6;
 /// Look-ups at a time.
 const LOOK_UPS: usize = 16;
-/// The files that are the same on every member (`docs/data-format.md`).
+/// The files that are the same on every member (`docs/internals/node-format.md`, "Files on disk").
 const FAMILIES: [&str; 4] = ["records", "admissions", "stubs", "tree"];
 
 #[tokio::test(flavor = "multi_thread")]

@@ -24,7 +24,7 @@ pub enum Flushing {
     NotForVotes,
 }
 
-/// Bytes of a frame before its payload, and where length and kind stand in it (`docs/data-format.md`, "Frame").
+/// Bytes of a frame before its payload, and where length and kind stand in it (`docs/internals/node-format.md`, "Segment").
 const FRAME_HEADER: usize = 17;
 const FRAME_KIND: usize = 4;
 /// Kind of the frame that opens a group.

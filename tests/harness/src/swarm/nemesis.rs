@@ -172,7 +172,7 @@ impl Nemesis {
     }
 
     /// Its disk is replaced by an empty one, and it may be cut off power again before it has everything back. The others are there and remember what it
-    /// promised: those that were up for a while (`docs/adr/0011-*`, `0023-*`).
+    /// promised: those that were up for a while (`docs/internals/recovery.md`).
     async fn wipe_disk(&mut self, victim: NodeId) {
         let turns = Arc::clone(&self.turns);
         let _alone = turns.write().await;

@@ -17,7 +17,7 @@ use crate::swarm::final_state::LogEntry;
 use muniment_core::founding::Founding;
 
 /// Bytes of an entry before its content byte: format u8, Raft term u64, index u64
-/// (`docs/data-format.md`, "Raft log").
+/// (`docs/internals/node-format.md`, "Segment").
 const ENTRY_PREFIX: usize = 17;
 /// Content byte of an entry that is a batch.
 const HAS_BATCH: u8 = 1;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use thiserror::Error;
 
-/// An invariant of design part 07.
+/// An invariant that every run must keep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Invariant {
     /// No acknowledged record is lost.

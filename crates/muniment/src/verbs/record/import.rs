@@ -39,6 +39,7 @@ use self::spool::Spool;
 use super::ImportArguments;
 use crate::console;
 use crate::exit::{Exit, UsageError};
+use crate::mappings;
 use crate::rows::print_one;
 use crate::utc::now;
 
@@ -152,11 +153,12 @@ pub(crate) fn advice(error: &Error) -> String {
 
 /// The mapping for the logs of the server that the user names.
 fn mapping(arguments: &ImportArguments) -> anyhow::Result<Mapping> {
-    let mapping = Mapping::read(&arguments.mapping)?;
+    let mapping = mappings::read(&arguments.mapping)?;
+    mappings::warn_of_placeholder(&arguments.mapping)?;
     match &arguments.terminal {
         Some(name) => Ok(mapping.of_terminal(name)),
         None if mapping.needs_terminal() => {
-            let (file, what) = (arguments.mapping.display(), "say by `--terminal NAME` whose logs these are");
+            let (file, what) = (arguments.mapping.display(), "name it with `--terminal NAME`");
             Err(UsageError(format!("{file} reads logs that don't name their server: {what}")).into())
         }
         None => Ok(mapping),

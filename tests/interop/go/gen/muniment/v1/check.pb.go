@@ -160,7 +160,7 @@ type CheckAccessResponse struct {
 	// Who answered, and at which tree size.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	// The flags that the record would get. None = no rule that this version judges is broken; which those are depends on the kind
-	// (docs/data-format.md, "Verdict").
+	// (docs/reference/data-format.md, "Verdict").
 	Verdict *Verdict `protobuf:"bytes,2,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	// Rules version that judged.
 	Rules uint32 `protobuf:"varint,3,opt,name=rules,proto3" json:"rules,omitempty"`

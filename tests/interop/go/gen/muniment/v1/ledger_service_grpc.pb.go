@@ -49,7 +49,7 @@ const (
 // each answer's header. Set a deadline on every call; without one the server's applies (30 s, streams excepted).
 //
 // Errors: a gRPC code with exactly one google.rpc.ErrorInfo {reason, domain "muniment", metadata}, and BadRequest,
-// RetryInfo, PreconditionFailure or QuotaFailure where they apply. docs/errors.md lists every reason, and whether a retry
+// RetryInfo, PreconditionFailure or QuotaFailure where they apply. docs/reference/errors.md lists every reason, and whether a retry
 // is safe. Each method may answer, besides what it names: INVALID_REQUEST, UNAUTHENTICATED, NOT_PERMITTED, RATE_LIMITED,
 // OVERLOADED, HALTED, DAMAGED, INTERNAL; each linearizable read NO_QUORUM.
 type LedgerServiceClient interface {
@@ -291,7 +291,7 @@ func (c *ledgerServiceClient) ListProposals(ctx context.Context, in *ListProposa
 // each answer's header. Set a deadline on every call; without one the server's applies (30 s, streams excepted).
 //
 // Errors: a gRPC code with exactly one google.rpc.ErrorInfo {reason, domain "muniment", metadata}, and BadRequest,
-// RetryInfo, PreconditionFailure or QuotaFailure where they apply. docs/errors.md lists every reason, and whether a retry
+// RetryInfo, PreconditionFailure or QuotaFailure where they apply. docs/reference/errors.md lists every reason, and whether a retry
 // is safe. Each method may answer, besides what it names: INVALID_REQUEST, UNAUTHENTICATED, NOT_PERMITTED, RATE_LIMITED,
 // OVERLOADED, HALTED, DAMAGED, INTERNAL; each linearizable read NO_QUORUM.
 type LedgerServiceServer interface {

@@ -75,7 +75,7 @@ type GetReceiptResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Who answered.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	// Text of the receipt (docs/data-format.md, "Receipt"), at most 4 MiB. The server has verified it.
+	// Text of the receipt (docs/reference/data-format.md, "Receipt"), at most 4 MiB. The server has verified it.
 	Receipt []byte `protobuf:"bytes,2,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	// Size of the checkpoint in it.
 	CheckpointSize uint64 `protobuf:"varint,3,opt,name=checkpoint_size,json=checkpointSize,proto3" json:"checkpoint_size,omitempty"`
@@ -220,9 +220,9 @@ func (x *InclusionProof) GetPath() [][]byte {
 // Shows that the records of a page are in the tree of a cosigned checkpoint.
 type PageProof struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Text of the checkpoint's note with its signature lines (docs/data-format.md, "Checkpoint").
+	// Text of the checkpoint's note with its signature lines (docs/reference/data-format.md, "Checkpoint").
 	Checkpoint []byte `protobuf:"bytes,1,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
-	// Multiproof of the page's leaves below the checkpoint's size (docs/data-format.md, "Multiproof"), 32 bytes each.
+	// Multiproof of the page's leaves below the checkpoint's size (docs/reference/data-format.md, "Multiproof"), 32 bytes each.
 	Hashes        [][]byte `protobuf:"bytes,2,rep,name=hashes,proto3" json:"hashes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -565,7 +565,7 @@ type GetCheckpointResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Who answered.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	// Text of the note with its signature lines (docs/data-format.md, "Checkpoint").
+	// Text of the note with its signature lines (docs/reference/data-format.md, "Checkpoint").
 	Checkpoint []byte `protobuf:"bytes,2,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
 	// Its size, in leaves.
 	Size          uint64 `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`

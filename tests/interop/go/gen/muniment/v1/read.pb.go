@@ -31,7 +31,7 @@ type StoredRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its leaf: the record's one name.
 	LeafIndex uint64 `protobuf:"varint,1,opt,name=leaf_index,json=leafIndex,proto3" json:"leaf_index,omitempty"`
-	// Its stub, 64 bytes (docs/data-format.md, "Stub"): the leaf hash is computed from it. The fields up to `rules` are read
+	// Its stub, 64 bytes (docs/reference/data-format.md, "Stub"): the leaf hash is computed from it. The fields up to `rules` are read
 	// from it, for convenience.
 	Stub []byte `protobuf:"bytes,2,opt,name=stub,proto3" json:"stub,omitempty"`
 	// Kind of the record. A number that is none of the enumeration comes from a newer build.

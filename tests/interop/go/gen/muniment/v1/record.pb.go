@@ -1,6 +1,6 @@
 // The records of a Muniment ledger.
 //
-// A client library encodes a Record once, in canonical form (docs/data-format.md, "Record"): fields in ascending
+// A client library encodes a Record once, in canonical form (docs/reference/data-format.md, "Record"): fields in ascending
 // order of their numbers, singular fields once, minimal varints, packed numbers, no explicit defaults, no unknown fields.
 // Those bytes are hashed, stored and handed out for ever; nothing re-encodes them. Numbers are never reused.
 //

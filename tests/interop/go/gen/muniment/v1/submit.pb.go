@@ -155,7 +155,7 @@ type SubmittedRecord struct {
 	// For a duplicate, whether its content was found to be that of the leaf. False for a record of a stream whose sequence
 	// is older than the last 256 of the stream, which is taken for a duplicate. True for a new leaf.
 	Compared bool `protobuf:"varint,6,opt,name=compared,proto3" json:"compared,omitempty"`
-	// The receipt (docs/data-format.md, "Receipt"), from `Submit` only and where `level` is LEVEL_COSIGNED. After
+	// The receipt (docs/reference/data-format.md, "Receipt"), from `Submit` only and where `level` is LEVEL_COSIGNED. After
 	// `SubmitBatch` and `SubmitStream`, `GetReceipt` answers it by leaf.
 	Receipt       []byte `protobuf:"bytes,7,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -343,7 +343,7 @@ type SubmitRequest struct {
 	// What to wait for. Default: LEVEL_COMMITTED. A wish: after 90 % of the deadline the answer is OK with the level
 	// reached.
 	WaitFor Level `protobuf:"varint,3,opt,name=wait_for,json=waitFor,proto3,enum=muniment.v1.Level" json:"wait_for,omitempty"`
-	// The admission that the submitter signed with its bound key (docs/data-format.md, "Admission"): one submission of this
+	// The admission that the submitter signed with its bound key (docs/reference/data-format.md, "Admission"): one submission of this
 	// request id with one record. At most 64 KiB. Clients of the asked node's own bureau leave it out: the node signs.
 	// Others without one: ATTRIBUTION_REQUIRED. One that does not hold: BAD_SIGNATURE.
 	Admission     []byte `protobuf:"bytes,4,opt,name=admission,proto3" json:"admission,omitempty"`

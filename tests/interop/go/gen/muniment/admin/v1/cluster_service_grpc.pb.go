@@ -30,7 +30,7 @@ const (
 //
 // How the members of a ledger fare.
 //
-// Errors are those of muniment.v1.LedgerService: docs/errors.md.
+// Errors are those of muniment.v1.LedgerService: docs/reference/errors.md.
 type ClusterServiceClient interface {
 	// Answers what the asked node knows of itself and its members, also without a quorum. It asks others only if told to.
 	//
@@ -62,7 +62,7 @@ func (c *clusterServiceClient) GetStatus(ctx context.Context, in *GetStatusReque
 //
 // How the members of a ledger fare.
 //
-// Errors are those of muniment.v1.LedgerService: docs/errors.md.
+// Errors are those of muniment.v1.LedgerService: docs/reference/errors.md.
 type ClusterServiceServer interface {
 	// Answers what the asked node knows of itself and its members, also without a quorum. It asks others only if told to.
 	//
