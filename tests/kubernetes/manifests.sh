@@ -6,7 +6,7 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 : "${LAB:?the directory of the Kubernetes lab}"
-python=$root/target/tools/bin/python3
+python=$root/target/tools/manifests/bin/python3
 work=$(mktemp --directory)
 trap 'rm -rf "$work"' EXIT
 
@@ -24,8 +24,8 @@ check() { # WHAT COMMAND...
 }
 
 install_tools() {
-  [ -x "$python" ] || python3 -m venv "$root/target/tools"
-  local install=("$python" -m pip install --quiet --disable-pip-version-check checkov==3.3.30 kubernetes-validate==1.37.0)
+  [ -x "$python" ] || python3 -m venv "$root/target/tools/manifests"
+  local install=("$python" -m pip install --quiet --no-compile --disable-pip-version-check checkov==3.3.30 kubernetes-validate==1.37.0)
   # pip does not ask again for a download that arrived damaged.
   "${install[@]}" || "${install[@]}" || "${install[@]}"
   command -v systemd-analyze >/dev/null && return

@@ -1,4 +1,4 @@
-//! Go's and Java's code from `proto/`: committed in `tests/interop`, and compared with what the schema gives now.
+//! Go's and Java's code from `proto/`. Go's is committed in `tests/interop`; Java's is generated for each build.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -8,10 +8,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::part::{self, Outcome};
-use crate::tools;
+use crate::{files, tools};
 
 /// Where Go's programs go. By the slash at its end `go build` makes the directory.
 const GO_TOOLS: &str = "target/interop/bin/";
+/// Where Go's code is committed.
+const GO_CODE: &str = "tests/interop/go/gen";
 
 /// A language's code.
 #[derive(Clone, Copy)]
@@ -34,16 +36,12 @@ impl Language {
     pub(crate) fn project(self, root: &Path) -> PathBuf {
         root.join("tests/interop").join(self.name())
     }
-
-    fn committed(self, root: &Path) -> PathBuf {
-        self.project(root).join("gen")
-    }
 }
 
-/// Whether the committed code is what the schema gives.
-pub(crate) fn check(root: &Path, language: Language) -> Outcome {
-    let compared = generate(root, language).and_then(|fresh| {
-        let (fresh, committed) = (files(&fresh)?, files(&language.committed(root))?);
+/// Whether the committed Go code is what the schema gives.
+pub(crate) fn check_go(root: &Path) -> Outcome {
+    let compared = generate(root, Language::Go).and_then(|fresh| {
+        let (fresh, committed) = (files(&fresh)?, files(&root.join(GO_CODE))?);
         Ok(fresh
             .keys()
             .chain(committed.keys())
@@ -54,30 +52,20 @@ pub(crate) fn check(root: &Path, language: Language) -> Outcome {
         Ok(None) => Outcome::PASSED,
         Ok(Some(path)) => Outcome::broken(&format!(
             "{} is not what proto/ gives: run `cargo xtask generate` and commit",
-            language.committed(root).join(path).display()
+            root.join(GO_CODE).join(path).display()
         )),
         Err(error) => Outcome::broken(&error),
     }
 }
 
-/// Writes the code anew where it is committed.
+/// Regenerates the committed Go code.
 ///
 /// # Errors
 /// Says which generator or file.
-pub(crate) fn replace(root: &Path, language: Language) -> Result<(), String> {
-    let fresh = files(&generate(root, language)?)?;
-    let committed = language.committed(root);
-    let failed = |path: &Path, error| format!("{}: {error}", path.display());
-    if committed.exists() {
-        fs::remove_dir_all(&committed).map_err(|error| failed(&committed, error))?;
-    }
-    for (path, bytes) in fresh {
-        let path = committed.join(path);
-        let dir = path.parent().unwrap_or(&committed);
-        fs::create_dir_all(dir).map_err(|error| failed(dir, error))?;
-        fs::write(&path, bytes).map_err(|error| failed(&path, error))?;
-    }
-    Ok(())
+pub(crate) fn replace_go(root: &Path) -> Result<(), String> {
+    let (fresh, committed) = (files(&generate(root, Language::Go)?)?, root.join(GO_CODE));
+    files::remove_dir(&committed)?;
+    fresh.iter().try_for_each(|(path, bytes)| files::write(&committed.join(path), bytes))
 }
 
 /// Programs of Go's modules, built from the versions in go.mod: the generators, and grpcurl.
@@ -85,15 +73,10 @@ pub(crate) fn replace(root: &Path, language: Language) -> Result<(), String> {
 /// # Errors
 /// When they can't be built.
 pub(crate) fn go_tools(root: &Path) -> Result<PathBuf, String> {
-    part::succeed(&mut go_tools_compiler(root))?;
-    Ok(root.join(GO_TOOLS))
-}
-
-/// What builds them.
-pub(crate) fn go_tools_compiler(root: &Path) -> Command {
     let mut go = Command::new("go");
     go.args(["build", "-o"]).arg(root.join(GO_TOOLS)).arg("tool").current_dir(Language::Go.project(root));
-    go
+    part::succeed(&mut go)?;
+    Ok(root.join(GO_TOOLS))
 }
 
 /// protoc and its plugin, of the versions in pom.xml.
@@ -111,13 +94,16 @@ fn java_tools(root: &Path) -> Result<PathBuf, String> {
     Ok(programs)
 }
 
-/// Generates into `target` and answers where.
-fn generate(root: &Path, language: Language) -> Result<PathBuf, String> {
+/// Generates into `target/interop/gen`, and returns the language's directory there.
+///
+/// # Errors
+/// Says which generator failed.
+pub(crate) fn generate(root: &Path, language: Language) -> Result<PathBuf, String> {
     let programs = match language {
         Language::Go => go_tools(root)?,
         Language::Java => java_tools(root)?,
     };
-    let buf = tools::python_tool(root, "buf-bin==1.75.0", "buf")?;
+    let buf = tools::python_tool(root, "buf")?;
     let fresh = root.join("target/interop/gen").join(language.name());
     if fresh.exists() {
         fs::remove_dir_all(&fresh).map_err(|error| format!("{}: {error}", fresh.display()))?;

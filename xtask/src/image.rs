@@ -4,12 +4,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::{part, tools};
+use crate::{files, part, tools};
 
 /// The image's name. A registry's comes before it when it is pushed.
 const TAG: &str = concat!("localhost/muniment:", env!("CARGO_PKG_VERSION"));
-/// Names of the programs.
-const PROGRAMS: [&str; 2] = ["munimentd", "muniment"];
 
 /// How programs are built.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,12 +28,7 @@ pub(crate) fn build(build: Build) -> Result<PathBuf, String> {
     tools::debian_packages(&[("buildah", "buildah"), ("strip", "binutils")], "buildah and binutils")?;
     let programs = match build {
         Build::Debug => tools::programs()?,
-        Build::Release => {
-            let features = ["--features", "munimentd/jemalloc"];
-            let mut cargo = tools::cargo(&["build", "--release"]);
-            part::succeed(cargo.args(PROGRAMS.map(|name| format!("--package={name}"))).args(features))?;
-            tools::root().join("target/release")
-        }
+        Build::Release => tools::release_programs()?,
     };
     let work = tools::root().join("target/image");
     let context = work.join("context");
@@ -63,26 +56,16 @@ pub(crate) fn build(build: Build) -> Result<PathBuf, String> {
 
 /// Puts together what the image holds.
 fn stage(programs: &Path, root: &Path) -> Result<(), String> {
-    let fault = |path: &Path, error: std::io::Error| format!("{}: {error}", path.display());
-    if root.exists() {
-        fs::remove_dir_all(root).map_err(|error| fault(root, error))?;
-    }
-    for name in PROGRAMS {
+    files::remove_dir(root)?;
+    for name in tools::PROGRAMS {
         let (from, to) = (programs.join(name), root.join("usr/bin").join(name));
-        copy(&from, &to)?;
+        files::copy(&from, &to)?;
         part::succeed(Command::new("strip").arg(&to))?;
         for library in libraries(&from)? {
-            copy(&library, &root.join(library.strip_prefix("/").unwrap_or(&library)))?;
+            files::copy(&library, &root.join(library.strip_prefix("/").unwrap_or(&library)))?;
         }
     }
     Ok(())
-}
-
-/// Copies a file to a place whose directory may be missing.
-fn copy(from: &Path, to: &Path) -> Result<(), String> {
-    let parent = to.parent().unwrap_or(to);
-    fs::create_dir_all(parent).map_err(|error| format!("{}: {error}", parent.display()))?;
-    fs::copy(from, to).map(drop).map_err(|error| format!("{} to {}: {error}", from.display(), to.display()))
 }
 
 /// What the dynamic linker loads for a program, and the linker itself.

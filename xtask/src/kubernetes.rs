@@ -1,4 +1,4 @@
-//! What operators apply: on a real Kubernetes, compiled from its modules, and under a real systemd, both in namespaces of their own
+//! What operators apply: on a real Kubernetes and under a real systemd, both in namespaces of their own
 //! on this machine.
 
 use std::fs;
@@ -12,15 +12,8 @@ use crate::tools;
 /// How `can-run.sh` ends where the lab can't run.
 const CANNOT: i32 = 3;
 
-/// Where the lab lives. Its programs stay there: compiling them takes as long as all of ours.
+/// Where the lab lives. Its programs stay there for the next run.
 const LAB: &str = "target/kubernetes";
-
-/// What compiles the lab's programs.
-pub(crate) fn compiler(root: &Path) -> Command {
-    let mut compile = Command::new(root.join("tests/kubernetes/lab/compile.sh"));
-    compile.env("LAB", root.join(LAB));
-    compile
-}
 
 /// Runs members by the committed manifests, unit and documents.
 pub(crate) fn run(root: &Path) -> Outcome {

@@ -6,22 +6,8 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// A named part of `cargo xtask test`.
-pub(crate) struct Part {
-    /// Name on the command line and in the summary.
-    pub(crate) name: &'static str,
-    /// Runs it in the project's root.
-    pub(crate) run: fn(&Path) -> Outcome,
-    /// What compiles programs for it, and may do so while earlier parts run.
-    pub(crate) compiler: Option<fn(&Path) -> Command>,
-}
-
-impl Part {
-    /// A part for which nothing is compiled ahead.
-    pub(crate) const fn new(name: &'static str, run: fn(&Path) -> Outcome) -> Self {
-        Self { name, run, compiler: None }
-    }
-}
+/// Follows the counts of a part that could not run all its checks.
+const SKIPPED: &str = ", the rest SKIPPED: the reason is above";
 
 /// How many checks of a part passed and failed.
 #[derive(Clone, Copy, Default)]
@@ -50,6 +36,18 @@ impl Outcome {
         Self { skipped: true, ..Self::default() }
     }
 
+    /// Reads `N passed, M failed`, with or without the remark on skipped checks.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let (passed, rest) = text.split_once(" passed, ")?;
+        let (failed, rest) = rest.split_once(" failed")?;
+        let skipped = rest == SKIPPED;
+        (skipped || rest.is_empty()).then_some(Self {
+            passed: passed.parse().ok()?,
+            failed: failed.parse().ok()?,
+            skipped,
+        })
+    }
+
     /// Whether anything ran and nothing failed, or nothing could run here.
     pub(crate) fn is_green(self) -> bool {
         self.failed == 0 && (self.passed > 0 || self.skipped)
@@ -65,7 +63,7 @@ impl Outcome {
     }
 
     /// A runner that exits non-zero without naming a failed test (it did not compile, say) counts as one failure.
-    fn with_exit(mut self, success: bool) -> Self {
+    pub(crate) fn with_exit(mut self, success: bool) -> Self {
         if !success && self.failed == 0 {
             self.failed = 1;
         }
@@ -76,7 +74,7 @@ impl Outcome {
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} passed, {} failed", self.passed, self.failed)?;
-        if self.skipped { f.write_str(", the rest SKIPPED: the reason is above") } else { Ok(()) }
+        if self.skipped { f.write_str(SKIPPED) } else { Ok(()) }
     }
 }
 
@@ -102,34 +100,36 @@ pub(crate) fn succeed(command: &mut Command) -> Result<(), String> {
     }
 }
 
-/// `cargo test`: sums the "test result:" line of each binary.
-pub(crate) fn cargo_test(command: &mut Command) -> Outcome {
-    counting(command, |line, outcome| {
-        let Some(result) = line.strip_prefix("test result: ") else { return };
-        let words: Vec<&str> = result.split_whitespace().collect();
-        for pair in words.windows(2) {
-            let Ok(count) = pair[0].parse::<u64>() else { continue };
-            match pair[1] {
-                "passed;" => outcome.passed += count,
-                "failed;" => outcome.failed += count,
-                _ => {}
-            }
-        }
-    })
+/// What a command that must succeed prints on stdout.
+///
+/// # Errors
+/// Says which command did not succeed.
+pub(crate) fn output(command: &mut Command) -> Result<String, String> {
+    let program = command.get_program().display().to_string();
+    match command.stderr(Stdio::inherit()).output() {
+        Ok(output) if output.status.success() => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
+        Ok(output) => Err(format!("{program} ended with {}", output.status)),
+        Err(error) => Err(format!("{program} can't be run: {error}")),
+    }
+}
+
+/// `cargo nextest`: counts its JUnit report, and repeats what tests that passed said they SKIPPED.
+pub(crate) fn nextest(command: &mut Command, report: &Path) -> Outcome {
+    // A report of an earlier run must not count.
+    drop(fs::remove_file(report));
+    let success = check(command).is_green();
+    let text = fs::read_to_string(report).unwrap_or_default();
+    let skips =
+        text.lines().filter_map(|line| line.split_once("SKIPPED: ")).map(|(_, why)| Outcome::skipped(&why));
+    skips.fold(of_report(&text, "<testsuites "), Outcome::and).with_exit(success)
 }
 
 /// A check of our own, whose last line is `<start>N passed, M failed`.
 pub(crate) fn own_test(command: &mut Command, start: &'static str) -> Outcome {
     counting(command, move |line, outcome| {
-        let Some((passed, failed)) =
-            line.strip_prefix(start).and_then(|result| result.split_once(" passed, "))
-        else {
-            return;
-        };
-        let failed = failed.strip_suffix(" failed").and_then(|failed| failed.parse().ok());
-        // Anything else there is a failure, too.
-        outcome.passed = passed.parse().unwrap_or(0);
-        outcome.failed = failed.unwrap_or(1);
+        if let Some(counts) = line.strip_prefix(start).filter(|counts| counts.contains(" passed, ")) {
+            *outcome = Outcome::parse(counts).unwrap_or(Outcome::FAILED);
+        }
     })
 }
 
@@ -157,13 +157,13 @@ pub(crate) fn surefire(command: &mut Command, reports: &Path) -> Outcome {
     let files = fs::read_dir(reports).into_iter().flatten().flatten().map(|entry| entry.path());
     let texts = files.filter(|path| path.extension().is_some_and(|end| end == "xml"));
     let texts = texts.filter_map(|path| fs::read_to_string(path).ok());
-    let sum = texts.map(|text| of_report(&text)).fold(Outcome::default(), Outcome::and);
+    let sum = texts.map(|text| of_report(&text, "<testsuite ")).fold(Outcome::default(), Outcome::and);
     sum.with_exit(success)
 }
 
-/// Counts of one report: attributes of its `testsuite`. A skipped test is neither passed nor failed.
-fn of_report(text: &str) -> Outcome {
-    let element = text.split_once("<testsuite ").map_or("", |(_, after)| after);
+/// Counts of one report: attributes of the element that begins with `start`. A skipped test is neither passed nor failed.
+fn of_report(text: &str, start: &str) -> Outcome {
+    let element = text.split_once(start).map_or("", |(_, after)| after);
     let element = element.split('>').next().unwrap_or_default();
     let count = |name: &str| -> u64 {
         let value = element.split_once(&format!(" {name}=\"")).map(|(_, after)| after);

@@ -1,4 +1,4 @@
-//! A verifier in Python that was written from `docs/data-format.md` alone, held against ours: on the shared vectors, on receipts of
+//! A verifier in Python that was written from `docs/reference/data-format.md` alone, held against ours: on the shared vectors, on receipts of
 //! running ledgers in every suite, and on thousands of changes of these.
 
 use std::fs;
@@ -19,9 +19,7 @@ const CHANGES: &str = "3400";
 pub(crate) fn run(root: &Path) -> Outcome {
     let compare = || {
         let python = tools::python(root, &PACKAGES)?;
-        let programs = tools::programs()?;
-        // With the tests: `--examples` alone has other features, and compiles half of everything again.
-        part::succeed(&mut tools::cargo(&["test", "--workspace", "--no-run", "--quiet"]))?;
+        let programs = tools::tests()?;
         let dir = root.join("target/verifier");
         fs::create_dir_all(&dir).map_err(|error| format!("{}: {error}", dir.display()))?;
         let cases = SUITES.iter().map(|(suite, _)| cases(root, &programs, &dir, suite));

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compiles the lab's programs into LAB, where the lab can run. It changes nothing else, so that it may run long before up.sh, and beside other work.
+# Puts the lab's programs into LAB, where the lab can run. It changes nothing else, so it may run long before up.sh.
 . "$(dirname "$0")/common.sh"
 "$here/can-run.sh"
 is_built && exit
@@ -8,9 +8,23 @@ export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
 # Compiling takes longer than all that the programs do afterwards: no inlining, and no debug information, which the linker would drop.
 go_build=(nice go build -gcflags 'all=-l -dwarf=false')
 
-cd "$here/kubernetes"
-version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
-"${go_build[@]}" -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" -o "$bin/" .
+# Both ways give $bin/kubernetes, whose first argument names the program to run.
+install_kubernetes() {
+  command -v micromamba >/dev/null || return
+  micromamba create --quiet --yes --no-deps --prefix "$bin/conda" --override-channels --channel conda-forge \
+    kubernetes-{server,node,client}=1.34.3 etcd=3.4.16 || return
+  printf '#!/usr/bin/env bash\nexec %q/"$1" "${@:2}"\n' "$bin/conda/bin" >"$bin/kubernetes"
+  chmod +x "$bin/kubernetes"
+}
+compile_kubernetes() {
+  echo "compiling Kubernetes, since micromamba is missing or failed: about 15 minutes of processor time"
+  cd "$here/kubernetes"
+  version=$(go list -m -f '{{.Version}}' k8s.io/kubernetes)
+  "${go_build[@]}" -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" -o "$bin/" .
+}
+
+rm -rf "$bin/kubernetes" "$bin/conda"
+install_kubernetes || compile_kubernetes
 cd "$here/addons"
 "${go_build[@]}" -ldflags '-s -w' -o "$bin/" ./...
 

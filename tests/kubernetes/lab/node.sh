@@ -81,6 +81,7 @@ failSwapOn: false
 imageGCHighThresholdPercent: 100
 resolvConf: /dev/null
 seccompDefault: true
+syncFrequency: 5s
 volumePluginDir: $disk/plugins
 END
 cat >"$disk/proxy.yaml" <<END

@@ -1,0 +1,36 @@
+//! File operations whose errors name the path.
+
+use std::path::Path;
+use std::{fs, io};
+
+/// Puts the path before an error.
+pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> String {
+    move |error| format!("{}: {error}", path.display())
+}
+
+/// Removes a directory with its contents, if it exists.
+pub(crate) fn remove_dir(dir: &Path) -> Result<(), String> {
+    if dir.exists() { fs::remove_dir_all(dir).map_err(at(dir)) } else { Ok(()) }
+}
+
+/// Leaves an empty directory at a path.
+pub(crate) fn empty_dir(dir: &Path) -> Result<(), String> {
+    remove_dir(dir)?;
+    fs::create_dir_all(dir).map_err(at(dir))
+}
+
+/// Copies a file, and creates the directory of the copy.
+pub(crate) fn copy(from: &Path, to: &Path) -> Result<(), String> {
+    create_parent(to)?;
+    fs::copy(from, to).map(drop).map_err(|error| format!("{} to {}: {error}", from.display(), to.display()))
+}
+
+/// Writes a file, and creates its directory.
+pub(crate) fn write(path: &Path, contents: impl AsRef<[u8]>) -> Result<(), String> {
+    create_parent(path)?;
+    fs::write(path, contents).map_err(at(path))
+}
+
+fn create_parent(path: &Path) -> Result<(), String> {
+    path.parent().map_or(Ok(()), |parent| fs::create_dir_all(parent).map_err(at(parent)))
+}

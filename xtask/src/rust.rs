@@ -1,0 +1,50 @@
+//! The Rust tests, run by cargo-nextest with the groups of `.config/nextest.toml`.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::part::{self, Outcome};
+use crate::tools;
+
+/// Compiles the programs, the tests and the examples.
+pub(crate) fn build(_: &Path) -> Outcome {
+    part::check(&mut tools::cargo(&["test", "--workspace", "--no-run", "--locked"]))
+}
+
+/// The tests that can share the machine.
+pub(crate) fn shared(root: &Path) -> Outcome {
+    run(root, "default", |_| ())
+}
+
+/// The examples in documentation, which nextest does not run.
+pub(crate) fn doctests(_: &Path) -> Outcome {
+    part::check(&mut tools::cargo(&["test", "--workspace", "--doc", "--no-fail-fast"]))
+}
+
+/// The tests that need the machine to themselves.
+pub(crate) fn alone(root: &Path) -> Outcome {
+    run(root, "alone", |_| ())
+}
+
+/// The tests that repeat something, with many repetitions.
+pub(crate) fn soak(root: &Path) -> Outcome {
+    run(root, "soak", |nextest| {
+        nextest.env("MUNIMENT_SOAK", "1");
+    })
+}
+
+fn run(root: &Path, profile: &str, adjust: fn(&mut Command)) -> Outcome {
+    // One test gives a caller a wrong clock, and says SKIPPED where it can't.
+    if let Err(error) = tools::debian_packages(&[("faketime", "faketime")], "faketime") {
+        println!("{error}");
+    }
+    match tools::python_tool(root, "cargo-nextest") {
+        Ok(program) => {
+            let mut nextest = tools::like_cargo(program);
+            nextest.args(["nextest", "run", "--workspace", "--profile", profile]);
+            adjust(&mut nextest);
+            part::nextest(&mut nextest, &root.join("target/nextest").join(profile).join("junit.xml"))
+        }
+        Err(error) => Outcome::broken(&error),
+    }
+}
