@@ -250,7 +250,7 @@ fn read(
         Err(rustls::Error::InconsistentKeys(_)) => {
             let of = certificate_file.display();
             return Err(match place_of_key(&certified) {
-                None => fault(key_file, format!("it is not the key of the certificate in {of}")),
+                None => fault(key_file, format!("the key does not match the certificate in {of}")),
                 Some(place) => of_certificate(format!(
                     "the key belongs to certificate number {place} in the file; put that certificate first, \
                      followed by its issuers"

@@ -381,7 +381,7 @@ mod tests {
             (promise(0, Some((5, log_id(2, 3))), 60), Some("Raft term 5, but its disk has no term after 4")),
             (
                 promise(4, Some((4, log_id(4, 21))), 60),
-                Some("log index 21 of Raft term 4, its log ends at log index 20"),
+                Some("log index 21 of Raft term 4, but its log ends at log index 20"),
             ),
             (promise(4, None, 61), Some("a tree of 61 leaves, but its disk has no signature beyond 60")),
             // The leader of term 4 cut off what the one of term 3 had been told of: nothing is forgotten.
