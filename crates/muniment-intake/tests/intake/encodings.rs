@@ -327,7 +327,7 @@ fn bytes_that_the_named_encoding_does_not_have_make_a_row_unreadable() {
     let garbled = [&in_gbk("\u{4e2d}")[..], b"\xff"].concat();
     let (records, faults) = records_of(&[in_gbk("\u{4e2d}"), garbled], only);
     assert_eq!((records, faults.len()), (1, 1));
-    assert!(faults[0].to_string().contains("not in GBK"), "{faults:?}");
+    assert!(faults[0].to_string().contains("not valid GBK"), "{faults:?}");
     // What nobody maps may hold anything.
     let folder = tempfile::tempdir().unwrap();
     let mapping = format!("encoding = \"gbk\"\n{CSV}");
