@@ -37,4 +37,6 @@ mod proposals;
 #[cfg(test)]
 mod records;
 #[cfg(test)]
+mod tutorial;
+#[cfg(test)]
 mod verify;

@@ -1,0 +1,144 @@
+//! The commands of `docs/tutorial.md`, and those of `docs/concepts.md` that continue it, work as printed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+use std::process::Command;
+
+use muniment_core::Flag;
+use serde_json::{Value, json};
+
+use crate::ledger::{Ledger, json, munimentd};
+use crate::muniment::{Ended, ended, muniment};
+
+const TUTORIAL: &str = include_str!("../../../../docs/tutorial.md");
+const CONCEPTS: &str = include_str!("../../../../docs/concepts.md");
+
+/// Where the tutorial keeps its ledger, relative to the repository.
+const DATA: &str = "target/tutorial";
+
+/// A block that opens with `sh LABEL`.
+struct Block {
+    label: &'static str,
+    commands: &'static str,
+    /// The `text` block that follows it: the output that the page shows.
+    shown: Option<&'static str>,
+}
+
+/// The shell blocks of a page. Any other kind of block fails the test, so that no command escapes it.
+fn blocks(page: &'static str) -> Vec<Block> {
+    let mut blocks: Vec<Block> = Vec::new();
+    for fenced in page.split("\n```").skip(1).step_by(2) {
+        let (info, body) = fenced.split_once('\n').expect("a block has content");
+        if let Some(label) = info.strip_prefix("sh ") {
+            blocks.push(Block { label, commands: body, shown: None });
+        } else {
+            assert_eq!(info, "text", "a block is `sh LABEL`, or `text` for output");
+            blocks.last_mut().expect("output follows a command").shown = Some(body);
+        }
+    }
+    blocks
+}
+
+/// A stand-in for the repository after `cargo xtask dev`: the two programs and the ledger's directory.
+fn checkout(ledger: &Ledger) -> tempfile::TempDir {
+    let root = tempfile::tempdir().expect("a directory");
+    let programs = root.path().join("target/debug");
+    fs::create_dir_all(&programs).expect("created");
+    symlink(env!("CARGO_BIN_EXE_muniment"), programs.join("muniment")).expect("linked");
+    symlink(munimentd(), programs.join("munimentd")).expect("linked");
+    symlink(&ledger.dir, root.path().join(DATA)).expect("linked");
+    root
+}
+
+/// Runs the blocks in one shell, as a reader does. A block's code is that of its first failing command.
+fn run(blocks: &[Block], root: &Path) -> BTreeMap<&'static str, Ended> {
+    let mut script = "set -o pipefail; trap 'failed=${failed:-$?}' ERR; results=$PWD\n".to_owned();
+    for Block { label, commands, .. } in blocks {
+        let file = format!("\"$results/{label}\"");
+        writeln!(script, "failed=\n{{\n{commands}\n}} >{file}.out 2>{file}.err").expect("written");
+        writeln!(script, "printf %s \"${{failed:-0}}\" >{file}.code").expect("written");
+    }
+    ended(Command::new("bash").args(["-c", &script]).current_dir(root)).expect_code(0);
+    let result = |label: &str| {
+        let read =
+            |extension| fs::read_to_string(root.join(label).with_extension(extension)).expect("it ran");
+        Ended { code: read("code").parse().expect("a number"), stdout: read("out"), stderr: read("err") }
+    };
+    let results: BTreeMap<_, _> = blocks.iter().map(|block| (block.label, result(block.label))).collect();
+    assert_eq!(results.len(), blocks.len(), "each label is used once");
+    results
+}
+
+/// The flag codes that a text mentions.
+fn flag_codes(text: &str) -> BTreeSet<&str> {
+    let words = text.split(|character: char| !character.is_ascii_alphanumeric());
+    words.filter(|word| Flag::from_code(word).is_some()).collect()
+}
+
+#[test]
+fn the_tutorial_and_the_appointment_of_an_auditor_work_as_printed() {
+    let mut steps = blocks(TUTORIAL);
+    // The one command that is not run as printed: it would build inside the test. It runs
+    // `munimentd dev --data`, as `Ledger::start` does, which picks free ports.
+    assert_eq!(steps.remove(0).commands, format!("cargo xtask dev --data {DATA}"));
+    steps.extend(blocks(CONCEPTS));
+    let ledger = Ledger::start();
+    let root = checkout(&ledger);
+
+    let results = run(&steps, root.path());
+    for Block { label, shown, .. } in &steps {
+        let Ended { code, stdout, stderr } = &results[label];
+        assert_eq!(*code, if *label == "tamper" { 3 } else { 0 }, "{label}:\n{stdout}\n{stderr}");
+        let shown = flag_codes(shown.unwrap_or_default());
+        assert!(shown.is_subset(&flag_codes(stdout)), "{label}: the page shows {shown:?}, but:\n{stdout}");
+    }
+    let checked = json(&results["check"]);
+    assert_eq!((&checked["covered"], &checked["flags"]), (&json!(true), &json!([])));
+    assert_eq!(flag_codes(&results["access"].stdout), BTreeSet::new());
+    for label in ["misuse", "flags"] {
+        assert_eq!(flag_codes(&results[label].stdout), BTreeSet::from(["A08"]), "{label}");
+    }
+    assert!(!results["flags"].stdout.contains("dataset:vaccinations"), "withheld from Wuhu at first");
+    assert!(results["audit"].stdout.contains("marketing"), "open to Wuhu as auditor");
+    assert_leaves(&ledger);
+
+    // The receipts are checked without a ledger.
+    for file in ["receipt.txt", "forged.txt", "trust.json"] {
+        fs::copy(ledger.dir.join(file), root.path().join(file)).expect("copied");
+    }
+    ledger.end();
+    assert_receipts(root.path());
+}
+
+/// The pages name these leaves by number.
+fn assert_leaves(ledger: &Ledger) {
+    let listed = json(&ledger.run("hefei", &["record", "list", "-o", "json"]).expect_code(0));
+    let rows = listed.as_array().expect("rows").iter();
+    let leaves: Vec<Value> = rows.map(|row| json!([row["leaf"], row["kind"], row["flags"]])).collect();
+    let expected = [
+        json!([0, "catalogue_published", []]),
+        json!([1, "authorisation_granted", []]),
+        json!([2, "access_executed", []]),
+        json!([3, "access_executed", ["A08"]]),
+        json!([4, "bureau_updated", []]),
+        json!([5, "bureau_updated", []]),
+    ];
+    assert_eq!(leaves, expected);
+    let explained = json(&ledger.run("hefei", &["record", "explain", "3", "-o", "json"]).expect_code(0));
+    assert_eq!((&explained["cited"], &explained["flags"][0]["code"]), (&json!(1), &json!("A08")));
+}
+
+fn assert_receipts(dir: &Path) {
+    let verify = |receipt: &str, code| {
+        let [receipt, trust] = [receipt, "trust.json"].map(|file| dir.join(file).display().to_string());
+        json(&muniment(["verify", &receipt, "--trust", &trust, "-o", "json"]).expect_code(code))
+    };
+    let verified = verify("receipt.txt", 0);
+    let proven = &verified["proven"];
+    assert_eq!((&proven["leaf"], &proven["flags"]), (&json!(3), &json!(["A08"])));
+    assert_eq!(proven["record"]["access_executed"]["purpose"], "marketing");
+    assert_eq!(verify("forged.txt", 3)["failed_step"], "inclusion");
+}
