@@ -16,6 +16,8 @@ mod install_crash;
 #[cfg(test)]
 mod layers;
 #[cfg(test)]
+mod links;
+#[cfg(test)]
 mod load;
 #[cfg(test)]
 mod lost_logs;
