@@ -252,14 +252,18 @@ fn files_in_disorder_are_told_by_what_stands_in_them_and_what_must() {
     let (node, key, ca) = (read("node.pem"), read("node.key"), read("ca.pem"));
     let encrypted = key.replace("PRIVATE KEY", "ENCRYPTED PRIVATE KEY");
     let cases = [
-        (format!("{ca}{node}"), key.clone(), "certificate number 2 in the file: put that certificate first"),
+        (format!("{ca}{node}"), key.clone(), "certificate number 2 in the file; put that certificate first"),
         (node[..200].to_owned(), key.clone(), "its CERTIFICATE section has no END line"),
         (key.clone(), key.clone(), "has no certificate (BEGIN CERTIFICATE), only PRIVATE KEY"),
         (node.clone(), encrypted, "the private key is encrypted"),
         (node.clone(), key[..100].to_owned(), "its PRIVATE KEY section has no END line"),
         (node.clone(), node.clone(), "has no private key (BEGIN PRIVATE KEY), only CERTIFICATE"),
         (node.clone(), ca, "has no private key"),
-        (node.clone(), P_521.to_owned(), "make one of ECDSA with P-256 or P-384"),
+        (
+            node.clone(),
+            P_521.to_owned(),
+            "create a key and certificate with one of ECDSA with P-256 or P-384",
+        ),
     ];
     let config = dir.join("munimentd.toml").display().to_string();
     for (certificate, key, expected) in cases {
