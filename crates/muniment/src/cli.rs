@@ -64,7 +64,7 @@ pub(crate) enum Command {
     Demo(DemoArguments),
     /// Benchmark a local three-member cluster, with the load generator on the same machine.
     Bench(BenchArguments),
-    /// Generate synthetic records of every kind with their digests, as test vectors for another encoder.
+    /// Generate synthetic records of every kind with their digests, to test another encoder.
     Generate(GenerateArguments),
     /// Verify a receipt offline, using only a trust file.
     Verify(VerifyArguments),
