@@ -21,8 +21,10 @@ fn measure(seed: u64, setup: Setup, duration: Duration, apply_stall: Duration) -
 
 #[test]
 fn sizes_reach_q_at_least_every_fifty_milliseconds_under_cosigned_load() {
+    // The soak part asks for many seeds, and gets the longer run.
+    let duration = Duration::from_secs(if std::env::var_os("MUNIMENT_SEEDS").is_some() { 10 } else { 4 });
     for members in [5, 7] {
-        let load = measure(7, Setup::honest(members), Duration::from_secs(10), Duration::ZERO);
+        let load = measure(7, Setup::honest(members), duration, Duration::ZERO);
         let (count, p99) = (load.between_cosigned.len(), p99(&load.between_cosigned));
         println!("{members} members: {count} sizes reached q, p99 of the time between them {p99:?}");
         assert!(count > 100, "{members} members: {count} sizes");

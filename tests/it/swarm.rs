@@ -28,15 +28,21 @@ const FOUND_WITH_LOGS: [u64; 3] = [318, 1133, 1529];
 
 /// Seeds of a sweep.
 const SEEDS: u64 = 50;
+/// Seeds of the sweeps of one special scenario. The soak part runs many more.
+const FEW_SEEDS: u64 = 12;
 /// Of so many seeds one may be void.
 const SEEDS_PER_VOID: usize = 25;
 
 /// The seeds to run: `MUNIMENT_SEED=n` runs one alone and tells all that happened, `MUNIMENT_SEEDS=n` that many.
 fn seeds() -> Range<u64> {
+    seeds_or(SEEDS)
+}
+
+fn seeds_or(default: u64) -> Range<u64> {
     let number = |name| std::env::var(name).ok().and_then(|value| value.parse::<u64>().ok());
     match number("MUNIMENT_SEED") {
         Some(seed) => seed..seed + 1,
-        None => 0..number("MUNIMENT_SEEDS").unwrap_or(SEEDS),
+        None => 0..number("MUNIMENT_SEEDS").unwrap_or(default),
     }
 }
 
@@ -129,7 +135,7 @@ fn a_swarm_of_faulty_runs_breaks_no_invariant() {
 fn members_that_catch_up_by_files_in_a_swarm_break_no_invariant() {
     let (mut violations, mut caught_up, mut landings) = (0, 0, Landings::default());
     let is_sweep = seeds().start == 0;
-    for seed in seeds().chain(FOUND.into_iter().filter(|_| is_sweep)) {
+    for seed in seeds_or(FEW_SEEDS).chain(FOUND.into_iter().filter(|_| is_sweep)) {
         let run = run(seed, |_| Setup::purging(voters(seed)));
         tell(&run);
         violations += run.violations.len();
@@ -147,7 +153,7 @@ fn members_that_catch_up_by_files_in_a_swarm_break_no_invariant() {
 #[test]
 fn a_bare_majority_goes_on_with_members_that_were_away() {
     let (mut violations, mut caught_up) = (0, 0);
-    for seed in seeds() {
+    for seed in seeds_or(FEW_SEEDS) {
         let swarm = Scenario::swarm(Setup::purging(voters(seed)));
         let run = Scenario { harm: Harm::LeaveBareMajority, ..swarm }.run(seed);
         tell(&run);
@@ -203,11 +209,11 @@ fn each_planted_bug_breaks_what_it_must_break_within_fifty_seeds() {
 #[test]
 fn an_honest_node_passes_the_runs_that_were_made_for_a_bug() {
     for bug in [Bug::AcknowledgeBeforeFlush, Bug::VoteNotFlushed] {
-        for seed in 0..SEEDS {
+        for seed in seeds_or(FEW_SEEDS) {
             let run = bug.scenario(Setup::honest(voters(seed))).run(seed);
             assert_eq!(run.violations, [], "{bug:?}, seed {seed}");
             assert!(!run.is_void(), "{bug:?}, seed {seed} is void");
         }
-        println!("{bug:?}: {SEEDS} honest seeds, 0 violations");
+        println!("{bug:?}: {} honest seeds, 0 violations", seeds_or(FEW_SEEDS).count());
     }
 }

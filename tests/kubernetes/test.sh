@@ -301,7 +301,7 @@ rotate() {
   local before count
   before=$(expiry bozhou) count=$(restarts bozhou)
   typed certificates.md rotate bozhou
-  # The kubelet swaps the Secret's link within its period of a minute.
+  # The kubelet swaps the Secret's link at its next refresh.
   eventually 150 eval "[ \"\$(expiry bozhou)\" -gt $before ]"
   [ "$(restarts bozhou)" = "$count" ]
   goes_on

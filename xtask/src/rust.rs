@@ -29,7 +29,7 @@ pub(crate) fn alone(root: &Path) -> Outcome {
 /// The tests that repeat something, with many repetitions.
 pub(crate) fn soak(root: &Path) -> Outcome {
     run(root, "soak", |nextest| {
-        nextest.env("MUNIMENT_SOAK", "1");
+        nextest.env("MUNIMENT_SEEDS", "200").env("KILLS", "40");
     })
 }
 

@@ -43,7 +43,7 @@ const PARTS: &[Part] = &[
     part("java", interop::java, "a Java client generated from the schema, and javac -Xlint"),
     part("compilers", interop::compile_ahead, "compile what the Go and Java parts need"),
     part("kubernetes", kubernetes::run, "manifests and the operator's guide, on Kubernetes and systemd"),
-    part("soak", rust::soak, "long repetitions of the simulation, kill and power-cut tests"),
+    part("soak", rust::soak, "long repetitions of the simulation, and of kills while members rejoin"),
     part("upgrade", compat::upgrade, "a rolling upgrade from the last release under load"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("package", compat::package, "the demo from the release archive and after cargo install"),

@@ -5,8 +5,8 @@
 is_built && exit
 
 export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
-# Compiling takes longer than all that the programs do afterwards: no inlining, and no debug information, which the linker would drop.
-go_build=(nice go build -gcflags 'all=-l -dwarf=false')
+# Compiling takes longer than all that the programs do afterwards: no optimisation, and no debug information, which the linker would drop.
+go_build=(nice go build -gcflags 'all=-N -l -dwarf=false')
 
 # Both ways give $bin/kubernetes, whose first argument names the program to run.
 install_kubernetes() {

@@ -17,7 +17,7 @@ install_packages() {
 build() {
   local image=$bin/image.tar store
   is_built && return
-  say "compiling Kubernetes: some 15 minutes of processor time, unless compile.sh has run before"
+  say "getting the programs, which takes some minutes the first time"
   "$here/compile.sh"
   store=(--storage-driver vfs --root "$LAB/buildah/root" --runroot "$LAB/buildah/run")
   buildah "${store[@]}" build --quiet --tag localhost/muniment-lab:1 --file "$here/addons/Containerfile" "$bin" >/dev/null

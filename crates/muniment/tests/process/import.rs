@@ -312,3 +312,47 @@ fn a_mapping_that_is_none_is_a_usage_error() {
     let file = file.path().to_str().unwrap();
     ledger().run("wuhu", &["record", "import", file, "--mapping", file]).expect_code(2);
 }
+
+#[test]
+fn a_built_in_mapping_is_chosen_by_name_unless_a_file_has_that_name() {
+    let dir = tempfile::tempdir().unwrap();
+    let log = r#"192.0.2.7 - - [19/Dec/2025:17:38:41 +0000] "GET /deeds/17 HTTP/1.1" 200 5 "-" "curl""#;
+    std::fs::write(dir.path().join("access.log"), format!("{log}\n")).unwrap();
+    let preview = |mapping: &str| {
+        let mut command = ledger().command("hefei");
+        command.args([
+            "record",
+            "import",
+            "access.log",
+            "--terminal",
+            "www",
+            "--dry-run",
+            "--mapping",
+            mapping,
+        ]);
+        crate::muniment::ended(command.current_dir(dir.path()))
+    };
+    // As in /var/log.
+    std::fs::create_dir(dir.path().join("nginx")).unwrap();
+    let built_in = preview("nginx").expect_code(0);
+    assert!(built_in.stdout.contains("http:GET/[deeds]"), "{}", built_in.stdout);
+    assert!(built_in.stderr.contains("muniment mapping show nginx"), "{}", built_in.stderr);
+
+    let shown = crate::muniment::muniment(["mapping", "show", "nginx"]).expect_code(0).stdout;
+    std::fs::remove_dir(dir.path().join("nginx")).unwrap();
+    std::fs::write(dir.path().join("nginx"), shown.replace("org:example", "org:own")).unwrap();
+    let own = preview("nginx").expect_code(0);
+    assert!(
+        own.stdout.contains("org:own") && !own.stderr.contains("built-in"),
+        "{}{}",
+        own.stdout,
+        own.stderr
+    );
+
+    let unknown = preview("ngnix").expect_code(2);
+    assert!(
+        unknown.stderr.contains("ngnix") && unknown.stderr.contains("nhs-register"),
+        "{}",
+        unknown.stderr
+    );
+}

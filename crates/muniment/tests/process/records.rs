@@ -384,7 +384,9 @@ fn without_a_server_and_with_another_ledger_s_trust_file_the_exit_code_says_so()
         .expect_code(5);
     assert_eq!(json(&compared)[0]["holds"], false);
 
-    // Real members, and the trust file of the ledger above.
+    // Real members with a checkpoint, and the trust file of the ledger above.
+    let example = muniment(["record", "example", "access_executed"]).expect_code(0);
+    ledger.submit("hefei", &json(&example));
     let text = std::fs::read_to_string(ledger.config()).unwrap();
     let base = ledger.dir.to_str().unwrap();
     let other = dir.path().join("trust.json");

@@ -19,7 +19,8 @@ use crate::kills::nothing_is_lost;
 use crate::ledger::{Ledger, PATIENCE, leaf, say, until};
 use crate::load::Load;
 
-const KILLS: usize = 20;
+/// Two at each step. The soak part sets the variable `KILLS` to more.
+const KILLS: usize = 8;
 /// Callers of each bureau.
 const CALLERS: u64 = 1;
 /// A log so short that who was away for some seconds fetches files.

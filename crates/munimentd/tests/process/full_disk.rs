@@ -45,7 +45,7 @@ fn start_on(ledger: &mut Ledger, member: usize, volume: &Volume) {
 #[test]
 fn an_allocation_that_fails_takes_no_room() {
     let Some(volume) = Volume::mount() else {
-        return say("FULL DISKS ARE NOT TESTED: THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
+        return say("SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
     };
     let path = volume.root().join("segment");
     let segment = FileDisk.create(&path).expect("there is room");
@@ -60,7 +60,7 @@ fn an_allocation_that_fails_takes_no_room() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_without_room_makes_way_for_a_member_that_has_some() {
     let Some(volume) = Volume::mount() else {
-        return say("FULL DISKS ARE NOT TESTED: THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
+        return say("SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
     };
     let mut ledger = Ledger::begin().await;
     ledger.stop(&[0]).await;
@@ -105,7 +105,7 @@ async fn a_leader_without_room_makes_way_for_a_member_that_has_some() {
 #[tokio::test(flavor = "multi_thread")]
 async fn members_whose_disks_fill_up_refuse_what_they_can_t_keep_and_go_on_when_there_is_room() {
     let Some(volumes) = (0..3).map(|_| Volume::mount()).collect::<Option<Vec<_>>>() else {
-        return say("FULL DISKS ARE NOT TESTED: THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
+        return say("SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
     };
     let mut ledger = Ledger::begin().await;
     ledger.stop(&[0, 1, 2]).await;

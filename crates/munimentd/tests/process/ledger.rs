@@ -77,6 +77,10 @@ impl Ledger {
 
     /// The same when no other ledger of these tests runs, its members with settings of their own (`key=value`).
     pub(crate) async fn begin_alone(settings: &[&str]) -> Self {
+        // nextest runs each test in a process of its own, where the lock keeps nothing apart.
+        if let Ok(group) = std::env::var("NEXTEST_TEST_GROUP") {
+            assert_eq!(group, "alone", "add this test to the group `alone` in .config/nextest.toml");
+        }
         Self::begin_with(Turn::Alone { _held: MACHINE.write().await }, settings).await
     }
 

@@ -21,7 +21,7 @@ const BETWEEN: u64 = 4;
 #[tokio::test(flavor = "multi_thread")]
 async fn forty_power_cuts_on_ext4_lose_no_acknowledgement() {
     let Some(volumes) = (0..3).map(|_| Volume::mount()).collect::<Option<Vec<_>>>() else {
-        return say("POWER CUTS ARE NOT TESTED: THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
+        return say("SKIPPED: POWER CUTS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
     };
     let settings = ["disk.reserve_bytes=16777216", "disk.log_segment_bytes=4194304"];
     let mut ledger = Ledger::begin_alone(&settings).await;
