@@ -68,6 +68,11 @@ fn a_certificate_that_the_others_would_refuse_is_told_with_what_must_stand_in_it
             assert!(told.contains(&issued.certificate.display().to_string()), "{about}: {told}");
         }
     }
+}
+
+#[test]
+fn the_check_reports_ports_directories_and_values_that_a_start_would_refuse() {
+    let ledger = Ledger::found();
     let good = ledger.bureau_dir(0).join("munimentd.toml").display().to_string();
     let check = ["config", "check", "--config", &good];
     assert_eq!(said(&check), ("the configuration is valid\n".to_owned(), true));
