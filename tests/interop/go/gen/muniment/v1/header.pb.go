@@ -36,7 +36,7 @@ type ResponseHeader struct {
 	TreeSize uint64 `protobuf:"varint,4,opt,name=tree_size,json=treeSize,proto3" json:"tree_size,omitempty"`
 	// Size of the newest checkpoint that q bureaus cosigned, as far as this node knows; 0 = none yet.
 	CosignedSize uint64 `protobuf:"varint,5,opt,name=cosigned_size,json=cosignedSize,proto3" json:"cosigned_size,omitempty"`
-	// Who leads, as far as this node knows: writes sent there save one hop. Absent while no leader is known.
+	// Who leads, as far as this node knows: signed writes sent there save one hop. Absent while no leader is known.
 	Leader        *LeaderHint `protobuf:"bytes,6,opt,name=leader,proto3" json:"leader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -114,7 +114,8 @@ func (x *ResponseHeader) GetLeader() *LeaderHint {
 	return nil
 }
 
-// Where the leader is. A hint: any member takes any call.
+// Where the leader is. Only a hint: members forward writes to the leader. A write without the client's own
+// signature must go to the member of the caller's bureau, whichever member leads (ATTRIBUTION_REQUIRED).
 type LeaderHint struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Node id, from 1.
