@@ -57,7 +57,7 @@ class Export(unittest.TestCase):
                         receipt = f"{bureau}/{line['receipt']}"
                         done = self.xtask("verify", receipt, "--trust", "ledger/trust.json", "-o", "json")
                         proven = json.loads(done.stdout)["proven"]
-                        self.assertEqual((proven["leaf"], proven["record"]), (line["leaf"], line["record"]))
+                        self.assertEqual((proven["leaf"], proven["body_withheld"]), (line["leaf"], False))
                     trust = [(self.home / place / "trust.json").read_text() for place in (bureau, "ledger")]
                     self.assertEqual(*trust)
                 self.assertEqual(contents(self.home / "ledger"), before)

@@ -26,7 +26,7 @@ pub(crate) const USAGE: &str = "usage: cargo xtask format-8001 <command>
   export DATA_DIR --founding FILE --out DIR   write every record of a stopped member, its receipt, and a trust file
   verify RECEIPT --trust FILE [-o json]       verify a receipt of format 8001 offline
 
-The first use builds commit 30fe4a2 from git history, which takes some minutes.";
+The first use builds commit 30fe4a2 from git history, which takes about a quarter of an hour on two cores.";
 
 /// The exporter, still without arguments.
 ///

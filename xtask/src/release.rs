@@ -69,7 +69,11 @@ impl Source {
     pub(crate) fn build(&self, options: &[&str], packages: &[&str], bin: &Path) -> Result<(), String> {
         let target = releases().join("build");
         let mut cargo = tools::cargo(&["build"]);
-        cargo.args(options).args(packages.iter().map(|name| format!("--package={name}")));
+        // The same packages select the same features, so that every build shares the compiled dependencies.
+        cargo
+            .args(options)
+            .args(tools::PROGRAMS.iter().chain(packages).map(|name| format!("--package={name}")));
+        cargo.args(packages.iter().map(|name| format!("--bin={name}")));
         cargo.env("CARGO_INCREMENTAL", "0").arg("--target-dir").arg(&target);
         part::succeed(cargo.current_dir(&self.dir))?;
         let staged = bin.with_extension("new");
