@@ -2,7 +2,7 @@
 # What `deploy/` can show without a cluster: whether it renders, whether Kubernetes and systemd know every word in it, and whether
 # it gives the member more rights than it needs.
 #
-#   LAB=DIRECTORY manifests.sh    where lab/up.sh left its programs
+#   LAB=DIRECTORY manifests.sh    where lab/up.sh left its programs; with --prepare it only installs its tools
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 : "${LAB:?the directory of the Kubernetes lab}"
@@ -97,6 +97,7 @@ secure() { # RENDERED...
 exposed() { systemd-analyze security --offline=true --threshold=12 --no-pager "$1" | grep --invert-match '^[✓+] '; }
 
 install_tools >/dev/null
+[ "${1:-}" != --prepare ] || exit 0
 check "three bureaus in one cluster render" render kustomize/overlays/three-bureaus
 check "a bureau's own cluster renders" render kustomize/overlays/bureau-example
 check "alerts and dashboard render" render monitoring

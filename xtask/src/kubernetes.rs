@@ -15,16 +15,31 @@ const CANNOT: i32 = 3;
 /// Where the lab lives. Its programs stay there for the next run.
 const LAB: &str = "target/kubernetes";
 
+/// Why the lab does not run here, as the part's outcome; none if it does.
+fn obstacle(tests: &Path) -> Option<Outcome> {
+    match Command::new(tests.join("lab/can-run.sh")).output() {
+        Ok(output) if output.status.success() => None,
+        Ok(output) if output.status.code() == Some(CANNOT) => {
+            Some(Outcome::skipped(&String::from_utf8_lossy(&output.stdout).trim_end()))
+        }
+        Ok(output) => Some(Outcome::broken(&String::from_utf8_lossy(&output.stderr))),
+        Err(error) => Some(Outcome::broken(&format!("can-run.sh can't be run: {error}"))),
+    }
+}
+
+/// Installs the lab. That writes gigabytes, which would delay the flushes of tests that run beside it.
+pub(crate) fn prepare(root: &Path) -> Outcome {
+    let tests = root.join("tests/kubernetes");
+    let prepare =
+        |script| part::check(Command::new(tests.join(script)).arg("--prepare").env("LAB", root.join(LAB)));
+    obstacle(&tests).unwrap_or_else(|| prepare("lab/up.sh").and(prepare("manifests.sh")))
+}
+
 /// Runs members by the committed manifests, unit and documents.
 pub(crate) fn run(root: &Path) -> Outcome {
     let tests = root.join("tests/kubernetes");
-    match Command::new(tests.join("lab/can-run.sh")).output() {
-        Ok(output) if output.status.success() => {}
-        Ok(output) if output.status.code() == Some(CANNOT) => {
-            return Outcome::skipped(&String::from_utf8_lossy(&output.stdout).trim_end());
-        }
-        Ok(output) => return Outcome::broken(&String::from_utf8_lossy(&output.stderr)),
-        Err(error) => return Outcome::broken(&format!("can-run.sh can't be run: {error}")),
+    if let Some(outcome) = obstacle(&tests) {
+        return outcome;
     }
     let built = image::build(Build::Debug).and_then(|archive| Ok((archive, tools::programs()?)));
     let (archive, programs) = match built {

@@ -1,7 +1,6 @@
 //! The Rust tests, run by cargo-nextest with the groups of `.config/nextest.toml`.
 
 use std::path::Path;
-use std::process::Command;
 
 use crate::part::{self, Outcome};
 use crate::tools;
@@ -13,7 +12,7 @@ pub(crate) fn build(_: &Path) -> Outcome {
 
 /// The tests that can share the machine.
 pub(crate) fn shared(root: &Path) -> Outcome {
-    run(root, "default", |_| ())
+    run(root, "default", "not group(alone)", &[])
 }
 
 /// The examples in documentation, which nextest does not run.
@@ -23,17 +22,16 @@ pub(crate) fn doctests(_: &Path) -> Outcome {
 
 /// The tests that need the machine to themselves.
 pub(crate) fn alone(root: &Path) -> Outcome {
-    run(root, "alone", |_| ())
+    run(root, "default", "group(alone)", &[])
 }
 
 /// The tests that repeat something, with many repetitions.
 pub(crate) fn soak(root: &Path) -> Outcome {
-    run(root, "soak", |nextest| {
-        nextest.env("MUNIMENT_SEEDS", "200").env("KILLS", "40");
-    })
+    let filter = "group(simulation) | test(comebacks::)";
+    run(root, "soak", filter, &[("MUNIMENT_SEEDS", "200"), ("KILLS", "40")])
 }
 
-fn run(root: &Path, profile: &str, adjust: fn(&mut Command)) -> Outcome {
+fn run(root: &Path, profile: &str, filter: &str, variables: &[(&str, &str)]) -> Outcome {
     // One test gives a caller a wrong clock, and says SKIPPED where it can't.
     if let Err(error) = tools::debian_packages(&[("faketime", "faketime")], "faketime") {
         println!("{error}");
@@ -41,8 +39,8 @@ fn run(root: &Path, profile: &str, adjust: fn(&mut Command)) -> Outcome {
     match tools::python_tool(root, "cargo-nextest") {
         Ok(program) => {
             let mut nextest = tools::like_cargo(program);
-            nextest.args(["nextest", "run", "--workspace", "--profile", profile]);
-            adjust(&mut nextest);
+            nextest.args(["nextest", "run", "--workspace", "--profile", profile, "--filterset", filter]);
+            nextest.envs(variables.iter().copied());
             part::nextest(&mut nextest, &root.join("target/nextest").join(profile).join("junit.xml"))
         }
         Err(error) => Outcome::broken(&error),

@@ -34,7 +34,7 @@ const PARTS: &[Part] = &[
     part("licences", lints::licences, "licences and sources of all dependencies"),
     part("proto", compat::proto, "buf lint, and buf breaking against every release"),
     part("rust", rust::shared, "Rust tests that can share the machine"),
-    part("rust-alone", rust::alone, "Rust tests that count or compare under load, one at a time"),
+    part("rust-alone", rust::alone, "Rust tests that need the machine to themselves, one at a time"),
     part("doctests", rust::doctests, "examples in Rust documentation"),
     part("compat", compat::released, "the current programs against what releases stored and offered"),
     part("verifier", verifier::run, "an independent verifier in Python against the Rust one"),
@@ -42,6 +42,7 @@ const PARTS: &[Part] = &[
     part("go", interop::go, "a Go client generated from the schema"),
     part("java", interop::java, "a Java client generated from the schema, and javac -Xlint"),
     part("compilers", interop::compile_ahead, "compile what the Go and Java parts need"),
+    part("lab", kubernetes::prepare, "install what the Kubernetes part needs"),
     part("kubernetes", kubernetes::run, "manifests and the operator's guide, on Kubernetes and systemd"),
     part("soak", rust::soak, "long repetitions of the simulation, and of kills while members rejoin"),
     part("upgrade", compat::upgrade, "a rolling upgrade from the last release under load"),
@@ -54,7 +55,7 @@ type Lane = (u8, &'static [&'static str]);
 
 /// The full run. A stage starts when all lanes of the one before have ended.
 const STAGES: &[&[Lane]] = &[
-    &[(0, &["build"]), (0, &["tools", "format"])],
+    &[(0, &["build"]), (0, &["tools", "format", "lab"])],
     &[(0, &["rust"]), (0, &["kubernetes"]), (19, &["proto", "licences", "scripts", "compilers", "c2sp"])],
     &[(0, &["rust-alone"]), (19, &["doctests", "lints"])],
     &[(0, &["compat", "verifier"]), (0, &["go", "java"])],
