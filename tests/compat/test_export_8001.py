@@ -53,6 +53,7 @@ class Export(unittest.TestCase):
                 before = contents(self.home / "ledger")
                 for bureau in ("hefei", "wuhu"):
                     self.export(bureau)
+                    self.assertEqual((self.home / bureau).stat().st_mode & 0o777, 0o700)
                     for line in self.exported(bureau):
                         receipt = f"{bureau}/{line['receipt']}"
                         done = self.xtask("verify", receipt, "--trust", "ledger/trust.json", "-o", "json")

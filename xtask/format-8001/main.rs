@@ -2,8 +2,9 @@
 //!
 //! `cargo xtask format-8001` builds this file against the crates of commit 30fe4a2.
 
-use std::fs::{self, File};
+use std::fs::{self, File, Permissions};
 use std::io::{BufWriter, Write as _};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -89,7 +90,10 @@ fn export(Arguments { data, founding, out }: &Arguments) -> anyhow::Result<(u64,
         "{} is inside the data directory: name another place",
         out.display()
     );
-    let scratch = tempfile::tempdir_in(&parent).with_context(|| format!("write to {}", parent.display()))?;
+    let scratch = tempfile::Builder::new()
+        .permissions(private())
+        .tempdir_in(&parent)
+        .with_context(|| format!("write to {}", parent.display()))?;
     let (copy, result) = (scratch.path().join("data"), scratch.path().join("export"));
     copy_dir(data, &copy).with_context(|| format!("copy {} to {}", data.display(), copy.display()))?;
     let counts = OfflineLedger::open(&copy, &identity, &ledger_founding)
@@ -98,8 +102,14 @@ fn export(Arguments { data, founding, out }: &Arguments) -> anyhow::Result<(u64,
         .with_context(|| {
             format!("read a copy of {} (if it is damaged, export another member's)", data.display())
         })?;
+    fs::set_permissions(&result, private())?;
     fs::rename(&result, out).with_context(|| format!("create {}", out.display()))?;
     Ok(counts)
+}
+
+/// The copy and the export hold every bureau's records, so only their owner may enter them.
+fn private() -> Permissions {
+    Permissions::from_mode(0o700)
 }
 
 fn write(ledger: &OfflineLedger, trust: TrustFile, out: &Path) -> anyhow::Result<(u64, u64)> {

@@ -56,9 +56,13 @@ type Lane = (u8, &'static [&'static str]);
 /// The full run. A stage starts when all lanes of the one before have ended.
 const STAGES: &[&[Lane]] = &[
     &[(0, &["build"]), (0, &["tools", "format", "lab"])],
-    &[(0, &["rust"]), (0, &["kubernetes"]), (19, &["proto", "licences", "scripts", "compilers", "c2sp"])],
+    &[
+        (0, &["rust"]),
+        (0, &["kubernetes", "compat", "verifier"]),
+        (19, &["proto", "licences", "scripts", "compilers", "c2sp"]),
+    ],
     &[(0, &["rust-alone"]), (19, &["doctests", "lints"])],
-    &[(0, &["compat", "verifier"]), (0, &["go", "java"])],
+    &[(0, &["go"]), (0, &["java"])],
 ];
 
 fn full_run() -> impl Iterator<Item = &'static str> {

@@ -106,9 +106,10 @@ fn install(root: &Path, packages: &[&str]) -> Result<(), String> {
     installed.map_err(failed)
 }
 
-/// Where cargo puts the programs of the dev profile.
-pub(crate) fn built() -> PathBuf {
-    std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root().join("target"), PathBuf::from).join("debug")
+/// Where cargo puts the programs of the dev profile: beside this one.
+fn built() -> Result<PathBuf, String> {
+    let own = std::env::current_exe().map_err(|error| format!("where this program is: {error}"))?;
+    own.parent().map(Path::to_path_buf).ok_or_else(|| "this program lies nowhere".to_owned())
 }
 
 /// Builds the node and the command line, and returns their directory.
@@ -132,7 +133,7 @@ fn build(arguments: &[&str]) -> Result<PathBuf, String> {
     if std::env::var_os(IS_BUILT).is_none() {
         part::succeed(&mut cargo(arguments))?;
     }
-    Ok(built())
+    built()
 }
 
 /// Builds the programs that operators run, and returns their directory.
@@ -142,7 +143,7 @@ fn build(arguments: &[&str]) -> Result<PathBuf, String> {
 pub(crate) fn release_programs() -> Result<PathBuf, String> {
     let mut cargo = cargo(&["build", "--release", "--locked", "--features", "munimentd/jemalloc"]);
     part::succeed(cargo.args(PROGRAMS.map(|name| format!("--package={name}"))))?;
-    Ok(built().with_file_name("release"))
+    Ok(built()?.with_file_name("release"))
 }
 
 /// Sees to it that there is a JDK and Maven.

@@ -21,6 +21,7 @@ use muniment_raft::{Limits, RateLimits, Timings};
 use muniment_service::ServiceLimits;
 
 use crate::serve::descriptors;
+pub(crate) use keys::Form;
 #[cfg(test)]
 pub(crate) use keys::KEYS;
 pub(crate) use layers::{Layers, default_file};

@@ -17,7 +17,6 @@ use muniment_core::Suite;
 use muniment_service::StartCheck;
 use tokio::runtime::Handle;
 
-use crate::config::{Config, Layers};
 use crate::files::Files;
 use crate::founding::suite;
 use crate::init::{self, Manner};
@@ -67,7 +66,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if configured.iter().all(|there| !there) {
         bureau::found(dir, &bureaus, arguments.suite)?;
         for (position, bureau) in bureaus.iter().enumerate() {
-            init::run(&config(&bureau.config_file())?, Manner { first: position == 0, if_needed: false })?;
+            init::run(&bureau.config()?, Manner { first: position == 0, if_needed: false })?;
         }
     } else if configured.iter().any(|there| !there) {
         bail!("{} has a ledger with fewer than {} members", dir.display(), bureaus.len());
@@ -86,13 +85,13 @@ async fn serve(dir: &Path, bureaus: &[Bureau]) -> anyhow::Result<()> {
     let mut signals = Signals::listen()?;
     let mut members = Vec::with_capacity(bureaus.len());
     for bureau in bureaus {
-        let (file, runtime) = (bureau.config_file(), Handle::current());
+        let (own, runtime) = (bureau.clone(), Handle::current());
         let start_check: StartCheck = Arc::new(move || {
             let checked =
-                config(&file).and_then(|config| introductions(&config, &Files::read(&config)?, &runtime));
+                own.config().and_then(|config| introductions(&config, &Files::read(&config)?, &runtime));
             checked.map_err(|error| format!("{error:#}"))
         });
-        let started = Running::start(&config(&bureau.config_file())?, start_check).await;
+        let started = Running::start(&bureau.config()?, start_check).await;
         members.push(started.with_context(|| format!("cannot start the member of {}", bureau.about.name))?);
     }
     for member in &members {
@@ -108,10 +107,6 @@ async fn serve(dir: &Path, bureaus: &[Bureau]) -> anyhow::Result<()> {
         member.stop().await;
     }
     Ok(())
-}
-
-fn config(file: &Path) -> anyhow::Result<Config> {
-    Config::read(&Layers::load(Some(file), std::iter::empty(), &[])?)
 }
 
 /// Says where the members are, and what can be done now.

@@ -335,7 +335,7 @@ fn a_built_in_mapping_is_chosen_by_name_unless_a_file_has_that_name() {
     // As in /var/log.
     std::fs::create_dir(dir.path().join("nginx")).unwrap();
     let built_in = preview("nginx").expect_code(0);
-    assert!(built_in.stdout.contains("http:GET/[deeds]"), "{}", built_in.stdout);
+    assert!(built_in.stdout.contains("http:GET/deeds"), "{}", built_in.stdout);
     assert!(built_in.stderr.contains("muniment mapping show nginx"), "{}", built_in.stderr);
 
     let shown = crate::muniment::muniment(["mapping", "show", "nginx"]).expect_code(0).stdout;

@@ -10,6 +10,7 @@ use muniment_core::identifier::credit_code_check;
 
 use super::authority::Authority;
 use super::contexts;
+use crate::config::{Config, Form, Layers};
 use crate::founding::{FoundingArguments, KeysArguments, make_keys, put_together};
 
 /// What the origins of these ledgers begin with. Each has one of its own, as any ledger must.
@@ -64,6 +65,25 @@ impl Bureau {
 
     pub(super) fn config_file(&self) -> PathBuf {
         self.dir.join("munimentd.toml")
+    }
+
+    /// The member's configuration. Its file has the paths by which the ledger was created; they are read as paths in
+    /// this ledger's directory, so that a copy never runs on the files of its original.
+    pub(super) fn config(&self) -> anyhow::Result<Config> {
+        let load = |flags: &[String]| Layers::load(Some(&self.config_file()), std::iter::empty(), flags);
+        let stored = load(&[])?;
+        let data = Path::new(stored.require("data")?);
+        let is_as_created = data.ends_with(Path::new(self.about.code).join("data"));
+        let (Some(then), Some(now)) = (data.ancestors().nth(2).filter(|_| is_as_created), self.dir.parent())
+        else {
+            return Config::read(&stored);
+        };
+        let paths = stored.values().filter(|(key, _)| key.form == Form::Path);
+        let moved = paths.filter_map(|(key, value)| {
+            let below = Path::new(&value?.0).strip_prefix(then).ok()?;
+            Some(format!("{}={}", key.name, now.join(below).display()))
+        });
+        Config::read(&load(&moved.collect::<Vec<_>>())?)
     }
 
     pub(super) fn trust_domain(&self) -> String {

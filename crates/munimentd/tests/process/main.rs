@@ -10,6 +10,8 @@ mod comebacks;
 #[cfg(test)]
 mod damage;
 #[cfg(test)]
+mod dev;
+#[cfg(test)]
 mod failover;
 #[cfg(test)]
 mod flood;

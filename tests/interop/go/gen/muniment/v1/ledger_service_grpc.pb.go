@@ -45,8 +45,9 @@ const (
 //
 // Submitting records, proving them, reading them.
 //
-// Any member will do: a node signs for its own bureau's clients, forwards to the leader inside, and names the leader in
-// each answer's header. Set a deadline on every call; without one the server's applies (30 s, streams excepted).
+// Any member serves reads. A member signs writes for its own bureau's clients only, forwards them to the leader, and
+// names the leader in each response's header.
+// Set a deadline on every call; without one the server's applies (30 s, streams excepted).
 //
 // Errors: a gRPC code with exactly one google.rpc.ErrorInfo {reason, domain "muniment", metadata}, and BadRequest,
 // RetryInfo, PreconditionFailure or QuotaFailure where they apply. docs/reference/errors.md lists every reason, and whether a retry
@@ -287,8 +288,9 @@ func (c *ledgerServiceClient) ListProposals(ctx context.Context, in *ListProposa
 //
 // Submitting records, proving them, reading them.
 //
-// Any member will do: a node signs for its own bureau's clients, forwards to the leader inside, and names the leader in
-// each answer's header. Set a deadline on every call; without one the server's applies (30 s, streams excepted).
+// Any member serves reads. A member signs writes for its own bureau's clients only, forwards them to the leader, and
+// names the leader in each response's header.
+// Set a deadline on every call; without one the server's applies (30 s, streams excepted).
 //
 // Errors: a gRPC code with exactly one google.rpc.ErrorInfo {reason, domain "muniment", metadata}, and BadRequest,
 // RetryInfo, PreconditionFailure or QuotaFailure where they apply. docs/reference/errors.md lists every reason, and whether a retry
