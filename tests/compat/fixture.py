@@ -40,5 +40,7 @@ def proposal_fields(cluster: Cluster) -> Json:
     """The fields of the proposal commands. Proposals expire, so this makes one of its own."""
     calendar = event("calendar_adopted", {"version": 1, "year": 2099, "days_off": [1]})
     leaf = cluster.submit("hefei-admin", calendar)["leaf"]
-    verbs = {"list": "list", "show": f"show {leaf}", "approve": f"approve {leaf}"}
-    return {verb: fields(cluster, f"bozhou-admin proposal {words}") for verb, words in verbs.items()}
+    found = {verb: fields(cluster, f"bozhou-admin proposal {verb} {leaf}") for verb in ("show", "approve")}
+    listed = cluster.json("bozhou", "proposal", "list")
+    (own,) = (row for row in listed if row["proposal"]["approvals"][0]["leaf"] == leaf)
+    return found | {"list": sorted(interface.fields([own]))}
