@@ -104,6 +104,8 @@ pub(crate) fn run(names: &[&str]) -> Result<ExitCode, String> {
     } else {
         parts.iter().map(|part| (part.name, (part.run)(&root))).collect()
     };
+    // Maven ends its output without a line end.
+    println!();
     for (name, outcome) in &summary {
         println!("{name}: {outcome}");
     }
