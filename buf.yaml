@@ -13,3 +13,6 @@ lint:
 breaking:
   use:
     - FILE
+  # fb80b9a's files had no go_package, so protoc could generate no Go code that depends on its value.
+  except:
+    - FILE_SAME_GO_PACKAGE
