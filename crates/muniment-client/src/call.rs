@@ -32,6 +32,30 @@ pub(crate) enum Purpose {
     Read,
     /// It does, under this request id.
     Write(RequestId),
+    /// It does, and the client can sign it for a member of another bureau.
+    Signed(RequestId),
+}
+
+impl Purpose {
+    /// Updates the routing of a write that the client can sign, after a fault at a member. Returns whether the
+    /// write should go on at the next member, although the refusal itself would not say so.
+    pub(crate) async fn reroute(&mut self, member: &Member, fault: &Fault) -> bool {
+        let Fault::Refused(report) = fault else { return false };
+        match (*self, report.reason) {
+            // The member may be cut off from a majority that the client can reach.
+            (Self::Signed(_), Reason::NoQuorum | Reason::NotLeader | Reason::OutcomeUnknown) => {
+                member.failed().await
+            }
+            // The key has expired or is revoked, so only the client's own member is left.
+            (Self::Signed(id) | Self::Write(id), Reason::BadSignature)
+                if member.bureau() == Bureau::Other =>
+            {
+                *self = Self::Write(id);
+            }
+            _ => return false,
+        }
+        true
+    }
 }
 
 /// An answer, and who gave it.
@@ -88,14 +112,19 @@ impl Caller {
         Self { members, dialler, deadline, retry, next: AtomicUsize::new(0), leader: Default::default() }
     }
 
-    /// Members in the order in which to try them: in turn, those that answered last first; for a write the caller's own
-    /// bureau's only, once they are known, and the leader before the others.
+    /// Members in the order in which to try them: in turn, and failing ones last. A write prefers the caller's own
+    /// bureau's, then the leader. An unsigned write leaves out those known to be of other bureaus.
     pub(crate) fn order(&self, purpose: Purpose) -> Vec<Arc<Member>> {
         let turn = self.next.fetch_add(1, Ordering::Relaxed) % self.members.len().max(1);
         let mut order: Vec<_> = self.members[turn..].iter().chain(&self.members[..turn]).cloned().collect();
         if purpose != Purpose::Read {
             let leader = self.leader.lock().unwrap_or_else(std::sync::PoisonError::into_inner).clone();
-            order.sort_by_key(|member| leader.as_ref() != Some(&member.address));
+            order.sort_by_key(|member| (member.bureau(), leader.as_ref() != Some(&member.address)));
+        }
+        if matches!(purpose, Purpose::Signed(_)) {
+            let avoided =
+                order.iter().filter(|member| member.is_failing() && member.bureau() != Bureau::Other);
+            avoided.for_each(|member| member.probe(&self.dialler));
         }
         order.retain(|member| self.is_asked(member, purpose));
         order.sort_by_key(|member| member.is_failing());
@@ -104,7 +133,7 @@ impl Caller {
 
     /// Whether a member is one of those to try.
     fn is_asked(&self, member: &Member, purpose: Purpose) -> bool {
-        purpose == Purpose::Read || may_sign(member, &self.members)
+        !matches!(purpose, Purpose::Write(_)) || may_sign(member, &self.members)
     }
 
     /// Follows a leader hint. Only to members that the caller named: an answer makes nobody dial anywhere.
@@ -121,7 +150,7 @@ impl Caller {
     pub(crate) async fn call<R, T, F, Fut>(
         &self,
         name: &'static str,
-        purpose: Purpose,
+        mut purpose: Purpose,
         request: R,
         send: F,
     ) -> Result<Answered<T>, Error>
@@ -132,6 +161,7 @@ impl Caller {
     {
         let began = Instant::now();
         let end = began + self.deadline;
+        let is_unsigned = matches!(purpose, Purpose::Write(_));
         let mut tried = Tried::default();
         let (mut attempt, attempts) = (1, self.retry.attempts.max(1));
         'rounds: for round in 0.. {
@@ -151,7 +181,8 @@ impl Caller {
                 };
                 is_shut_out &= matches!(fault, Fault::Dial(DialError::CertificateRefused(_)));
                 is_reached |= !matches!(fault, Fault::Dial(_));
-                let goes_on = tried.note(purpose, &member, fault, name)?;
+                let is_rerouted = purpose.reroute(&member, &fault).await;
+                let goes_on = tried.note(purpose, &member, fault, name, is_rerouted)?;
                 match goes_on {
                     Next::Member => {}
                     Next::Round(asked) => {
@@ -161,7 +192,7 @@ impl Caller {
                 }
             }
             let is_foreign = self.members.iter().all(|member| member.bureau() == Bureau::Other);
-            if is_shut_out || (is_foreign && purpose != Purpose::Read) {
+            if is_shut_out || (is_foreign && matches!(purpose, Purpose::Write(_))) {
                 break;
             }
             let left = end.saturating_duration_since(Instant::now());
@@ -173,7 +204,7 @@ impl Caller {
         }
         let mut error = tried.into_error(name, purpose, began.elapsed());
         if let Error::Refused(refusal) = &mut error
-            && purpose != Purpose::Read
+            && is_unsigned
             && self.signs_alone(&refusal.endpoint)
         {
             refusal.report.message.push_str(ALONE);
@@ -212,6 +243,8 @@ impl Caller {
         let left = end.saturating_duration_since(Instant::now()).max(Duration::from_millis(1));
         let mut request = Request::new(request);
         request.set_timeout(left);
+        // Known only now that there is a connection. A write is signed or not accordingly.
+        request.extensions_mut().insert(member.bureau());
         let answered = timeout(left + GRACE, send(channel, request)).await;
         let answered = answered.unwrap_or_else(|_| Err(Status::deadline_exceeded("no response in time")));
         match answered {
@@ -278,6 +311,7 @@ impl Tried {
         member: &Member,
         fault: Fault,
         name: &'static str,
+        is_rerouted: bool,
     ) -> Result<Next, Error> {
         let endpoint = &member.address;
         let is_foreign =
@@ -301,7 +335,7 @@ impl Tried {
                 Ok(Next::Member)
             }
             Fault::Refused(report) => {
-                let retry = retry_of(report.reason);
+                let retry = if is_rerouted { Retry::Elsewhere } else { retry_of(report.reason) };
                 self.is_unknown |= is_write && written_of(report.reason) == Written::Unknown;
                 // A refusal of these very bytes is the same at each try; any other says nothing about an earlier one.
                 let is_definite =
@@ -328,7 +362,7 @@ impl Tried {
     }
 
     fn into_error(self, call: &'static str, purpose: Purpose, waited: Duration) -> Error {
-        if let Purpose::Write(request_id) = purpose
+        if let Purpose::Write(request_id) | Purpose::Signed(request_id) = purpose
             && self.is_unknown
         {
             return Error::OutcomeUnknown { call, request_id, tries: self.tries, last: self.last };

@@ -21,6 +21,7 @@ use crate::evidence::EvidenceError;
 use crate::options::{Options, OptionsError};
 use crate::pin::Pins;
 use crate::prepared::now;
+use crate::signer::Signer;
 use crate::tls::Dialler;
 use crate::verifier::{Verifier, forked, rolled_back};
 
@@ -45,6 +46,7 @@ pub struct Client {
 struct Inner {
     caller: Caller,
     verifier: Verifier,
+    signer: Option<Signer>,
     pins: Pins,
     /// One checkpoint is compared with the pin at a time.
     turn: Mutex<()>,
@@ -67,6 +69,19 @@ impl Client {
     /// # Errors
     /// [`OptionsError`] names the file or the option.
     pub fn new(options: &Options) -> Result<Self, OptionsError> {
+        Self::open(options, None)
+    }
+
+    /// As [`Self::new`], with the key file that `muniment key bind` created. While its own bureau's member is
+    /// unavailable, this client signs its writes itself and sends them to the other endpoints.
+    ///
+    /// # Errors
+    /// [`OptionsError`] names the file or the option.
+    pub fn with_admission_key(options: &Options, key_file: &Path) -> Result<Self, OptionsError> {
+        Self::open(options, Some(Signer::open(key_file)?))
+    }
+
+    fn open(options: &Options, signer: Option<Signer>) -> Result<Self, OptionsError> {
         if options.endpoints.is_empty() {
             return Err(OptionsError::NoEndpoint);
         }
@@ -86,6 +101,7 @@ impl Client {
             inner: Arc::new(Inner {
                 caller,
                 verifier: Verifier::new(trust),
+                signer,
                 pins,
                 turn: Mutex::new(()),
                 bureau: options.bureau,
@@ -132,8 +148,13 @@ impl Client {
         &self.inner.verifier
     }
 
-    pub(crate) fn clock_offset_ms(&self) -> i64 {
-        self.inner.clock_offset_ms.load(Ordering::Relaxed)
+    pub(crate) fn signer(&self) -> Option<&Signer> {
+        self.inner.signer.as_ref()
+    }
+
+    /// This machine's time, corrected by what the ledger reported.
+    pub(crate) fn ledger_time(&self) -> UnixMillis {
+        UnixMillis(now().0.saturating_add_signed(self.inner.clock_offset_ms.load(Ordering::Relaxed)))
     }
 
     /// Follows the ledger's time where this machine's is far from it.

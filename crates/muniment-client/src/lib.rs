@@ -10,6 +10,9 @@
 //! Must never: believe a member's word where evidence exists, dial an address that its caller did not name, or take a host
 //! name for an identity.
 //!
+//! A client writes through its own bureau's member. One made by [`Client::with_admission_key`] writes through
+//! any other member while its own is unavailable.
+//!
 //! Fetched, listed and watched records are verified against a cosigned checkpoint; each page of a list carries
 //! its own proof. A record that no checkpoint covers yet has no [`LedgerRecord::included_in`]. Nothing proves
 //! that a filtered list is complete. Statistics, access checks, authorisations and cluster status have no
@@ -29,6 +32,7 @@ mod pin;
 mod prepared;
 mod reads;
 mod record;
+mod signer;
 mod submit;
 mod submit_stream;
 mod tls;

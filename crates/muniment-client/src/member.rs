@@ -1,24 +1,30 @@
 //! One member as its clients see it: an address, a connection made when it is needed, and what was learned of it.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::Duration;
 
+use muniment_proto::v1;
 use tokio::sync::Mutex;
 use tonic::transport::{Channel, Endpoint};
 
+use crate::client::ledger;
 use crate::tls::{DialError, Dialler};
 
 /// How often a silent connection is asked whether it is still there, and how long that may take.
 const KEEP_ALIVE: Duration = Duration::from_secs(10);
 
-/// Whose node it is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The least time between two probes of a member, and the longest that one waits.
+const PROBE_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Whose node it is, in the order of preference for writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub(crate) enum Bureau {
-    /// Not known yet.
-    Unknown = 0,
     /// The caller's own: it signs for the caller's writes.
-    Own = 1,
+    Own = 0,
+    /// Not known yet.
+    Unknown = 1,
     /// Another's.
     Other = 2,
 }
@@ -32,6 +38,7 @@ pub(crate) struct Member {
     bureau: AtomicU8,
     /// Whether the last call to it failed for want of an answer.
     is_failing: AtomicBool,
+    is_being_probed: AtomicBool,
 }
 
 impl Member {
@@ -41,12 +48,13 @@ impl Member {
             channel: Mutex::new(None),
             bureau: AtomicU8::new(Bureau::Unknown as u8),
             is_failing: AtomicBool::new(false),
+            is_being_probed: AtomicBool::new(false),
         }
     }
 
     pub(crate) fn bureau(&self) -> Bureau {
         match self.bureau.load(Ordering::Relaxed) {
-            1 => Bureau::Own,
+            0 => Bureau::Own,
             2 => Bureau::Other,
             _ => Bureau::Unknown,
         }
@@ -69,6 +77,26 @@ impl Member {
     pub(crate) async fn failed(&self) {
         self.is_failing.store(true, Ordering::Relaxed);
         *self.channel.lock().await = None;
+    }
+
+    /// Finds out in the background whether a failing member reaches a majority again, so that no write waits for that.
+    pub(crate) fn probe(self: &Arc<Self>, dialler: &Dialler) {
+        if self.is_being_probed.swap(true, Ordering::Relaxed) {
+            return;
+        }
+        let (member, dialler) = (Arc::clone(self), dialler.clone());
+        tokio::spawn(async move {
+            tokio::time::sleep(PROBE_INTERVAL).await;
+            let linearizable_read = async {
+                let channel = member.channel(&dialler, PROBE_INTERVAL).await.ok()?;
+                ledger(channel).get_statistics(v1::GetStatisticsRequest::default()).await.ok()
+            };
+            match tokio::time::timeout(PROBE_INTERVAL, linearizable_read).await {
+                Ok(Some(_)) => member.answered(),
+                Ok(None) | Err(_) => member.failed().await,
+            }
+            member.is_being_probed.store(false, Ordering::Relaxed);
+        });
     }
 
     /// The connection, made if there is none: one that the member took, so that a call over it that brings no answer may have

@@ -12,7 +12,7 @@ use thiserror::Error;
 #[derive(Clone, Debug)]
 pub struct Options {
     /// Members, `host:port`, at least one. Reads go to each in turn; writes to those of the caller's own bureau, because a
-    /// node signs for its own bureau's clients only.
+    /// node signs for its own bureau's clients only. See [`crate::Client::with_admission_key`] for failover.
     pub endpoints: Vec<String>,
     /// The caller's certificate and key.
     pub identity: IdentityFiles,

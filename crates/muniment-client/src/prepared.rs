@@ -88,8 +88,7 @@ impl Client {
     pub(crate) fn request_id(&self) -> Result<RequestId, Error> {
         let mut random = [0; 10];
         getrandom::fill(&mut random).map_err(Error::Random)?;
-        let time = now().0.saturating_add_signed(self.clock_offset_ms());
-        Ok(RequestId::new(UnixMillis(time), random))
+        Ok(RequestId::new(self.ledger_time(), random))
     }
 }
 

@@ -8,10 +8,11 @@ use muniment_proto::submission::Level;
 use muniment_proto::submitted::{Place, ResultError, SubmittedRecord};
 use muniment_proto::{FieldError, metadata, v1};
 
-use crate::call::{Answered, Purpose};
+use crate::call::Answered;
 use crate::client::{Client, broken, refuted};
 use crate::error::{Class, Error};
 use crate::evidence::EvidenceError;
+use crate::member::Bureau;
 use crate::prepared::{Batch, Prepared};
 use crate::reads::VerifiedReceipt;
 use crate::record::LedgerRecord;
@@ -76,9 +77,12 @@ impl Client {
             wait_for: v1::Level::from(wait_for).into(),
             admission: Bytes::new(),
         };
-        let purpose = Purpose::Write(prepared.request_id);
-        let answered = self
-            .call(CALL, purpose, request, |mut ledger, request| async move { ledger.submit(request).await });
+        let answered =
+            self.call(CALL, self.write_purpose(prepared.request_id), request, |mut ledger, mut request| {
+                request.get_mut().admission =
+                    self.admission(bureau_of(&request), [(prepared.request_id, &[prepared.digest][..])]);
+                async move { ledger.submit(request).await }
+            });
         let Answered { answer, member } = answered.await.map_err(|error| self.noting_clock(error))?;
         let endpoint = &member.address;
         self.header(CALL, endpoint, answer.header)?;
@@ -152,10 +156,12 @@ impl Client {
             wait_for: v1::Level::from(wait_for).into(),
             admission: Bytes::new(),
         };
-        let purpose = Purpose::Write(batch.request_id);
-        let answered = self.call(CALL, purpose, request, |mut ledger, request| async move {
-            ledger.submit_batch(request).await
-        });
+        let answered =
+            self.call(CALL, self.write_purpose(batch.request_id), request, |mut ledger, mut request| {
+                request.get_mut().admission =
+                    self.admission(bureau_of(&request), [(batch.request_id, &batch.digests[..])]);
+                async move { ledger.submit_batch(request).await }
+            });
         let Answered { answer, member } = answered.await.map_err(|error| self.noting_clock(error))?;
         let endpoint = &member.address;
         self.header(CALL, endpoint, answer.header)?;
@@ -226,4 +232,9 @@ impl Client {
         }
         error
     }
+}
+
+/// The bureau of the member that a request is about to go to.
+fn bureau_of<R>(request: &tonic::Request<R>) -> Bureau {
+    request.extensions().get().copied().unwrap_or(Bureau::Unknown)
 }

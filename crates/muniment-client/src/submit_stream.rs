@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::channel::mpsc;
 use futures::{FutureExt as _, SinkExt as _, Stream, StreamExt as _};
-use muniment_core::{Hash, Reason, RequestId};
+use muniment_core::{Hash, Reason, RequestId, record};
 use muniment_proto::error_code::{Retry, retry_of};
 use muniment_proto::error_report::ErrorReport;
 use muniment_proto::submission::{self, Level, SUBMISSION_OVERHEAD};
@@ -26,7 +26,7 @@ use crate::tls::DialError;
 
 const CALL: &str = "SubmitStream";
 /// Which members are asked is the same for every record.
-const ANY_WRITE: Purpose = Purpose::Write(RequestId([0; 16]));
+const ANY_ID: RequestId = RequestId([0; 16]);
 /// Records unanswered, at most: half of where a member stops reading.
 const UNANSWERED_MAX: usize = 2_048;
 /// Bytes of them, at most, with what stands around records.
@@ -80,6 +80,7 @@ impl Client {
         let (results, answers) = mpsc::channel(64);
         let run = Run {
             client: self.clone(),
+            purpose: self.write_purpose(ANY_ID),
             source: Box::pin(submissions),
             options,
             results,
@@ -104,6 +105,8 @@ impl Client {
 /// One stream, over as many calls as it takes.
 struct Run {
     client: Client,
+    /// Which members are asked.
+    purpose: Purpose,
     source: Pin<Box<dyn Stream<Item = Prepared> + Send>>,
     options: StreamOptions,
     results: mpsc::Sender<Result<Answered, Error>>,
@@ -178,8 +181,10 @@ impl Run {
     /// What follows from a fault: a pause, if any, and another call; or the end.
     async fn judge(&mut self, member: &Member, fault: Fault) -> Result<Option<Duration>, End> {
         let failing_since = *self.failing_since.get_or_insert_with(Instant::now);
+        let is_rerouted = self.purpose.reroute(member, &fault).await;
         let caller = self.client.caller();
-        let is_shut_out = self.shut_out.note(caller, ANY_WRITE, member, &fault);
+        let has_own = caller.members.iter().any(|member| member.bureau() != Bureau::Other);
+        let is_shut_out = self.shut_out.note(caller, self.purpose, member, &fault);
         let is_over = is_shut_out || failing_since.elapsed() > caller.deadline;
         self.last = format!("{}: {fault}", member.address);
         self.certificate = match &fault {
@@ -201,7 +206,7 @@ impl Run {
                 }
                 if is_over { Err(End::Error(self.unknown())) } else { Ok(Some(Duration::ZERO)) }
             }
-            Fault::Refused(report) if retry_of(report.reason) == Retry::No => {
+            Fault::Refused(report) if retry_of(report.reason) == Retry::No && !(is_rerouted && has_own) => {
                 self.refused(member, report).await
             }
             Fault::Bare { code, message } if !is_lost(code) => {
@@ -250,7 +255,7 @@ impl Run {
 
     /// Opens a call and works through it.
     async fn session(&mut self) -> End {
-        let Some(member) = self.client.caller().order(ANY_WRITE).into_iter().next() else {
+        let Some(member) = self.client.caller().order(self.purpose).into_iter().next() else {
             let last = "no endpoint".to_owned();
             return End::Error(Error::Unreachable { call: CALL, waited: Duration::ZERO, last });
         };
@@ -308,10 +313,29 @@ impl Run {
         Ok(())
     }
 
-    /// Sends the unanswered records `from..until` in one message.
+    /// Sends the unanswered records `from..until`. A signed message is one admission, so a record that the rules
+    /// may refuse gets a message of its own.
     async fn send(&mut self, session: &mut Session, from: usize, until: usize) -> Result<(), End> {
-        let Some(position) = self.unanswered.get(from).map(|(position, _)| *position) else { return Ok(()) };
-        let items = self.unanswered.range(from..until).map(|(_, prepared)| v1::StreamItem {
+        let mut unsent = from;
+        if self.client.signer().is_some() && session.member.bureau() == Bureau::Other {
+            for at in from..until {
+                let decoded = record::decode(&self.unanswered[at].1.record.bytes, None).ok();
+                if decoded.is_none_or(|record| submission::goes_alone(&record)) {
+                    self.send_message(session, unsent, at).await?;
+                    self.send_message(session, at, at + 1).await?;
+                    unsent = at + 1;
+                }
+            }
+        }
+        self.send_message(session, unsent, until).await
+    }
+
+    /// Sends the unanswered records `from..until`, if there are any, in one message.
+    async fn send_message(&mut self, session: &mut Session, from: usize, until: usize) -> Result<(), End> {
+        let records = self.unanswered.range(from..until);
+        let Some(position) = records.clone().next().map(|(position, _)| *position) else { return Ok(()) };
+        let submissions = records.clone().map(|(_, one)| (one.request_id, std::slice::from_ref(&one.digest)));
+        let items = records.map(|(_, prepared)| v1::StreamItem {
             request_id: Bytes::copy_from_slice(&prepared.request_id.0),
             record: Some(prepared.record.clone().into()),
         });
@@ -319,7 +343,7 @@ impl Run {
             position,
             items: items.collect(),
             wait_for: v1::Level::from(self.options.wait_for).into(),
-            admission: Bytes::new(),
+            admission: self.client.admission(session.member.bureau(), submissions),
         };
         let Some(messages) = &mut session.messages else { return Ok(()) };
         let sent = timeout(self.client.caller().deadline / 2, messages.send(message)).await;
@@ -424,6 +448,8 @@ impl Run {
         let Some((position, prepared)) = self.unanswered.pop_front() else { return Ok(()) };
         self.bytes -= weight(&prepared);
         self.failing_since = None;
+        // A key that was refused may be replaced before the next failover.
+        self.purpose = self.client.write_purpose(ANY_ID);
         let Prepared { request_id, digest, .. } = prepared;
         let answered = Answered { position, request_id, digest, result };
         let handed_on = self.results.send(Ok(answered)).await;

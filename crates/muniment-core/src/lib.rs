@@ -22,6 +22,7 @@ pub mod founding;
 pub mod handover;
 pub mod identifier;
 pub mod index;
+pub mod key_file;
 pub mod keys;
 mod kind;
 pub mod leaf;

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use muniment_core::admission::{self, Admission};
 use muniment_core::limits::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX, RECORD_BYTES_MAX};
 use muniment_core::record::NewRecord;
-use muniment_core::{Reason, RequestId};
+use muniment_core::{Kind, Nature, Reason, RequestId};
 
 use crate::field_error::{FieldError, RequestError};
 use crate::identifiers::{blind, request_id};
@@ -151,6 +151,15 @@ impl Submission {
 #[must_use]
 pub fn weight(record: &NewRecord) -> usize {
     RECORD_OVERHEAD + record.bytes.len()
+}
+
+/// Whether an item of a `SubmitStream` call needs an admission of its own, so that nothing after it is appended if it
+/// is refused. Facts are never refused for being wrong, and those of a stream not for their request id.
+#[must_use]
+pub fn goes_alone(record: &muniment_core::v1::Record) -> bool {
+    let nature = record.body.as_ref().map(|body| Kind::of(body).row().nature);
+    let sequence = record.stream.as_ref().map(|stream| stream.sequence);
+    nature != Some(Nature::Fact) || sequence.is_none_or(|sequence| sequence == u64::MAX)
 }
 
 impl TryFrom<v1::StreamItem> for StreamItem {

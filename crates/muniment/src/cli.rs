@@ -15,6 +15,7 @@ use crate::verbs::checkpoint::CheckpointVerb;
 use crate::verbs::cluster::ClusterVerb;
 use crate::verbs::context::ContextVerb;
 use crate::verbs::flag::FlagVerb;
+use crate::verbs::key::KeyVerb;
 use crate::verbs::licence::LicenceVerb;
 use crate::verbs::proposal::ProposalVerb;
 use crate::verbs::receipt::ReceiptVerb;
@@ -106,6 +107,10 @@ pub(crate) enum Command {
     /// Inspect cluster members. Requires an administrator's certificate.
     #[command(subcommand)]
     Cluster(ClusterVerb),
+    /// Bind keys that let clients write while their own member is down. Requires an administrator's
+    /// certificate.
+    #[command(subcommand)]
+    Key(KeyVerb),
     /// Manage contexts: named sets of endpoints and credentials.
     #[command(subcommand)]
     Context(ContextVerb),

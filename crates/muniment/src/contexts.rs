@@ -7,7 +7,7 @@ use std::time::Duration;
 use std::{fs, io};
 
 use anyhow::{Context as _, anyhow};
-use muniment_client::{Authority, IdentityFiles, Options};
+use muniment_client::{Authority, Client, IdentityFiles, Options};
 use muniment_core::BureauNumber;
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +47,13 @@ pub(crate) struct Context {
     /// The key of the bureau's imports. Default: `import.key` beside the certificate's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) import_key: Option<PathBuf>,
+    /// The bound key that signs writes for other bureaus' members.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) admission_key: Option<PathBuf>,
+    /// The secret from which the Go and Java libraries derive the blinds of stream records. Default: `stream.key`
+    /// beside the certificate's key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) stream_key: Option<PathBuf>,
     /// The bureau in whose name records are submitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) bureau: Option<u32>,
@@ -120,13 +127,17 @@ impl Contexts {
     }
 }
 
-/// A client's options by the chosen context, and where its import key is.
-pub(crate) fn options(connection: &Connection) -> anyhow::Result<(Options, PathBuf)> {
+/// Resolves a path in the contexts file `file`.
+pub(crate) fn resolve(file: &Path, path: &Path) -> PathBuf {
+    file.parent().unwrap_or(Path::new(".")).join(path)
+}
+
+/// A client for the chosen context, and where its import key is.
+pub(crate) fn client(connection: &Connection) -> anyhow::Result<(Client, PathBuf)> {
     let file = file(connection)?;
     let contexts = Contexts::read(&file)?;
     let (name, context) = contexts.chosen(connection.context.as_deref(), &file)?;
-    let dir = file.parent().unwrap_or(Path::new("."));
-    let at = |path: &Path| dir.join(path);
+    let at = |path: &Path| resolve(&file, path);
     let identity = IdentityFiles { certificate: at(&context.certificate), key: at(&context.key) };
     let authorities = context
         .authorities
@@ -149,5 +160,9 @@ pub(crate) fn options(connection: &Connection) -> anyhow::Result<(Options, PathB
         Some(key) => at(key),
         None => options.identity.key.with_file_name("import.key"),
     };
-    Ok((options, import_key))
+    let client = match &context.admission_key {
+        Some(key) => Client::with_admission_key(&options, &at(key)),
+        None => Client::new(&options),
+    };
+    Ok((client?, import_key))
 }

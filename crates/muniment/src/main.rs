@@ -5,6 +5,7 @@
 //! before it is printed. Must never: hold logic that a library should hold.
 
 mod bench;
+mod certificate;
 mod cli;
 mod console;
 mod contexts;
@@ -17,6 +18,7 @@ mod mappings;
 mod processes;
 mod proto_json;
 mod rows;
+mod secret;
 mod utc;
 mod verbs;
 mod verify;

@@ -7,6 +7,7 @@ pub(crate) mod checkpoint;
 pub(crate) mod cluster;
 pub(crate) mod context;
 pub(crate) mod flag;
+pub(crate) mod key;
 pub(crate) mod licence;
 mod listing;
 mod period;
@@ -41,15 +42,14 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
         return record::example(arguments);
     }
     let is_import = matches!(command, Command::Record(RecordVerb::Import(_)));
-    let (options, import_key) = contexts::options(connection)?;
-    let client = Client::new(&options)?;
+    let (client, import_key) = contexts::client(connection)?;
     let runtime =
         tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
     let done = runtime.block_on(async {
         tokio::select! {
             // A verb that has something to say of its interruption comes first.
             biased;
-            done = verb(&client, &import_key, command) => done,
+            done = verb(connection, &client, &import_key, command) => done,
             _ = tokio::signal::ctrl_c() => Ok(Exit::Interrupted),
         }
     });
@@ -68,7 +68,12 @@ fn advice(error: &anyhow::Error, is_import: bool) -> Vec<String> {
     clocks.into_iter().chain([format!("what to do: {advice}")]).collect()
 }
 
-async fn verb(client: &Client, import_key: &Path, command: Command) -> anyhow::Result<Exit> {
+async fn verb(
+    connection: &Connection,
+    client: &Client,
+    import_key: &Path,
+    command: Command,
+) -> anyhow::Result<Exit> {
     match command {
         Command::Record(verb) => record::run(client, import_key, verb).await,
         Command::Access(verb) => access::run(client, verb).await,
@@ -80,6 +85,7 @@ async fn verb(client: &Client, import_key: &Path, command: Command) -> anyhow::R
         Command::Flag(verb) => flag::run(client, verb).await,
         Command::Proposal(verb) => proposal::run(client, verb).await,
         Command::Cluster(verb) => cluster::run(client, verb).await,
+        Command::Key(verb) => key::run(connection, client, verb).await,
         Command::Demo(_)
         | Command::Bench(_)
         | Command::Generate(_)

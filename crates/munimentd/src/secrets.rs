@@ -8,19 +8,12 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow, bail};
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use muniment_core::Suite;
 use muniment_core::cosignature::{CosigningKey, LogKey};
 use muniment_core::founding::Founder;
 use muniment_core::keys::SigningKey;
-use muniment_core::pem;
+use muniment_core::{key_file, pem};
 use muniment_raft::NodeKeys;
-
-/// What precedes the seed in the PKCS #8 form of an Ed25519 key (RFC 8410 7, RFC 5958 version 1).
-const PKCS8_PREFIX: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
-const BEGIN: &str = "-----BEGIN PRIVATE KEY-----";
-const END: &str = "-----END PRIVATE KEY-----";
 
 const ADMISSION: &str = "admission.key";
 const COSIGNING: &str = "cosigning.key";
@@ -40,7 +33,7 @@ pub(crate) fn draw(origin: &str, code: &str, suite: Suite) -> anyhow::Result<(No
     let keys = of_seeds(origin, code, suite, |name| {
         let mut seed = [0; 32];
         getrandom::fill(&mut seed).context("cannot generate a key")?;
-        files.push((name, to_pem(&seed)));
+        files.push((name, key_file::encode(&seed)));
         Ok(seed)
     })?;
     Ok((keys, files))
@@ -123,11 +116,6 @@ pub(crate) fn insist_on(keys: &NodeKeys, founder: &Founder) -> anyhow::Result<()
     }
 }
 
-fn to_pem(seed: &[u8; 32]) -> String {
-    let der = [&PKCS8_PREFIX[..], seed].concat();
-    format!("{BEGIN}\n{}\n{END}\n", STANDARD.encode(der))
-}
-
 fn create(path: &Path) -> anyhow::Result<fs::File> {
     let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
     file.map_err(|error| {
@@ -150,36 +138,15 @@ fn read(path: &Path) -> anyhow::Result<[u8; 32]> {
         bail!("key {} is accessible to other users (mode {mode:o}); run chmod 600 on it", path.display());
     }
     let text = fs::read_to_string(path).with_context(about)?;
-    decode(&text).with_context(|| {
+    key_file::decode(&text).with_context(|| {
         let fault = pem::fault(text.as_bytes(), pem::Wanted::PrivateKey);
         format!("key {}: not an Ed25519 key in PKCS #8, PEM: {fault}", path.display())
     })
 }
 
-/// The seed of a PEM text, as this program and `openssl genpkey -algorithm ed25519` write it.
-fn decode(text: &str) -> Option<[u8; 32]> {
-    let body = text.trim().strip_prefix(BEGIN)?.strip_suffix(END)?;
-    let base64: String = body.split_whitespace().collect();
-    let der = STANDARD.decode(base64).ok()?;
-    der.strip_prefix(&PKCS8_PREFIX)?.try_into().ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    /// RFC 8410 10.3, the key pair's private half.
-    const RFC_8410: &str = "-----BEGIN PRIVATE KEY-----\n\
-        MC4CAQAwBQYDK2VwBCIEINTuctv5E1hK1bbY8fdp+K06/nwoy/HU++CXqI9EdVhC\n\
-        -----END PRIVATE KEY-----\n";
-
-    #[test]
-    fn the_key_of_rfc_8410_is_read() {
-        let seed = decode(RFC_8410).expect("the RFC's own key");
-        assert_eq!(seed[..4], [0xd4, 0xee, 0x72, 0xdb]);
-        assert_eq!(decode(&RFC_8410.replace("MC4C", "MC4D")), None, "another structure");
-        assert_eq!(decode(&RFC_8410[..60]), None, "cut off");
-    }
 
     #[test]
     fn keys_are_made_once_and_refused_when_others_may_read_them() {

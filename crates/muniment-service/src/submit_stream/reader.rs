@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_core::{Kind, Nature, Reason, v1 as records};
+use muniment_core::Reason;
 use muniment_proto::error_report::ErrorReport;
 use muniment_proto::field_error::FieldError;
-use muniment_proto::submission::{Level, StreamItem, StreamMessage};
+use muniment_proto::submission::{Level, StreamItem, StreamMessage, goes_alone};
 use muniment_proto::v1;
 use tokio::sync::{mpsc, watch};
 use tonic::Streaming;
@@ -180,18 +180,11 @@ impl Reader {
         let decoded =
             decoded.map_err(|error| at(position, error.within(format_args!("items[{index}].record"))))?;
         admit::check_clock(&self.service, request_id, &decoded).map_err(|refused| at(position, refused))?;
-        Ok(Item { position, request_id, record, goes_alone: !is_fact_of_a_stream(&decoded) })
+        Ok(Item { position, request_id, record, goes_alone: goes_alone(&decoded) })
     }
 
     /// A writer that has gone has said why.
     fn hand_on(&self, step: Step) {
         drop(self.steps.send(step));
     }
-}
-
-/// Facts are never refused for being wrong, and those of a stream not for their request id.
-fn is_fact_of_a_stream(record: &records::Record) -> bool {
-    let nature = record.body.as_ref().map(|body| Kind::of(body).row().nature);
-    let sequence = record.stream.as_ref().map(|stream| stream.sequence);
-    nature == Some(Nature::Fact) && sequence.is_some_and(|sequence| sequence < u64::MAX)
 }

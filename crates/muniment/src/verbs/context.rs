@@ -1,7 +1,10 @@
 //! `muniment context`: names for ledgers and ways to call them.
 
+mod founders;
+
 use std::path::{Path, PathBuf};
 
+use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::json;
 
@@ -10,6 +13,7 @@ use crate::console;
 use crate::contexts::{self, Context, ContextAuthority, Contexts};
 use crate::exit::{Exit, UsageError};
 use crate::rows::{Rows, print_one};
+use crate::secret;
 
 /// Verbs of contexts.
 #[derive(Debug, Subcommand)]
@@ -17,7 +21,7 @@ pub(crate) enum ContextVerb {
     /// Create a context, or update the given settings of an existing one.
     ///
     /// The first context becomes the current one.
-    Set(SetArguments),
+    Set(Box<SetArguments>),
     /// Switch the current context.
     Use(UseArguments),
     /// List the contexts.
@@ -35,6 +39,10 @@ pub(crate) struct SetArguments {
     /// Client address of a member. May be repeated.
     #[arg(long = "endpoint", value_name = "HOST:PORT")]
     endpoints: Vec<String>,
+    /// The ledger's founding file. Adds the address and CA of every bureau that the context lacks, and sets
+    /// --bureau. The CAs are saved in a directory beside the contexts file.
+    #[arg(long, value_name = "FILE")]
+    founding: Option<PathBuf>,
     /// Client certificate chain, in PEM format.
     #[arg(long, value_name = "FILE")]
     certificate: Option<PathBuf>,
@@ -56,6 +64,13 @@ pub(crate) struct SetArguments {
     /// import.key in the directory of --key.
     #[arg(long, value_name = "FILE")]
     import_key: Option<PathBuf>,
+    /// Key created by `muniment key bind`, for writing through other bureaus' members.
+    #[arg(long, value_name = "FILE")]
+    admission_key: Option<PathBuf>,
+    /// The 32-byte secret that the Go and Java libraries need for outbox records. Created if it is missing;
+    /// back it up. Default: stream.key in the directory of --key.
+    #[arg(long, value_name = "FILE")]
+    stream_key: Option<PathBuf>,
     /// Number of the bureau that submits records.
     #[arg(long, value_name = "NUMBER")]
     bureau: Option<u32>,
@@ -93,7 +108,7 @@ pub(crate) fn run(connection: &Connection, verb: ContextVerb) -> anyhow::Result<
     let file = contexts::file(connection)?;
     let contexts = Contexts::read(&file)?;
     match verb {
-        ContextVerb::Set(arguments) => set(contexts, &file, arguments),
+        ContextVerb::Set(arguments) => set(contexts, &file, *arguments),
         ContextVerb::Use(arguments) => {
             contexts.chosen(Some(&arguments.name), &file)?;
             Contexts { current: Some(arguments.name), ..contexts }.write(&file)?;
@@ -122,7 +137,8 @@ fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::
     let list = |new: Vec<String>, old: Option<&Vec<String>>| {
         if new.is_empty() { old.cloned().unwrap_or_default() } else { new }
     };
-    let context = Context {
+    let stream_key = arguments.stream_key.map(absolute);
+    let mut context = Context {
         endpoints: list(arguments.endpoints, old.map(|old| &old.endpoints)),
         certificate: given(arguments.certificate, old.map(|old| old.certificate.clone()), "--certificate")?,
         key: given(arguments.key, old.map(|old| old.key.clone()), "--key")?,
@@ -134,13 +150,22 @@ fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::
         trust: given(arguments.trust, old.map(|old| old.trust.clone()), "--trust")?,
         state: arguments.state.map(absolute).or_else(|| old.and_then(|old| old.state.clone())),
         import_key: arguments.import_key.map(absolute).or_else(|| old.and_then(|old| old.import_key.clone())),
+        admission_key: arguments.admission_key.map(absolute).or_else(|| old?.admission_key.clone()),
+        stream_key: stream_key.clone().or_else(|| old?.stream_key.clone()),
         bureau: arguments.bureau.or_else(|| old.and_then(|old| old.bureau)),
     };
+    if let Some(founding) = &arguments.founding {
+        founders::add(&mut context, file, founding)?;
+    }
     if context.endpoints.is_empty() {
-        return Err(missing("--endpoint").into());
+        return Err(missing("--endpoint or --founding").into());
     }
     if context.authorities.is_empty() {
-        return Err(missing("--ca").into());
+        return Err(missing("--ca or --founding").into());
+    }
+    if let Some(key) = stream_key.filter(|key| !key.exists()) {
+        secret::create(&key, "stream key", &secret::random()?)
+            .with_context(|| format!("cannot create the stream key {}", key.display()))?;
     }
     contexts.current.get_or_insert_with(|| arguments.name.clone());
     contexts.contexts.insert(arguments.name, context);
@@ -185,6 +210,9 @@ fn show(name: &str, context: &Context, arguments: &ShowArguments) -> anyhow::Res
     for authority in &context.authorities {
         let domain = authority.trust_domain.as_deref().unwrap_or("own trust domain");
         lines.push(("authority", format!("{domain}: {}", shown(&authority.ca))));
+    }
+    for (label, key) in [("admission key", &context.admission_key), ("stream key", &context.stream_key)] {
+        lines.extend(key.as_deref().map(|key| (label, shown(key))));
     }
     if let Some(bureau) = context.bureau {
         lines.push(("bureau", bureau.to_string()));

@@ -29,6 +29,8 @@ mod import_nameless;
 #[cfg(test)]
 mod import_silence;
 #[cfg(test)]
+mod keys;
+#[cfg(test)]
 mod ledger;
 #[cfg(test)]
 mod muniment;

@@ -108,6 +108,7 @@ pub(super) fn found(root: &Path, bureaus: &[Bureau], suite: Suite) -> anyhow::Re
         fs::create_dir_all(&bureau.dir).with_context(|| format!("cannot create {}", bureau.dir.display()))?;
         let keys = bureau.dir.join("keys");
         certify(bureau)?;
+        create_stream_key(&bureau.dir.join("stream.key"))?;
         make_keys(&KeysArguments {
             origin: origin.clone(),
             suite,
@@ -136,6 +137,13 @@ fn certify(bureau: &Bureau) -> anyhow::Result<()> {
     authority.issue(dir, "node", &format!("spiffe://{domain}/node/{}", about.code))?;
     authority.issue(dir, "client", &format!("spiffe://{domain}/client/exchange-gateway"))?;
     authority.issue(dir, "admin", &format!("spiffe://{domain}/admin/operator"))
+}
+
+/// Writes the secret that client libraries need for outbox records.
+fn create_stream_key(file: &Path) -> anyhow::Result<()> {
+    let mut key = [0; 32];
+    getrandom::fill(&mut key).context("cannot get random bytes")?;
+    fs::write(file, key).with_context(|| format!("cannot write {}", file.display()))
 }
 
 fn configure(

@@ -54,6 +54,8 @@ mod rollback;
 #[cfg(test)]
 mod serve;
 #[cfg(test)]
+mod signed_writes;
+#[cfg(test)]
 mod slow_disks;
 #[cfg(test)]
 mod slow_readers;

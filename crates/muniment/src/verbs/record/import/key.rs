@@ -1,7 +1,6 @@
 //! The key of an import: what only its bureau can compute of its own rows.
 
 use std::fs;
-use std::io::{self, Write as _};
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow};
@@ -11,8 +10,8 @@ use muniment_intake::event::{self, MADE, WITHHELD};
 use prost::Message as _;
 
 use super::origin::Fingerprint;
-use crate::console;
 use crate::exit::UsageError;
+use crate::secret;
 
 /// How many streams all imports of a key share: a ledger knows some 50,000 at a time, for all its bureaus.
 const STREAMS: u16 = 4_096;
@@ -28,7 +27,7 @@ impl ImportKey {
     /// Reads the key, or draws it where there is none yet.
     pub(super) fn open(file: &Path) -> anyhow::Result<Self> {
         if !file.exists() {
-            draw(file).map_err(|error| {
+            secret::create(file, "import key", &secret::random()?).map_err(|error| {
                 let advice = "choose another path with `muniment context set NAME --import-key FILE`";
                 anyhow!("cannot create the import key {}: {error:#}; {advice}", file.display())
             })?;
@@ -83,25 +82,4 @@ impl ImportKey {
 /// Half bytes as letters from a to p: digits might look like somebody's telephone number.
 pub(super) fn letters(bytes: &[u8]) -> String {
     bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]).map(|half| char::from(b'a' + half)).collect()
-}
-
-/// Writes a new key for its owner's eyes only, whole or not at all.
-fn draw(file: &Path) -> anyhow::Result<()> {
-    let dir = file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    fs::create_dir_all(dir)?;
-    let mut key = [0; 32];
-    getrandom::fill(&mut key).map_err(|error| anyhow!("cannot generate random numbers: {error}"))?;
-    let mut draft = tempfile::NamedTempFile::new_in(dir)?;
-    draft.write_all(&key)?;
-    draft.as_file().sync_all()?;
-    match draft.persist_noclobber(file) {
-        Ok(_) => {
-            let what = "back it up with the bureau's other keys";
-            console::note(format_args!("created the import key {}: {what}", file.display()))?;
-            Ok(())
-        }
-        // Another import was faster: its key is the key.
-        Err(error) if error.error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
-        Err(error) => Err(error.error.into()),
-    }
 }

@@ -1,0 +1,50 @@
+//! What the command line needs to know about a client's certificate.
+
+use std::path::Path;
+
+use muniment_core::{Hash, Suite, pem, v1};
+use rustls_pki_types::CertificateDer;
+use rustls_pki_types::pem::PemObject as _;
+use x509_parser::extensions::GeneralName;
+use x509_parser::time::ASN1Time;
+
+use crate::exit::UsageError;
+
+/// The first certificate of a PEM file.
+pub(crate) struct Certificate {
+    /// SHA-256 of its DER form.
+    pub(crate) fingerprint: Hash,
+    /// The trust domain in its SPIFFE name, which identifies its bureau.
+    pub(crate) trust_domain: String,
+    /// When it is valid.
+    pub(crate) valid: v1::Period,
+}
+
+impl Certificate {
+    pub(crate) fn read(file: &Path) -> Result<Self, UsageError> {
+        let wrong = |reason: String| UsageError(format!("{}: {reason}", file.display()));
+        let bytes = std::fs::read(file).map_err(|error| wrong(error.to_string()))?;
+        let der = CertificateDer::from_pem_slice(&bytes)
+            .map_err(|_| wrong(pem::fault(&bytes, pem::Wanted::Certificate)))?;
+        let (_, parsed) = x509_parser::parse_x509_certificate(&der)
+            .map_err(|error| wrong(format!("cannot parse the certificate: {error}")))?;
+        let names = parsed.subject_alternative_name().ok().flatten();
+        let trust_domain =
+            names.iter().flat_map(|names| &names.value.general_names).find_map(|name| match name {
+                GeneralName::URI(uri) => Some(uri.strip_prefix("spiffe://")?.split_once('/')?.0.to_owned()),
+                _ => None,
+            });
+        let trust_domain = trust_domain.ok_or_else(|| {
+            wrong(
+                "the first certificate has no URI of the form spiffe://<trust domain>/client/<name>"
+                    .to_owned(),
+            )
+        })?;
+        let millis = |time: ASN1Time| u64::try_from(time.timestamp()).unwrap_or(0) * 1_000;
+        let validity = parsed.validity();
+        // X.509 includes the last second. One more millisecond would exceed the year 9999, which means "no expiry".
+        let valid =
+            v1::Period { from_ms: millis(validity.not_before), to_ms: millis(validity.not_after) + 999 };
+        Ok(Self { fingerprint: Suite::Sha256.hash(&[&der]), trust_domain, valid })
+    }
+}
