@@ -1,0 +1,63 @@
+package muniment
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	munimentv1 "muniment.example/muniment/gen/muniment/v1"
+	"muniment.example/muniment/verify"
+)
+
+// An AccessCheck is one member's statement about an access that has not been recorded. It is no promise: a
+// revocation may be recorded a moment later.
+type AccessCheck struct {
+	// Flags holds the flags that the record would get. It is zero if the access breaks no rule.
+	Flags verify.Flags
+	// JudgedAt is the time for which the rules were evaluated.
+	JudgedAt time.Time
+	// Proven is always false, because a check has no proof.
+	Proven bool
+}
+
+// CheckAccess asks which flags a record would get if it were submitted now. It writes nothing.
+//
+// The body must be an [AccessExecuted], a [DataDelivered] or a [LicenceUsed]; its Exchange may be empty. Of
+// the record's other fields, only the time and the actor are used, and both are optional.
+func (c *Client) CheckAccess(ctx context.Context, record Record, opts ...ReadOption) (AccessCheck, error) {
+	var e encoder
+	message := record.toMessage(&e)
+	request := &munimentv1.CheckAccessRequest{
+		OccurredAt: message.OccurredAt, Actor: message.Actor, StaleOk: staleOK(opts),
+	}
+	switch body := message.Body.(type) {
+	case *munimentv1.Record_AccessExecuted:
+		request.Access = &munimentv1.CheckAccessRequest_AccessExecuted{AccessExecuted: body.AccessExecuted}
+	case *munimentv1.Record_DataDelivered:
+		request.Access = &munimentv1.CheckAccessRequest_DataDelivered{DataDelivered: body.DataDelivered}
+	case *munimentv1.Record_LicenceUsed:
+		request.Access = &munimentv1.CheckAccessRequest_LicenceUsed{LicenceUsed: body.LicenceUsed}
+	default:
+		e.fail("CheckAccess needs an access, a delivery or the use of a licence, not %T", record.Body)
+	}
+	// gRPC would report a request that cannot be encoded like a broken connection.
+	if _, err := proto.Marshal(request); err != nil {
+		e.fail("%v", err)
+	}
+	if e.err != nil {
+		return AccessCheck{}, fmt.Errorf("muniment: %w", e.err)
+	}
+	ctx, cancel := c.withDeadline(ctx)
+	defer cancel()
+	var response munimentv1.CheckAccessResponse
+	from, err := c.read(ctx, "CheckAccess", request, &response)
+	if err != nil {
+		return AccessCheck{}, err
+	}
+	if response.Verdict == nil {
+		return AccessCheck{}, from.invalid("the response has no verdict")
+	}
+	return AccessCheck{Flags: verify.Flags(response.Verdict.Bits), JudgedAt: fromMillis(response.JudgedAtMs)}, nil
+}

@@ -1,0 +1,16 @@
+package muniment
+
+import "time"
+
+// SkewClock makes the client behave as if the machine's clock were off by this much.
+func (c *Client) SkewClock(offset time.Duration) { c.clock.offset.Store(int64(offset)) }
+
+// AgeRequestIDs makes a write look as if its first attempt had been this long ago.
+func (e *UnknownOutcomeError) AgeRequestIDs(age time.Duration) {
+	var past clock
+	past.offset.Store(-int64(age))
+	e.write.id = past.newRequestID()
+	for _, record := range e.write.records {
+		record.id = past.newRequestID()
+	}
+}

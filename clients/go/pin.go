@@ -1,0 +1,146 @@
+package muniment
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"muniment.example/muniment/verify"
+)
+
+// maxRecent is how many checkpoints a pin remembers as consistent. Records that were sealed together have
+// receipts with the same checkpoint.
+const maxRecent = 64
+
+// A pin holds the newest verified checkpoint, in memory and optionally in a file. Other processes, including
+// the Rust client, may share the file.
+type pin struct {
+	trust *verify.Trust
+	path  string // Empty without a state directory.
+
+	// turn is held to compare a checkpoint with the newest one. It guards stored.
+	turn chan struct{}
+	// stored is what the file held when it was last read or written, or nil.
+	stored *verify.Checkpoint
+
+	mu     sync.Mutex
+	newest *verify.Checkpoint
+	recent []*verify.Checkpoint
+}
+
+func loadPin(trust *verify.Trust, dir string) (*pin, error) {
+	p := &pin{trust: trust, turn: make(chan struct{}, 1)}
+	if dir != "" {
+		p.path = filepath.Join(dir, trust.LedgerID().String()+".checkpoint")
+	}
+	err := p.load()
+	p.newest = p.stored
+	return p, err
+}
+
+// get returns the newest verified checkpoint, or nil.
+func (p *pin) get() *verify.Checkpoint {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.newest
+}
+
+func (p *pin) set(newest *verify.Checkpoint) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.newest = newest
+}
+
+func (p *pin) isRecent(c *verify.Checkpoint) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.recent, func(r *verify.Checkpoint) bool { return isSameTree(r, c) })
+}
+
+func (p *pin) addRecent(c *verify.Checkpoint) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.recent = append(p.recent[max(0, len(p.recent)+1-maxRecent):], c)
+}
+
+func isSameTree(a, b *verify.Checkpoint) bool { return a.Size == b.Size && a.Root == b.Root }
+
+// load reads the file into stored.
+func (p *pin) load() error {
+	if p.path == "" {
+		return nil
+	}
+	note, err := os.ReadFile(p.path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		p.stored = nil
+		return nil
+	case err != nil:
+		return fmt.Errorf("read the pinned checkpoint: %w", err)
+	case p.stored != nil && bytes.Equal(note, []byte(p.stored.Note)):
+		return nil
+	}
+	checkpoint, err := p.trust.VerifyCheckpoint(note)
+	if err != nil {
+		return fmt.Errorf("%s is not a valid checkpoint of this ledger; remove it only if you know the cause: %w",
+			p.path, err)
+	}
+	p.stored = checkpoint
+	return nil
+}
+
+// store writes the newest checkpoint to the file. It returns false, and writes nothing, if another process
+// has changed the file since load.
+func (p *pin) store(ctx context.Context) (bool, error) {
+	newest, expected := p.get(), p.stored
+	if p.path == "" || expected != nil && expected.Size >= newest.Size {
+		return true, nil
+	}
+	if err := os.MkdirAll(filepath.Dir(p.path), 0o700); err != nil {
+		return false, err
+	}
+	lock := flock.New(strings.TrimSuffix(p.path, ".checkpoint") + ".lock")
+	if _, err := lock.TryLockContext(ctx, time.Millisecond); err != nil {
+		return false, err
+	}
+	defer lock.Unlock()
+	if err := p.load(); err != nil || p.stored != expected {
+		return false, err
+	}
+	if err := replaceFile(p.path, newest.Note); err != nil {
+		return false, err
+	}
+	p.stored = newest
+	return true, nil
+}
+
+// replaceFile replaces a file atomically: a crash leaves the old content or the new.
+func replaceFile(path, content string) error {
+	draft, err := os.CreateTemp(filepath.Dir(path), ".checkpoint-*")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(draft.Name())
+	_, err = draft.WriteString(content)
+	if err := errors.Join(err, draft.Sync(), draft.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(draft.Name(), path); err != nil {
+		return err
+	}
+	dir, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}

@@ -1,0 +1,40 @@
+package muniment
+
+import (
+	"context"
+
+	munimentv1 "muniment.example/muniment/gen/muniment/v1"
+	"muniment.example/muniment/verify"
+)
+
+// Receipt returns the verified receipt of a leaf, or [ErrNotFound]. It waits until the leaf is cosigned.
+func (c *Client) Receipt(ctx context.Context, leaf uint64) (*verify.Receipt, error) {
+	ctx, cancel := c.withDeadline(ctx)
+	defer cancel()
+	from, text, err := c.fetchReceipt(ctx, leaf)
+	if err != nil {
+		return nil, err
+	}
+	return c.verifyReceipt(ctx, from, leaf, text)
+}
+
+func (c *Client) fetchReceipt(ctx context.Context, leaf uint64) (origin, []byte, error) {
+	var response munimentv1.GetReceiptResponse
+	from, err := c.read(ctx, "GetReceipt", &munimentv1.GetReceiptRequest{LeafIndex: leaf}, &response)
+	return from, response.Receipt, err
+}
+
+// verifyReceipt verifies the receipt of a leaf, and compares its checkpoint with the pin.
+func (c *Client) verifyReceipt(ctx context.Context, from origin, leaf uint64, text []byte) (*verify.Receipt, error) {
+	receipt, err := c.trust.VerifyReceipt(text)
+	if err != nil {
+		return nil, from.invalid("the receipt of leaf %d: %w", leaf, err)
+	}
+	if receipt.Index != leaf {
+		return nil, from.invalid("the receipt is of leaf %d, not of leaf %d", receipt.Index, leaf)
+	}
+	if err := c.accept(ctx, from, receipt.Checkpoint); err != nil {
+		return nil, err
+	}
+	return receipt, nil
+}

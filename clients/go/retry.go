@@ -1,0 +1,233 @@
+package muniment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"muniment.example/muniment/internal/transport"
+)
+
+const (
+	minPause = 50 * time.Millisecond
+	maxPause = time.Second
+)
+
+// A retrier chooses the member for each attempt of one call, and decides when to give up.
+//
+// Attempts run in rounds. A round tries each eligible member at most once, and a pause separates rounds.
+type retrier struct {
+	client  *Client
+	method  string
+	isWrite bool
+
+	// The current round.
+	tried      []*transport.Member
+	endRound   bool
+	retryAfter time.Duration
+	// reached and unreached report whether a member accepted a connection, and whether one was unreachable.
+	reached, unreached bool
+	// certificateErr is a member's refusal of the certificate. ownRefused reports that the own member refused.
+	certificateErr error
+	ownRefused     bool
+
+	backoff time.Duration
+	// mayHaveWritten reports that an attempt of a write has an unknown outcome.
+	mayHaveWritten bool
+	// keyErr is another bureau's refusal of the admission key. The call then waits for the own member.
+	keyErr *RefusedError
+	// refusal is the latest refusal, and last the latest failure of any kind.
+	refusal *RefusedError
+	last    error
+}
+
+func (c *Client) reading(method string) *retrier { return &retrier{client: c, method: method} }
+
+func (c *Client) writing(method string) *retrier {
+	return &retrier{client: c, method: method, isWrite: true}
+}
+
+// signs reports whether a write on this connection needs the client's own signature.
+func (r *retrier) signs(conn *transport.Conn) bool { return !conn.Own && r.client.admissionKey != nil }
+
+// next returns the connection for the next attempt, or the error of the call.
+func (r *retrier) next(ctx context.Context) (*transport.Conn, error) {
+	for {
+		if err := r.checkOpen(ctx); err != nil {
+			return nil, err
+		}
+		member, known := r.choose()
+		if member == nil {
+			if err := r.nextRound(ctx); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		attempt, cancel := attemptContext(ctx)
+		conn, err := member.Connect(attempt)
+		cancel()
+		if err == nil && r.isWrite && !conn.Own && !known.Foreign {
+			continue // Another member may be the own one: choose again.
+		}
+		r.tried = append(r.tried, member)
+		if err == nil {
+			r.reached = true
+			return conn, nil
+		}
+		if errors.Is(err, ErrCertificateRefused) {
+			r.certificateErr = fmt.Errorf("muniment: %s at %s: %w", r.method, member.Address, err)
+			r.ownRefused = r.ownRefused || member.Status().Own
+		} else {
+			r.unreached = true
+		}
+		r.blame(ctx, member, err)
+	}
+}
+
+// choose returns the best member that this round has not tried, or nil. Members that respond come before
+// failing ones. For a write, members that may be the client's own come before those of other bureaus.
+func (r *retrier) choose() (best *transport.Member, known transport.Status) {
+	if r.endRound {
+		return nil, known
+	}
+	// Without any own member, an unsigned write goes to another one, whose refusal explains the remedy.
+	usesForeign := !r.isWrite || r.client.admissionKey != nil && r.keyErr == nil || !r.mayHaveOwnMember()
+	rank := func(s transport.Status) (rank int) {
+		if s.Failing {
+			rank += 2
+		}
+		if s.Foreign && r.isWrite {
+			rank++
+		}
+		return rank
+	}
+	for _, member := range r.client.pool.Members {
+		s := member.Status()
+		eligible := (usesForeign || !s.Foreign) && !slices.Contains(r.tried, member)
+		if eligible && (best == nil || rank(s) < rank(known)) {
+			best, known = member, s
+		}
+	}
+	return best, known
+}
+
+func (r *retrier) mayHaveOwnMember() bool {
+	return slices.ContainsFunc(r.client.pool.Members, func(m *transport.Member) bool { return !m.Status().Foreign })
+}
+
+// nextRound pauses, unless another round would be pointless.
+func (r *retrier) nextRound(ctx context.Context) error {
+	if r.certificateErr != nil && !r.reached && (r.ownRefused || !r.unreached) {
+		return r.certificateErr
+	}
+	r.backoff = min(max(2*r.backoff, minPause), maxPause)
+	// The jitter spreads out clients that failed together.
+	pause := max(r.backoff/2+rand.N(r.backoff/2), r.retryAfter)
+	r.tried, r.endRound, r.retryAfter = nil, false, 0
+	r.reached, r.unreached, r.certificateErr, r.ownRefused = false, false, nil, false
+	select {
+	case <-time.After(pause):
+	case <-ctx.Done():
+	case <-r.client.pool.Done():
+	}
+	return nil
+}
+
+// checkOpen returns the error of a call whose context has ended, or whose client is closed.
+func (r *retrier) checkOpen(ctx context.Context) error {
+	select {
+	case <-r.client.pool.Done():
+		return fmt.Errorf("muniment: %s: %w", r.method, ErrClosed)
+	default:
+	}
+	if ctx.Err() == nil {
+		return nil
+	}
+	err := contextError(ctx, r.method)
+	if r.last != nil {
+		err = fmt.Errorf("%w; last failure: %v", err, r.last)
+	}
+	if refusal := cmp.Or(r.keyErr, r.refusal); refusal != nil {
+		err = fmt.Errorf("%w; last refusal: %w", err, refusal)
+	}
+	return err
+}
+
+// failed records why an attempt failed. It returns nil if the call should go on, or else its error.
+func (r *retrier) failed(ctx context.Context, conn *transport.Conn, err error) error {
+	from := origin{r.method, conn.Member.Address}
+	refusal, _ := errors.AsType[*RefusedError](err)
+	switch {
+	case isVerification(err):
+		return err
+	case errors.Is(err, transport.ErrUndecodable):
+		return from.invalid("%w", err)
+	case refusal == nil:
+		refusal = from.refusal(status.Convert(err))
+	}
+	if refusal == nil {
+		r.mayHaveWritten = r.isWrite
+		if !isLost(err) {
+			return fmt.Errorf("muniment: %s at %s: %w", r.method, from.endpoint, err)
+		}
+		r.blame(ctx, conn.Member, err)
+		return nil
+	}
+	r.mayHaveWritten = r.mayHaveWritten || r.isWrite && refusal.mayHaveWritten()
+	switch {
+	case refusal.is(ErrBadSignature) && r.signs(conn) && r.mayHaveOwnMember():
+		r.keyErr = refusal
+	case !refusal.isTransient():
+		return refusal
+	case refusal.isOfCluster():
+		r.refusal, r.retryAfter, r.endRound = refusal, refusal.RetryAfter, true
+	default:
+		r.refusal, r.retryAfter = refusal, refusal.RetryAfter
+		conn.Member.Report(refusal)
+	}
+	return nil
+}
+
+// blame records that a member did not respond, unless the caller gave up first.
+func (r *retrier) blame(ctx context.Context, member *transport.Member, err error) {
+	if ctx.Err() == nil {
+		member.Report(err)
+	}
+	if ctx.Err() == nil || r.last == nil {
+		r.last = fmt.Errorf("%s: %w", member.Address, err)
+	}
+}
+
+// progressed starts the retries of a streaming call anew, after a member has responded.
+func (r *retrier) progressed(conn *transport.Conn) {
+	conn.Member.Report(nil)
+	*r = retrier{client: r.client, method: r.method, isWrite: r.isWrite}
+}
+
+// isLost reports whether an error that did not come from a member looks like a lost response.
+func isLost(err error) bool {
+	switch status.Code(err) {
+	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Unknown, codes.Internal:
+		return true
+	}
+	return errors.Is(err, io.EOF)
+}
+
+// attemptTimeout returns half of the time that is left, so that a hanging member leaves time for another.
+func attemptTimeout(deadline time.Time) time.Duration {
+	return min(max(time.Until(deadline)/2, 4*minPause), defaultTimeout)
+}
+
+// attemptContext limits one attempt of a call. ctx must have a deadline.
+func attemptContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	deadline, _ := ctx.Deadline()
+	return context.WithTimeout(ctx, attemptTimeout(deadline))
+}

@@ -1,0 +1,237 @@
+package muniment
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"muniment.example/muniment/internal/transport"
+)
+
+// The bounds of a stream's unanswered records: half of those at which a member stops reading.
+const (
+	maxWindowRecords = 2048
+	maxWindowBytes   = 2 << 20
+)
+
+// SubmitStream appends records in order, and yields one result for each, with its verified receipt. It sends
+// ahead of the results, by a bounded number of records. After a failure it reconnects and resends what is
+// unanswered, as long as there is progress within the client's timeout.
+//
+// It reads records on another goroutine, which ends when records next yields or returns.
+//
+// An error takes the place of the next record's result. After a [*NoReceiptError] or [ErrSequenceReused],
+// the stream goes on. Any other error ends it; after a refusal, no later record was appended.
+//
+// If you leave the loop early, or after a [*VerificationError], records beyond the last result may be in the
+// ledger. Give records a Stream to make it safe to submit them again.
+func (c *Client) SubmitStream(
+	ctx context.Context, records iter.Seq[Record], opts ...SubmitOption,
+) iter.Seq2[Result, error] {
+	return func(yield func(Result, error) bool) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		source := make(chan sourced, maxMessageRecords)
+		go c.feed(ctx, records, source)
+		s := &stream{client: c, write: newWrite(methodSubmitStream, opts), source: source, yield: yield}
+		if err := s.run(ctx); err != nil && err != errStopped {
+			yield(Result{}, err)
+		}
+	}
+}
+
+// sourced is the caller's next record, or why it cannot be sent.
+type sourced struct {
+	record *prepared
+	err    error
+}
+
+func (c *Client) feed(ctx context.Context, records iter.Seq[Record], source chan<- sourced) {
+	defer close(source)
+	position := 0
+	for record := range records {
+		p, err := c.prepare(&record)
+		if err != nil {
+			err = fmt.Errorf("muniment: record %d: %w", position, err)
+		}
+		select {
+		case source <- sourced{p, err}:
+		case <-ctx.Done():
+		}
+		if position++; err != nil || ctx.Err() != nil {
+			return
+		}
+	}
+}
+
+// resumeStream sends the unanswered records of a stream again.
+func (c *Client) resumeStream(ctx context.Context, w write) ([]Result, error) {
+	var outcomes []outcome
+	s := &stream{client: c, write: w, inDoubt: len(w.records), yield: func(result Result, err error) bool {
+		outcomes = append(outcomes, outcome{Result: result, err: err})
+		return true
+	}}
+	// The stream may renew request IDs, and the caller's error keeps its own.
+	s.records = nil
+	for _, record := range w.records {
+		s.records = append(s.records, new(*record))
+	}
+	err := s.run(ctx)
+	if len(outcomes) == 0 {
+		return nil, err
+	}
+	return resultsOf(append(outcomes, slices.Repeat([]outcome{{err: err}}, len(w.records)-len(outcomes))...), nil)
+}
+
+// errStopped ends an iterator whose caller has left the loop.
+var errStopped = errors.New("the caller stopped")
+
+// A stream is one SubmitStream, over as many gRPC calls as it takes.
+type stream struct {
+	client *Client
+	// write.records is the window: the records that were taken from the source and have no result yet.
+	write
+	windowBytes int
+	// position counts the results so far, and is the position of the window's first record.
+	position uint64
+	// sent and inDoubt count records from the start of the window: those that the current call has sent, and
+	// those that a broken call may have written.
+	sent, inDoubt int
+
+	source <-chan sourced // Nil once it has ended.
+	// final is the error to end with once the window is empty.
+	final   error
+	yield   func(Result, error) bool
+	retrier *retrier
+	// deadline is when the stream gives up, unless there is progress.
+	deadline time.Time
+}
+
+func (s *stream) run(ctx context.Context) error {
+	s.retrier, s.deadline = s.client.writing(methodSubmitStream), time.Now().Add(s.client.timeout)
+	for {
+		if len(s.records) == 0 && s.source != nil {
+			select {
+			case next, ok := <-s.source:
+				s.take(next, ok)
+			case <-ctx.Done():
+			case <-s.client.pool.Done():
+			}
+		}
+		if len(s.records) == 0 {
+			// The source also ends when ctx does, which must not look like success.
+			return cmp.Or(s.final, s.retrier.checkOpen(ctx))
+		}
+		err := s.attempt(ctx)
+		if err != nil && err != errStopped && s.inDoubt > 0 {
+			return s.unknown(err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// take adds a record from the source to the window.
+func (s *stream) take(next sourced, ok bool) {
+	if !ok || next.err != nil {
+		s.source, s.final = nil, next.err
+		return
+	}
+	if len(s.records) == 0 {
+		s.deadline = time.Now().Add(s.client.timeout)
+	}
+	next.record.id = s.client.clock.newRequestID()
+	s.records = append(s.records, next.record)
+	s.windowBytes += len(next.record.bytes)
+}
+
+func (s *stream) hasRoom() bool {
+	return s.source != nil && len(s.records) < maxWindowRecords && s.windowBytes < maxWindowBytes
+}
+
+// attempt runs one call. It returns nil if the stream can go on.
+func (s *stream) attempt(ctx context.Context) error {
+	limited, cancel := context.WithDeadline(ctx, s.deadline)
+	conn, err := s.retrier.next(limited)
+	cancel()
+	if err != nil {
+		return err
+	}
+	if err = s.exchange(ctx, conn); err == nil || err == errStopped {
+		return err
+	}
+	s.retrier.mayHaveWritten = false
+	err = s.retrier.failed(ctx, conn, err)
+	if s.retrier.mayHaveWritten {
+		s.inDoubt = max(s.inDoubt, s.sent)
+	}
+	if refusal, ok := err.(*RefusedError); ok {
+		return s.refused(ctx, conn, refusal)
+	}
+	return err
+}
+
+// refused handles a refusal that a plain retry would not change.
+func (s *stream) refused(ctx context.Context, conn *transport.Conn, refusal *RefusedError) error {
+	if refusal.isOfTime() && len(s.records) > 0 {
+		return s.renew(ctx, conn, refusal)
+	}
+	// A member refuses a signed message as a whole. The records before the malformed one are still due.
+	position, _ := refusal.number("position")
+	if before := position - s.position; position > s.position && before < uint64(len(s.records)) && refusal.isOfContent() {
+		s.records, s.source, s.final = s.records[:before], nil, refusal
+		s.inDoubt = min(s.inDoubt, len(s.records))
+		return nil
+	}
+	return refusal
+}
+
+// renew recovers from request IDs that are too far from the ledger's time: it delivers the records that are
+// in the ledger already, and gives the missing ones new IDs.
+func (s *stream) renew(ctx context.Context, conn *transport.Conn, refusal *RefusedError) error {
+	limited, cancel := context.WithDeadline(ctx, s.deadline)
+	defer cancel()
+	outcomes, err := s.client.lookUpAll(limited, refusal, s.records)
+	if err != nil {
+		return err
+	}
+	refused, _ := refusal.number("position")
+	found := len(outcomes)
+	for i, o := range slices.Backward(outcomes) {
+		if o.err == nil {
+			continue
+		}
+		if found = i; s.position+uint64(i) == refused || s.client.clock.hasExpired(s.records[i].id) {
+			s.records[i].id = s.client.clock.newRequestID()
+		}
+	}
+	if found == 0 {
+		return nil
+	}
+	return s.deliver(ctx, conn, outcomes[:found])
+}
+
+// deliver yields the outcomes of the first records of the window.
+func (s *stream) deliver(ctx context.Context, conn *transport.Conn, outcomes []outcome) error {
+	s.client.followClock(outcomes)
+	limited, cancel := context.WithTimeout(ctx, s.client.timeout)
+	s.client.complete(limited, outcomes, s.commitOnly)
+	cancel()
+	for _, o := range outcomes {
+		s.windowBytes -= len(s.records[0].bytes)
+		s.records[0] = nil
+		s.records, s.position = s.records[1:], s.position+1
+		s.sent, s.inDoubt = max(s.sent-1, 0), max(s.inDoubt-1, 0)
+		if !s.yield(o.Result, o.err) || isVerification(o.err) {
+			return errStopped
+		}
+	}
+	s.retrier.progressed(conn)
+	s.deadline = time.Now().Add(s.client.timeout)
+	return nil
+}

@@ -1,0 +1,175 @@
+package muniment_test
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"muniment.example/muniment"
+)
+
+const hefeiDomain = "hefei.dev.anhui.example"
+
+// mint has a bureau's CA of the shared ledger issue a certificate for a name in Hefei's trust domain.
+func mint(t *testing.T, issuer, path string, validFor time.Duration) tls.Certificate {
+	t.Helper()
+	ca := keyPair(t, sharedDir(t), issuer, "ca")
+	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
+	template := &x509.Certificate{
+		NotBefore:   time.Now().Add(-2 * time.Hour),
+		NotAfter:    time.Now().Add(validFor),
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
+		URIs:        []*url.URL{{Scheme: "spiffe", Host: hefeiDomain, Path: path}},
+	}
+	der := must(x509.CreateCertificate(rand.Reader, template, ca.Leaf, key.Public(), ca.PrivateKey))(t)
+	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
+}
+
+func writePEM(t *testing.T, path, label string, der []byte) {
+	t.Helper()
+	check(t, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: label, Bytes: der}), 0o600))
+}
+
+func writeKey(t *testing.T, path string, key any) {
+	t.Helper()
+	writePEM(t, path, "PRIVATE KEY", must(x509.MarshalPKCS8PrivateKey(key))(t))
+}
+
+// configWith returns Hefei's context with another certificate, in files of its own.
+func configWith(t *testing.T, pair tls.Certificate) muniment.Config {
+	t.Helper()
+	config, dir := configOf(t, sharedDir(t), "hefei"), t.TempDir()
+	config.Certificate, config.Key = filepath.Join(dir, "client.pem"), filepath.Join(dir, "client.key")
+	writePEM(t, config.Certificate, "CERTIFICATE", pair.Certificate[0])
+	writeKey(t, config.Key, pair.PrivateKey)
+	return config
+}
+
+// A dialer keeps the connections that it opens.
+type dialer struct {
+	mu    sync.Mutex
+	conns []net.Conn
+}
+
+func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	if err == nil {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.conns = append(d.conns, conn)
+	}
+	return conn, err
+}
+
+func (d *dialer) count() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.conns)
+}
+
+func (d *dialer) cut() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, conn := range d.conns {
+		conn.Close()
+	}
+}
+
+func TestARenewedCertificateIsUsedWithoutARestart(t *testing.T) {
+	t.Parallel()
+	const lifetime = 30 * time.Second
+	config, expiry := configWith(t, mint(t, "hefei", "/client/gateway", lifetime)), time.Now().Add(lifetime)
+	config.Endpoints = config.Endpoints[:1]
+	var d dialer
+	client := connect(t, config, muniment.WithDialer(d.dial))
+	submit := func() { must(client.Submit(t.Context(), accesses(1)[0], muniment.CommitOnly()))(t) }
+	submit()
+
+	// Half a rotation keeps the old pair.
+	renewed := mint(t, "hefei", "/client/gateway", time.Hour)
+	writePEM(t, config.Certificate, "CERTIFICATE", renewed.Certificate[0])
+	d.cut()
+	submit()
+
+	// The member closes the connection when the old certificate expires.
+	writeKey(t, config.Key, renewed.PrivateKey)
+	before := d.count()
+	time.Sleep(time.Until(expiry))
+	eventually(t, "a new connection", func() bool {
+		submit()
+		return d.count() > before
+	})
+	submit()
+}
+
+func TestARefusedCertificateIsReportedBeforeTheDeadline(t *testing.T) {
+	t.Parallel()
+	for name, pair := range map[string]tls.Certificate{
+		"expired":             mint(t, "hefei", "/client/gateway", -time.Hour),
+		"another bureau's CA": mint(t, "bozhou", "/client/gateway", time.Hour),
+	} {
+		for method, call := range calls(0) {
+			ctx := within(t, patience)
+			err := call(ctx, connect(t, configWith(t, pair)))
+			if !errors.Is(err, muniment.ErrCertificateRefused) || ctx.Err() != nil {
+				t.Errorf("%s, %s: %v", name, method, err)
+			}
+		}
+	}
+}
+
+func TestOnlyANodeCertifiedByItsOwnBureauIsBelieved(t *testing.T) {
+	t.Parallel()
+	cosignedLeaf(t)
+	for want, pair := range map[string]tls.Certificate{
+		"which is not a node": mint(t, "hefei", "/client/gateway", time.Hour),
+		"is not spiffe://":    mint(t, "hefei", "/node/a/b", time.Hour),
+		"unknown authority":   mint(t, "bozhou", "/node/hefei", time.Hour),
+		"has expired":         mint(t, "hefei", "/node/hefei", -time.Hour),
+		"no CA is configured": keyPair(t, sharedDir(t), "wuhu", "node"),
+	} {
+		p := startProxyAs(t, pair)
+		p.config.Authorities = p.config.Authorities[:2] // Without Wuhu.
+		client := connect(t, p.config)
+		eventually(t, want, func() bool {
+			_, err := client.Checkpoint(within(t, 300*time.Millisecond))
+			wantIs(t, err, muniment.ErrUnavailable)
+			return strings.Contains(err.Error(), want)
+		})
+		if p.count("GetCheckpoint") != 0 {
+			t.Errorf("%s: a call was sent", want)
+		}
+	}
+	// A node's certificate needs no host name.
+	must(connect(t, startProxyAs(t, mint(t, "hefei", "/node/hefei", time.Hour)).config).Checkpoint(t.Context()))(t)
+}
+
+func TestAnIdleConnectionSurvivesKeepalive(t *testing.T) {
+	t.Parallel()
+	config := configOf(t, sharedDir(t), "hefei")
+	config.Endpoints = config.Endpoints[:1]
+	var d dialer
+	client := connect(t, config, muniment.WithDialer(d.dial))
+	must(client.Submit(t.Context(), accesses(1)[0]))(t)
+	before := d.count()
+	// The client pings every 10 s. A member pings after 20 s, and waits 10 s for the response.
+	time.Sleep(35 * time.Second)
+	must(client.Submit(t.Context(), accesses(1)[0]))(t)
+	if d.count() != before {
+		t.Errorf("the client opened %d more connections", d.count()-before)
+	}
+}
