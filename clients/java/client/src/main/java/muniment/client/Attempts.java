@@ -1,0 +1,248 @@
+package muniment.client;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.CallOptions;
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
+import io.grpc.stub.ClientCalls;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The retry policy of one call: which member is next, how long to pause, and when to give up. A
+ * round tries each eligible member once. Used by one thread.
+ */
+final class Attempts {
+  private static final Logger LOG = LoggerFactory.getLogger(Attempts.class);
+  private static final long PAUSE_MIN_MS = 50;
+  private static final long PAUSE_MAX_MS = 1000;
+  private static final long TRY_MIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** The codes that a lost response has. */
+  private static final Set<Status.Code> LOST =
+      EnumSet.of(
+          Status.Code.UNAVAILABLE,
+          Status.Code.DEADLINE_EXCEEDED,
+          Status.Code.CANCELLED,
+          Status.Code.UNKNOWN,
+          Status.Code.INTERNAL);
+
+  private final Cluster cluster;
+  private final String call;
+  private final boolean isWrite;
+  private final Deadline deadline;
+  private boolean canSign;
+
+  private List<Member> untried;
+  private long pauseMs = PAUSE_MIN_MS;
+  private long askedPauseMs;
+  private boolean reachedInRound;
+  private CertificateRefusedException certificateRefused;
+  private RefusedException signatureRefused;
+  private MunimentException last;
+  private boolean mayHaveWritten;
+
+  private Attempts(
+      Cluster cluster, MethodDescriptor<?, ?> method, Deadline deadline, boolean isWrite) {
+    this.cluster = cluster;
+    this.call = method.getBareMethodName();
+    this.deadline = deadline;
+    this.isWrite = isWrite;
+    untried = cluster.members(!isWrite);
+  }
+
+  static Attempts ofRead(Cluster cluster, MethodDescriptor<?, ?> method, Deadline deadline) {
+    return new Attempts(cluster, method, deadline, false);
+  }
+
+  static Attempts ofWrite(
+      Cluster cluster, MethodDescriptor<?, ?> method, Deadline deadline, boolean canSign) {
+    Attempts attempts = new Attempts(cluster, method, deadline, true);
+    attempts.canSign = canSign;
+    return attempts;
+  }
+
+  /** Returns whether any try so far may have written. */
+  boolean mayHaveWritten() {
+    return mayHaveWritten;
+  }
+
+  /** Returns whether the last try failed only because the admission key was refused. */
+  boolean wasSignatureRefused() {
+    return last != null && last == signatureRefused;
+  }
+
+  /** Returns whether a write over this connection must carry the client's own signature. */
+  boolean signsFor(Connection connection) {
+    return canSign && !connection.isOwn();
+  }
+
+  /** Repeats a unary call until it succeeds or fails for good. */
+  <T> Cluster.Response<T> run(Function<Connection, T> attempt) {
+    while (true) {
+      Connection connection = next();
+      try {
+        return new Cluster.Response<>(connection.endpoint(), attempt.apply(connection));
+      } catch (StatusRuntimeException e) {
+        failed(connection, e);
+      }
+    }
+  }
+
+  <Q, T> T send(Connection connection, MethodDescriptor<Q, T> method, Q request) {
+    CallOptions options = CallOptions.DEFAULT.withDeadline(tryDeadline());
+    return ClientCalls.blockingUnaryCall(connection.channel(), method, options, request);
+  }
+
+  /** Gives a try half of the remaining time, so that one hanging member cannot use all of it. */
+  Deadline tryDeadline() {
+    long nanos = Math.max(Deadlines.nanosLeft(deadline) / 2, TRY_MIN_NANOS);
+    return deadline.minimum(Deadline.after(nanos, TimeUnit.NANOSECONDS));
+  }
+
+  /** Returns the connection for the next try, or throws the call's error. */
+  Connection next() {
+    try {
+      while (!deadline.isExpired()
+          && !cluster.isClosed()
+          && !Thread.currentThread().isInterrupted()) {
+        Optional<Member> member =
+            untried.stream().filter(this::isEligible).min(Comparator.comparing(this::rank));
+        if (member.isEmpty()) {
+          startRound();
+          continue;
+        }
+        Optional<Connection> connection = connect(member.get());
+        if (connection.isPresent()) {
+          return connection.get();
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    if (signatureRefused != null) {
+      throw signatureRefused;
+    }
+    String why = cluster.isClosed() ? "the client was closed" : "the deadline passed";
+    String end = Thread.currentThread().isInterrupted() ? "the thread was interrupted" : why;
+    throw new UnavailableException(
+        call + ": " + end + (last == null ? "" : "; last error: " + last.getMessage()), last);
+  }
+
+  /** Notes a failed try. Throws the call's error if another try cannot help. */
+  void failed(Connection connection, StatusRuntimeException e) {
+    LOG.debug("{} failed at {}: {}", call, connection.endpoint(), e.getMessage());
+    for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+      if (cause instanceof InvalidProtocolBufferException broken) {
+        throw new VerificationException(connection.endpoint(), broken);
+      }
+    }
+    Optional<RefusedException> refusal = refusalOf(connection, e);
+    if (refusal.isPresent()) {
+      refused(connection, refusal.get());
+      return;
+    }
+    mayHaveWritten = true;
+    last = connection.unavailable(e);
+    if (!LOST.contains(e.getStatus().getCode())) {
+      throw last;
+    }
+    if (!Thread.currentThread().isInterrupted()) {
+      connection.member().lost(connection);
+    }
+  }
+
+  private static Optional<RefusedException> refusalOf(
+      Connection connection, StatusRuntimeException e) {
+    try {
+      return RefusedException.from(connection.endpoint(), StatusProto.fromThrowable(e));
+    } catch (IllegalArgumentException broken) {
+      throw new VerificationException(connection.endpoint(), broken);
+    }
+  }
+
+  private void refused(Connection connection, RefusedException refusal) {
+    Reason reason = refusal.reason();
+    mayHaveWritten |= reason.mayHaveWritten;
+    last = refusal;
+    if (reason == Reason.BAD_SIGNATURE && signsFor(connection) && cluster.mayHaveOwnMember()) {
+      LOG.warn(
+          "Waiting for the own member, because the admission key was refused: {}",
+          refusal.getMessage());
+      signatureRefused = refusal;
+      canSign = false;
+    } else if (reason.retry == Reason.Retry.NO) {
+      throw refusal;
+    } else if (reason.retry == Reason.Retry.LATER) {
+      askedPauseMs = refusal.retryDelay().toMillis();
+      // A member without a quorum may be the only one that is cut off.
+      if (reason != Reason.NO_QUORUM) {
+        untried.clear();
+      }
+    }
+  }
+
+  private Optional<Connection> connect(Member member) throws InterruptedException {
+    int expected = rank(member);
+    try {
+      Connection connection = member.connect(tryDeadline());
+      if (rank(member) > expected || !isEligible(member)) {
+        // It turned out to be another bureau's member. The own one comes first.
+        return Optional.empty();
+      }
+      reachedInRound = true;
+      untried.remove(member);
+      return Optional.of(connection);
+    } catch (CertificateRefusedException e) {
+      certificateRefused = e;
+      last = e;
+    } catch (UnavailableException e) {
+      LOG.debug("{} cannot connect: {}", call, e.getMessage());
+      // The deadline cuts the last try short, and that says less than the error before it.
+      last = last != null && deadline.isExpired() ? last : e;
+    }
+    untried.remove(member);
+    return Optional.empty();
+  }
+
+  /**
+   * If no endpoint is the client's own, an unsigned write is sent anyway, and the refusal explains
+   * why.
+   */
+  private boolean isEligible(Member member) {
+    return !isWrite
+        || canSign
+        || member.bureau() != Member.Bureau.OTHER
+        || !cluster.mayHaveOwnMember();
+  }
+
+  private int rank(Member member) {
+    return (member.isFailing() ? Member.Bureau.values().length : 0)
+        + (isWrite ? member.bureau().ordinal() : 0);
+  }
+
+  private void startRound() throws InterruptedException {
+    if (certificateRefused != null && !reachedInRound) {
+      throw certificateRefused;
+    }
+    long jittered = ThreadLocalRandom.current().nextLong(pauseMs / 2, pauseMs + 1);
+    long nanos = TimeUnit.MILLISECONDS.toNanos(Math.max(jittered, askedPauseMs));
+    TimeUnit.NANOSECONDS.sleep(Math.min(nanos, Deadlines.nanosLeft(deadline)));
+    pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
+    askedPauseMs = 0;
+    reachedInRound = false;
+    certificateRefused = null;
+    untried = cluster.members(!isWrite);
+  }
+}

@@ -1,0 +1,16 @@
+package muniment.client;
+
+/** The members refused the client's certificate. Nothing was written. */
+public final class CertificateRefusedException extends MunimentException {
+  private static final long serialVersionUID = 1;
+
+  CertificateRefusedException(String endpoint, String alert, Throwable cause) {
+    super(
+        endpoint
+            + " refused this client's certificate ("
+            + alert
+            + "): check that your bureau's CA issued it"
+            + " for its trust domain, and that it is neither expired nor revoked",
+        cause);
+  }
+}

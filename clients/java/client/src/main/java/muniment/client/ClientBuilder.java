@@ -1,0 +1,282 @@
+package muniment.client;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import muniment.verifier.InvalidEvidenceException;
+import muniment.verifier.TrustFile;
+
+/**
+ * Configures a {@link MunimentClient}. Load a context, or set the endpoints, the identity, the
+ * authorities, the trust file and the bureau. A later setting replaces an earlier one.
+ */
+public final class ClientBuilder {
+  private static final int ASYNC_THREADS = 64;
+  private static final int RECEIPT_THREADS = 8;
+
+  private List<String> endpoints = List.of();
+  private Supplier<Identity> identity;
+  private final Map<String, Supplier<List<X509Certificate>>> authorities = new HashMap<>();
+  private Supplier<TrustFile> trust;
+  private int bureau;
+  private Path stateDirectory;
+  private Path admissionKey;
+  private Supplier<byte[]> streamKey = () -> null;
+  private Duration deadline = Duration.ofSeconds(30);
+  private Executor executor;
+
+  ClientBuilder() {}
+
+  /**
+   * Loads the context that the command line would use, by {@code MUNIMENT_CONFIG} and {@code
+   * MUNIMENT_CONTEXT}.
+   */
+  public ClientBuilder context() {
+    return load(null, null);
+  }
+
+  /** Loads a named context from the command line's contexts file. */
+  public ClientBuilder context(String name) {
+    return load(null, Objects.requireNonNull(name));
+  }
+
+  /** Loads a file's current context, or the one that {@code MUNIMENT_CONTEXT} names. */
+  public ClientBuilder context(Path file) {
+    return load(Objects.requireNonNull(file), null);
+  }
+
+  /** Loads a named context from a file. */
+  public ClientBuilder context(Path file, String name) {
+    return load(Objects.requireNonNull(file), Objects.requireNonNull(name));
+  }
+
+  /** Sets the members' addresses, each {@code host:port}. The client dials no others. */
+  public ClientBuilder endpoints(List<String> endpoints) {
+    endpoints.forEach(ClientBuilder::checkEndpoint);
+    this.endpoints = endpoints.stream().distinct().toList();
+    return this;
+  }
+
+  /**
+   * Sets the client's certificate chain and unencrypted key. Each new connection reads these PEM
+   * files again.
+   */
+  public ClientBuilder identity(Path certificate, Path key) {
+    identity = () -> Identity.read(certificate, key);
+    return this;
+  }
+
+  /**
+   * Takes the client's certificate chain and key from a key store. Each new connection reads the
+   * entry again.
+   */
+  public ClientBuilder identity(KeyStore store, String alias, char[] password) {
+    char[] copy = password == null ? null : password.clone();
+    identity = () -> Identity.read(store, alias, copy);
+    return this;
+  }
+
+  /**
+   * Trusts the CA in a PEM file for the nodes of one trust domain. Each new connection reads the
+   * file again.
+   */
+  public ClientBuilder authority(String trustDomain, Path ca) {
+    authorities.put(trustDomain, () -> Pem.certificates(ca));
+    return this;
+  }
+
+  /** Trusts a certificate in a key store for the nodes of one trust domain. */
+  public ClientBuilder authority(String trustDomain, KeyStore store, String alias) {
+    authorities.put(trustDomain, () -> List.of(certificate(store, alias)));
+    return this;
+  }
+
+  /** Sets the trust file, against which every proof is verified. */
+  public ClientBuilder trustFile(Path file) {
+    trust = () -> readTrust(file);
+    return this;
+  }
+
+  /** Sets a trust file that is already parsed. */
+  public ClientBuilder trustFile(TrustFile parsed) {
+    Objects.requireNonNull(parsed);
+    trust = () -> parsed;
+    return this;
+  }
+
+  /** Sets the number of the bureau that submits. Only writes need it. */
+  public ClientBuilder bureau(int number) {
+    if (number < 1) {
+      throw new IllegalArgumentException("bureau numbers start at 1, not " + number);
+    }
+    bureau = number;
+    return this;
+  }
+
+  /**
+   * Keeps the last verified checkpoint in a directory, so that a later process detects a rollback
+   * or fork.
+   */
+  public ClientBuilder stateDirectory(Path directory) {
+    stateDirectory = Objects.requireNonNull(directory);
+    return this;
+  }
+
+  /**
+   * Sets the key from {@code muniment key bind}, with which writes fail over to other bureaus'
+   * members.
+   */
+  public ClientBuilder admissionKey(Path file) {
+    admissionKey = Objects.requireNonNull(file);
+    return this;
+  }
+
+  /** Sets the file with the secret of 32 bytes that records with a stream position need. */
+  public ClientBuilder streamKey(Path file) {
+    streamKey = () -> readStreamKey(file);
+    return this;
+  }
+
+  /** Sets the secret of 32 bytes that records with a stream position need. */
+  public ClientBuilder streamKey(byte[] key) {
+    byte[] copy = checkStreamKey(key.clone(), "the stream key");
+    streamKey = () -> copy;
+    return this;
+  }
+
+  /**
+   * Limits each call with its retries, and a stream's time without progress. The default is 30
+   * seconds.
+   */
+  public ClientBuilder deadline(Duration deadline) {
+    this.deadline = MunimentClient.checkDeadline(deadline);
+    return this;
+  }
+
+  /**
+   * Sets where asynchronous calls run. Each occupies a thread. The default has up to 64 daemon
+   * threads.
+   */
+  public ClientBuilder executor(Executor executor) {
+    this.executor = Objects.requireNonNull(executor);
+    return this;
+  }
+
+  /**
+   * Reads the files and returns the client. It connects at the first call.
+   *
+   * @throws ConfigurationException if a setting is missing or a file cannot be used
+   */
+  public MunimentClient build() {
+    requireSetting(!endpoints.isEmpty(), "endpoints");
+    requireSetting(identity != null, "identity");
+    requireSetting(!authorities.isEmpty(), "authority");
+    requireSetting(trust != null, "trustFile");
+    TrustFile trusted = trust.get();
+    Path keyFile = admissionKey;
+    Reloading<AdmissionKey> key =
+        keyFile == null ? null : new Reloading<>(() -> AdmissionKey.read(keyFile));
+    Cluster cluster = new Cluster(endpoints, new Dialer(identity, authorities), trusted);
+    Pin pin = new Pin(cluster, trusted, stateDirectory);
+    Reads reads = new Reads(cluster, trusted, pin);
+    Receipts receipts = new Receipts(reads, pool("muniment-receipts", RECEIPT_THREADS));
+    Writes writes =
+        new Writes(
+            cluster, trusted, reads, receipts, new Encoder(trusted, bureau, streamKey.get()), key);
+    Executor async = executor != null ? executor : pool("muniment-async", ASYNC_THREADS);
+    return new MunimentClient(
+        new Session(trusted, cluster, pin, reads, receipts, writes, async), deadline);
+  }
+
+  private ClientBuilder load(Path file, String name) {
+    new Contexts(file, name, System::getenv).applyTo(this);
+    return this;
+  }
+
+  private static void requireSetting(boolean isSet, String name) {
+    if (!isSet) {
+      throw new ConfigurationException("the client has no " + name + ": set it, or load a context");
+    }
+  }
+
+  private static void checkEndpoint(String endpoint) {
+    try {
+      URI uri = new URI("//" + endpoint).parseServerAuthority();
+      if (endpoint.equals(uri.getHost() + ":" + uri.getPort())
+          && uri.getPort() > 0
+          && uri.getPort() <= 0xffff) {
+        return;
+      }
+    } catch (URISyntaxException e) {
+      throw new ConfigurationException("endpoint \"" + endpoint + "\" is not host:port", e);
+    }
+    throw new ConfigurationException("endpoint \"" + endpoint + "\" is not host:port");
+  }
+
+  private static X509Certificate certificate(KeyStore store, String alias) {
+    try {
+      if (store.getCertificate(alias) instanceof X509Certificate certificate) {
+        return certificate;
+      }
+    } catch (GeneralSecurityException e) {
+      throw new ConfigurationException("cannot read key store entry " + alias, e);
+    }
+    throw new ConfigurationException(
+        "key store entry " + alias + " is missing, or is not a certificate");
+  }
+
+  private static TrustFile readTrust(Path file) {
+    try {
+      return TrustFile.read(file);
+    } catch (IOException e) {
+      throw new ConfigurationException("cannot read " + file, e);
+    } catch (InvalidEvidenceException e) {
+      throw new ConfigurationException(file, e.getMessage());
+    }
+  }
+
+  private static byte[] readStreamKey(Path file) {
+    try {
+      return checkStreamKey(Files.readAllBytes(file), "the stream key " + file);
+    } catch (IOException e) {
+      throw new ConfigurationException("cannot read " + file, e);
+    }
+  }
+
+  private static byte[] checkStreamKey(byte[] key, String what) {
+    if (key.length != Encoder.STREAM_KEY_BYTES) {
+      throw new ConfigurationException(
+          what + " has " + key.length + " bytes, but must have exactly 32 raw bytes");
+    }
+    return key;
+  }
+
+  /** Returns a pool whose threads end when they are idle, so that it needs no shutdown. */
+  private static Executor pool(String name, int threads) {
+    ThreadPoolExecutor pool =
+        new ThreadPoolExecutor(threads, threads, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
+    pool.allowCoreThreadTimeOut(true);
+    pool.setThreadFactory(
+        task -> {
+          Thread thread = new Thread(task, name);
+          thread.setDaemon(true);
+          return thread;
+        });
+    return pool;
+  }
+}

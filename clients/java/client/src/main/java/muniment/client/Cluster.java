@@ -1,0 +1,75 @@
+package muniment.client;
+
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import muniment.v1.Header.ResponseHeader;
+import muniment.verifier.TrustFile;
+
+/** The members that the caller named. No other address is ever dialled. Thread-safe. */
+final class Cluster {
+  private final List<Member> members;
+  private final AtomicInteger turn = new AtomicInteger();
+  private final TrustFile trust;
+  private volatile boolean closed;
+
+  Cluster(List<String> endpoints, Dialer dialer, TrustFile trust) {
+    this.members = endpoints.stream().map(address -> new Member(address, dialer)).toList();
+    this.trust = trust;
+  }
+
+  /** A response, and the endpoint that sent it. */
+  record Response<T>(String endpoint, T message) {}
+
+  /** Calls members until one responds, then checks the response's header. */
+  <Q, T> Response<T> read(
+      MethodDescriptor<Q, T> method,
+      Q request,
+      Function<T, ResponseHeader> header,
+      Deadline deadline) {
+    Attempts attempts = Attempts.ofRead(this, method, deadline);
+    Response<T> response = attempts.run(connection -> attempts.send(connection, method, request));
+    checkHeader(response.endpoint(), header.apply(response.message()));
+    return response;
+  }
+
+  void checkHeader(String endpoint, ResponseHeader header) {
+    if (!header.getLedgerId().equals(trust.ledgerId())) {
+      throw new VerificationException(
+          endpoint,
+          "it is not from the trust file's ledger " + trust.origin() + ": check the trust file");
+    }
+  }
+
+  /** Returns the members to try. Reads start at each in turn, and writes at the first. */
+  List<Member> members(boolean rotate) {
+    members.forEach(Member::probe);
+    List<Member> order = new ArrayList<>(members);
+    if (rotate) {
+      Collections.rotate(order, -Math.floorMod(turn.getAndIncrement(), order.size()));
+    }
+    return order;
+  }
+
+  boolean isOwnMemberUp() {
+    return members(false).stream()
+        .anyMatch(member -> member.bureau() == Member.Bureau.OWN && !member.isFailing());
+  }
+
+  boolean mayHaveOwnMember() {
+    return members.stream().anyMatch(member -> member.bureau() != Member.Bureau.OTHER);
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
+
+  void close() {
+    closed = true;
+    members.forEach(Member::close);
+  }
+}

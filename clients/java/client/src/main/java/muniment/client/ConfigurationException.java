@@ -1,0 +1,21 @@
+package muniment.client;
+
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+
+/** A setting is missing, or a file cannot be used. */
+public final class ConfigurationException extends MunimentException {
+  private static final long serialVersionUID = 1;
+
+  ConfigurationException(String message) {
+    super(message, null);
+  }
+
+  ConfigurationException(Path file, String problem) {
+    super(file + ": " + problem, null);
+  }
+
+  ConfigurationException(String message, Throwable cause) {
+    super(message + ": " + (cause instanceof NoSuchFileException ? "no such file" : cause), cause);
+  }
+}

@@ -1,0 +1,96 @@
+package muniment.client;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.HexFormat;
+import java.util.Objects;
+import muniment.verifier.Checkpoint;
+import muniment.verifier.InvalidEvidenceException;
+import muniment.verifier.TrustFile;
+
+/** The last verified checkpoint on disk, in the same file as the Rust client's. */
+final class PinFile {
+  /** File locks belong to the process, so clients in one JVM take turns. */
+  private static final Object PROCESS_LOCK = new Object();
+
+  private final Path file;
+  private final Path lockFile;
+  private final TrustFile trust;
+  private Checkpoint verified;
+
+  PinFile(Path directory, TrustFile trust) {
+    String ledger = HexFormat.of().formatHex(trust.ledgerId().toByteArray());
+    this.file = directory.toAbsolutePath().resolve(ledger + ".checkpoint");
+    this.lockFile = file.resolveSibling(ledger + ".lock");
+    this.trust = trust;
+  }
+
+  /** Returns the stored checkpoint, verified, or null if there is none. */
+  Checkpoint read() {
+    try {
+      Checkpoint stored = Checkpoint.parse(ByteString.copyFrom(Files.readAllBytes(file)));
+      if (!stored.equals(verified)) {
+        trust.verify(stored);
+        verified = stored;
+      }
+      return stored;
+    } catch (NoSuchFileException e) {
+      return null;
+    } catch (IOException e) {
+      throw new ConfigurationException("cannot read " + file, e);
+    } catch (InvalidEvidenceException e) {
+      throw new ConfigurationException(
+          file,
+          "not a valid checkpoint of this ledger ("
+              + e.getMessage()
+              + "): remove it only if you know the cause");
+    }
+  }
+
+  /**
+   * Replaces the checkpoint, unless another process changed it. A crash leaves the old or the new
+   * file.
+   */
+  boolean replace(Checkpoint expected, Checkpoint next) {
+    synchronized (PROCESS_LOCK) {
+      try {
+        Files.createDirectories(file.getParent());
+        try (FileChannel lock =
+            FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+          lock.lock();
+          if (!Objects.equals(read(), expected)) {
+            return false;
+          }
+          write(next);
+          return true;
+        }
+      } catch (IOException e) {
+        throw new ConfigurationException("cannot write " + file, e);
+      }
+    }
+  }
+
+  private void write(Checkpoint next) throws IOException {
+    Path draft = Files.createTempFile(file.getParent(), ".checkpoint", null);
+    try {
+      Files.write(
+          draft, next.note().toByteArray(), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+      Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(draft);
+    }
+    verified = next;
+    // The rename is durable once its directory is. Windows cannot open a directory.
+    if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      try (FileChannel directory = FileChannel.open(file.getParent())) {
+        directory.force(true);
+      }
+    }
+  }
+}

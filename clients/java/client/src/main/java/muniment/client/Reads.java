@@ -1,0 +1,246 @@
+package muniment.client;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Deadline;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import muniment.v1.Check.CheckAccessRequest;
+import muniment.v1.Check.CheckAccessResponse;
+import muniment.v1.LedgerServiceGrpc;
+import muniment.v1.Proof.GetCheckpointRequest;
+import muniment.v1.Proof.GetCheckpointResponse;
+import muniment.v1.Proof.GetInclusionProofRequest;
+import muniment.v1.Proof.GetInclusionProofResponse;
+import muniment.v1.Proof.GetReceiptRequest;
+import muniment.v1.Proof.GetReceiptResponse;
+import muniment.v1.Proof.InclusionProof;
+import muniment.v1.Proof.PageProof;
+import muniment.v1.Read.GetRecordRequest;
+import muniment.v1.Read.GetRecordResponse;
+import muniment.v1.Read.StoredRecord;
+import muniment.v1.RecordOuterClass.Record;
+import muniment.v1.Submit.NewRecord;
+import muniment.verifier.Checkpoint;
+import muniment.verifier.InvalidEvidenceException;
+import muniment.verifier.Leaf;
+import muniment.verifier.Receipt;
+import muniment.verifier.ReceiptVerifier;
+import muniment.verifier.TrustFile;
+import muniment.verifier.Verdict;
+
+/** Reads records and receipts, and verifies them. Thread-safe. */
+final class Reads {
+  private final Cluster cluster;
+  private final TrustFile trust;
+  private final Pin pin;
+  private final ReceiptVerifier receipts;
+
+  Reads(Cluster cluster, TrustFile trust, Pin pin) {
+    this.cluster = cluster;
+    this.trust = trust;
+    this.pin = pin;
+    this.receipts = ReceiptVerifier.caching(trust);
+  }
+
+  Entry get(long leaf, Deadline deadline) {
+    Predicate<Leaf> isWanted = found -> found.index() == leaf;
+    return get(GetRecordRequest.newBuilder().setLeafIndex(leaf), isWanted, deadline);
+  }
+
+  /** Returns the first leaf with this record digest, by a linearizable read. */
+  Optional<Leaf> find(ByteString digest, Deadline deadline) {
+    Predicate<Leaf> isWanted = found -> found.recordDigest().equals(digest);
+    try {
+      return Optional.of(
+          get(GetRecordRequest.newBuilder().setRecordDigest(digest), isWanted, deadline).leaf());
+    } catch (RefusedException e) {
+      if (e.reason() == Reason.NOT_FOUND) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  private Entry get(GetRecordRequest.Builder request, Predicate<Leaf> isWanted, Deadline deadline) {
+    var method = LedgerServiceGrpc.getGetRecordMethod();
+    var response =
+        cluster.read(
+            method, request.setProve(true).build(), GetRecordResponse::getHeader, deadline);
+    String endpoint = response.endpoint();
+    Leaf leaf = leafOf(endpoint, response.message().getRecord());
+    if (!isWanted.test(leaf)) {
+      throw new VerificationException(
+          endpoint, "leaf " + leaf.index() + " is not the requested record");
+    }
+    if (!response.message().hasProof()) {
+      return proveUnderPin(leaf, deadline);
+    }
+    InclusionProof proof = response.message().getProof();
+    Checkpoint checkpoint =
+        pin.newest()
+            .filter(pinned -> pinned.size() > leaf.index())
+            .orElseGet(() -> covering(leaf, deadline));
+    return proof.getTreeSize() == checkpoint.size()
+        ? included(endpoint, leaf, proof, checkpoint)
+        : proveUnderPin(leaf, deadline);
+  }
+
+  /** Returns a leaf's receipt, waiting until the leaf is cosigned. */
+  Receipt receipt(long leaf, Deadline deadline) {
+    var request = GetReceiptRequest.newBuilder().setLeafIndex(leaf).build();
+    var method = LedgerServiceGrpc.getGetReceiptMethod();
+    var response = cluster.read(method, request, GetReceiptResponse::getHeader, deadline);
+    return verify(response.endpoint(), leaf, response.message().getReceipt(), deadline);
+  }
+
+  Receipt verify(String endpoint, long leaf, ByteString text, Deadline deadline) {
+    try {
+      Receipt receipt = receipts.verify(text.toByteArray());
+      if (receipt.leaf().index() != leaf) {
+        throw new VerificationException(
+            endpoint, "the receipt is of leaf " + receipt.leaf().index() + ", not " + leaf);
+      }
+      pin.acceptVerified(endpoint, receipt.checkpoint(), deadline);
+      return receipt;
+    } catch (InvalidEvidenceException e) {
+      throw new VerificationException(endpoint, e);
+    }
+  }
+
+  AccessCheck checkAccess(Record record, Deadline deadline) {
+    CheckAccessRequest.Builder request = CheckAccessRequest.newBuilder();
+    switch (record.getBodyCase()) {
+      case ACCESS_EXECUTED -> request.setAccessExecuted(record.getAccessExecuted());
+      case DATA_DELIVERED -> request.setDataDelivered(record.getDataDelivered());
+      case LICENCE_USED -> request.setLicenceUsed(record.getLicenceUsed());
+      default ->
+          throw new IllegalArgumentException(
+              "only an access, a delivery or a licence use can be checked, not "
+                  + record.getBodyCase());
+    }
+    if (record.hasOccurredAt()) {
+      request.setOccurredAt(record.getOccurredAt());
+    }
+    if (record.hasActor()) {
+      request.setActor(record.getActor());
+    }
+    var method = LedgerServiceGrpc.getCheckAccessMethod();
+    var response = cluster.read(method, request.build(), CheckAccessResponse::getHeader, deadline);
+    CheckAccessResponse check = response.message();
+    if (!check.hasVerdict()) {
+      throw new VerificationException(response.endpoint(), "the verdict is missing");
+    }
+    Verdict verdict = new Verdict(check.getVerdict().getBits());
+    return new AccessCheck(verdict, check.getRules(), Instant.ofEpochMilli(check.getJudgedAtMs()));
+  }
+
+  /**
+   * Verifies the records of a list page or watch message, which must continue at leaf {@code next}.
+   */
+  List<Entry> page(
+      String endpoint,
+      Query query,
+      long next,
+      List<StoredRecord> records,
+      PageProof proof,
+      Deadline deadline) {
+    List<Leaf> leaves = new ArrayList<>();
+    long expected = next;
+    for (StoredRecord stored : records) {
+      long index = stored.getLeafIndex();
+      if (index < expected || index >= query.until || (index > expected && !query.isFiltered())) {
+        throw new VerificationException(
+            endpoint, "received leaf " + index + ", but expected leaf " + expected);
+      }
+      leaves.add(leafOf(endpoint, stored));
+      expected = index + 1;
+    }
+    List<Entry> entries = new ArrayList<>();
+    if (!proof.equals(PageProof.getDefaultInstance())) {
+      Checkpoint checkpoint = pin.accept(endpoint, proof.getCheckpoint(), deadline);
+      List<Leaf> covered =
+          leaves.stream().takeWhile(leaf -> leaf.index() < checkpoint.size()).toList();
+      if (!checkpoint.includesAll(covered, proof.getHashesList())) {
+        throw new VerificationException(
+            endpoint, "the records are not in the tree of " + checkpoint);
+      }
+      covered.forEach(leaf -> entries.add(new Entry(leaf, true)));
+    }
+    leaves
+        .subList(entries.size(), leaves.size())
+        .forEach(leaf -> entries.add(proveUnderPin(leaf, deadline)));
+    return entries;
+  }
+
+  /**
+   * Proves a leaf if the pin covers it: the member that sent it may not have known that checkpoint.
+   */
+  private Entry proveUnderPin(Leaf leaf, Deadline deadline) {
+    Checkpoint pinned = pin.newest().orElse(null);
+    if (pinned == null || pinned.size() <= leaf.index()) {
+      return new Entry(leaf, false);
+    }
+    var request =
+        GetInclusionProofRequest.newBuilder()
+            .setLeafIndex(leaf.index())
+            .setTreeSize(pinned.size())
+            .build();
+    var method = LedgerServiceGrpc.getGetInclusionProofMethod();
+    var response =
+        pin.readCosigned(
+            pinned,
+            () -> cluster.read(method, request, GetInclusionProofResponse::getHeader, deadline));
+    return included(response.endpoint(), leaf, response.message().getProof(), pinned);
+  }
+
+  private static Entry included(
+      String endpoint, Leaf leaf, InclusionProof proof, Checkpoint checkpoint) {
+    if (!checkpoint.includes(leaf, proof.getPathList())) {
+      throw new VerificationException(
+          endpoint, "leaf " + leaf.index() + " is not in the tree of " + checkpoint);
+    }
+    return new Entry(leaf, true);
+  }
+
+  /** Fetches and pins a checkpoint that covers the leaf. */
+  private Checkpoint covering(Leaf leaf, Deadline deadline) {
+    var request = GetCheckpointRequest.newBuilder().setMinSize(leaf.index() + 1).build();
+    var method = LedgerServiceGrpc.getGetCheckpointMethod();
+    var response = cluster.read(method, request, GetCheckpointResponse::getHeader, deadline);
+    Checkpoint checkpoint =
+        pin.accept(response.endpoint(), response.message().getCheckpoint(), deadline);
+    if (checkpoint.size() <= leaf.index()) {
+      throw new VerificationException(
+          response.endpoint(), "the checkpoint does not cover leaf " + leaf.index());
+    }
+    return checkpoint;
+  }
+
+  private Leaf leafOf(String endpoint, StoredRecord stored) {
+    long index = stored.getLeafIndex();
+    NewRecord content = stored.getContent();
+    try {
+      Leaf leaf =
+          stored.getWithheld()
+              ? Leaf.withheld(
+                  trust, index, stored.getStub(), stored.getRecordDigest(), stored.getTermsDigest())
+              : Leaf.open(trust, index, stored.getStub(), content.getBlind(), content.getRecord());
+      if (index < 0
+          || stored.getKind() != leaf.kind()
+          || stored.getSubmitter() != leaf.submitter()
+          || stored.getAcceptedAtMs() != leaf.acceptedAt().toEpochMilli()
+          || stored.getOccurredAtMs() != leaf.occurredAt().toEpochMilli()
+          || stored.getVerdict().getBits() != leaf.verdict().bits()
+          || stored.getRules() != leaf.rulesVersion()) {
+        throw new VerificationException(
+            endpoint, "the fields of leaf " + index + " contradict its stub");
+      }
+      return leaf;
+    } catch (InvalidEvidenceException | ArithmeticException e) {
+      throw new VerificationException(endpoint + " for leaf " + index, e);
+    }
+  }
+}

@@ -1,0 +1,166 @@
+package muniment.tests;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Grpc;
+import io.grpc.HandlerRegistry;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.TlsServerCredentials;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+
+/**
+ * A gRPC proxy in front of Hefei's member that can change messages, or drop them by returning null.
+ */
+final class Proxy implements AutoCloseable {
+  final Map<String, UnaryOperator<byte[]>> requests = new ConcurrentHashMap<>();
+  final Map<String, UnaryOperator<byte[]>> responses = new ConcurrentHashMap<>();
+
+  /** Ends the next call of a method with this error, without forwarding it. */
+  final Map<String, StatusRuntimeException> refusals = new ConcurrentHashMap<>();
+
+  final ManagedChannel upstream;
+  private final Queue<String> calls = new ConcurrentLinkedQueue<>();
+  private final Server server;
+
+  Proxy(Ledger ledger) throws IOException {
+    this(ledger, ledger.file("hefei/node.pem"), ledger.file("hefei/node.key"));
+  }
+
+  Proxy(Ledger ledger, Path certificate, Path key) throws IOException {
+    var credentials =
+        TlsChannelCredentials.newBuilder()
+            .keyManager(
+                ledger.file("hefei/client.pem").toFile(), ledger.file("hefei/client.key").toFile())
+            .trustManager(ledger.file("hefei/ca.pem").toFile())
+            .build();
+    upstream = Grpc.newChannelBuilder(ledger.address("hefei"), credentials).build();
+    server =
+        NettyServerBuilder.forAddress(
+                new InetSocketAddress("127.0.0.1", 0),
+                TlsServerCredentials.create(certificate.toFile(), key.toFile()))
+            .permitKeepAliveTime(1, TimeUnit.SECONDS)
+            .permitKeepAliveWithoutCalls(true)
+            .fallbackHandlerRegistry(new Registry())
+            .build()
+            .start();
+  }
+
+  List<String> endpoints() {
+    return List.of("127.0.0.1:" + server.getPort());
+  }
+
+  long calls(String method) {
+    return calls.stream().filter(method::equals).count();
+  }
+
+  @Override
+  public void close() {
+    server.shutdownNow();
+    upstream.shutdownNow();
+  }
+
+  private ServerCall.Listener<byte[]> forward(ServerCall<byte[], byte[]> front, Metadata headers) {
+    String method = front.getMethodDescriptor().getBareMethodName();
+    calls.add(method);
+    StatusRuntimeException refusal = refusals.remove(method);
+    if (refusal != null) {
+      front.close(refusal.getStatus(), refusal.getTrailers());
+      return new ServerCall.Listener<>() {};
+    }
+    ClientCall<byte[], byte[]> back =
+        upstream.newCall(front.getMethodDescriptor(), CallOptions.DEFAULT.withWaitForReady());
+    front.sendHeaders(new Metadata());
+    back.start(
+        new ClientCall.Listener<>() {
+          private boolean dropped;
+
+          @Override
+          public void onMessage(byte[] message) {
+            byte[] changed =
+                responses.getOrDefault(method, UnaryOperator.identity()).apply(message);
+            dropped |= changed == null;
+            if (!dropped) {
+              front.sendMessage(changed);
+            }
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            if (!dropped) {
+              front.close(status, trailers);
+            }
+          }
+        },
+        new Metadata());
+    back.request(Integer.MAX_VALUE);
+    front.request(Integer.MAX_VALUE);
+    return new ServerCall.Listener<>() {
+      @Override
+      public void onMessage(byte[] message) {
+        byte[] changed = requests.getOrDefault(method, UnaryOperator.identity()).apply(message);
+        if (changed != null) {
+          back.sendMessage(changed);
+        }
+      }
+
+      @Override
+      public void onHalfClose() {
+        back.halfClose();
+      }
+
+      @Override
+      public void onCancel() {
+        back.cancel("the client cancelled", null);
+      }
+    };
+  }
+
+  private final class Registry extends HandlerRegistry {
+    @Override
+    public ServerMethodDefinition<?, ?> lookupMethod(String name, String authority) {
+      MethodDescriptor<byte[], byte[]> method =
+          MethodDescriptor.newBuilder(new Bytes(), new Bytes())
+              .setType(MethodDescriptor.MethodType.UNKNOWN)
+              .setFullMethodName(name)
+              .build();
+      return ServerMethodDefinition.create(method, Proxy.this::forward);
+    }
+  }
+
+  private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
+    @Override
+    public InputStream stream(byte[] message) {
+      return new ByteArrayInputStream(message);
+    }
+
+    @Override
+    public byte[] parse(InputStream stream) {
+      try {
+        return stream.readAllBytes();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+}
