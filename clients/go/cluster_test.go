@@ -7,19 +7,25 @@ import (
 	"strconv"
 	"testing"
 
+	"muniment.example/muniment/internal/child"
 	"muniment.example/muniment/internal/testenv"
 )
 
 // A cluster is a ledger whose members are separate processes, which a test can kill.
 type cluster struct {
 	dir     string
-	members map[string]*exec.Cmd
+	members map[string]process
+}
+
+type process struct {
+	*exec.Cmd
+	exited <-chan struct{}
 }
 
 // newCluster creates the files of a ledger, and starts no member.
 func newCluster(t *testing.T, size int) *cluster {
 	t.Helper()
-	c := &cluster{dir: t.TempDir(), members: map[string]*exec.Cmd{}}
+	c := &cluster{dir: t.TempDir(), members: map[string]process{}}
 	run(t, "munimentd", "dev", "--data", c.dir, "--files-only", "--nodes", strconv.Itoa(size))
 	t.Cleanup(func() {
 		for bureau := range c.members {
@@ -43,8 +49,7 @@ func (c *cluster) start(t *testing.T, bureaus ...string) {
 		log := must(os.OpenFile(c.file(bureau+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600))(t)
 		defer log.Close()
 		member.Stderr = log
-		check(t, member.Start())
-		c.members[bureau] = member
+		c.members[bureau] = process{member, must(child.Start(member))(t)}
 	}
 }
 
@@ -53,9 +58,9 @@ func (c *cluster) kill(t *testing.T, bureau string) {
 	t.Helper()
 	member := c.members[bureau]
 	delete(c.members, bureau)
-	check(t, member.Process.Kill())
-	if err := member.Wait(); member.ProcessState.Exited() {
-		t.Errorf("%s had exited by itself: %v\n%s", bureau, err, must(os.ReadFile(c.file(bureau+".log")))(t))
+	err := member.Process.Kill()
+	if <-member.exited; err != nil || member.ProcessState.Exited() {
+		t.Errorf("%s had exited by itself: %v\n%s", bureau, member.ProcessState, must(os.ReadFile(c.file(bureau+".log")))(t))
 	}
 }
 

@@ -208,7 +208,7 @@ func TestARefusedKeyDoesNotHideAnEarlierAttempt(t *testing.T) {
 		defer cancel()
 		// The own member writes, but its responses are lost. Bozhou's member is tried in between.
 		p.set(func(context.Context, string, []byte) ([]byte, error) {
-			if p.count(method) == 3 {
+			if p.count(method) >= 3 {
 				cancel()
 			}
 			return nil, status.Error(codes.Unavailable, "the response was lost")

@@ -233,3 +233,16 @@ func forEachWriter(t *testing.T, test func(t *testing.T, method string, write wr
 		t.Run(method, func(t *testing.T) { test(t, method, write) })
 	}
 }
+
+// exampleClient returns a client of Hefei on the shared ledger, for examples.
+func exampleClient() *muniment.Client {
+	ledger, err := launchShared()
+	if err != nil {
+		log.Fatal(err)
+	}
+	client, err := muniment.Open(ledger.ContextsFile(), "hefei", muniment.WithTimeout(patience))
+	if err != nil {
+		log.Fatal(err)
+	}
+	return client
+}

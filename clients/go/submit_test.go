@@ -163,7 +163,7 @@ func TestAnUnknownOutcomeIsResumedWithoutADuplicate(t *testing.T) {
 			client := connect(t, p.config)
 			ctx, cancel := context.WithCancel(t.Context())
 			p.set(func(_ context.Context, called string, response []byte) ([]byte, error) {
-				if called == method && p.count(method) == 3 {
+				if called == method && p.count(method) >= 3 {
 					cancel()
 				}
 				return nil, status.Error(codes.Unavailable, "the response was lost")

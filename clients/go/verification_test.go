@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -113,18 +114,22 @@ func TestOneChangedByteIsAVerificationErrorAndIsNotRetried(t *testing.T) {
 	}
 	for _, c := range changes {
 		t.Run(c.call+"/"+c.what, func(t *testing.T) {
+			// An election may cause retries before the changed response, but none may follow it.
+			sent := func() int64 { return int64(p.count(c.method) + p.count(c.call)) }
+			var sentBefore atomic.Int64
 			p.set(func(_ context.Context, method string, response []byte) ([]byte, error) {
 				if method != c.method {
 					return response, nil
 				}
 				if part := c.part(response); len(part) > 0 {
 					response[bytes.Index(response, part)+len(part)/2] ^= 4
+					sentBefore.CompareAndSwap(0, sent())
 				}
 				return response, nil
 			})
 			failure := wantAs[*muniment.VerificationError](t, all[c.call](within(t, patience), connect(t, p.config)))
-			if failure.Method != c.method || p.count(c.method) != 1 || p.count(c.call) != 1 {
-				t.Errorf("%v after %d and %d calls", failure, p.count(c.call), p.count(c.method))
+			if failure.Method != c.method || sent() != sentBefore.Load() {
+				t.Errorf("%v after %d more calls", failure, sent()-sentBefore.Load())
 			}
 		})
 	}

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"muniment.example/muniment"
+	"muniment.example/muniment/internal/child"
 )
 
 const startTimeout = 2 * time.Minute
@@ -34,7 +35,7 @@ const startTimeout = 2 * time.Minute
 type Ledger struct {
 	dir     string
 	process *exec.Cmd
-	exited  chan struct{}
+	exited  <-chan struct{}
 }
 
 // An Option changes a default of the ledger.
@@ -81,17 +82,13 @@ func Launch(ctx context.Context, opts ...Option) (*Ledger, error) {
 	if err != nil {
 		return nil, fmt.Errorf("munimenttest: %w", err)
 	}
-	ledger := &Ledger{dir: dir, exited: make(chan struct{})}
+	ledger := &Ledger{dir: dir}
 	output := &output{ready: make(chan struct{})}
 	ledger.process = exec.Command(program, "dev", "--data", dir, "--nodes", strconv.Itoa(o.members), "--suite", o.suite)
 	ledger.process.Stdout, ledger.process.Stderr = output, output
-	if err := ledger.process.Start(); err != nil {
+	if ledger.exited, err = child.Start(ledger.process); err != nil {
 		return nil, errors.Join(fmt.Errorf("munimenttest: %w", err), os.RemoveAll(dir))
 	}
-	go func() {
-		defer close(ledger.exited)
-		_ = ledger.process.Wait() // ProcessState has the outcome.
-	}()
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	select {

@@ -1,14 +1,10 @@
 package transport
 
 import (
-	"bufio"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -29,12 +25,8 @@ const (
 	maxResponseBytes = 4<<20 + 64<<10
 )
 
-var (
-	// ErrCertificateRefused reports a TLS alert about the client's certificate.
-	ErrCertificateRefused = errors.New("the member refused this client's certificate")
-	// ErrUndecodable reports a response that is not a message of the expected type.
-	ErrUndecodable = errors.New("the response cannot be decoded")
-)
+// ErrUndecodable reports a response that is not a message of the expected type.
+var ErrUndecodable = errors.New("the response cannot be decoded")
 
 // A Conn is one connection that a member has accepted. It never reconnects, so a call on it goes to the
 // member whose certificate was checked, and a failure to connect is known to have sent nothing.
@@ -92,57 +84,9 @@ func (c replyCodec) Unmarshal(data mem.BufferSlice, target any) error {
 	return nil
 }
 
-// accepted is a TLS connection on which the member has begun to speak HTTP/2.
-type accepted struct {
-	net.Conn
-	reader  *bufio.Reader
-	onClose func()
-}
-
-func (a *accepted) Read(p []byte) (int, error) { return a.reader.Read(p) }
-
-func (a *accepted) Close() error {
-	defer a.onClose()
-	return a.Conn.Close()
-}
-
-// handshake runs TLS on a new connection and waits for the member's first byte.
-//
-// In TLS 1.3, the client's handshake ends before the server has seen its certificate. A member that accepts
-// the connection sends HTTP/2 settings unprompted, and one that refuses it sends an alert.
-func handshake(ctx context.Context, raw net.Conn, config *tls.Config) (*accepted, error) {
-	stop := context.AfterFunc(ctx, func() { raw.Close() })
-	secure := tls.Client(raw, config)
-	reader := bufio.NewReader(secure)
-	_, err := reader.Peek(1)
-	if !stop() {
-		return nil, fmt.Errorf("TLS handshake: %w", ctx.Err())
-	}
-	if err == nil {
-		return &accepted{Conn: secure, reader: reader}, nil
-	}
-	raw.Close()
-	switch alert, ok := errors.AsType[*net.OpError](err); {
-	case ok && alert.Op == "remote error" && isAboutCertificate(alert.Err):
-		return nil, fmt.Errorf("%w (%v): check that your bureau's CA issued it for its trust domain, "+
-			"and that it is neither expired nor revoked", ErrCertificateRefused, alert.Err)
-	case errors.Is(err, io.EOF):
-		return nil, errors.New("the member closed the connection: it is shutting down, or at a connection limit")
-	}
-	return nil, err
-}
-
-// certificateAlerts are the alerts of RFC 8446 section 6.2 that concern the client's certificate.
-var certificateAlerts = []tls.AlertError{42, 43, 44, 45, 46, 48, 49, 51, 116}
-
-func isAboutCertificate(alert error) bool {
-	// crypto/tls does not export the type of a received alert.
-	return slices.ContainsFunc(certificateAlerts, func(a tls.AlertError) bool { return a.Error() == alert.Error() })
-}
-
-// openChannel runs gRPC on a connection. The channel closes with the connection: after a GOAWAY, that is
-// when its last call has ended.
-func openChannel(ctx context.Context, conn *accepted, onClose func(*grpc.ClientConn)) (*grpc.ClientConn, error) {
+// openChannel runs gRPC on a connection, and waits until the member has accepted it. The channel closes with
+// the connection: after a GOAWAY, that is when its last call has ended.
+func openChannel(ctx context.Context, conn *secureConn, onClose func(*grpc.ClientConn)) (*grpc.ClientConn, error) {
 	var used atomic.Bool
 	channel, err := grpc.NewClient("passthrough:///member.invalid",
 		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) {
@@ -170,7 +114,10 @@ func openChannel(ctx context.Context, conn *accepted, onClose func(*grpc.ClientC
 	for state := channel.GetState(); state != connectivity.Ready; state = channel.GetState() {
 		if state == connectivity.Shutdown || !channel.WaitForStateChange(ctx, state) {
 			conn.Close()
-			return nil, errors.New("the member did not complete the HTTP/2 handshake")
+			if ctx.Err() != nil {
+				return nil, fmt.Errorf("HTTP/2 handshake: %w", ctx.Err())
+			}
+			return nil, conn.whyRefused()
 		}
 	}
 	return channel, nil

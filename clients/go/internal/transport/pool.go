@@ -3,7 +3,9 @@ package transport
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"sync"
@@ -70,11 +72,12 @@ func (p *Pool) connect(ctx context.Context, address string) (channel *grpc.Clien
 	if err := p.identity.reload(); err != nil {
 		p.log.Warn("cannot reload the TLS files; using their previous content", "error", err)
 	}
-	conn, err := handshake(ctx, raw, p.identity.config(&own))
-	if err != nil {
-		return nil, own, err
+	secure := tls.Client(raw, p.identity.config(&own))
+	if err := secure.HandshakeContext(ctx); err != nil {
+		raw.Close()
+		return nil, false, fmt.Errorf("TLS handshake: %w", err)
 	}
-	if channel, err = openChannel(ctx, conn, p.release); err != nil {
+	if channel, err = openChannel(ctx, newSecureConn(secure), p.release); err != nil {
 		return nil, own, err
 	}
 	p.mu.Lock()

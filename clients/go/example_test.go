@@ -1,0 +1,127 @@
+package muniment_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"time"
+
+	"muniment.example/muniment"
+	"muniment.example/muniment/munimenttest"
+)
+
+func Example() {
+	ctx := context.Background()
+	ledger, err := munimenttest.Launch(ctx, munimenttest.WithMembers(1))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer ledger.Close()
+	contextsFile := ledger.ContextsFile()
+
+	client, err := muniment.Open(contextsFile, "hefei")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer client.Close()
+
+	result, err := client.Submit(ctx, muniment.Record{
+		Actor: muniment.Actor{System: "system:exchange-gateway"},
+		Body: muniment.AccessExecuted{
+			Side:     muniment.SideProvider,
+			Exchange: "exchange-1",
+			Provider: "bureau:hefei",
+			Consumer: "bureau:bozhou",
+			DataSet:  "catalogue:307009001/15",
+		},
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("proven:", result.Proven, "flags:", result.Flags)
+	// Output: proven: true flags: A01 (no authorisation cited)
+}
+
+// An outboxRow is a row of a table that a service fills in its own transactions.
+type outboxRow struct {
+	Position uint64
+	Created  time.Time
+	Access   muniment.AccessExecuted
+}
+
+func ExampleClient_SubmitStream() {
+	ctx, client := context.Background(), exampleClient()
+	defer client.Close()
+	unsent := []outboxRow{{0, time.Now(), muniment.AccessExecuted{
+		Side: muniment.SideProvider, Exchange: "exchange-2",
+		Provider: "bureau:hefei", Consumer: "bureau:bozhou", DataSet: "catalogue:307009001/15",
+	}}}
+	markSent := func(result muniment.Result) { fmt.Println("duplicate:", result.Duplicate) }
+
+	// The second pass stands for a restart before the rows were marked.
+	for range 2 {
+		records := func(yield func(muniment.Record) bool) {
+			for _, row := range unsent {
+				if !yield(muniment.Record{
+					Stream: "gateway-outbox", Sequence: row.Position, OccurredAt: row.Created,
+					Actor: muniment.Actor{System: "system:exchange-gateway"}, Body: row.Access,
+				}) {
+					return
+				}
+			}
+		}
+		for result, err := range client.SubmitStream(ctx, records) {
+			if err != nil {
+				log.Fatal(err)
+			}
+			markSent(result)
+		}
+	}
+	// Output:
+	// duplicate: false
+	// duplicate: true
+}
+
+func ExampleClient_Watch() {
+	ctx, client := context.Background(), exampleClient()
+	defer client.Close()
+	published, err := client.Submit(ctx, muniment.Record{Body: muniment.CataloguePublished{
+		DataSet: "catalogue:307009001/16", Provider: "bureau:hefei", Title: "Notaries",
+		ShareClass: muniment.ShareClassUnconditional,
+	}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	next := published.Leaf
+
+	query := muniment.Query{From: next, Kinds: []muniment.Kind{muniment.KindCataloguePublished}}
+	for entry, err := range client.Watch(ctx, query) {
+		if err != nil {
+			log.Fatal(err)
+		}
+		if entry.Record != nil {
+			fmt.Println(entry.Record.Body.(muniment.CataloguePublished).Title)
+		}
+		next = entry.Leaf + 1 // Store it to resume after a restart.
+		if next > published.Leaf {
+			break
+		}
+	}
+	// Output: Notaries
+}
+
+func ExampleClient_Resume() {
+	ctx, client := context.Background(), exampleClient()
+	defer client.Close()
+	record := muniment.Record{Body: muniment.AuthorisationRevoked{Authorisation: 1 << 40}}
+
+	_, err := client.Submit(ctx, record)
+	if unknown, ok := errors.AsType[*muniment.UnknownOutcomeError](err); ok {
+		_, err = client.Resume(ctx, unknown)
+	}
+	if errors.Is(err, muniment.ErrDecisionRefused) {
+		fmt.Println("the ledger's state does not allow this decision")
+	}
+	// Output: the ledger's state does not allow this decision
+}

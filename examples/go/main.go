@@ -1,0 +1,134 @@
+// This example shares a data set between two bureaus, and proves the access offline.
+//
+// Start a ledger with `munimentd dev --data DIR`, then run:
+//
+//	go mod edit -replace muniment.example/muniment=ARCHIVE/clients/go
+//	go run . DIR/contexts.toml
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"log"
+	"os"
+	"time"
+
+	"muniment.example/muniment"
+	"muniment.example/muniment/verify"
+)
+
+const (
+	provider = "bureau:hefei"
+	consumer = "bureau:bozhou"
+)
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) != 2 {
+		log.Fatal("usage: go run . CONTEXTS_FILE")
+	}
+	if err := run(context.Background(), os.Args[1]); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func run(ctx context.Context, contextsFile string) error {
+	config, err := muniment.LoadContext(contextsFile, "hefei")
+	if err != nil {
+		return err
+	}
+	client, err := muniment.New(config)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+
+	// A data set is published once, so each run uses a new one.
+	dataSet := fmt.Sprintf("catalogue:307009001/%d", time.Now().UnixNano())
+	grant, err := share(ctx, client, dataSet)
+	if err != nil {
+		return err
+	}
+	receipt, err := access(ctx, client, dataSet, grant)
+	if err != nil {
+		return err
+	}
+	return audit(config.Trust, receipt)
+}
+
+// share publishes a data set and grants access to one of its items. It returns the leaf of the grant.
+func share(ctx context.Context, client *muniment.Client, dataSet string) (uint64, error) {
+	published, err := client.Submit(ctx, muniment.Record{Body: muniment.CataloguePublished{
+		DataSet:    dataSet,
+		Provider:   provider,
+		Title:      "Practising lawyers",
+		Items:      []muniment.Item{{Code: "status"}, {Code: "address"}},
+		ShareClass: muniment.ShareClassConditional,
+	}})
+	if err != nil {
+		return 0, fmt.Errorf("publish: %w", err)
+	}
+	fmt.Printf("published %s as leaf %d\n", dataSet, published.Leaf)
+
+	grant, err := client.Submit(ctx, muniment.Record{Body: muniment.AuthorisationGranted{
+		Grantor:  provider,
+		Grantee:  consumer,
+		DataSets: []string{dataSet},
+		Items:    []string{"status"},
+		Valid:    muniment.Period{From: time.Now(), To: time.Now().AddDate(1, 0, 0)},
+	}})
+	if err != nil {
+		return 0, fmt.Errorf("grant: %w", err)
+	}
+	fmt.Printf("granted access as leaf %d\n", grant.Leaf)
+	return grant.Leaf, nil
+}
+
+// access checks an access against the grant, and then records it. It returns the text of the receipt.
+func access(ctx context.Context, client *muniment.Client, dataSet string, grant uint64) ([]byte, error) {
+	record := muniment.Record{
+		Actor: muniment.Actor{System: "system:exchange-gateway"},
+		Body: muniment.AccessExecuted{
+			Side:          muniment.SideProvider,
+			Exchange:      rand.Text(),
+			Authorisation: &grant,
+			Provider:      provider,
+			Consumer:      consumer,
+			DataSet:       dataSet,
+			Items:         []string{"status"},
+			Outcome:       muniment.OutcomeSucceeded,
+			Rows:          1,
+		},
+	}
+	check, err := client.CheckAccess(ctx, record)
+	if err != nil {
+		return nil, fmt.Errorf("check the access: %w", err)
+	}
+	if check.Flags != 0 {
+		return nil, fmt.Errorf("the access is not allowed: %v", check.Flags)
+	}
+	fmt.Println("the access breaks no rule")
+
+	result, err := client.Submit(ctx, record)
+	if err != nil {
+		return nil, fmt.Errorf("record the access: %w", err)
+	}
+	fmt.Printf("recorded the access as leaf %d, flags: %v\n", result.Leaf, result.Flags)
+	return result.Receipt.Text, nil
+}
+
+// audit does what an auditor would do later, with only the trust file and the receipt.
+func audit(trustFile string, text []byte) error {
+	trust, err := verify.LoadTrust(trustFile)
+	if err != nil {
+		return err
+	}
+	receipt, err := trust.VerifyReceipt(text)
+	if err != nil {
+		return err
+	}
+	fmt.Printf("receipt verified: leaf %d of %s existed by %s\n",
+		receipt.Index, trust.Origin(), receipt.Checkpoint.ExistedBy.Format(time.RFC3339))
+	return nil
+}
