@@ -121,8 +121,9 @@ func (c *Client) proveConsistent(ctx context.Context, older, newer *verify.Check
 // leaves that the verified checkpoint covers.
 func asRollback(err error, reason Reason, verified *verify.Checkpoint) error {
 	if refusal, ok := errors.AsType[*RefusedError](err); ok && refusal.is(reason) {
-		return origin{refusal.Method, refusal.Endpoint}.invalid(
-			"%w: a checkpoint of %v was cosigned, but the member responded: %s", ErrRolledBack, verified, refusal.Message)
+		from := origin{refusal.Method, refusal.Endpoint}
+		return from.invalid("%w: a checkpoint of %v was cosigned, but the member responded: %s",
+			ErrRolledBack, verified, refusal.Message)
 	}
 	return err
 }

@@ -78,7 +78,11 @@ func shareData(t *testing.T, client *muniment.Client) muniment.Result {
 		t.Errorf("got flags %v and record %v", result.Flags, receipt.Record)
 	}
 
-	revoked := must(client.Submit(ctx, muniment.Record{Body: muniment.AuthorisationRevoked{Authorisation: grant.Leaf}}))(t)
+	revoked := must(
+		client.Submit(ctx, muniment.Record{Body: muniment.AuthorisationRevoked{Authorisation: grant.Leaf}}),
+	)(
+		t,
+	)
 	record.OccurredAt = revoked.AcceptedAt.Add(time.Millisecond)
 	if checked := must(client.CheckAccess(ctx, record))(t); !checked.Flags.Has(verify.A03) {
 		t.Errorf("after the revocation: %v", checked.Flags)

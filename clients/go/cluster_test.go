@@ -60,7 +60,12 @@ func (c *cluster) kill(t *testing.T, bureau string) {
 	delete(c.members, bureau)
 	err := member.Process.Kill()
 	if <-member.exited; err != nil || member.ProcessState.Exited() {
-		t.Errorf("%s had exited by itself: %v\n%s", bureau, member.ProcessState, must(os.ReadFile(c.file(bureau+".log")))(t))
+		t.Errorf(
+			"%s had exited by itself: %v\n%s",
+			bureau,
+			member.ProcessState,
+			must(os.ReadFile(c.file(bureau+".log")))(t),
+		)
 	}
 }
 

@@ -69,7 +69,8 @@ func loadContext(file, name string) (Config, error) {
 	}
 	chosen, ok := contexts.Contexts[name]
 	if !ok {
-		return Config{}, fmt.Errorf("there is no context %q, only %q", name, slices.Sorted(maps.Keys(contexts.Contexts)))
+		names := slices.Sorted(maps.Keys(contexts.Contexts))
+		return Config{}, fmt.Errorf("there is no context %q, only %q", name, names)
 	}
 	resolve := func(path string) string {
 		if path == "" || filepath.IsAbs(path) {

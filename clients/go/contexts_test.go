@@ -40,8 +40,9 @@ func TestLoadContext(t *testing.T) {
 	in := func(path string) string { return filepath.Join(dir, path) }
 	check(t, os.MkdirAll(in("pki"), 0o700))
 	check(t, os.WriteFile(in("contexts.toml"), []byte(contexts), 0o600))
-	for name, value := range map[string]string{"HOME": home, "XDG_CONFIG_HOME": "", "MUNIMENT_CONFIG": "", "MUNIMENT_CONTEXT": ""} {
-		t.Setenv(name, value)
+	t.Setenv("HOME", home)
+	for _, name := range []string{"XDG_CONFIG_HOME", "MUNIMENT_CONFIG", "MUNIMENT_CONTEXT"} {
+		t.Setenv(name, "")
 	}
 	want := func(file, name string, want muniment.Config) {
 		t.Helper()

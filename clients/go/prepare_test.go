@@ -82,7 +82,8 @@ func TestGeneratedRecordsHaveRustsBytesAndDigests(t *testing.T) {
 			before := proto.Clone(&message)
 			native := recordFromMessage(&message)
 			generated := *native
-			generated.Body = Generated{message.ProtoReflect().Get(message.ProtoReflect().WhichOneof(bodyOneof)).Message().Interface()}
+			fields := message.ProtoReflect()
+			generated.Body = Generated{fields.Get(fields.WhichOneof(bodyOneof)).Message().Interface()}
 			for _, record := range []*Record{native, &generated} {
 				got, err := client.prepare(record)
 				if err != nil || !bytes.Equal(got.bytes, want.Record) {
@@ -158,7 +159,8 @@ func TestRecordsThatCannotBeSent(t *testing.T) {
 		{Record{Body: body, Region: "\xff"}, ErrInvalidRecord, "UTF-8"},
 		{Record{Body: body, Region: strings.Repeat("x", maxRecordBytes)}, ErrRecordTooLarge, "digests"},
 	} {
-		if _, err := client.Submit(t.Context(), c.record); !errors.Is(err, c.is) || !strings.Contains(err.Error(), c.text) {
+		if _, err := client.Submit(t.Context(), c.record); !errors.Is(err, c.is) ||
+			!strings.Contains(err.Error(), c.text) {
 			t.Errorf("got %v, want %v with %q", err, c.is, c.text)
 		}
 	}

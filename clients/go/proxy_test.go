@@ -55,12 +55,12 @@ func listen(t *testing.T) net.Listener {
 	return listener
 }
 
-func startProxy(t *testing.T) *proxy {
+func startProxy(t *testing.T, opts ...grpc.ServerOption) *proxy {
 	t.Helper()
-	return startProxyAs(t, keyPair(t, sharedDir(t), "hefei", "node"))
+	return startProxyAs(t, keyPair(t, sharedDir(t), "hefei", "node"), opts...)
 }
 
-func startProxyAs(t *testing.T, certificate tls.Certificate) *proxy {
+func startProxyAs(t *testing.T, certificate tls.Certificate, opts ...grpc.ServerOption) *proxy {
 	t.Helper()
 	dir := sharedDir(t)
 	p := &proxy{config: configOf(t, dir, "hefei")}
@@ -70,8 +70,8 @@ func startProxyAs(t *testing.T, certificate tls.Certificate) *proxy {
 	upstream := &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{keyPair(t, dir, "hefei", "client")}}
 	p.upstream = must(grpc.NewClient(p.config.Endpoints[0], grpc.WithNoProxy(),
 		grpc.WithTransportCredentials(credentials.NewTLS(upstream))))(t)
-	server := grpc.NewServer(grpc.Creds(credentials.NewServerTLSFromCert(&certificate)),
-		grpc.ForceServerCodec(rawCodec{}), grpc.UnknownServiceHandler(p.forward))
+	server := grpc.NewServer(append(opts, grpc.Creds(credentials.NewServerTLSFromCert(&certificate)),
+		grpc.ForceServerCodec(rawCodec{}), grpc.UnknownServiceHandler(p.forward))...)
 	listener := listen(t)
 	go server.Serve(listener)
 	t.Cleanup(func() {

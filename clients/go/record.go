@@ -24,9 +24,9 @@ type Record struct {
 	// Region is where it happened. Optional.
 	Region string
 
-	// Stream and Sequence optionally place the record in an ordered source, such as an outbox table. The ledger
-	// appends an unchanged record at one place only once, however often and late it is submitted. Sequence
-	// counts from 0 without gaps. The client needs a stream key: see [Config].
+	// Stream and Sequence optionally place the record in an ordered source, such as an outbox table. The
+	// ledger appends an unchanged record only once, however often and late it is submitted. Sequence counts
+	// from 0 without gaps. The client needs a stream key: see [Config].
 	Stream   string
 	Sequence uint64
 

@@ -35,7 +35,7 @@ type retrier struct {
 	retryAfter time.Duration
 	// reached and unreached report whether a member accepted a connection, and whether one was unreachable.
 	reached, unreached bool
-	// certificateErr is a member's refusal of the certificate. ownRefused reports that the own member refused.
+	// certificateErr is a member's refusal of the certificate, and ownRefused marks one by the own member.
 	certificateErr error
 	ownRefused     bool
 

@@ -167,7 +167,8 @@ func (s *stream) attempt(ctx context.Context) error {
 	}
 	s.retrier.mayHaveWritten = false
 	err = s.retrier.failed(ctx, conn, err)
-	if s.retrier.mayHaveWritten {
+	// Even a transient refusal concerns only one record, and the others of its message may be written.
+	if s.retrier.mayHaveWritten || s.retrier.refusal != nil {
 		s.inDoubt = max(s.inDoubt, s.sent)
 	}
 	if refusal, ok := err.(*RefusedError); ok {
@@ -183,8 +184,8 @@ func (s *stream) refused(ctx context.Context, conn *transport.Conn, refusal *Ref
 	}
 	// A member refuses a signed message as a whole. The records before the malformed one are still due.
 	position, _ := refusal.number("position")
-	if before := position - s.position; position > s.position && before < uint64(len(s.records)) && refusal.isOfContent() {
-		s.records, s.source, s.final = s.records[:before], nil, refusal
+	if refusal.isOfContent() && s.position < position && position < s.position+uint64(len(s.records)) {
+		s.records, s.source, s.final = s.records[:position-s.position], nil, refusal
 		s.inDoubt = min(s.inDoubt, len(s.records))
 		return nil
 	}

@@ -39,7 +39,9 @@ func TestAGeneratedBodyIsReadBackAsOne(t *testing.T) {
 	t.Parallel()
 	client, record := sharedClient(t), accesses(1)[0]
 	target := must(client.Submit(t.Context(), record))(t)
-	record.Body = muniment.Generated{Message: &munimentv1.Annotated{Target: &munimentv1.Leaf{Index: target.Leaf}, Note: "checked"}}
+	record.Body = muniment.Generated{
+		Message: &munimentv1.Annotated{Target: &munimentv1.Leaf{Index: target.Leaf}, Note: "checked"},
+	}
 	entry := must(client.Get(t.Context(), must(client.Submit(t.Context(), record))(t).Leaf))(t)
 	if note := entry.Record.Body.(muniment.Generated).Message.(*munimentv1.Annotated); note.Note != "checked" {
 		t.Errorf("got %v", note)
@@ -59,10 +61,13 @@ func TestABatchReportsWhichRecordsWereRefused(t *testing.T) {
 func TestABatchOverTheLimitsIsNotSent(t *testing.T) {
 	t.Parallel()
 	p := startProxy(t)
-	large := muniment.Record{Body: muniment.CatalogueWithdrawn{DataSet: "catalogue:1", Reason: strings.Repeat("x", 2000)}}
+	large := muniment.Record{
+		Body: muniment.CatalogueWithdrawn{DataSet: "catalogue:1", Reason: strings.Repeat("x", 2000)},
+	}
 	for _, records := range [][]muniment.Record{accesses(2049), slices.Repeat([]muniment.Record{large}, 600)} {
 		_, err := connect(t, p.config).SubmitBatch(t.Context(), records)
-		if wantIs(t, err, muniment.ErrRecordTooLarge); !strings.Contains(err.Error(), "SubmitStream") || p.count("SubmitBatch") > 0 {
+		wantIs(t, err, muniment.ErrRecordTooLarge)
+		if !strings.Contains(err.Error(), "SubmitStream") || p.count("SubmitBatch") > 0 {
 			t.Errorf("got %v after %d calls", err, p.count("SubmitBatch"))
 		}
 	}
@@ -125,10 +130,11 @@ func TestAnOutboxIsNeverAppendedTwice(t *testing.T) {
 	}
 	first := must(sharedClient(t).SubmitBatch(t.Context(), rows, muniment.CommitOnly()))(t)
 	forEachWriter(t, func(t *testing.T, _ string, write writer) {
-		restarted, resent := sharedClient(t), []int{0, 1, 298, 299}
-		for i, result := range must(write(t.Context(), restarted, []muniment.Record{rows[0], rows[1], rows[298], rows[299]}))(t) {
-			if !result.Duplicate || !result.Proven || result.Leaf != first[resent[i]].Leaf || result.Flags.Has(verify.S02) {
-				t.Errorf("row %d: got %+v, want leaf %d", resent[i], result, first[resent[i]].Leaf)
+		restarted := sharedClient(t)
+		again := must(write(t.Context(), restarted, slices.Concat(rows[:2], rows[298:])))(t)
+		for i, want := range slices.Concat(first[:2], first[298:]) {
+			if got := again[i]; !got.Duplicate || !got.Proven || got.Leaf != want.Leaf || got.Flags.Has(verify.S02) {
+				t.Errorf("got %+v, want a duplicate of leaf %d", got, want.Leaf)
 			}
 		}
 		changed := rows[0]

@@ -18,6 +18,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/keepalive"
+
 	"muniment.example/muniment"
 )
 
@@ -171,5 +174,30 @@ func TestAnIdleConnectionSurvivesKeepalive(t *testing.T) {
 	must(client.Submit(t.Context(), accesses(1)[0]))(t)
 	if d.count() != before {
 		t.Errorf("the client opened %d more connections", d.count()-before)
+	}
+}
+
+func TestAGoAwayLetsRunningCallsFinish(t *testing.T) {
+	t.Parallel()
+	p := startProxy(t, grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: time.Second}))
+	var d dialer
+	client := connect(t, p.config, muniment.WithDialer(d.dial))
+	var last muniment.Result
+	watches := 0
+	for entry, err := range client.Watch(within(t, patience), muniment.Query{From: cosignedLeaf(t)}) {
+		if check(t, err); watches == 0 {
+			watches = p.count("WatchRecords")
+			before := d.count()
+			eventually(t, "two more connections", func() bool {
+				last = must(client.Submit(t.Context(), accesses(1)[0], muniment.CommitOnly()))(t)
+				return d.count() >= before+2
+			})
+		}
+		if entry.Leaf == last.Leaf {
+			break
+		}
+	}
+	if p.count("WatchRecords") != watches {
+		t.Error("the watch was interrupted")
 	}
 }

@@ -94,18 +94,24 @@ func TestOneChangedByteIsAVerificationErrorAndIsNotRetried(t *testing.T) {
 		part func(response []byte) []byte
 	}
 	changes := []change{
-		{"Submit", "Submit", "receipt", decoded(func(r *munimentv1.SubmitResponse) []byte { return r.Submitted.Receipt })},
+		{"Submit", "Submit", "receipt", decoded(func(r *munimentv1.SubmitResponse) []byte {
+			return r.Submitted.Receipt
+		})},
 		{"SubmitBatch", "GetReceipt", "receipt", receipt},
 		{"SubmitStream", "GetReceipt", "receipt", receipt},
 		{"GetReceipt", "GetReceipt", "receipt", receipt},
 		{"GetRecord", "GetRecord", "record", decoded(func(r *get) []byte { return r.Record.Content.Record })},
 		{"GetRecord", "GetRecord", "stub", decoded(func(r *get) []byte { return r.Record.Stub })},
-		{"GetRecord", "GetCheckpoint", "checkpoint", decoded(func(r *munimentv1.GetCheckpointResponse) []byte { return r.Checkpoint[:100] })},
+		{"GetRecord", "GetCheckpoint", "checkpoint", decoded(func(r *munimentv1.GetCheckpointResponse) []byte {
+			return r.Checkpoint[:100]
+		})},
 		{"ListRecords", "ListRecords", "record", decoded(func(r *list) []byte { return r.Records[0].Content.Record })},
 		{"ListRecords", "ListRecords", "multiproof", decoded(func(r *list) []byte { return r.Proof.Hashes[0] })},
 		{"ListRecords", "ListRecords", "checkpoint", decoded(func(r *list) []byte { return r.Proof.Checkpoint[:100] })},
 		{"WatchRecords", "WatchRecords", "stub", decoded(func(r *watch) []byte { return first(r.Records).GetStub() })},
-		{"WatchRecords", "WatchRecords", "blind", decoded(func(r *watch) []byte { return first(r.Records).GetContent().GetBlind() })},
+		{"WatchRecords", "WatchRecords", "blind", decoded(func(r *watch) []byte {
+			return first(r.Records).GetContent().GetBlind()
+		})},
 	}
 	for method := range all {
 		changes = append(changes,
@@ -139,7 +145,11 @@ func TestAWellFormedLieIsAVerificationError(t *testing.T) {
 	t.Parallel()
 	p, leaf := startProxy(t), cosignedLeaf(t)
 	other := must(sharedClient(t).Receipt(t.Context(), leaf+1))(t)
-	wrongPath := func(proof *munimentv1.InclusionProof) { proof.Path[0][0] ^= 1 }
+	wrongPath := rewrite("GetRecord", func(r *munimentv1.GetRecordResponse) { r.Proof.Path[0][0] ^= 1 })
+	// The client asks for another path if the checkpoint has moved on.
+	wrongLaterPath := rewrite("GetInclusionProof", func(r *munimentv1.GetInclusionProofResponse) {
+		r.Proof.Path[0][0] ^= 1
+	})
 	for _, c := range []struct {
 		call, what string
 		intercept  interceptor
@@ -151,14 +161,17 @@ func TestAWellFormedLieIsAVerificationError(t *testing.T) {
 		{"SubmitBatch", "no flags", rewrite("SubmitBatch", func(r *munimentv1.SubmitBatchResponse) {
 			r.Results[0].GetSubmitted().Verdict = &munimentv1.Verdict{}
 		})},
-		{"SubmitStream", "another position", rewrite("SubmitStream", func(r *munimentv1.SubmitStreamResponse) { r.Position++ })},
-		{"GetReceipt", "another leaf", rewrite("GetReceipt", func(r *munimentv1.GetReceiptResponse) { r.Receipt = other.Text })},
+		{"SubmitStream", "another position", rewrite("SubmitStream", func(r *munimentv1.SubmitStreamResponse) {
+			r.Position++
+		})},
+		{"GetReceipt", "another leaf", rewrite("GetReceipt", func(r *munimentv1.GetReceiptResponse) {
+			r.Receipt = other.Text
+		})},
 		{"GetRecord", "a wrong path", func(ctx context.Context, method string, response []byte) ([]byte, error) {
-			// The client asks for another path if the checkpoint has moved on.
 			if method == "GetRecord" {
-				return rewrite(method, func(r *munimentv1.GetRecordResponse) { wrongPath(r.Proof) })(ctx, method, response)
+				return wrongPath(ctx, method, response)
 			}
-			return rewrite("GetInclusionProof", func(r *munimentv1.GetInclusionProofResponse) { wrongPath(r.Proof) })(ctx, method, response)
+			return wrongLaterPath(ctx, method, response)
 		}},
 		{"ListRecords", "a gap", rewrite("ListRecords", func(r *munimentv1.ListRecordsResponse) {
 			r.Records, r.Proof = r.Records[1:], nil
@@ -166,8 +179,12 @@ func TestAWellFormedLieIsAVerificationError(t *testing.T) {
 		{"ListRecords", "an early end", rewrite("ListRecords", func(r *munimentv1.ListRecordsResponse) {
 			r.Records, r.Proof = r.Records[:1], nil
 		})},
-		{"WatchRecords", "no proof", rewrite("WatchRecords", func(r *munimentv1.WatchRecordsResponse) { r.Proof = nil })},
-		{"WatchRecords", "a skipped leaf", rewrite("WatchRecords", func(r *munimentv1.WatchRecordsResponse) { r.NextLeaf++ })},
+		{"WatchRecords", "no proof", rewrite("WatchRecords", func(r *munimentv1.WatchRecordsResponse) {
+			r.Proof = nil
+		})},
+		{"WatchRecords", "a skipped leaf", rewrite("WatchRecords", func(r *munimentv1.WatchRecordsResponse) {
+			r.NextLeaf++
+		})},
 	} {
 		t.Run(c.call+"/"+c.what, func(t *testing.T) {
 			p.set(c.intercept)

@@ -153,7 +153,11 @@ func TestAMutatedTrustFileIsRefusedOrWellFormed(t *testing.T) {
 	pieces := []string{"", "null", "0", "-", `"`, `\n`, "{", "}", "[]", ",", " ", "A", "\xff"}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 3000 {
-		change := edit{At: random.IntN(len(text) - 4), Removed: random.IntN(4), Inserted: pieces[random.IntN(len(pieces))]}
+		change := edit{
+			At:       random.IntN(len(text) - 4),
+			Removed:  random.IntN(4),
+			Inserted: pieces[random.IntN(len(pieces))],
+		}
 		data := change.apply(text)
 		trust, err := ParseTrust(data)
 		if err != nil && outcomeOf(t, err).Step != StepTrust {
