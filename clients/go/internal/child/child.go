@@ -4,11 +4,18 @@ package child
 import (
 	"os/exec"
 	"runtime"
+	"slices"
+	"strings"
 )
 
 // Start starts a command, and returns a channel that is closed when the process has exited. On Linux, the
 // process is killed if this one dies without cleaning up, as a test does when it times out.
+//
+// The process does not inherit MUNIMENT_ variables: munimentd would read them as its configuration.
 func Start(command *exec.Cmd) (exited <-chan struct{}, err error) {
+	command.Env = slices.DeleteFunc(command.Environ(), func(variable string) bool {
+		return strings.HasPrefix(variable, "MUNIMENT_")
+	})
 	dieWithParent(command)
 	started, done := make(chan error), make(chan struct{})
 	go func() {
