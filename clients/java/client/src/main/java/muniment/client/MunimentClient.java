@@ -111,7 +111,8 @@ public final class MunimentClient implements AutoCloseable {
   /**
    * Finishes a write whose outcome is unknown, without appending anything twice. Returns one result
    * for each of its records, in order. For a {@link RecordWriter}, these are the records whose
-   * futures failed with this exception.
+   * futures failed with this exception. They are resumed as a batch is: one that is refused does
+   * not stop the others.
    */
   public List<Submitted> resume(OutcomeUnknownException unknown) {
     return session.writes().write(unknown.submissions(), unknown.confirmation(), deadline());

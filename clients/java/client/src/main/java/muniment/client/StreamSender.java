@@ -205,6 +205,7 @@ final class StreamSender implements Runnable {
     } catch (RefusedException refusal) {
       if (refusal.reason().isAboutTime()) {
         // These records need new request ids. Later ones get theirs from the corrected clock.
+        sent.forEach(item -> item.submission().mayBeWritten |= signed);
         window.after(0).forEach(this::commitAlone);
         return;
       }

@@ -39,6 +39,9 @@ final class Proxy implements AutoCloseable {
   /** Ends the next call of a method with this error, without forwarding it. */
   final Map<String, StatusRuntimeException> refusals = new ConcurrentHashMap<>();
 
+  /** Ends a call whose response was dropped. If null, the call hangs. */
+  volatile Status afterDrop;
+
   final ManagedChannel upstream;
   private final Queue<String> calls = new ConcurrentLinkedQueue<>();
   private final Server server;
@@ -109,6 +112,8 @@ final class Proxy implements AutoCloseable {
           public void onClose(Status status, Metadata trailers) {
             if (!dropped) {
               front.close(status, trailers);
+            } else if (afterDrop != null) {
+              front.close(afterDrop, new Metadata());
             }
           }
         },

@@ -5,7 +5,6 @@ import static muniment.tests.Support.PATIENCE;
 import static muniment.tests.Support.access;
 import static muniment.tests.Support.accesses;
 import static muniment.tests.Support.assertWrittenOnce;
-import static muniment.tests.Support.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -213,21 +212,12 @@ final class ProxyTest {
   }
 
   @Test
-  void anExpiredRetryIsLookedUp() throws Exception {
-    client.submit(access());
+  void anExpiredRetryIsLookedUp() {
     List<LedgerRecord> records = accesses(2);
     proxy.responses.put("SubmitBatch", response -> null);
-    var unknown =
-        assertThrows(
-            OutcomeUnknownException.class, () -> client.withDeadline(SHORT).submitBatch(records));
+    proxy.afterDrop = Status.DATA_LOSS;
+    var unknown = assertThrows(OutcomeUnknownException.class, () -> client.submitBatch(records));
     proxy.responses.clear();
-    await(
-        "the batch",
-        () ->
-            client
-                .list(Query.all())
-                .flatMap(entry -> entry.record().stream())
-                .anyMatch(record -> record.body().equals(records.get(1).body())));
     proxy.refusals.put("SubmitBatch", refusal("EXPIRED", System.currentTimeMillis()));
     Submitted written = client.resume(unknown).get(1);
     assertTrue(written.duplicate() && written.isProven());
