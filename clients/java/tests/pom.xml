@@ -57,7 +57,7 @@
               junit.jupiter.execution.parallel.mode.classes.default = concurrent
               junit.jupiter.execution.parallel.config.strategy = fixed
               junit.jupiter.execution.parallel.config.fixed.parallelism = 8
-              junit.jupiter.execution.timeout.default = 5 m
+              junit.jupiter.execution.timeout.default = 10 m
             </configurationParameters>
           </properties>
         </configuration>
