@@ -156,7 +156,7 @@
   </build>
 
   <profiles>
-    <!-- `mvn deploy -Ddist=/absolute/directory` writes the published artifacts there as a Maven repository. -->
+    <!-- `mvn deploy -Ddist=/absolute/directory` writes the artifacts there as a Maven repository. -->
     <profile>
       <id>dist</id>
       <activation>

@@ -42,7 +42,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Maven never fetches a version twice. The purge goal drops its copy, so a rebuilt library is used. -->
+        <!-- Maven never fetches a version twice. Purging its copy picks up a rebuilt library. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.8.1</version>
         <configuration>
