@@ -4,16 +4,33 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::clients::Language;
 use crate::part::{self, Outcome};
-use crate::{dist, files, format_8001, release, tools};
+use crate::{dist, example, files, format_8001, release, tools};
 
 /// The newest of `tests/compat/releases`.
 const LAST_RELEASE: &str = "fb80b9a";
 
-/// Stored files, interfaces and client programs of every release; files of format 8001; the archive's contents.
+/// Stored files, interfaces and client programs of every release; files of format 8001.
 pub(crate) fn released(root: &Path) -> Outcome {
-    let archive = tools::tests().and_then(|programs| dist::pack(&programs, &root.join("target/dist-debug")));
-    python(root, &["test_released", "test_format_8001", "test_package.Archive"], "MUNIMENT_ARCHIVE", archive)
+    python(root, &["test_released", "test_format_8001"], "MUNIMENT_PROGRAMS", tools::tests())
+}
+
+/// The contents of an archive with unoptimised programs, and its examples built against its libraries.
+pub(crate) fn archive(root: &Path) -> Outcome {
+    let check = || {
+        let (archive, unpacked) =
+            (dist::pack(&tools::tests()?, &root.join("target/dist-debug"))?, files::Scratch::new("archive")?);
+        let mut tar = Command::new("tar");
+        part::succeed(tar.args(["--strip-components=1", "-xf"]).arg(&archive).current_dir(unpacked.path()))?;
+        let examples = Language::ALL.map(|language| {
+            example::run_from(language, unpacked.path(), &unpacked.path().join("bin"))
+                .map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED)
+        });
+        let contents = python(root, &["test_package.Archive"], "MUNIMENT_ARCHIVE", Ok(archive));
+        Ok(examples.into_iter().fold(contents, Outcome::and))
+    };
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 /// A rolling upgrade from the last release.

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
@@ -12,20 +11,10 @@ use std::time::{Duration, Instant};
 const START_MAX: Duration = Duration::from_secs(60);
 /// A node promises to stop within 25 seconds.
 const STOP_MAX: Duration = Duration::from_secs(30);
-/// The bureaus that the tests call.
-const CALLED: [&str; 2] = ["Hefei", "Bozhou"];
 
 /// A running ledger. Dropping it ends the process, by its id, and removes its files.
 pub(crate) struct DevLedger {
     child: Child,
-    dir: PathBuf,
-    members: Vec<Member>,
-}
-
-/// What `munimentd dev` prints of a member.
-struct Member {
-    name: String,
-    address: SocketAddr,
     dir: PathBuf,
 }
 
@@ -46,27 +35,17 @@ impl DevLedger {
             .map_err(|error| format!("{} can't be run: {error}", munimentd.display()))?;
         let lines = lines_of(&mut child);
         // From here on dropping it ends the process.
-        let mut ledger = Self { child, dir, members: Vec::new() };
+        let ledger = Self { child, dir };
         let deadline = Instant::now() + START_MAX;
-        while !CALLED.iter().all(|name| ledger.members.iter().any(|member| member.name == *name)) {
+        loop {
             let left = deadline.saturating_duration_since(Instant::now());
             let line = lines.recv_timeout(left).map_err(|error| match error {
                 RecvTimeoutError::Timeout => format!("munimentd dev is not up after {START_MAX:?}"),
                 RecvTimeoutError::Disconnected => "munimentd dev ended before it was up".to_owned(),
             })?;
-            println!("munimentd dev: {line}");
-            ledger.members.extend(Member::read(&line));
-        }
-        Ok(ledger)
-    }
-
-    /// Tells a command where the members are, each by `MUNIMENT_<NAME>_ADDRESS` and, with certificates and keys,
-    /// `MUNIMENT_<NAME>_DIR`.
-    pub(crate) fn tell(&self, command: &mut Command) {
-        for Member { name, address, dir } in &self.members {
-            let name = name.to_uppercase();
-            command.env(format!("MUNIMENT_{name}_ADDRESS"), address.to_string());
-            command.env(format!("MUNIMENT_{name}_DIR"), dir);
+            if line == "Ctrl-C ends it." {
+                return Ok(ledger);
+            }
         }
     }
 
@@ -107,19 +86,9 @@ impl Drop for DevLedger {
     }
 }
 
-impl Member {
-    /// Reads `Hefei    127.0.0.1:7443   files /some/directory`; other lines are none.
-    fn read(line: &str) -> Option<Self> {
-        let (name, rest) = line.split_once(' ')?;
-        let (address, rest) = rest.trim_start().split_once(' ')?;
-        let dir = rest.trim_start().strip_prefix("files ")?;
-        Some(Self { name: name.to_owned(), address: address.parse().ok()?, dir: dir.into() })
-    }
-}
-
 /// A program that the kernel tells to stop when we are killed, and nothing of ours runs any more: by setpriv, where there
 /// is one, which gives way to the program under the same id.
-fn ending_with_us(program: &Path) -> Command {
+pub(crate) fn ending_with_us(program: &Path) -> Command {
     let mut setpriv = Command::new("setpriv");
     let probe = setpriv.args(["--pdeathsig", "TERM"]).arg("true").status();
     if !probe.is_ok_and(|status| status.success()) {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::clients::Language;
 use crate::{files, part, tools};
 
 /// Files and directories of the repository that the archive holds at the same paths.
@@ -53,17 +54,42 @@ pub(crate) fn pack(programs: &Path, out: &Path) -> Result<PathBuf, String> {
             files::write(&staged.join(format!("share/{prefix}{program}{suffix}")), script)?;
         }
     }
-    // Tracked files only: an operator's overlay in deploy/ may have keys beside it.
-    let root = tools::root();
-    let tracked =
-        part::output(Command::new("git").args(["ls-files", "-z"]).args(SHIPPED).current_dir(&root))?;
-    for path in tracked.split_terminator('\0') {
-        files::copy(&root.join(path), &staged.join(path))?;
-    }
+    copy_tracked(&SHIPPED, &staged)?;
+    Language::ALL.into_iter().try_for_each(|language| stage_library(language, &staged))?;
     let archive = out.join(format!("{name}.tar.gz"));
     let mut tar = Command::new("tar");
     tar.args(["--sort=name", "--owner=0", "--group=0", "-czf"]).arg(&archive).arg(&name);
     part::succeed(tar.current_dir(out))?;
     files::remove_dir(&staged)?;
     Ok(archive)
+}
+
+/// Puts a client library and its example into `staged`, at their paths in the archive. Go's library is its source,
+/// and Java's is a Maven repository.
+///
+/// # Errors
+/// Says which step failed.
+pub(crate) fn stage_library(language: Language, staged: &Path) -> Result<(), String> {
+    copy_tracked(&[&format!("examples/{}", language.name())], staged)?;
+    match language {
+        Language::Go => copy_tracked(&["clients/go"], staged),
+        Language::Java => {
+            tools::java()?;
+            // Built from a copy, because the library's tests may be using the checkout's build directories.
+            let sources = files::Scratch::new("java")?;
+            copy_tracked(&["clients/java", "proto"], sources.path())?;
+            let mut maven = tools::maven();
+            maven.args(["--quiet", "deploy", "--projects", "junit", "--also-make"]);
+            maven.arg(format!("-Ddist={}", language.library(staged).join("repository").display()));
+            // Stdout is for the archive's path.
+            part::succeed(maven.current_dir(language.library(sources.path())).stdout(std::io::stderr()))
+        }
+    }
+}
+
+/// Copies the tracked files below some paths. An operator's overlay in deploy/ may have untracked keys beside it.
+fn copy_tracked(paths: &[&str], to: &Path) -> Result<(), String> {
+    let root = tools::root();
+    let tracked = part::output(Command::new("git").args(["ls-files", "-z"]).args(paths).current_dir(&root))?;
+    tracked.split_terminator('\0').try_for_each(|path| files::copy(&root.join(path), &to.join(path)))
 }

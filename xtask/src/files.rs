@@ -1,7 +1,29 @@
 //! File operations whose errors name the path.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::{fs, io};
+
+/// A new directory outside the checkout. Dropping it removes it.
+pub(crate) struct Scratch(PathBuf);
+
+impl Scratch {
+    pub(crate) fn new(name: &str) -> Result<Self, String> {
+        let dir = std::env::temp_dir().join(format!("muniment-{name}-{}", std::process::id()));
+        remove_dir(&dir)?;
+        fs::create_dir(&dir).map_err(at(&dir))?;
+        Ok(Self(dir))
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        remove_dir(&self.0).unwrap_or_else(|error| eprintln!("{error}"));
+    }
+}
 
 /// Puts the path before an error.
 pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> String {

@@ -53,7 +53,7 @@ pub(crate) fn licences(root: &Path) -> Outcome {
     }
 }
 
-/// Python, shell and Go. Java is linted where its class path is known, in the part `java`.
+/// Python, shell and Go. Maven treats javac's warnings as errors, in the parts `java` and `archive`.
 pub(crate) fn scripts(root: &Path) -> Outcome {
     let check = || Ok(python(root)?.and(shell(root)?).and(go(root)?));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
@@ -94,20 +94,6 @@ fn go(root: &Path) -> Result<Outcome, String> {
     let packages: BTreeSet<&Path> = files.iter().filter_map(|path| Path::new(path).parent()).collect();
     let vet = |package| part::check(Command::new("go").args(["vet", "."]).current_dir(root.join(package)));
     Ok(packages.into_iter().map(vet).fold(formatted, Outcome::and))
-}
-
-/// Compiles the Java files with all warnings as errors. `class_path` is only called if there are any.
-pub(crate) fn java(
-    root: &Path,
-    class_path: impl FnOnce() -> Result<String, String>,
-) -> Result<Outcome, String> {
-    let files = linted(root, |path| path.ends_with(".java"))?;
-    if files.is_empty() {
-        return Ok(Outcome::default());
-    }
-    let options =
-        ["-Xlint:all,-path", "-Werror", "-proc:none", "-d", "target/javac-lint", "-cp", &class_path()?];
-    Ok(on(root, "javac", &options, &files))
 }
 
 /// Runs a program on files, if there are any.

@@ -4,14 +4,16 @@
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line speaks on its streams")]
 
+mod client_bench;
+mod clients;
 mod codegen;
 mod compat;
 mod dev_ledger;
 mod dist;
+mod example;
 mod files;
 mod format_8001;
 mod image;
-mod interop;
 mod kubernetes;
 mod lints;
 mod part;
@@ -24,16 +26,20 @@ mod verifier;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 
+use clients::Language;
+
 const USAGE: &str = "usage: cargo xtask <command>
 
   demo [OPTIONS]   build and run `muniment demo` (options are passed on; try --help)
   dev [OPTIONS]    build and run `munimentd dev`, a local ledger of three bureaus (try --help)
   test [PART...]   install what the checks need, and run them all or the parts named (try --help)
-  dist             build an archive with the programs, man pages, completions, mappings and manifests
+  example go|java  build a library's example outside the checkout, and run it against a new ledger
+  bench-clients    compare the Rust, Go and Java libraries, with release programs
+  dist             build an archive with the programs, client libraries, man pages, mappings and manifests
   image [--debug]  build the container image, with release or unoptimised programs
   release COMMIT   build the programs of an earlier commit from git history, and print their directory
   format-8001 ...  export a ledger of disk format 8001, or verify its receipts (try --help)
-  generate         regenerate the Go code of tests/interop from proto/";
+  generate         regenerate the Go code in clients/go/gen from proto/";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -44,6 +50,9 @@ fn main() -> ExitCode {
         ["dev", ..] => run(own("munimentd"), &arguments),
         ["test", "--help" | "-h"] => help(&suite::usage()),
         ["test", ref parts @ ..] => suite::run(parts),
+        ["example", "go"] => example::run(Language::Go).map(|()| ExitCode::SUCCESS),
+        ["example", "java"] => example::run(Language::Java).map(|()| ExitCode::SUCCESS),
+        ["bench-clients"] => client_bench::run().map(|()| ExitCode::SUCCESS),
         ["dist"] => print(dist::build()),
         ["image"] => print(image::build(image::Build::Release)),
         ["image", "--debug"] => print(image::build(image::Build::Debug)),

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// Follows the counts of a part that could not run all its checks.
@@ -140,21 +140,21 @@ pub(crate) fn go_test(command: &mut Command) -> Outcome {
             outcome.passed += 1;
         } else if line.starts_with("--- FAIL:") {
             outcome.failed += 1;
+        } else if line.starts_with("--- SKIP:") {
+            outcome.skipped = true;
         }
     })
 }
 
 /// Maven's surefire: sums the reports that it writes, one a class of tests.
-pub(crate) fn surefire(command: &mut Command, reports: &Path) -> Outcome {
+pub(crate) fn surefire(command: &mut Command, reports: &[PathBuf]) -> Outcome {
     // Reports of an earlier run must not count.
-    if reports.exists()
-        && let Err(error) = fs::remove_dir_all(reports)
-    {
-        return Outcome::broken(&format!("{}: {error}", reports.display()));
+    if let Err(error) = reports.iter().try_for_each(|dir| crate::files::remove_dir(dir)) {
+        return Outcome::broken(&error);
     }
     let success = check(command).is_green();
     // Without reports nothing was run: the exit says so.
-    let files = fs::read_dir(reports).into_iter().flatten().flatten().map(|entry| entry.path());
+    let files = reports.iter().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
     let texts = files.filter(|path| path.extension().is_some_and(|end| end == "xml"));
     let texts = texts.filter_map(|path| fs::read_to_string(path).ok());
     let sum = texts.map(|text| of_report(&text, "<testsuite ")).fold(Outcome::default(), Outcome::and);

@@ -10,7 +10,7 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::part::Outcome;
-use crate::{compat, files, interop, kubernetes, lints, rust, tools, verifier};
+use crate::{clients, compat, files, kubernetes, lints, rust, tools, verifier};
 
 /// A part that can be run by its name.
 struct Part {
@@ -38,10 +38,11 @@ const PARTS: &[Part] = &[
     part("doctests", rust::doctests, "examples in Rust documentation"),
     part("compat", compat::released, "the current programs against what releases stored and offered"),
     part("verifier", verifier::run, "an independent verifier in Python against the Rust one"),
-    part("c2sp", interop::c2sp, "checkpoints and proofs under Go's transparency log libraries"),
-    part("go", interop::go, "a Go client generated from the schema"),
-    part("java", interop::java, "a Java client generated from the schema, and javac -Xlint"),
-    part("compilers", interop::compile_ahead, "compile what the Go and Java parts need"),
+    part("c2sp", verifier::c2sp, "checkpoints and proofs under Go's transparency log libraries"),
+    part("go", clients::go, "the Go library against real members"),
+    part("java", clients::java, "the Java library against real members, and javac -Xlint"),
+    part("archive", compat::archive, "the archive's contents, and its examples against its libraries"),
+    part("compilers", clients::compile_ahead, "compile what the Go and Java parts need"),
     part("lab", kubernetes::prepare, "install what the Kubernetes part needs"),
     part("kubernetes", kubernetes::run, "manifests and the operator's guide, on Kubernetes and systemd"),
     part("soak", rust::soak, "long repetitions of the simulation, and of kills while members rejoin"),
@@ -62,7 +63,7 @@ const STAGES: &[&[Lane]] = &[
         (19, &["proto", "licences", "scripts", "compilers", "c2sp"]),
     ],
     &[(0, &["rust-alone"]), (19, &["doctests", "lints"])],
-    &[(0, &["go"]), (0, &["java"])],
+    &[(0, &["go", "archive"]), (0, &["java"])],
 ];
 
 fn full_run() -> impl Iterator<Item = &'static str> {

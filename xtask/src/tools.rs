@@ -141,8 +141,16 @@ fn build(arguments: &[&str]) -> Result<PathBuf, String> {
 /// # Errors
 /// When they can't be built.
 pub(crate) fn release_programs() -> Result<PathBuf, String> {
+    release_build(&[])
+}
+
+/// As [`release_programs`], for the targets that cargo's options select.
+///
+/// # Errors
+/// When they can't be built.
+pub(crate) fn release_build(targets: &[&str]) -> Result<PathBuf, String> {
     let mut cargo = cargo(&["build", "--release", "--locked", "--features", "munimentd/jemalloc"]);
-    part::succeed(cargo.args(PROGRAMS.map(|name| format!("--package={name}"))))?;
+    part::succeed(cargo.args(PROGRAMS.map(|name| format!("--package={name}"))).args(targets))?;
     Ok(built()?.with_file_name("release"))
 }
 

@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use crate::dev_ledger::DevLedger;
-use crate::interop::SUITES;
 use crate::part::{self, Outcome};
-use crate::tools;
+use crate::{files, tools};
 
 /// What the verifier needs beside Python's standard library.
 const PACKAGES: [(&str, &str); 2] = [("cryptography==46.0.3", "cryptography"), ("blake3==1.0.8", "blake3")];
+const SUITES: [&str; 3] = ["blake3", "sha256", "sm3"];
+/// Where the cases are written.
+const CASES: &str = "target/verifier";
 /// Changes of each suite's receipts.
 const CHANGES: &str = "3400";
 
@@ -19,16 +21,33 @@ const CHANGES: &str = "3400";
 pub(crate) fn run(root: &Path) -> Outcome {
     let compare = || {
         let python = tools::python(root, &PACKAGES)?;
-        let programs = tools::tests()?;
-        let dir = root.join("target/verifier");
-        fs::create_dir_all(&dir).map_err(|error| format!("{}: {error}", dir.display()))?;
-        let cases = SUITES.iter().map(|(suite, _)| cases(root, &programs, &dir, suite));
-        let cases = cases.collect::<Result<Vec<PathBuf>, String>>()?;
+        let cases = write_cases(root)?;
         let mut check = Command::new(python);
         check.arg(root.join("tests/verifier/check.py")).arg(root.join("tests/vectors")).args(cases);
         Ok(part::own_test(&mut check, "verifier: "))
     };
     compare().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
+/// Our notes, proofs and roots under Go's own libraries for transparency logs.
+pub(crate) fn c2sp(root: &Path) -> Outcome {
+    part::go_test(
+        Command::new("go").args(["test", "-v", "-count=1", "./..."]).current_dir(root.join("tests/c2sp")),
+    )
+}
+
+/// The directory with `SUITE.jsonl` for each suite. In a full run, an earlier part has written them.
+pub(crate) fn mutated_receipts(root: &Path) -> Result<PathBuf, String> {
+    if std::env::var_os(tools::IS_BUILT).is_none() {
+        write_cases(root)?;
+    }
+    Ok(root.join(CASES))
+}
+
+fn write_cases(root: &Path) -> Result<Vec<PathBuf>, String> {
+    let (programs, dir) = (tools::tests()?, root.join(CASES));
+    files::empty_dir(&dir)?;
+    SUITES.iter().map(|suite| cases(root, &programs, &dir, suite)).collect()
 }
 
 /// Receipts of a ledger of one suite, changes of them, and what our verifier says of each, as a file.
