@@ -12,7 +12,7 @@ use muniment_store::FileDisk;
 use muniment_store::raft_log::{self, Options};
 
 use crate::derived_points::{derive, findings};
-use crate::scene::{Scene, forget, until};
+use crate::scene::{Scene, until};
 
 /// The newest segment of a stopped member's log, and the middle of what is in it: what lies behind was allocated ahead, or is of an earlier life.
 fn newest_segment(dir: &Path) -> (PathBuf, usize) {
@@ -24,7 +24,7 @@ fn newest_segment(dir: &Path) -> (PathBuf, usize) {
 /// What becomes of a stopped member's log.
 type Loss = (&'static str, fn(&Path));
 
-const LOSSES: [Loss; 6] = [
+const LOSSES: [Loss; 5] = [
     ("a changed byte", |dir| {
         let (path, middle) = newest_segment(dir);
         let mut bytes = fs::read(&path).expect("it is there");
@@ -38,10 +38,6 @@ const LOSSES: [Loss; 6] = [
         let length = fs::metadata(&path).expect("it is there").len();
         let file = fs::OpenOptions::new().write(true).open(path).expect("it is there");
         file.set_len(middle as u64).and_then(|()| file.set_len(length)).expect("cut off");
-    }),
-    ("all of it, and its vote", |dir| {
-        fs::remove_dir_all(dir.join("raft")).expect("removed");
-        forget(dir, "VOTE");
     }),
     ("the whole disk", |dir| fs::remove_dir_all(dir).expect("removed")),
 ];
@@ -209,4 +205,29 @@ async fn a_member_that_lost_the_last_moments_of_its_log_comes_back_when_all_othe
         scene.start(id).await;
         scene.cluster.node(id).wait_running().await.expect("it runs");
     }
+}
+
+/// A stale `VOTE` would let the member vote twice in a Raft term after its next loss.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_vote_file_exists_only_during_a_loss() {
+    let mut scene = Scene::begin(|_| {}).await;
+    scene.submit(3, 5).await;
+    let dir = scene.dir(3);
+    let is_there = || ["VOTE", "VOTE.copy"].iter().any(|name| dir.join(name).exists());
+    assert!(!is_there());
+    stop_and_lose(&mut scene, 3, |dir| fs::remove_dir_all(dir.join("raft")).expect("removed")).await;
+    scene.stop(2).await;
+    scene.start(3).await;
+    until("it waits for member 2", || matches!(scene.state(3), NodeState::RolledBack(_))).await;
+    assert!(is_there());
+    scene.start(2).await;
+    sound(&scene, 3, "it rejoins").await;
+    for _ in 0..300 {
+        scene.submit(3, 1).await;
+        if !is_there() {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    panic!("VOTE outlived the loss");
 }

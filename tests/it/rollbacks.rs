@@ -226,8 +226,6 @@ async fn a_vote_alone_that_was_rolled_back_is_refused_until_all_others_are_there
         writer.write_group(&[Frame::Vote(&old)]).expect("there is room");
         writer.sync().expect("the disk is well");
     }
-    // Whoever puts an old copy of a disk back puts this back, too.
-    forget(&scene.dir(3), "VOTE");
     scene.stop(leader).await;
     scene.start(3).await;
     let (_, text) = refused(&scene, 3).await;

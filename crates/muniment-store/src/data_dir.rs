@@ -153,6 +153,14 @@ impl DataDir {
         file.store(&*self.disk, &self.path, content)
     }
 
+    /// Removes what [`DataDir::keep`] kept. Durable on return.
+    ///
+    /// # Errors
+    /// What the disk answers.
+    pub fn discard(&self, file: SideFile) -> Result<(), StorageError> {
+        file.remove(&*self.disk, &self.path)
+    }
+
     /// Moves files that lie beside each other to `damaged/`: a damaged one, and those that are of no use without it. [`Self::mended`] tells what was
     /// `found`.
     ///

@@ -5,17 +5,17 @@ use std::path::Path;
 use muniment_core::Hash;
 
 use crate::disk::Disk;
-use crate::error::StorageError;
+use crate::error::{At as _, StorageError};
 use crate::replace::read_file;
 use crate::segment::FORMAT_VERSION;
-use crate::twice::replace_both;
+use crate::twice::{remove_both, replace_both};
 
 /// A file that Raft keeps beside its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SideFile {
     /// What the other members acknowledged, voted and signed to this node. A peer whose disk was rolled back is told of it.
     Promises,
-    /// This node's newest vote. Its log has it, too, and may lose it to damage.
+    /// That this node lost its log, with its newest vote since. Absent otherwise.
     Vote,
 }
 
@@ -51,6 +51,12 @@ impl SideFile {
     /// Keeps the bytes in place of those kept before. Durable on return.
     pub(crate) fn store(self, disk: &dyn Disk, data_dir: &Path, content: &[u8]) -> Result<(), StorageError> {
         replace_both(disk, &data_dir.join(self.name()), &self.frame(content))
+    }
+
+    /// Removes the file. Durable on return.
+    pub(crate) fn remove(self, disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
+        remove_both(disk, &data_dir.join(self.name()))?;
+        disk.sync_dir(data_dir).at("flush directory", data_dir)
     }
 
     fn frame(self, content: &[u8]) -> Vec<u8> {

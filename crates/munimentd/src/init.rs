@@ -9,7 +9,7 @@ use anyhow::{Context as _, bail};
 use clap::Args;
 use muniment_core::founding::Founding;
 use muniment_store::disk::Disk;
-use muniment_store::{DataDir, FileDisk, Identity, SideFile, clear_unused};
+use muniment_store::{DataDir, FileDisk, Identity, SideFile, clear_unused, raft_log};
 
 use crate::access;
 use crate::config::Config;
@@ -60,7 +60,11 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
     if let (Some(found), true) = (&found, manner.first)
         && *found == identity(&founding, config, found.incarnation)?
     {
-        if config.data.join(SideFile::Vote.name()).exists() {
+        let has_voted = raft_log::has_vote(&disk, &config.data.join("raft"));
+        if has_voted
+            .context("cannot tell whether this member has voted; if it has run before, omit `--first`")?
+            || config.data.join(SideFile::Vote.name()).exists()
+        {
             bail!("the ledger is already bootstrapped, and this member has taken part in it; omit `--first`");
         }
         mark_first(&config.data)?;

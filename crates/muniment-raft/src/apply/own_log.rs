@@ -48,18 +48,17 @@ pub(crate) fn open_own_log(
             } else {
                 format!("{found}. The whole Raft log was moved aside")
             };
-            // With both gone only the others know how this node voted.
+            // Unless an earlier loss is still recorded, only the others know how this node voted.
             let kept = kept.map_or_else(|| KeptVote::after_term(0, Lacks::Votes), KeptVote::after_loss);
             begin_anew(data_dir, options, kept, &found)?;
             open_whole(data_dir, options, Some(kept), has_peers)?
         }
         log => log?,
     };
-    let loss = log.tail.loss();
-    let newest = log.tail.vote().map(|vote| KeptVote { vote, loss });
-    if let Some(newest) = newest.filter(|newest| Some(*newest) != kept) {
-        // `VOTE` is missing or older than the log: a crash may have come between the two.
-        data_dir.keep(SideFile::Vote, &newest.encode())?;
+    // `VOTE` may be older than the log after a crash between the two, or an earlier release wrote it without a loss.
+    let newest = KeptVote::during(log.tail.loss(), log.tail.vote());
+    if newest != kept {
+        KeptVote::store(newest, data_dir)?;
     }
     Ok(log)
 }

@@ -1,18 +1,21 @@
-//! `VOTE`: this node's newest vote, kept a second time beside the Raft log, and what follows when the log is lost.
+//! `VOTE`: the record that this node lost its Raft log, and what follows from a loss.
 //!
 //! A node that lost its log, or only its end, has forgotten votes that it gave and entries that it acknowledged. A majority may have counted
 //! them. To go on with what is left looks harmless, since the leader sends the rest again; but until then this node could elect somebody who
 //! lacks an entry that it had helped to commit, or take entries from a leader whom it had voted out. To stay away for good is safe, and costs the
 //! ledger a member for one bad sector.
 //!
-//! The vote is here, so only entries are in doubt. The node begins a new Raft term with the loss, in which it votes for nobody. Until its log holds an entry
+//! Once its last vote is known, only entries are in doubt. The node begins a new Raft term with the loss, in which it votes for nobody. Until its log holds an entry
 //! of that term or a later one, it votes only for a member that surely has all that it acknowledged: the only other one, or whoever has as much as every
 //! other one. So whoever wrote that entry has all that was ever committed, and this log is the same up to there. The leader that it followed last may lack
 //! an entry that it wrote itself: followers had flushed it, and that was enough to commit it.
 //!
-//! Where the vote is lost, too, or nobody but the others knows that anything is, they say which Raft term is the newest (`health/forgotten.rs`).
+//! The file exists only during a loss, because replacing it with every vote takes four more flushes, and slow disks then
+//! elect no leader. Without it, the other members report the newest Raft term (`health/forgotten.rs`). While it exists it
+//! must have the newest vote: with a stale one, the node could vote twice in a term after the next loss.
 
 use muniment_core::reader::Reader;
+use muniment_store::{DataDir, SideFile, StorageError};
 
 use crate::log::codec::{CodecError, put_vote, read_bool, read_vote};
 use crate::log::type_config::RaftVote;
@@ -49,6 +52,19 @@ pub(crate) enum Lacks {
 }
 
 impl KeptVote {
+    /// What `VOTE` must say: nothing, unless there is a loss.
+    pub(crate) fn during(loss: Option<Loss>, vote: Option<RaftVote>) -> Option<Self> {
+        loss.and(vote).map(|vote| Self { vote, loss })
+    }
+
+    /// Replaces or removes `VOTE`. Durable on return.
+    pub(crate) fn store(kept: Option<Self>, data_dir: &DataDir) -> Result<(), StorageError> {
+        match kept {
+            Some(kept) => data_dir.keep(SideFile::Vote, &kept.encode()),
+            None => data_dir.discard(SideFile::Vote),
+        }
+    }
+
     /// What is kept when others say that this node has promised more than its disk holds, `term` being the newest Raft term that it may have voted in.
     pub(crate) fn after_term(term: u64, lacks: Lacks) -> Self {
         let loss = Loss { last_vote: RaftVote::new(term, NOBODY), lacks };

@@ -1,13 +1,13 @@
 //! The one queue in front of the Raft log's files: votes, entries, signing intents, truncation and purge, in order.
 //!
-//! A worker drains all that waits into one group and makes it durable with one flush; only then are the waiting told. A vote is kept beside the log, too.
+//! A worker drains all that waits into one group and makes it durable with one flush; only then are the waiting told.
 //! The first failure stops the node and is never tried again.
 
 use std::sync::Arc;
 
 use muniment_core::{LogIndex, RaftTerm};
 use muniment_store::raft_log::{Frame, Intent, LogWriter};
-use muniment_store::{DataDir, SideFile, StorageError};
+use muniment_store::{DataDir, StorageError};
 use tokio::sync::mpsc;
 
 use crate::gauges::Gauges;
@@ -58,6 +58,8 @@ pub(crate) struct LogWorker {
     data_dir: Arc<DataDir>,
     /// The newest vote that is durable. The tail learns of it a moment later.
     vote: Option<RaftVote>,
+    /// Whether `VOTE` exists.
+    has_vote_file: bool,
     tail: LogTail,
     lifecycle: Lifecycle,
     gauges: Gauges,
@@ -73,8 +75,8 @@ pub(crate) fn log_queue(
 ) -> (LogQueue, LogWorker) {
     let (sender, receiver) = mpsc::unbounded_channel();
     let queue = LogQueue { jobs: sender, lifecycle: lifecycle.clone() };
-    let vote = tail.vote();
-    (queue, LogWorker { jobs: receiver, writer, data_dir, vote, tail, lifecycle, gauges })
+    let (vote, has_vote_file) = (tail.vote(), tail.loss().is_some());
+    (queue, LogWorker { jobs: receiver, writer, data_dir, vote, has_vote_file, tail, lifecycle, gauges })
 }
 
 impl LogQueue {
@@ -179,24 +181,29 @@ impl LogWorker {
 
     /// Where the group has the vote with which a loss begins, keeps it beside the log before that has it: else the log would pass after a crash for one that never
     /// had more.
-    fn keep_loss(&self, group: &[Job]) -> Result<(), StorageError> {
+    fn keep_loss(&mut self, group: &[Job]) -> Result<(), StorageError> {
         let loss = self.tail.loss();
         let begins = |vote: &RaftVote| loss.is_some_and(|loss| loss.begins_with(vote));
         let Some(vote) = group.iter().rev().find_map(|job| job.write.vote()).filter(begins) else {
             return Ok(());
         };
-        self.data_dir.keep(SideFile::Vote, &KeptVote { vote, loss }.encode())
+        self.store_vote_file(Some(KeptVote { vote, loss }))
     }
 
-    /// Keeps a new vote beside the log, and that a loss of the log is made good: before anybody is told of the group.
+    /// Brings `VOTE` up to date before anybody is told of the group. After a loss is over, the next group removes it.
     fn keep_vote(&mut self, group: &[Job]) -> Result<(), StorageError> {
         let vote = group.iter().rev().find_map(|job| job.write.vote());
         let term = group.iter().filter_map(|job| job.write.last_term()).max();
         let has_ended_loss = term.is_some_and(|term| self.tail.end_loss(term));
         self.vote = vote.or(self.vote);
-        let Some(vote) = self.vote.filter(|_| vote.is_some() || has_ended_loss) else { return Ok(()) };
-        let kept = KeptVote { vote, loss: self.tail.loss() };
-        self.data_dir.keep(SideFile::Vote, &kept.encode())
+        let kept = KeptVote::during(self.tail.loss(), self.vote);
+        let has_changed = if kept.is_some() { vote.is_some() || has_ended_loss } else { self.has_vote_file };
+        if has_changed { self.store_vote_file(kept) } else { Ok(()) }
+    }
+
+    fn store_vote_file(&mut self, kept: Option<KeptVote>) -> Result<(), StorageError> {
+        self.has_vote_file = kept.is_some();
+        KeptVote::store(kept, &self.data_dir)
     }
 }
 

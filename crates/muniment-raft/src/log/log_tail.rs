@@ -155,7 +155,7 @@ impl LogTail {
         self.lock().loss = Some(loss);
     }
 
-    /// Forgets a loss that was made good: all members have said what this node signed before. `VOTE` has it until the next vote.
+    /// Forgets a loss that was made good: all members have said what this node signed before. The next write removes `VOTE`.
     pub(crate) fn forget_loss(&self) {
         self.lock().loss = None;
     }

@@ -14,7 +14,7 @@ mod writer;
 
 pub use frames::{Frame, Intent, Purged};
 pub(crate) use open::check;
-pub use open::{Recovered, open, open_behind_damage};
+pub use open::{Recovered, has_vote, open, open_behind_damage};
 pub use reader::{LogReader, StoredEntry};
 pub use segments::Options;
 pub use writer::LogWriter;

@@ -137,6 +137,23 @@ fn begin(
 
 /// Reads every frame of the Raft log in `dir`, as [`open`] does, and changes nothing. One that is missing has none.
 pub(crate) fn check(disk: &Arc<dyn Disk>, dir: &Path) -> Result<Recovered, StorageError> {
+    inspect(disk, dir, Replay::recovered)
+}
+
+/// Whether the Raft log in `dir` has a vote. Changes nothing.
+///
+/// # Errors
+/// As [`open`]. A log that is being written may look damaged.
+pub fn has_vote(disk: &Arc<dyn Disk>, dir: &Path) -> Result<bool, StorageError> {
+    inspect(disk, dir, |replay, _| replay.index.vote.is_some())
+}
+
+/// Replays the log without changing it, and passes the result and the newest segment's path to `read`.
+fn inspect<T>(
+    disk: &Arc<dyn Disk>,
+    dir: &Path,
+    read: impl FnOnce(&Replay, &Path) -> T,
+) -> Result<T, StorageError> {
     let (generations, spares) = match names(disk, dir) {
         Err(StorageError::Io { error, .. }) if error.kind() == std::io::ErrorKind::NotFound => {
             Default::default()
@@ -149,7 +166,7 @@ pub(crate) fn check(disk: &Arc<dyn Disk>, dir: &Path) -> Result<Recovered, Stora
         found.push(open_segment(&segments, generation)?);
     }
     let tail = found.last().map_or(dir, |(segment, _)| &segment.path);
-    Ok(Replay::over(&found)?.recovered(tail))
+    Ok(read(&Replay::over(&found)?, tail))
 }
 
 /// Generations in use, ascending and without a gap, and numbers of spares.

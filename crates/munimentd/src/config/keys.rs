@@ -54,7 +54,7 @@ pub(crate) const KEYS: &[Key] = &[
         "election_timeout_ms",
         Form::Number,
         Some("0"),
-        "A longer minimum election timeout for slow disks, at most 4000. Choose over 10 times the duration \
+        "A longer minimum election timeout for slow disks, at most 4000. Choose over 3 times the duration \
          of a flush. 0 uses the value of `network`.",
     ),
     key(

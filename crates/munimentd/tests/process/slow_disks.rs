@@ -48,13 +48,23 @@ fn delay(ledger: &Ledger, members: &[usize], milliseconds: u64) {
     }
 }
 
-/// A vote takes five flushes, and one that comes after the time-out does not count. Terms grew without end, and nothing pointed at the disks.
+#[tokio::test(flavor = "multi_thread")]
+async fn default_settings_elect_a_leader_at_120_ms_per_flush() {
+    let mut ledger = begin(&[]).await;
+    let leader = ledger.leader().await;
+    let others = [(leader + 1) % 3, (leader + 2) % 3];
+    delay(&ledger, &others, 120);
+    ledger.kill(leader);
+    ledger.submit(&ledger.client(others[0]), 20, Level::Cosigned).await;
+}
+
+/// A vote takes one flush, and one that comes after the time-out does not count. Terms grew without end, and nothing pointed at the disks.
 #[tokio::test(flavor = "multi_thread")]
 async fn members_whose_disks_are_too_slow_for_an_election_say_so_and_elect_with_a_longer_time_out() {
     let mut ledger = begin(&[]).await;
     let leader = ledger.leader().await;
     let others = [(leader + 1) % 3, (leader + 2) % 3];
-    delay(&ledger, &others, 120);
+    delay(&ledger, &others, 450);
     ledger.kill(leader);
     for member in others {
         let alarms = ledger.alarmed(member, AlarmCode::SlowVote).await.alarms;
