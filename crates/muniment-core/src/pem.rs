@@ -1,5 +1,14 @@
 //! What is wrong with a PEM file (RFC 7468), in words for whoever put it there: parsers answer with what they missed.
 
+use crate::lines::to_base64;
+
+/// The PEM form of a certificate.
+#[must_use]
+pub fn certificate(der: &[u8]) -> String {
+    let lines: String = der.chunks(48).map(|line| to_base64(line) + "\n").collect();
+    format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
+}
+
 /// What a file should hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wanted {

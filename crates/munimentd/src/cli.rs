@@ -9,7 +9,7 @@ use crate::config::{Config, Layers};
 use crate::files::{self, Files};
 use crate::founding::{FoundingArguments, KeysArguments};
 use crate::init::{self, Manner};
-use crate::{access, dev, fsck};
+use crate::{access, dev, fsck, setup};
 
 /// The Muniment node: one member of a replicated, tamper-evident audit log.
 #[derive(Debug, Parser)]
@@ -21,6 +21,9 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
+    /// Set up a member for a bureau that has no CA: certificates, keys, configuration and contexts.
+    #[command(subcommand)]
+    Setup(setup::Command),
     /// Generate a node's signing keys and its bureau's founder file.
     Keys(KeysArguments),
     /// Assemble the founding file, which all members share, from the founder files.

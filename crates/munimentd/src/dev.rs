@@ -3,7 +3,6 @@
 //! Everything lies in files, the way a real bureau has them: stop it, and run a member by
 //! `munimentd serve --config <dir>/<bureau>/munimentd.toml`.
 
-mod authority;
 mod bureau;
 mod contexts;
 

@@ -22,15 +22,15 @@ use x509_parser::parse_x509_certificate;
 use crate::secrets;
 
 /// Name of a founder's file beside its keys.
-const FOUNDER_FILE: &str = "founder.toml";
+pub(crate) const FOUNDER_FILE: &str = "founder.toml";
 /// Name of the trust file beside the founding file.
 pub(crate) const TRUST_FILE: &str = "trust.json";
 /// Days that a CA must have left. OpenSSL gives it 30 unless it is told otherwise.
 const CA_DAYS_MIN: i64 = 360;
 
-/// Arguments of `munimentd keys`.
-#[derive(Debug, Args)]
-pub(crate) struct KeysArguments {
+/// What a bureau states about itself and the ledger.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct BureauArguments {
     /// The ledger's origin: a name that the founders agree on, such as anhui.example/ledger/2026. It must be
     /// unique, because it identifies the ledger in receipts.
     #[arg(long)]
@@ -57,6 +57,13 @@ pub(crate) struct KeysArguments {
     /// The host:port at which clients reach the node.
     #[arg(long)]
     pub(crate) client_address: String,
+}
+
+/// Arguments of `munimentd keys`.
+#[derive(Debug, Args)]
+pub(crate) struct KeysArguments {
+    #[command(flatten)]
+    pub(crate) bureau: BureauArguments,
     /// The bureau's CA certificate (PEM).
     #[arg(long)]
     pub(crate) ca: PathBuf,
@@ -114,7 +121,8 @@ pub(crate) fn suite(name: &str) -> Result<Suite, String> {
 /// # Errors
 /// If keys are there already, or the result would not be valid in a founding file.
 pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<()> {
-    let KeysArguments { origin, suite, code, .. } = arguments;
+    let bureau = &arguments.bureau;
+    let BureauArguments { origin, suite, code, .. } = bureau;
     let ca = arguments.ca.display();
     let ca_certificate = certificates(&arguments.ca)
         .map_err(|reason| anyhow!("CA certificate {ca}: {reason}"))?
@@ -128,11 +136,11 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<()> {
     let (keys, mut files) = secrets::draw(origin, code, *suite)?;
     let file = FounderFile {
         code: code.clone(),
-        region: arguments.region.clone(),
-        official_code: arguments.official_code.clone(),
-        trust_domain: arguments.trust_domain.clone(),
-        peer_address: arguments.peer_address.clone(),
-        client_address: arguments.client_address.clone(),
+        region: bureau.region.clone(),
+        official_code: bureau.official_code.clone(),
+        trust_domain: bureau.trust_domain.clone(),
+        peer_address: bureau.peer_address.clone(),
+        client_address: bureau.client_address.clone(),
         cosigning_key: keys.cosigning.verifier_key().to_string(),
         admission_key: STANDARD.encode(keys.admission.public_key().to_bytes()),
         log_key: keys.log.as_ref().map(|key| key.verifier_key().to_string()),
@@ -155,10 +163,7 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
         .iter()
         .zip(1..)
         .map(|(path, number)| {
-            let text = fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
-            let file =
-                toml::from_str(&text).with_context(|| format!("{}: not a founder file", path.display()))?;
-            let founder = founder(&file, number).with_context(|| path.display().to_string())?;
+            let founder = read_founder(path, number)?;
             insist_on_authority(&founder.contact.ca_certificate)
                 .with_context(|| format!("CA certificate in {}", path.display()))?;
             Ok(founder)
@@ -205,6 +210,16 @@ fn insist_on_authority(ca_certificate: &[u8]) -> anyhow::Result<()> {
         "{what}; a ledger cannot replace a CA certificate, so create one that is valid for the ledger's \
          lifetime"
     )
+}
+
+/// Reads a founder file, for the founder at a position from 1.
+///
+/// # Errors
+/// Names the file and what is wrong with it.
+pub(crate) fn read_founder(path: &Path, number: u32) -> anyhow::Result<Founder> {
+    let text = fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let file = toml::from_str(&text).with_context(|| format!("{}: not a founder file", path.display()))?;
+    founder(&file, number).with_context(|| path.display().to_string())
 }
 
 /// Reads a founding file.

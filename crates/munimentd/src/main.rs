@@ -15,6 +15,7 @@ mod own;
 mod reference;
 mod secrets;
 mod serve;
+mod setup;
 mod shell;
 
 use std::io::{self, Write as _};
@@ -32,6 +33,7 @@ fn main() -> ExitCode {
     let Cli { command } = Cli::parse();
     let done = match command {
         Command::Fsck(arguments) => return fsck::run(&arguments),
+        Command::Setup(command) => setup::run(&command).and_then(|done| say(&done)),
         Command::Keys(arguments) => founding::make_keys(&arguments),
         Command::Founding(arguments) => founding::put_together(&arguments).and_then(|id| say(&id)),
         Command::Init { given, manner } => given

@@ -31,12 +31,21 @@ pub(crate) type Files = Vec<(&'static str, String)>;
 pub(crate) fn draw(origin: &str, code: &str, suite: Suite) -> anyhow::Result<(NodeKeys, Files)> {
     let mut files = Files::new();
     let keys = of_seeds(origin, code, suite, |name| {
-        let mut seed = [0; 32];
-        getrandom::fill(&mut seed).context("cannot generate a key")?;
+        let seed = random()?;
         files.push((name, key_file::encode(&seed)));
         Ok(seed)
     })?;
     Ok((keys, files))
+}
+
+/// 32 random bytes.
+///
+/// # Errors
+/// If the system gives no random numbers.
+pub(crate) fn random() -> anyhow::Result<[u8; 32]> {
+    let mut bytes = [0; 32];
+    getrandom::fill(&mut bytes).context("cannot generate a key")?;
+    Ok(bytes)
 }
 
 /// Writes files into a directory that has none of them, all or none.

@@ -39,6 +39,8 @@ mod proposals;
 #[cfg(test)]
 mod records;
 #[cfg(test)]
+mod setup;
+#[cfg(test)]
 mod tutorial;
 #[cfg(test)]
 mod verify;

@@ -5,13 +5,15 @@ use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use muniment_core::Suite;
 use muniment_core::identifier::credit_code_check;
+use muniment_core::{NodeId, Suite};
 
-use super::authority::Authority;
 use super::contexts;
 use crate::config::{Config, Form, Layers};
-use crate::founding::{FoundingArguments, KeysArguments, make_keys, put_together};
+use crate::founding::{BureauArguments, FoundingArguments, KeysArguments, make_keys, put_together};
+use crate::secrets;
+use crate::setup::authority::Authority;
+use crate::setup::member_config;
 
 /// What the origins of these ledgers begin with. Each has one of its own, as any ledger must.
 const ORIGIN: &str = "dev.anhui.example/ledger/";
@@ -108,8 +110,8 @@ pub(super) fn found(root: &Path, bureaus: &[Bureau], suite: Suite) -> anyhow::Re
         fs::create_dir_all(&bureau.dir).with_context(|| format!("cannot create {}", bureau.dir.display()))?;
         let keys = bureau.dir.join("keys");
         certify(bureau)?;
-        create_stream_key(&bureau.dir.join("stream.key"))?;
-        make_keys(&KeysArguments {
+        write(&bureau.dir.join("stream.key"), secrets::random()?)?;
+        let about = BureauArguments {
             origin: origin.clone(),
             suite,
             code: bureau.about.code.to_owned(),
@@ -118,62 +120,35 @@ pub(super) fn found(root: &Path, bureaus: &[Bureau], suite: Suite) -> anyhow::Re
             trust_domain: bureau.trust_domain(),
             peer_address: format!("127.0.0.1:{peer}"),
             client_address: format!("127.0.0.1:{client}"),
-            ca: bureau.dir.join("ca.pem"),
-            out: keys.clone(),
-        })?;
+        };
+        make_keys(&KeysArguments { bureau: about, ca: bureau.dir.join("ca.pem"), out: keys.clone() })?;
         founders.push(keys.join("founder.toml"));
-        configure(bureau, &founding, node, (client, peer, internal))?;
+        let listen = [client, peer, internal].map(|port| format!("127.0.0.1:{port}"));
+        write(&bureau.config_file(), member_config::text(&bureau.dir, &founding, NodeId(node), listen)?)?;
     }
     let arguments = FoundingArguments { origin, suite, out: founding, founders };
     put_together(&arguments)?;
-    contexts::write(root, bureaus, &crate::founding::read(&arguments.out)?)
+    contexts::write(root, &crate::founding::read(&arguments.out)?)
 }
 
 fn certify(bureau: &Bureau) -> anyhow::Result<()> {
     let Bureau { about, dir } = bureau;
-    let authority = Authority::new(about.name)?;
-    authority.write(dir)?;
-    let domain = bureau.trust_domain();
-    authority.issue(dir, "node", &format!("spiffe://{domain}/node/{}", about.code))?;
-    authority.issue(dir, "client", &format!("spiffe://{domain}/client/exchange-gateway"))?;
-    authority.issue(dir, "admin", &format!("spiffe://{domain}/admin/operator"))
+    let (authority, certificate) = Authority::create(&format!("{} (for trying things)", about.name))?;
+    write(&dir.join("ca.pem"), certificate)?;
+    write(&dir.join("ca.key"), authority.key_pem())?;
+    let node = format!("node/{}", about.code);
+    for (name, path) in [("node", &*node), ("client", "client/exchange-gateway"), ("admin", "admin/operator")]
+    {
+        let id = format!("spiffe://{}/{path}", bureau.trust_domain());
+        let issued = authority.issue(name, &id, &["localhost", "127.0.0.1"], None)?;
+        write(&dir.join(format!("{name}.pem")), issued.certificate)?;
+        write(&dir.join(format!("{name}.key")), issued.key)?;
+    }
+    Ok(())
 }
 
-/// Writes the secret that client libraries need for outbox records.
-fn create_stream_key(file: &Path) -> anyhow::Result<()> {
-    let mut key = [0; 32];
-    getrandom::fill(&mut key).context("cannot get random bytes")?;
-    fs::write(file, key).with_context(|| format!("cannot write {}", file.display()))
-}
-
-fn configure(
-    bureau: &Bureau,
-    founding: &Path,
-    node: u64,
-    (client, peer, internal): (u16, u16, u16),
-) -> anyhow::Result<()> {
-    let path = |name: &str| toml::Value::from(bureau.dir.join(name).display().to_string());
-    let listener = |port: u16| {
-        toml::Table::from_iter([
-            ("listen".to_owned(), toml::Value::from(format!("127.0.0.1:{port}"))),
-            ("certificate".to_owned(), path("node.pem")),
-            ("key".to_owned(), path("node.key")),
-        ])
-    };
-    let internal =
-        toml::Table::from_iter([("listen".to_owned(), toml::Value::from(format!("127.0.0.1:{internal}")))]);
-    let node = i64::try_from(node).context("a small node id")?;
-    let table = toml::Table::from_iter([
-        ("data".to_owned(), path("data")),
-        ("founding".to_owned(), toml::Value::from(founding.display().to_string())),
-        ("node".to_owned(), toml::Value::from(node)),
-        ("keys".to_owned(), path("keys")),
-        ("client".to_owned(), toml::Value::from(listener(client))),
-        ("peer".to_owned(), toml::Value::from(listener(peer))),
-        ("internal".to_owned(), toml::Value::from(internal)),
-    ]);
-    let file = bureau.config_file();
-    fs::write(&file, table.to_string()).with_context(|| format!("cannot write {}", file.display()))
+fn write(path: &Path, content: impl AsRef<[u8]>) -> anyhow::Result<()> {
+    fs::write(path, content).with_context(|| format!("cannot write {}", path.display()))
 }
 
 /// Ports that are free, and stay so until their members are started: they lie below those that systems give to outgoing

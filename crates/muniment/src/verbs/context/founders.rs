@@ -5,9 +5,8 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use muniment_core::founding::Founding;
+use muniment_core::pem;
 use muniment_core::trust::TrustFile;
 
 use crate::certificate::Certificate;
@@ -53,7 +52,7 @@ pub(super) fn add(context: &mut Context, file: &Path, founding_file: &Path) -> a
             let ca = dir.join(format!("{}.pem", contact.trust_domain));
             let path = resolve(file, &ca);
             fs::create_dir_all(resolve(file, &dir))
-                .and_then(|()| fs::write(&path, to_pem(&contact.ca_certificate)))
+                .and_then(|()| fs::write(&path, pem::certificate(&contact.ca_certificate)))
                 .with_context(|| format!("write {}", path.display()))?;
             context
                 .authorities
@@ -66,9 +65,4 @@ pub(super) fn add(context: &mut Context, file: &Path, founding_file: &Path) -> a
 fn read<T, E: Display>(file: &Path, decode: impl Fn(&[u8]) -> Result<T, E>) -> Result<T, UsageError> {
     let bytes = fs::read(file).map_err(|error| UsageError(format!("read {}: {error}", file.display())))?;
     decode(&bytes).map_err(|error| UsageError(format!("{}: {error}", file.display())))
-}
-
-fn to_pem(der: &[u8]) -> String {
-    let lines: String = der.chunks(48).map(|line| STANDARD.encode(line) + "\n").collect();
-    format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
 }

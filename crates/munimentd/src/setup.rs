@@ -1,0 +1,247 @@
+//! `munimentd setup`: everything that a bureau without a CA needs, in one directory.
+
+pub(crate) mod authority;
+pub(crate) mod contexts;
+pub(crate) mod member_config;
+
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::net::SocketAddr;
+use std::path::{self, Path, PathBuf};
+
+use anyhow::{Context as _, bail, ensure};
+use clap::{Args, Subcommand};
+use muniment_core::founding::Founder;
+use muniment_core::trust::TrustFile;
+use muniment_core::{Suite, pem};
+
+use crate::config::{Config, Layers};
+use crate::founding::{self, BureauArguments, FOUNDER_FILE, KeysArguments, TRUST_FILE};
+use crate::init::{self, Manner};
+use crate::secrets;
+use authority::Authority;
+
+/// How long certificates are valid by default.
+const DAYS: u16 = 365;
+
+/// The steps.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Create a directory with a CA, certificates, signing keys and the bureau's founder file.
+    New {
+        /// The directory to create.
+        dir: PathBuf,
+        #[command(flatten)]
+        bureau: BureauArguments,
+    },
+    /// Add the founding file, and create the configuration, the contexts and the data directory.
+    ///
+    /// Until the member has run, repeat it to use a corrected founding file. An existing configuration is
+    /// then replaced.
+    Finish(FinishArguments),
+    /// Renew the certificates of the member, the service and the administrator, each with a new key.
+    ///
+    /// A running member loads its new certificate by itself. Every certificate is also kept in issued/,
+    /// because you need it to revoke it.
+    Issue {
+        /// The directory that `setup new` created.
+        dir: PathBuf,
+        /// Instead, issue or renew the certificate of another service, as clients/NAME.pem.
+        #[arg(long, value_name = "NAME", value_parser = service_name)]
+        client: Option<String>,
+        /// How long the certificates are valid.
+        #[arg(long, default_value_t = DAYS, value_parser = clap::value_parser!(u16).range(1..))]
+        days: u16,
+    },
+}
+
+/// Arguments of `munimentd setup finish`.
+#[derive(Debug, Args)]
+pub(crate) struct FinishArguments {
+    /// The directory that `setup new` created.
+    dir: PathBuf,
+    /// The founding file that `munimentd founding` wrote.
+    #[arg(long, value_name = "FILE")]
+    founding: PathBuf,
+    /// Bootstrap the ledger from this member. Exactly one bureau uses this.
+    #[arg(long)]
+    first: bool,
+    /// Address for /livez, /readyz and /metrics.
+    #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:7445")]
+    internal_listen: SocketAddr,
+}
+
+/// Runs a step, and returns what to tell the operator.
+///
+/// # Errors
+/// Names the file or the argument.
+pub(crate) fn run(command: &Command) -> anyhow::Result<String> {
+    match command {
+        Command::New { dir, bureau } => new(dir, bureau),
+        Command::Finish(arguments) => finish(arguments),
+        Command::Issue { dir, client, days } => issue(dir, client.as_deref(), *days),
+    }
+}
+
+fn new(dir: &Path, bureau: &BureauArguments) -> anyhow::Result<String> {
+    let is_used = fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some());
+    ensure!(!is_used, "{} is not empty, and keys are never overwritten; name a new directory", dir.display());
+    // Built beside its place and renamed, so that a mistyped argument leaves nothing behind.
+    let place = path::absolute(dir)?;
+    let parent = place.parent().context("name a directory below the root")?;
+    let draft = fs::create_dir_all(parent)
+        .and_then(|()| tempfile::Builder::new().permissions(owner_only()).tempdir_in(parent))
+        .with_context(|| format!("cannot create a directory in {}", parent.display()))?;
+    let at = |name: &str| draft.path().join(name);
+    let (authority, certificate) = Authority::create(&authority_name(&bureau.code))?;
+    write(&at("ca.pem"), certificate)?;
+    write(&at("ca.key"), authority.key_pem())?;
+    founding::make_keys(&KeysArguments { bureau: bureau.clone(), ca: at("ca.pem"), out: at("keys") })?;
+    write(&at("stream.key"), secrets::random()?)?;
+    issue(draft.path(), None, DAYS)?;
+    fs::rename(draft.path(), &place)
+        .and_then(|()| File::open(parent)?.sync_all())
+        .with_context(|| format!("cannot create {}", dir.display()))?;
+    let founder_file = dir.join("keys").join(FOUNDER_FILE);
+    Ok(format!(
+        "send {} to the bureau that assembles the founding file; it has no secrets",
+        founder_file.display()
+    ))
+}
+
+fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
+    let dir = path::absolute(&arguments.dir)?;
+    let (own, founding) = (own_founder(&dir)?, founding::read(&arguments.founding)?);
+    let is_own = |listed: &&Founder| {
+        **listed == Founder { number: listed.number, node_id: listed.node_id, ..own.clone() }
+    };
+    let Some(own) = founding.founders.iter().find(is_own) else {
+        bail!(
+            "{} does not list this bureau with the keys, CA and addresses in {}; have it assembled again from that file",
+            arguments.founding.display(),
+            dir.join("keys").join(FOUNDER_FILE).display()
+        );
+    };
+    let trust = TrustFile::of_founding(&founding).to_json();
+    let is_finished = fs::read_to_string(dir.join(TRUST_FILE)).is_ok_and(|found| found == trust);
+    ensure!(
+        !is_finished,
+        "{} is already set up for this ledger; to bootstrap from this member, run `munimentd init --first`",
+        dir.display()
+    );
+    // `init` refuses a data directory that another ledger has used, so it runs before any file is replaced.
+    let listen = [
+        listen_on(&own.contact.client_address),
+        listen_on(&own.contact.peer_address),
+        arguments.internal_listen.to_string(),
+    ];
+    let config = member_config::text(&dir, &dir.join("founding"), own.node_id, listen)?;
+    let mut draft = tempfile::NamedTempFile::new_in(&dir)?;
+    draft.write_all(config.as_bytes())?;
+    let given = [format!("founding={}", arguments.founding.display())];
+    let layers = Layers::load(Some(draft.path()), std::iter::empty(), &given)?;
+    init::run(&Config::read(&layers)?, Manner { first: arguments.first, if_needed: !arguments.first })?;
+
+    let ca = |code: &str| format!("authorities/{code}.pem");
+    for founder in &founding.founders {
+        write(&dir.join(ca(&founder.code)), pem::certificate(&founder.contact.ca_certificate))?;
+    }
+    write(&dir.join("founding"), founding.encode())?;
+    write(&dir.join("munimentd.toml"), config)?;
+    write(
+        &dir.join(contexts::FILE),
+        contexts::text(&founding, std::slice::from_ref(own), |_| String::new(), ca),
+    )?;
+    // Written last, so that an interrupted step can be repeated.
+    write(&dir.join(TRUST_FILE), trust)?;
+    Ok(format!(
+        "ledger ID {}\nCompare it with the other bureaus over a separate channel. Then run:\n  munimentd serve --config {}",
+        founding.ledger_id(),
+        dir.join("munimentd.toml").display()
+    ))
+}
+
+fn issue(dir: &Path, client: Option<&str>, days: u16) -> anyhow::Result<String> {
+    let Founder { code, contact, .. } = own_founder(dir)?;
+    let key_file = dir.join("ca.key");
+    let authority = fs::read_to_string(&key_file)
+        .map_err(anyhow::Error::from)
+        .and_then(|key| Authority::open(&authority_name(&code), &key, &contact.ca_certificate))
+        .with_context(|| format!("cannot issue certificates with {}", key_file.display()))?;
+    let hosts = [host(&contact.client_address), host(&contact.peer_address)];
+    let wanted: Vec<(String, String, &[&str])> = match client {
+        Some(name) => vec![(format!("clients/{name}"), format!("client/{name}"), &[])],
+        None => vec![
+            ("node".to_owned(), format!("node/{code}"), &hosts),
+            ("client".to_owned(), "client/service".to_owned(), &[]),
+            ("admin".to_owned(), "admin/operator".to_owned(), &[]),
+        ],
+    };
+    let mut lines = Vec::new();
+    for (file, path, hosts) in wanted {
+        let issued = authority.issue(
+            &path,
+            &format!("spiffe://{}/{path}", contact.trust_domain),
+            hosts,
+            Some(days),
+        )?;
+        let unique = Suite::Sha256.hash(&[issued.certificate.as_bytes()]).to_string();
+        write(&dir.join(format!("issued/{file}-{}.pem", &unique[..16])), &issued.certificate)?;
+        write(&dir.join(format!("{file}.key")), issued.key)?;
+        let certificate = dir.join(format!("{file}.pem"));
+        write(&certificate, issued.certificate)?;
+        lines.push(format!("issued {}, valid for {days} days", certificate.display()));
+    }
+    Ok(lines.join("\n"))
+}
+
+fn own_founder(dir: &Path) -> anyhow::Result<Founder> {
+    founding::read_founder(&dir.join("keys").join(FOUNDER_FILE), 1)
+        .with_context(|| format!("{} was not created by `munimentd setup new`", dir.display()))
+}
+
+fn authority_name(code: &str) -> String {
+    format!("Muniment CA of {code}")
+}
+
+fn service_name(name: &str) -> Result<String, String> {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+    let is_valid = (1..=56).contains(&name.len()) && name.bytes().all(is_allowed);
+    is_valid
+        .then(|| name.to_owned())
+        .ok_or_else(|| "use 1 to 56 letters, digits, hyphens and underscores".to_owned())
+}
+
+/// The host of `host:port`, without the brackets of an IPv6 address.
+fn host(address: &str) -> &str {
+    address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']'])
+}
+
+/// Where to listen in order to be reached at an address: on loopback if that is one, else on every interface.
+fn listen_on(address: &str) -> String {
+    let port = address.rsplit(':').next().unwrap_or_default();
+    match address.parse::<SocketAddr>() {
+        Ok(address) if address.ip().is_loopback() => address.to_string(),
+        Ok(SocketAddr::V6(_)) => format!("[::]:{port}"),
+        _ if host(address) == "localhost" => format!("127.0.0.1:{port}"),
+        _ => format!("0.0.0.0:{port}"),
+    }
+}
+
+fn owner_only() -> fs::Permissions {
+    std::os::unix::fs::PermissionsExt::from_mode(0o700)
+}
+
+/// Replaces a file atomically and durably. Only its owner can read it.
+fn write(file: &Path, content: impl AsRef<[u8]>) -> anyhow::Result<()> {
+    let replace = || {
+        let dir = file.parent().unwrap_or(Path::new("."));
+        fs::create_dir_all(dir)?;
+        let mut draft = tempfile::NamedTempFile::new_in(dir)?;
+        draft.write_all(content.as_ref())?;
+        draft.as_file().sync_all()?;
+        draft.persist(file)?;
+        File::open(dir)?.sync_all()
+    };
+    replace().with_context(|| format!("cannot write {}", file.display()))
+}

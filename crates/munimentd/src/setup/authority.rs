@@ -1,0 +1,95 @@
+//! A bureau's certificate authority.
+
+use std::time::Duration;
+
+use anyhow::Context as _;
+use rcgen::{
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
+    KeyPair, KeyUsagePurpose, SanType,
+};
+use x509_parser::time::ASN1Time;
+
+/// How long before its creation a certificate is valid, for peers whose clocks are behind.
+const BACKDATED: Duration = Duration::from_secs(3_600);
+
+/// A CA with its key.
+pub(crate) struct Authority(Issuer<'static, KeyPair>);
+
+/// A certificate and its key, in PEM.
+pub(crate) struct Issued {
+    pub(crate) certificate: String,
+    pub(crate) key: String,
+}
+
+impl Authority {
+    /// A new CA and its certificate. It does not expire, because the founding file pins it.
+    ///
+    /// # Errors
+    /// If the system gives no random numbers.
+    pub(crate) fn create(name: &str) -> anyhow::Result<(Self, String)> {
+        let (params, key) =
+            (authority_params(name), KeyPair::generate().context("cannot generate a CA key")?);
+        let certificate = params.self_signed(&key).context("cannot create a CA certificate")?.pem();
+        Ok((Self(Issuer::new(params, key)), certificate))
+    }
+
+    /// The CA that [`Self::create`] made with this name, given its key and its certificate in DER.
+    ///
+    /// # Errors
+    /// If the key is none, or another CA's.
+    pub(crate) fn open(name: &str, key_pem: &str, certificate: &[u8]) -> anyhow::Result<Self> {
+        let key = KeyPair::from_pem(key_pem).context("not a private key in PEM")?;
+        let (_, certificate) = x509_parser::parse_x509_certificate(certificate)?;
+        anyhow::ensure!(
+            *certificate.public_key().subject_public_key.data == *key.public_key_raw(),
+            "it is not the key of this bureau's CA"
+        );
+        Ok(Self(Issuer::new(authority_params(name), key)))
+    }
+
+    pub(crate) fn key_pem(&self) -> String {
+        self.0.key().serialize_pem()
+    }
+
+    /// Issues a certificate with a new key, for a SPIFFE ID and any host names. Without `days` it does not expire.
+    ///
+    /// # Errors
+    /// If a name is invalid.
+    pub(crate) fn issue(
+        &self,
+        name: &str,
+        id: &str,
+        hosts: &[&str],
+        days: Option<u16>,
+    ) -> anyhow::Result<Issued> {
+        let hosts: Vec<String> = hosts.iter().map(|&host| host.to_owned()).collect();
+        let mut params = CertificateParams::new(hosts).context("invalid host name")?;
+        params.distinguished_name = common_name(name);
+        params.subject_alt_names.push(SanType::URI(id.try_into().context("invalid SPIFFE ID")?));
+        params.extended_key_usages =
+            vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
+        params.use_authority_key_identifier_extension = true;
+        if let Some(days) = days {
+            let now = ASN1Time::now().to_datetime();
+            params.not_before = now - BACKDATED;
+            params.not_after = now + Duration::from_secs(u64::from(days) * 86_400);
+        }
+        let key = KeyPair::generate().context("cannot generate a key")?;
+        let certificate = params.signed_by(&key, &self.0).context("cannot issue a certificate")?;
+        Ok(Issued { certificate: certificate.pem(), key: key.serialize_pem() })
+    }
+}
+
+fn authority_params(name: &str) -> CertificateParams {
+    let mut params = CertificateParams::default();
+    params.distinguished_name = common_name(name);
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
+    params
+}
+
+fn common_name(name: &str) -> DistinguishedName {
+    let mut distinguished = DistinguishedName::new();
+    distinguished.push(DnType::CommonName, name);
+    distinguished
+}
