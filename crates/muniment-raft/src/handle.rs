@@ -53,7 +53,7 @@ impl<R: Environment> Handle<R> {
     /// The other members.
     #[must_use]
     pub fn peers(&self) -> &[NodeId] {
-        &self.core.peers
+        self.core.membership.peers()
     }
 
     /// What peers' messages go to.
@@ -69,7 +69,7 @@ impl<R: Environment> Handle<R> {
     /// stopped.
     pub async fn initialize(&self) -> Result<(), InitializeError> {
         self.core.insist_on_beginning().await?;
-        let members = self.core.context.members.members.iter();
+        let members = self.core.membership.list().members.iter();
         let nodes: std::collections::BTreeMap<u64, _> =
             members.map(|member| (member.node_id.0, openraft::impls::EmptyNode {})).collect();
         self.core.raft.initialize(nodes).await.map_err(|error| InitializeError(error.to_string()))
@@ -147,9 +147,10 @@ impl<R: Environment> Handle<R> {
     /// [`ReceiptError`]; a proof that does not hold is never handed out.
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
         let checkpoint = self.wait_cosigned(muniment_core::TreeSize::after(leaf)).await?;
-        let receipt = assemble(self.core.context.suite, &self.core.published.view(), leaf, &checkpoint)?;
+        let receipt =
+            assemble(self.core.membership.context().suite, &self.core.published.view(), leaf, &checkpoint)?;
         let text = receipt.encode();
-        let verification = self.core.verifier.verify(&text);
+        let verification = self.core.membership.verifier().verify(&text);
         match verification.failure {
             None => Ok(ProvenReceipt {
                 receipt,
@@ -170,7 +171,7 @@ impl<R: Environment> Handle<R> {
     /// What a verifier of this ledger's receipts needs, as the founding file has it.
     #[must_use]
     pub fn trust_file(&self) -> TrustFile {
-        self.core.trust().clone()
+        self.core.membership.trust().clone()
     }
 
     /// A linearizable view: the leader confirms with a majority that it still leads, then this node waits until it has
@@ -227,7 +228,7 @@ impl<R: Environment> Handle<R> {
             core.damage().map(|what| Err(ReadError::Damaged(what)))
         };
         let applied = core.published.wait_for(look);
-        match core.full().filter(|_| core.stands_still()) {
+        match core.space.full().filter(|_| core.space.stands_still()) {
             None => applied.await,
             Some(why) => {
                 let soon = R::Runtime::timeout(core.timings.peer_call, applied).await;
@@ -290,7 +291,7 @@ impl<R: Environment> Handle<R> {
     /// What the node says about itself.
     #[must_use]
     pub fn status(&self) -> Status {
-        self.status_by(&self.core.carriers.accounts(self.core.clock.now_ms()))
+        self.status_by(&self.core.peers.carriers.accounts(self.core.clock.now_ms()))
     }
 
     /// The same after the members have asked each other, so that what it says of them holds now, and not as of some seconds ago. Takes up to
@@ -306,11 +307,11 @@ impl<R: Environment> Handle<R> {
         let view = core.published.view();
         let voted_term = core.tail.vote().map_or(0, |vote| vote.leader_id.term);
         let (alarms, alarms_raised) = core.lifecycle.alarms();
-        let disk_available_bytes = core.disk.available_bytes(&core.data_dir).unwrap_or(0);
+        let disk_available_bytes = core.space.available_bytes();
         // A leader that no majority answers hears of no new one, and may have been replaced long ago.
         let lease = 2 * core.timings.election_max;
         let is_unheard = metrics.state == ServerState::Leader
-            && !core.peers.is_empty()
+            && !core.membership.peers().is_empty()
             && metrics.last_quorum_acked.is_none_or(|acked| acked.elapsed() > lease);
         Status {
             node_id: core.me,
@@ -325,7 +326,7 @@ impl<R: Environment> Handle<R> {
                 ServerState::Shutdown => Role::Shutdown,
             },
             // Nor does a member that nobody reaches.
-            leader: metrics.current_leader.map(NodeId).filter(|_| !is_unheard && !core.is_shut()),
+            leader: metrics.current_leader.map(NodeId).filter(|_| !is_unheard && !core.peers.is_shut()),
             // Just after a start openraft has not said yet what the log's vote says.
             raft_term: RaftTerm(metrics.current_term.max(voted_term)),
             last_log_index: metrics.last_log_index.map(LogIndex),
@@ -359,12 +360,18 @@ impl<R: Environment> Handle<R> {
             quorum_lost: core.quorum_lost(),
             unbegun: core.unbegun(),
             unreached: core.unreached(),
-            silences: core.silences(),
+            silences: core.peers.silences(),
             carriers: core.carriers(others),
             dispensable: core.dispensable(others),
-            silent: core.peers.iter().copied().filter(|peer| !others.contains_key(peer)).collect(),
-            full: core.full().or_else(|| core.crowded_out()),
-            stands_still: core.stands_still(),
+            silent: core
+                .membership
+                .peers()
+                .iter()
+                .copied()
+                .filter(|peer| !others.contains_key(peer))
+                .collect(),
+            full: core.space.full().or_else(|| core.crowded_out()),
+            stands_still: core.space.stands_still(),
             disk_available_bytes,
             alarms,
             alarms_raised,

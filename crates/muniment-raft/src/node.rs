@@ -2,15 +2,12 @@
 //! place where every part is joined to the others.
 
 use std::collections::VecDeque;
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use muniment_core::signatures::HeldSignatures;
-use muniment_core::trust::TrustFile;
-use muniment_core::verify::ReceiptVerifier;
 use muniment_store::SideFile;
 use muniment_store::ledger::Checkpoints;
 use openraft::{AsyncRuntime, Config, SnapshotPolicy};
@@ -46,10 +43,8 @@ use crate::log::snapshot::{CurrentSnapshot, RaftSnapshotMeta, SnapshotPoints};
 use crate::messages::SealTask;
 use crate::notary::CheckpointContext;
 use crate::options::{Options, Timings};
-use crate::peers::carriers::Carriers;
 use crate::peers::lags::Lags;
 use crate::peers::network::NetworkFactory;
-use crate::peers::peer_clocks::Clocks;
 use crate::peers::point_leases::PointLeases;
 use crate::peers::promises::{Confirmation, Promises};
 use crate::queues::Queues;
@@ -57,7 +52,10 @@ use crate::seal::board::{Board, Cosigned};
 use crate::seal::seal_worker::SealWorker;
 use crate::shared::abstention::Abstentions;
 use crate::shared::core::Core;
+use crate::shared::disk_space::DiskSpace;
 use crate::shared::files_worker::{Files, files};
+use crate::shared::membership::Membership;
+use crate::shared::peer_health::PeerHealth;
 use crate::shared::points::Points;
 use crate::shared::router::Router;
 use crate::tasks;
@@ -358,7 +356,6 @@ impl<R: Environment> Parts<R> {
     }
 
     fn start_tasks(self, raft: RaftOf<R>, mut queues: Queues<R>) -> Arc<Core<R>> {
-        let context = self.context();
         let has_peers = self.has_peers();
         let options = self.options;
         let points = Points::new(queues.derive.sender(), self.leases, queues.orders.sender());
@@ -371,24 +368,24 @@ impl<R: Environment> Parts<R> {
             lifecycle: self.lifecycle.clone(),
             timings: options.timings.clone(),
         };
-        let peers =
-            context.members.members.iter().map(|member| member.node_id).filter(|id| *id != me).collect();
+        let membership = Arc::new(Membership::of_founders(&options.founding, me, self.signatures));
+        let space = DiskSpace::new(
+            options.disk,
+            options.data_dir,
+            options.limits.disk_reserve_bytes,
+            self.lifecycle.clone(),
+        );
         let core = Arc::new(Core {
             me,
-            ledger_id: options.founding.ledger_id(),
-            peers,
-            context,
+            peers: PeerHealth::new(Arc::clone(&membership), self.clock, self.lags),
+            membership,
             raft,
             router,
             transport: options.transport,
             lifecycle: self.lifecycle,
             published: self.published,
             cosigned: self.cosigned,
-            verifier: ReceiptVerifier::new(TrustFile::of_founding(&options.founding), self.signatures),
             gauges: self.gauges,
-            lags: self.lags,
-            clocks: Clocks::default(),
-            carriers: Carriers::default(),
             promises: self.promises,
             confirmation: Confirmation::default(),
             environment: options.environment.clone(),
@@ -399,14 +396,12 @@ impl<R: Environment> Parts<R> {
             current: self.current,
             points,
             files: self.files,
-            disk: options.disk,
-            data_dir: options.data_dir,
+            space,
             submissions: queues.submissions.sender(),
             apply: queues.apply.sender(),
             seals: queues.seals.sender(),
             contact: Mutex::default(),
             refused_term: Mutex::new(None),
-            was_full: AtomicBool::new(false),
             abstentions: Abstentions::at_start(has_peers),
             workers: tokio::sync::Mutex::new(self.ended),
         });

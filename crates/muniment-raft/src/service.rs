@@ -234,7 +234,7 @@ impl<R: Environment> Service<R> {
         if size > view.size {
             return Ok(None);
         }
-        let root = root_at(core.context.suite, size, &view.files);
+        let root = root_at(core.membership.context().suite, size, &view.files);
         Ok(root.ok().map(|root| Bytes::copy_from_slice(&prefix(&root))))
     }
 }
@@ -246,7 +246,7 @@ impl<R: Environment> PeerService for Service<R> {
             if core.lifecycle.is_over() {
                 return None;
             }
-            core.carriers.note_call(from, core.clock.now_ms());
+            core.peers.carriers.note_call(from, core.clock.now_ms());
             Self::dispatch(core, from, request).await
         }
         .boxed()

@@ -134,7 +134,7 @@ impl<R: Environment> Board<R> {
         if size <= self.core.published.view().world.head().derived_size {
             return;
         }
-        let origin = &self.core.context.members.origin;
+        let origin = &self.core.membership.list().origin;
         let point = point_of(&statement.derived);
         let Some(own) = self.own.get_mut(&point) else {
             let heard = self.waiting.entry(point).or_default();
@@ -148,7 +148,7 @@ impl<R: Environment> Board<R> {
         };
         let mut contradicting: Vec<BureauNumber> = Vec::new();
         for signature in &statement.signatures {
-            let Some(member) = self.core.context.members.by_admission_key(&signature.public_key) else {
+            let Some(member) = self.core.membership.list().by_admission_key(&signature.public_key) else {
                 continue;
             };
             if own.derived == statement.derived && own.signatures.contains_key(&signature.public_key) {
@@ -181,7 +181,7 @@ impl<R: Environment> Board<R> {
     /// On the leader: the newest statement with q signatures goes into the log.
     fn propose(&mut self) {
         let core = &self.core;
-        let quorum = usize::try_from(core.context.members.q).unwrap_or(usize::MAX);
+        let quorum = usize::try_from(core.membership.list().q).unwrap_or(usize::MAX);
         if core.router.leader() != Some(core.me) || !core.lifecycle.is_running() {
             return;
         }
@@ -205,7 +205,7 @@ impl<R: Environment> Board<R> {
             let mut message = Kind::Derived.message();
             message.extend_from_slice(&own.statement().encode());
             let message = Bytes::from(message);
-            for peer in &self.core.peers {
+            for peer in self.core.membership.peers() {
                 let call = self.core.transport.call(*peer, Lane::Urgent, message.clone());
                 let call = R::Runtime::timeout(self.core.timings.peer_call, call);
                 let tasks = self.core.points.tasks.clone();

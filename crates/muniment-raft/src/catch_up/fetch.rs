@@ -83,7 +83,8 @@ pub(crate) async fn run<R: Environment>(
             "too far behind for log replication: fetching a snapshot"
         );
         // Files of the same point are the same on all members: after a failure another one is asked first.
-        let source = core.peers.iter().copied().cycle().skip_while(|peer| *peer != from).nth(failures);
+        let source =
+            core.membership.peers().iter().copied().cycle().skip_while(|peer| *peer != from).nth(failures);
         // If the leader has a newer point by now, its next question is to install that one.
         let from_entry = LogIndex(log_id.index);
         let state = match fetch_point(&core, &founding, (from, source.unwrap_or(from)), from_entry).await {
@@ -95,7 +96,7 @@ pub(crate) async fn run<R: Environment>(
                 CatchUpState::Ready(Box::new(RaftSnapshot { meta, snapshot: SnapshotData::fetched(point) }))
             }
             Err(reason) => {
-                failures = (failures + 1) % core.peers.len().max(1);
+                failures = (failures + 1) % core.membership.peers().len().max(1);
                 let fault = format!("cannot fetch a snapshot from node {from}: {reason}");
                 core.points.catch_up.set_fault(Some((log_id, fault.clone())));
                 core.lifecycle.alarm(AlarmCode::SnapshotFetchFailed, fault);
@@ -118,7 +119,8 @@ pub(crate) async fn fetch_point<R: Environment>(
     let held = core.published.view().files.sync_point();
     let question = point_question(held.size, from_entry);
     let offer = ask_for_offer(core, from, &question).await?;
-    let offer = offer.check(core.trust(), (held.size, held.root)).map_err(|error| error.to_string())?;
+    let offer =
+        offer.check(core.membership.trust(), (held.size, held.root)).map_err(|error| error.to_string())?;
     if offer.meta.last_log_id.is_none_or(|log_id| log_id.index < from_entry.0) {
         return Err("it offers an older snapshot than requested".to_owned());
     }
@@ -139,7 +141,7 @@ async fn refusal<R: Environment>(core: &Core<R>, error: FetchError) -> String {
     let FetchError::Storage(StorageError::Corrupt { path, offset, what }) = error else {
         return error.to_string();
     };
-    let name = fetched_name(&core.data_dir, &path);
+    let name = fetched_name(core.space.data_dir(), &path);
     suspect(core, &name).await;
     format!(
         "the fetched copy of {name} is damaged at byte {offset}: {what}; the peers will check their copies, \
@@ -232,7 +234,7 @@ async fn suspect<R: Environment>(core: &Core<R>, name: &str) {
     let mut message = Kind::Suspect.message();
     put_block(&mut message, name.as_bytes());
     let message = Bytes::from(message);
-    let calls = core.peers.iter().map(|peer| {
+    let calls = core.membership.peers().iter().map(|peer| {
         let call = core.transport.call(*peer, Lane::Urgent, message.clone());
         R::Runtime::timeout(core.timings.peer_call, call)
     });
@@ -333,7 +335,7 @@ async fn fetch_range<R: Environment>(
     length: u64,
 ) -> Result<Bytes, String> {
     let from = NodeId(source.first.load(Ordering::Relaxed));
-    let others = core.peers.iter().copied().filter(|peer| *peer != from);
+    let others = core.membership.peers().iter().copied().filter(|peer| *peer != from);
     let sources: Vec<NodeId> = std::iter::once(from).chain(others).collect();
     let mut is_damaged = false;
     for (tries, peer) in (1..).zip(sources.iter().cycle().take(RANGE_TRIES.max(sources.len()))) {

@@ -67,7 +67,7 @@ impl<R: Environment> Core<R> {
         let kept = self.tail.first_index_kept(limits.log_keep_for_peer_bytes, limits.log_segment_bytes);
         let now = self.clock.now_ms();
         // Who carries the ledger again has what it came for, from whichever member.
-        let fetches = |peer: &NodeId| !self.carriers.carries(*peer, now);
+        let fetches = |peer: &NodeId| !self.peers.carriers.carries(*peer, now);
         self.points.leases.holders(now).iter().any(fetches) && kept.is_none_or(fits)
     }
 
@@ -81,10 +81,16 @@ impl<R: Environment> Core<R> {
     /// has no majority without that member.
     fn log_keep_bytes(&self) -> u64 {
         let now = self.clock.now_ms();
-        let carriers = 1 + self.peers.iter().filter(|peer| self.carriers.carries(**peer, now)).count();
-        let has_majority = self.router.leader() == Some(self.me) && 2 * carriers > 1 + self.peers.len();
+        let carriers = 1 + self
+            .membership
+            .peers()
+            .iter()
+            .filter(|peer| self.peers.carriers.carries(**peer, now))
+            .count();
+        let has_majority =
+            self.router.leader() == Some(self.me) && 2 * carriers > 1 + self.membership.peers().len();
         let quick_bytes =
-            if has_majority && self.misses_member() { self.quick_log_bytes() } else { u64::MAX };
+            if has_majority && self.peers.misses_member() { self.quick_log_bytes() } else { u64::MAX };
         self.limits.log_keep_bytes.min(quick_bytes)
     }
 

@@ -40,9 +40,9 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
                 );
             }
             // Of two members that differ each takes the other's clock for the right one: they would hand over to each other for ever.
-            let near = core.peers.iter().find(|peer| {
-                core.clocks.is_near(**peer, ahead.saturating_neg(), core.moment())
-                    && core.carriers.carries(**peer, core.clock.now_ms())
+            let near = core.membership.peers().iter().find(|peer| {
+                core.peers.clocks.is_near(**peer, ahead.saturating_neg(), core.moment())
+                    && core.peers.carriers.carries(**peer, core.clock.now_ms())
             });
             if let (Some(peer), true) = (near, core.router.leader() == Some(core.me)) {
                 // Fails only when Raft has stopped.
@@ -68,7 +68,8 @@ pub(crate) fn answer<R: Environment>(core: &Core<R>) -> Bytes {
 async fn ask<R: Environment>(core: &Core<R>) {
     let question = Bytes::from(Kind::Clock.message());
     let mut answers: FuturesUnordered<_> = core
-        .peers
+        .membership
+        .peers()
         .iter()
         .map(|peer| {
             let call = core.transport.call(*peer, Lane::Urgent, question.clone());
@@ -92,8 +93,8 @@ async fn ask<R: Environment>(core: &Core<R>) {
         .collect();
     while let Some((peer, heard)) = answers.next().await {
         match heard {
-            Ok(heard) => core.clocks.note(peer, heard),
-            Err(fault) => core.clocks.note_fault(peer, fault),
+            Ok(heard) => core.peers.clocks.note(peer, heard),
+            Err(fault) => core.peers.clocks.note_fault(peer, fault),
         }
     }
 }

@@ -57,8 +57,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             continue;
         }
         let answered = core.confirmation.lock().from.len();
-        let all = answered == core.peers.len();
-        let enough = are_majority(answered, core.peers.len()) && !core.has_empty_disk();
+        let all = answered == core.membership.peers().len();
+        let enough = are_majority(answered, core.membership.peers().len()) && !core.has_empty_disk();
         if all || enough && core.clock.elapsed().saturating_sub(begun) >= patience {
             core.lifecycle.confirm();
         }
@@ -132,7 +132,7 @@ impl<R: Environment> Core<R> {
         let begins = self.confirmation.begins.load(Ordering::Relaxed);
         let needs_whole = begins || self.lifecycle.is_rolled_back() || self.tail.lacks_entries();
         let has_answered = |peer| heard.get(peer).is_some_and(|is_whole| *is_whole || !needs_whole);
-        let missing = self.peers.iter().filter(|peer| !has_answered(*peer));
+        let missing = self.membership.peers().iter().filter(|peer| !has_answered(*peer));
         let mut answers: FuturesUnordered<_> = missing
             .map(|peer| {
                 let call = self.transport.call(*peer, Lane::Urgent, question.clone());
@@ -152,7 +152,7 @@ impl<R: Environment> Core<R> {
     /// Holds what a member remembers against what this node has now, which is no less than it had when it was started: a
     /// promise made since then is kept, too.
     fn hear(&self, peer: NodeId, told: &Recollection) {
-        let Some(me) = self.context.members.by_node_id(self.me) else { return };
+        let Some(me) = self.membership.list().by_node_id(self.me) else { return };
         // This node may have to begin a term after it.
         if !self.believes_term(peer, told.newest_term()) || self.is_of_other_history(peer, told) {
             return;
@@ -196,7 +196,7 @@ impl<R: Environment> Core<R> {
             }
             heard.rivals.len()
         };
-        if 2 * others > self.peers.len() + 1 {
+        if 2 * others > self.membership.peers().len() + 1 {
             self.lifecycle.halt(AlarmCode::ConflictingLeaders, what);
         } else {
             self.lifecycle.alarm(AlarmCode::ConflictingLeaders, what);
@@ -218,7 +218,7 @@ impl<R: Environment> Core<R> {
             }
             let (have_met, last) = {
                 let heard = self.confirmation.lock();
-                (heard.are_whole(self.peers.len()), heard.last)
+                (heard.are_whole(self.membership.peers().len()), heard.last)
             };
             if let Some(last) = last {
                 let what = "it is already bootstrapped: a member's log ends at log index";
@@ -240,9 +240,9 @@ impl<R: Environment> Core<R> {
         if self.tail.last().is_some() || heard.last.is_some() || self.published.view().log_index.is_some() {
             return None;
         }
-        let silent = self.peers.iter().filter(|peer| !heard.from.contains_key(peer));
+        let silent = self.membership.peers().iter().filter(|peer| !heard.from.contains_key(peer));
         // Why one does not: it may well be there, with another founding file.
-        let fault = |peer: &NodeId| self.clocks.silence(*peer, self.clock.now_ms()).fault;
+        let fault = |peer: &NodeId| self.peers.clocks.silence(*peer, self.clock.now_ms()).fault;
         let named = |peer: &NodeId| match fault(peer) {
             fault if fault.is_empty() => peer.to_string(),
             fault => format!("{peer} ({fault})"),
@@ -264,7 +264,7 @@ impl<R: Environment> Core<R> {
                 silent.join(", ")
             )),
             // Nobody has told whether it has.
-            (false, silent) if silent.len() == self.peers.len() => None,
+            (false, silent) if silent.len() == self.membership.peers().len() => None,
             (false, []) => Some(format!("the ledger is not bootstrapped: {HOW_TO_BEGIN}")),
             (false, silent) => Some(format!(
                 "the ledger is not bootstrapped: all members must be running, and nodes {} have not \

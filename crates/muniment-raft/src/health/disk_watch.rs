@@ -30,6 +30,7 @@ async fn make_way_for_room<R: Environment>(core: &Core<R>) {
         return;
     }
     if let Some((peer, _)) = core
+        .peers
         .lags
         .roomiest(&core.carriers(&core.accounts(0).await))
         .filter(|(_, room)| *room > core.limits.disk_reserve_bytes)
@@ -53,7 +54,8 @@ fn too_slow_to_elect<R: Environment>(core: &Core<R>) -> Option<String> {
 }
 
 fn is_leaderless<R: Environment>(core: &Core<R>) -> bool {
-    core.clock.elapsed().saturating_sub(Duration::from_millis(core.carriers.written_at_ms())) > LEADERLESS
+    core.clock.elapsed().saturating_sub(Duration::from_millis(core.peers.carriers.written_at_ms()))
+        > LEADERLESS
 }
 
 /// A flush that is under way. Times are those of the node's life.

@@ -37,13 +37,14 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut found: mpsc::Unb
 /// Asks every member until a majority agrees on one side.
 async fn settle<R: Environment>(core: &Core<R>, divergence: Divergence) {
     let Divergence { raft_term, size, ours, leaders } = divergence;
-    let majority = core.context.members.members.len() / 2 + 1;
+    let majority = core.membership.voters() / 2 + 1;
     loop {
         let mut question = Kind::RootPrefix.message();
         question.extend_from_slice(&size.0.to_be_bytes());
         let question = Bytes::from(question);
         let mut answers: FuturesUnordered<_> = core
-            .peers
+            .membership
+            .peers()
             .iter()
             .map(|peer| {
                 let call = core.transport.call(*peer, Lane::Urgent, question.clone());

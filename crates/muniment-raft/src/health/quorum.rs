@@ -24,14 +24,10 @@ use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
 use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
+use crate::shared::peer_health::{MISSING, SILENCE_MAX, as_ms, majority_ms};
 
-/// For how long no write may get through before a majority counts as lost, and nobody call before this member's port counts
-/// as shut.
-const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// Within which the last calls of all members came when a port was shut.
 const MOMENT: Duration = Duration::from_secs(2);
-/// How long a member may be silent before it is named as missing then.
-const MISSING: Duration = Duration::from_secs(5);
 /// Between two questions to a member, and between two looks.
 const ROUND: Duration = Duration::from_millis(500);
 /// How long an answer may take: it may wait behind entries.
@@ -69,7 +65,7 @@ struct Progress {
 
 /// Looks until the node is over, and asks all other members meanwhile.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    for peer in &core.peers {
+    for peer in core.membership.peers() {
         core.spawn("peer health poll", ask(Arc::clone(&core), *peer));
     }
     let mut progress = Progress { committed: None, at_ms: core.clock.now_ms() };
@@ -79,7 +75,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         let since_look = core.clock.elapsed().saturating_sub(looked_at);
         looked_at += since_look;
         if since_look > PAUSE {
-            core.carriers.note_pause(as_ms(since_look));
+            core.peers.carriers.note_pause(as_ms(since_look));
         }
         let leads = core.router.leader();
         if let Some(leads) = leads.filter(|_| leads != leader) {
@@ -99,7 +95,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             core.lifecycle.alarm(AlarmCode::NotReached, unreached.clone());
         }
         was_unreached = unreached.is_some();
-        let (is_shut, is_halted) = (core.is_shut(), core.lifecycle.is_halted());
+        let (is_shut, is_halted) = (core.peers.is_shut(), core.lifecycle.is_halted());
         // Its heartbeats would keep the others from electing one that they reach, and that writes.
         core.abstain(Abstention::Unreached, is_shut);
         core.abstain(Abstention::Halted, is_halted);
@@ -120,7 +116,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
 async fn make_way<R: Environment>(core: Arc<Core<R>>) {
     let Some(index) = core.refused_for_its_time(core.positions().1) else { return };
     // Without this one they must be a majority.
-    let can_elect = 2 * core.present().len() > core.context.members.members.len();
+    let can_elect = 2 * core.peers.present().len() > core.membership.voters();
     let what = match can_elect {
         true => "pausing heartbeats so that another node can be elected",
         false => "commits resume at that time, or when more members are reachable",
@@ -148,23 +144,17 @@ async fn ask<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
         match core.account_of(peer, 0, ANSWER_MAX).await {
             Ok(account) => {
                 let written = account.written_ago_ms.filter(|_| core.router.leader() == Some(peer));
-                core.carriers.note(peer, account, asked);
+                core.peers.carriers.note(peer, account, asked);
                 if let Some(ago) = written {
-                    core.carriers.note_written(core.clocks_heard_ms().min(asked.saturating_sub(ago)));
+                    core.peers
+                        .carriers
+                        .note_written(core.peers.clocks_heard_ms().min(asked.saturating_sub(ago)));
                 }
             }
-            Err(fault) => core.carriers.note_fault(peer, fault),
+            Err(fault) => core.peers.carriers.note_fault(peer, fault),
         }
         R::Runtime::sleep(ROUND).await;
     }
-}
-
-/// The newest time at which a majority had been heard, the node itself included: `heard_ms` of each other member.
-fn majority_ms(mut heard_ms: Vec<u64>, now_ms: u64) -> u64 {
-    heard_ms.sort_unstable_by(|a, b| b.cmp(a));
-    // With this member itself they are one more than half of all.
-    let needed = heard_ms.len().div_ceil(2);
-    needed.checked_sub(1).map_or(now_ms, |last| heard_ms[last])
 }
 
 /// Each member with those that carry the ledger as far as it reaches them: answers who may be missing.
@@ -184,13 +174,13 @@ impl<R: Environment> Core<R> {
     /// What this node answers when others ask over the connection that carries entries, by what they said of themselves.
     pub(crate) fn account(&self, others: &Accounts) -> Account {
         let leads = self.router.leader() == Some(self.me);
-        let ago = self.clock.now_ms().saturating_sub(self.carriers.written_at_ms());
+        let ago = self.clock.now_ms().saturating_sub(self.peers.carriers.written_at_ms());
         let carriers = self.carriers(others);
         let reached_by = |node: NodeId| match others.get(&node) {
             _ if node == self.me => carriers.clone(),
             other => other.map(|other| other.carriers.clone()).unwrap_or_default(),
         };
-        let members = self.context.members.members.iter().map(|member| member.node_id);
+        let members = self.membership.list().members.iter().map(|member| member.node_id);
         let reached: Vec<_> = members.map(|node| (node, reached_by(node))).collect();
         // A ledger that stands still would not go on without one either.
         let dispensable = if self.quorum_lost().is_some() { Vec::new() } else { dispensable(&reached) };
@@ -202,15 +192,18 @@ impl<R: Environment> Core<R> {
     /// turn, with one round less. Questions that come while the others are being asked share the answers: else each would become as many as
     /// there are members, in each round again.
     pub(crate) async fn accounts(&self, rounds: u8) -> Accounts {
-        let Some(left) = rounds.checked_sub(1) else { return self.carriers.accounts(self.clock.now_ms()) };
+        let Some(left) = rounds.checked_sub(1) else {
+            return self.peers.carriers.accounts(self.clock.now_ms());
+        };
         let began_ms = self.clock.now_ms();
-        let mut answers = self.carriers.asked[usize::from(left)].lock().await;
+        let mut answers = self.peers.carriers.asked[usize::from(left)].lock().await;
         if answers.at_ms.is_some_and(|at_ms| at_ms >= began_ms) {
             return answers.accounts.clone();
         }
         let limit = PROMPT_ANSWER_MAX * u32::from(rounds);
         let ask = async |peer: &NodeId| Some((*peer, self.account_of(*peer, left, limit).await.ok()?));
-        answers.accounts = join_all(self.peers.iter().map(ask)).await.into_iter().flatten().collect();
+        answers.accounts =
+            join_all(self.membership.peers().iter().map(ask)).await.into_iter().flatten().collect();
         answers.at_ms = Some(self.clock.now_ms());
         answers.accounts.clone()
     }
@@ -235,9 +228,9 @@ impl<R: Environment> Core<R> {
         }
         if (self.router.leader() == Some(self.me) && self.holds_lease()) || last.is_none() {
             let answered =
-                |peer: &NodeId| now.saturating_sub(as_ms(self.carriers.silence(*peer, now).lasting));
-            let reached = majority_ms(self.peers.iter().map(answered).collect(), now);
-            self.carriers.note_written(reached.min(progress.at_ms).min(self.clocks_heard_ms()));
+                |peer: &NodeId| now.saturating_sub(as_ms(self.peers.carriers.silence(*peer, now).lasting));
+            let reached = majority_ms(self.membership.peers().iter().map(answered).collect(), now);
+            self.peers.carriers.note_written(reached.min(progress.at_ms).min(self.peers.clocks_heard_ms()));
         }
     }
 
@@ -247,14 +240,8 @@ impl<R: Environment> Core<R> {
         // Cloned at once: a watch that is held blocks openraft's core.
         let metrics = self.raft.metrics().borrow_watched().clone();
         let lease = self.timings.election_max;
-        self.peers.is_empty() || metrics.last_quorum_acked.is_some_and(|acked| acked.elapsed() < lease)
-    }
-
-    /// When a majority's clocks were last heard.
-    fn clocks_heard_ms(&self) -> u64 {
-        let now = self.clock.now_ms();
-        let heard = |peer: &NodeId| now.saturating_sub(as_ms(self.clocks.silence(*peer, now).lasting));
-        majority_ms(self.peers.iter().map(heard).collect(), now)
+        self.membership.peers().is_empty()
+            || metrics.last_quorum_acked.is_some_and(|acked| acked.elapsed() < lease)
     }
 
     /// The last entry of the log, and the last that is known to be committed.
@@ -266,56 +253,21 @@ impl<R: Environment> Core<R> {
 
     /// That nothing that is written through this member reaches a majority, if it is so.
     pub(crate) fn quorum_lost(&self) -> Option<QuorumLost> {
-        let lasting = self.clock.now_ms().saturating_sub(self.carriers.written_at_ms());
+        let lasting = self.clock.now_ms().saturating_sub(self.peers.carriers.written_at_ms());
         let lasting = Duration::from_millis(lasting);
-        let missing = || self.silences().into_iter().filter(|silence| silence.lasting > MISSING).collect();
+        let missing =
+            || self.peers.silences().into_iter().filter(|silence| silence.lasting > MISSING).collect();
         let leader = self.router.leader();
         (lasting > SILENCE_MAX).then(|| QuorumLost { lasting, missing: missing(), leader })
-    }
-
-    /// How long ago each of the other members answered over both connections to it, ascending by node id.
-    pub(crate) fn silences(&self) -> Vec<Silence> {
-        let now = self.clock.now_ms();
-        let of = |peer: &NodeId| self.clocks.silence(*peer, now).and(self.carriers.silence(*peer, now));
-        self.peers.iter().map(of).collect()
-    }
-
-    /// The other members that are there, as far as can be said: they answer over the connections that entries take, or have called this
-    /// one. A question to a member that was away may still wait when it is back.
-    pub(crate) fn present(&self) -> Vec<NodeId> {
-        let now = self.clock.now_ms();
-        let is_there = |peer: &NodeId| {
-            self.carriers.silence(*peer, now).lasting < MISSING
-                || now.saturating_sub(self.carriers.called_at_ms(*peer)) < as_ms(MISSING)
-        };
-        self.peers.iter().copied().filter(is_there).collect()
-    }
-
-    /// The other members that answer over both connections.
-    fn answering(&self) -> Vec<NodeId> {
-        let silences = self.silences().into_iter();
-        silences.filter(|silence| silence.lasting < MISSING).map(|silence| silence.node).collect()
-    }
-
-    /// For how long a member has not called this one though it could, if that is long. One that was cut off and is back answers before it
-    /// calls.
-    fn uncalled_by(&self, peer: NodeId) -> Option<Duration> {
-        let since = self.carriers.called_at_ms(peer).max(self.carriers.answers_since_ms(peer));
-        let lasting = self.clock.now_ms().saturating_sub(since);
-        Some(Duration::from_millis(lasting)).filter(|lasting| *lasting > SILENCE_MAX)
-    }
-
-    /// Whether nobody calls this member though several others answer it. Of two it can't be told whose port is shut.
-    pub(crate) fn is_shut(&self) -> bool {
-        self.answering().len() > 1 && self.peers.iter().all(|peer| self.uncalled_by(*peer).is_some())
     }
 
     /// That nobody calls this member though others answer it, or not the one that leads, and what to do.
     pub(crate) fn unreached(&self) -> Option<String> {
         const REMEDY: &str = "open its peer port, or correct its address on the other members";
-        let answering = self.answering();
-        if self.is_shut() {
-            let shortest = self.peers.iter().filter_map(|peer| self.uncalled_by(*peer)).min()?;
+        let answering = self.peers.answering();
+        if self.peers.is_shut() {
+            let shortest =
+                self.membership.peers().iter().filter_map(|peer| self.peers.uncalled_by(*peer)).min()?;
             let answering: Vec<String> = answering.iter().map(ToString::to_string).collect();
             return Some(format!(
                 "no member has reached this member for {} s, although it reaches nodes {}: {REMEDY}",
@@ -325,7 +277,8 @@ impl<R: Environment> Core<R> {
         }
         let leader = self.router.leader().filter(|leader| answering.contains(leader))?;
         // The others' last calls may have come a moment later.
-        let lasting = self.uncalled_by(leader).filter(|lasting| *lasting > SILENCE_MAX + MOMENT)?.as_secs();
+        let lasting =
+            self.peers.uncalled_by(leader).filter(|lasting| *lasting > SILENCE_MAX + MOMENT)?.as_secs();
         Some(format!(
             "the leader, node {leader}, responds but has not reached this member for {lasting} s, so \
              replication is stalled; {REMEDY}"
@@ -336,14 +289,14 @@ impl<R: Environment> Core<R> {
     /// line, does not know what is committed before it arrives.
     pub(crate) fn lacks(&self) -> Option<u64> {
         let leader = self.router.leader().filter(|leader| *leader != self.me)?;
-        let lacks = self.carriers.size_before(leader)?.saturating_sub(self.published.view().size.0);
+        let lacks = self.peers.carriers.size_before(leader)?.saturating_sub(self.published.view().size.0);
         (lacks > LACKS_MAX).then_some(lacks)
     }
 
     /// Whether this member knows what it lacks: one that was paused believes for a moment that it has everything.
     fn knows_size(&self) -> bool {
         let leader = self.router.leader().filter(|leader| *leader != self.me);
-        leader.is_none_or(|leader| self.carriers.size_before(leader).is_some())
+        leader.is_none_or(|leader| self.peers.carriers.size_before(leader).is_some())
     }
 
     /// Whether this member carries the ledger: it runs, signs, has the right time and room on its disk, and has applied all but the
@@ -375,7 +328,7 @@ impl<R: Environment> Core<R> {
     /// Whether a member is near enough to lead it or follow it: its answer to an entry comes within the lease, also when the entry had to
     /// wait for the answers to two others.
     fn is_near(&self, peer: NodeId) -> bool {
-        self.clocks.round_trip(peer).is_none_or(|taken| 3 * taken < self.timings.election_max)
+        self.peers.clocks.round_trip(peer).is_none_or(|taken| 3 * taken < self.timings.election_max)
     }
 
     /// The members that carry the ledger, ascending: this one, and those that say so and are near enough.
@@ -387,10 +340,6 @@ impl<R: Environment> Core<R> {
         carriers.sort_unstable();
         carriers
     }
-}
-
-fn as_ms(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 impl fmt::Display for QuorumLost {

@@ -134,7 +134,7 @@ async fn take_point<R: Environment>(
     from_entry: LogIndex,
 ) -> Result<(), RepairError> {
     let mut refusal = "there is no other member".to_owned();
-    for from in &core.peers {
+    for from in core.membership.peers() {
         let fetched = fetch_point(core, founding, (*from, *from), from_entry).await;
         let installed = match fetched {
             Ok((_, FetchedPoint { files, .. })) => {
@@ -208,7 +208,7 @@ async fn attempt<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
 /// Puts copies of the damaged files in place, from the first peer whose copies hold; says whether there was one. Takes no
 /// longer in a large ledger than in a small one.
 async fn mend_known<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
-    for from in &core.peers {
+    for from in core.membership.peers() {
         if let Some(sound) = fetch_known(core, *from).await? {
             return put_in_place(core, sound).await.map(|()| true);
         }
@@ -249,7 +249,7 @@ async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
     let mut repair = core.files.run(Repair::begin).await.ok_or(RepairError::Over)??;
     let (size, mut found) = (repair.size(), String::new());
     let mut meter = Meter::new(core, Purpose::Repair, size);
-    for round in 0..CHECKS_FOR_EACH_PEER * core.peers.len().max(1) {
+    for round in 0..CHECKS_FOR_EACH_PEER * core.membership.peers().len().max(1) {
         let by_state = meter.state_check(core.published.view().world.clone());
         let checked = meter.follow(size.0, core.files.run(move |_| repair.check(&by_state)));
         let findings = match checked.await.ok_or(RepairError::Over)?? {
@@ -266,7 +266,7 @@ async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
         }
         found = findings.first().map(ToString::to_string).unwrap_or_default();
         let needed = repair.needed(&findings)?;
-        let Some(from) = core.peers.get(round / CHECKS_FOR_EACH_PEER) else { break };
+        let Some(from) = core.membership.peers().get(round / CHECKS_FOR_EACH_PEER) else { break };
         repair = fetch(core, *from, repair, needed, &mut meter).await?;
     }
     core.files.run(|_| repair.discard()).await.ok_or(RepairError::Over)??;
@@ -297,7 +297,7 @@ async fn fetch<R: Environment>(
 
 /// The last look before anything changes: the files must lead to what q bureaus signed, too.
 async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Result<(), RepairError> {
-    let context = core.context.clone();
+    let context = core.membership.context().clone();
     let put = core.files.run(move |_| {
         let (size, _) = sound.tree_head();
         let against = match sound.newest_note()? {

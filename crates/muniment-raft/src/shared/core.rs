@@ -1,14 +1,9 @@
 //! One node as its tasks see it: what they share, and what any of them may ask of it.
 
-use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use muniment_core::trust::TrustFile;
-use muniment_core::verify::ReceiptVerifier;
-use muniment_core::{LedgerId, NodeId, RaftTerm, UnixMillis};
-use muniment_store::disk::Disk;
+use muniment_core::{NodeId, RaftTerm, UnixMillis};
 use openraft::AsyncRuntime;
 use tokio::sync::mpsc;
 
@@ -21,17 +16,17 @@ use crate::log::log_tail::LogTail;
 use crate::log::snapshot::CurrentSnapshot;
 use crate::log::type_config::RaftLogId;
 use crate::messages::{ApplyCommand, SealTask, Waiting};
-use crate::notary::CheckpointContext;
 use crate::options::{Limits, Timings};
-use crate::peers::carriers::Carriers;
 use crate::peers::contact::Contact;
-use crate::peers::lags::Lags;
-use crate::peers::peer_clocks::{Clocks, Moment, is_off};
+use crate::peers::peer_clocks::{Moment, is_off};
 use crate::peers::promises::{Confirmation, Promises};
 use crate::peers::transport::Transport;
 use crate::seal::board::Cosigned;
 use crate::shared::abstention::{Abstention, Abstentions};
+use crate::shared::disk_space::DiskSpace;
 use crate::shared::files_worker::Files;
+use crate::shared::membership::Membership;
+use crate::shared::peer_health::PeerHealth;
 use crate::shared::points::Points;
 use crate::shared::router::Router;
 use crate::submission::Refusal;
@@ -40,28 +35,19 @@ use crate::submission::Refusal;
 const AGAIN: Duration = Duration::from_millis(20);
 /// How far the last record's time may be ahead of a clock that is right: leaders' clocks differ by seconds.
 const LEDGER_AHEAD: Duration = Duration::from_secs(60);
-/// A member that is silent for so long is away.
-const ABSENT: Duration = Duration::from_secs(10);
 
 /// One node, for all its parts.
 pub(crate) struct Core<R: Environment> {
     pub(crate) me: NodeId,
-    pub(crate) ledger_id: LedgerId,
-    pub(crate) context: CheckpointContext,
-    /// The other members.
-    pub(crate) peers: Vec<NodeId>,
+    pub(crate) membership: Arc<Membership>,
+    pub(crate) peers: PeerHealth<R>,
     pub(crate) raft: RaftOf<R>,
     pub(crate) router: Router<R>,
     pub(crate) transport: Arc<dyn Transport>,
     pub(crate) lifecycle: Lifecycle,
     pub(crate) published: Published,
     pub(crate) cosigned: Cosigned,
-    /// For this node's own proofs, and for what peers prove.
-    pub(crate) verifier: ReceiptVerifier,
     pub(crate) gauges: Gauges,
-    pub(crate) lags: Lags,
-    pub(crate) clocks: Clocks,
-    pub(crate) carriers: Carriers,
     /// With the leader.
     pub(crate) contact: Mutex<Contact>,
     pub(crate) promises: Promises,
@@ -74,16 +60,13 @@ pub(crate) struct Core<R: Environment> {
     pub(crate) current: CurrentSnapshot,
     pub(crate) points: Points,
     pub(crate) files: Files,
-    pub(crate) disk: Arc<dyn Disk>,
-    pub(crate) data_dir: PathBuf,
+    pub(crate) space: DiskSpace,
     pub(crate) submissions: mpsc::UnboundedSender<Waiting>,
     pub(crate) apply: mpsc::UnboundedSender<ApplyCommand<R::Runtime>>,
     pub(crate) seals: mpsc::UnboundedSender<SealTask>,
     /// The term of a leader whose entries this node refuses, because a majority has another tree than that leader. Who
     /// leads in a later term is believed again until its entries show another tree, too: it may have been repaired.
     pub(crate) refused_term: Mutex<Option<RaftTerm>>,
-    /// Whether the disk had less room than the reserve at the last look.
-    pub(crate) was_full: AtomicBool,
     /// Why this node does not campaign, if it does not.
     pub(crate) abstentions: Abstentions,
     /// Ends when every worker has: nothing of the node touches the disk any more.
@@ -91,11 +74,6 @@ pub(crate) struct Core<R: Environment> {
 }
 
 impl<R: Environment> Core<R> {
-    /// What a verifier of this ledger's receipts needs.
-    pub(crate) const fn trust(&self) -> &TrustFile {
-        self.verifier.trust()
-    }
-
     /// Whether the node takes part in Raft: a halted one keeps its data and answers reads only, and so does one that does
     /// not know yet what it promised.
     pub(crate) fn votes(&self) -> bool {
@@ -106,13 +84,14 @@ impl<R: Environment> Core<R> {
     /// Whether another member whose log ends at `last` may have this node's vote. After a loss of the log only one that surely has what this node acknowledged
     /// may. Of two members each has all that was ever committed.
     pub(crate) fn may_vote_for(&self, last: Option<RaftLogId>) -> bool {
-        self.may_lead(last) || self.peers.len() == 1 && self.confirmation.reaches_committed(last)
+        self.may_lead(last) || self.membership.peers().len() == 1 && self.confirmation.reaches_committed(last)
     }
 
     /// Whether a log that ends at `last` surely has all that was ever committed, as far as this node may judge that.
     pub(crate) fn may_lead(&self, last: Option<RaftLogId>) -> bool {
         self.confirmation.reaches_committed(last)
-            && (!self.tail.lacks_entries() || self.confirmation.reaches_all(last, self.peers.len()))
+            && (!self.tail.lacks_entries()
+                || self.confirmation.reaches_all(last, self.membership.peers().len()))
     }
 
     /// Whether entries of the leader of this term are refused.
@@ -129,12 +108,6 @@ impl<R: Environment> Core<R> {
     pub(crate) fn quick_log_bytes(&self) -> u64 {
         let dump_bytes = self.published.view().files.sync_point().dump.map_or(0, |dump| dump.bytes);
         dump_bytes.max(self.limits.short_log_bytes)
-    }
-
-    /// Whether another member has not answered for longer than a restart takes.
-    pub(crate) fn misses_member(&self) -> bool {
-        let now = self.clock.now_ms();
-        self.peers.iter().any(|peer| self.carriers.silence(*peer, now).lasting >= ABSENT)
     }
 
     /// Starts one of the node's tasks.
@@ -154,7 +127,7 @@ impl<R: Environment> Core<R> {
     pub(crate) async fn time(&self) -> Result<UnixMillis, Refusal> {
         let heard = async {
             loop {
-                if let Some(time) = self.clocks.time(self.context.members.members.len(), self.moment()) {
+                if let Some(time) = self.peers.clocks.time(self.membership.voters(), self.moment()) {
                     return time.max(self.ledger_time());
                 }
                 R::Runtime::sleep(AGAIN).await;
@@ -171,7 +144,7 @@ impl<R: Environment> Core<R> {
 
     /// How far this node's clock is ahead of the members' median, as far as that can be said.
     pub(crate) fn ahead_ms(&self) -> Option<i64> {
-        self.clocks.ahead_ms(self.context.members.members.len(), self.moment())
+        self.peers.clocks.ahead_ms(self.membership.voters(), self.moment())
     }
 
     /// How far this node's clock is ahead of the members' median, if it is too far for a leader.
@@ -196,13 +169,18 @@ impl<R: Environment> Core<R> {
 
     /// Asks the next peer to lead instead, if this node leads: one that carries the ledger, if there is any. A hint, carried out by Raft.
     pub(crate) async fn hand_over(&self) {
-        if self.router.leader() != Some(self.me) || self.peers.is_empty() {
+        if self.router.leader() != Some(self.me) || self.membership.peers().is_empty() {
             return;
         }
         let now = self.clock.now_ms();
-        let able: Vec<NodeId> =
-            self.peers.iter().copied().filter(|peer| self.carriers.carries(*peer, now)).collect();
-        let asked = if able.is_empty() { &self.peers[..] } else { &able };
+        let able: Vec<NodeId> = self
+            .membership
+            .peers()
+            .iter()
+            .copied()
+            .filter(|peer| self.peers.carriers.carries(*peer, now))
+            .collect();
+        let asked = if able.is_empty() { self.membership.peers() } else { &able };
         let turn = self.abstentions.next_offer(asked.len());
         // Fails only when Raft has stopped.
         drop(self.raft.trigger().transfer_leader(asked[turn].0).await);

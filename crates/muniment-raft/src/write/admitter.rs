@@ -145,7 +145,7 @@ fn sign<R: Environment>(core: &Core<R>, key: &SigningKey, now: UnixMillis, group
             count: u32::try_from(submission.records.len()).expect("check bounds a submission"),
         })
         .collect();
-    let (suite, origin) = (core.context.suite, &core.context.members.origin);
+    let (suite, origin) = (core.membership.context().suite, &core.membership.list().origin);
     let digests = records.iter().map(|record| record_digest(suite, &record.blind, record.bytes));
     let admission = Admission::sign(suite, origin, key, now, submissions, digests);
     let wait = in_order().map(|submission| submission.wait).max().unwrap_or(Wait::Committed);

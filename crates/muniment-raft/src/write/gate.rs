@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 use std::sync::PoisonError;
-use std::sync::atomic::Ordering;
 
 use muniment_core::NodeId;
 use muniment_core::batch::{BATCH_HEADER_LENGTH, Batch};
@@ -19,6 +18,7 @@ use crate::log::type_config::{RaftEntry, RaftLogId, RaftPayload, TypeConfig};
 use crate::peers::lags::Report;
 use crate::peers::network::is_credible_term;
 use crate::shared::core::Core;
+use crate::shared::disk_space::stands_still;
 use crate::submission::Refusal;
 
 /// How far from this node's clock an entry may be stamped that is not known to be committed: further ahead it is refused, unless the ledger's time has
@@ -68,7 +68,7 @@ impl<R: Environment> Core<R> {
             return Err(Refusal::ClockUnsynced { ahead_ms });
         }
         let own = self.report();
-        let present = if leads { self.present() } else { Vec::new() };
+        let present = if leads { self.peers.present() } else { Vec::new() };
         let quorum = if leads { self.of_quorum(own, &present) } else { own };
         self.insist_on_pace(own, quorum)?;
         if !leads {
@@ -77,7 +77,7 @@ impl<R: Environment> Core<R> {
             return Ok(self.gauges.wait_with(bytes));
         }
         if own.room_bytes.min(quorum.room_bytes) < bytes as u64 {
-            let mut nodes = self.lags.without_room(&present, bytes as u64);
+            let mut nodes = self.peers.lags.without_room(&present, bytes as u64);
             nodes.extend((own.room_bytes < bytes as u64).then_some(self.me));
             nodes.sort_unstable();
             return Err(Refusal::StorageFull { nodes });
@@ -87,7 +87,7 @@ impl<R: Environment> Core<R> {
 
     /// What a majority can still take in.
     fn of_quorum(&self, own: Report, present: &[NodeId]) -> Report {
-        self.lags.of_quorum(own, present, self.context.members.members.len())
+        self.peers.lags.of_quorum(own, present, self.membership.voters())
     }
 
     /// That this node leads, has room, and can't use it, because too many others have none.
@@ -96,10 +96,10 @@ impl<R: Environment> Core<R> {
         if self.router.leader() != Some(self.me) || own.room_bytes == 0 {
             return None;
         }
-        let present = self.present();
+        let present = self.peers.present();
         (self.of_quorum(own, &present).room_bytes == 0).then(|| {
             let full: Vec<String> =
-                self.lags.without_room(&present, 1).iter().map(ToString::to_string).collect();
+                self.peers.lags.without_room(&present, 1).iter().map(ToString::to_string).collect();
             format!(
                 "writes are refused because other members' disks are full (nodes {}); their bureaus must \
                  free space or grow the disks",
@@ -112,7 +112,7 @@ impl<R: Environment> Core<R> {
     pub(crate) fn report(&self) -> Report {
         Report {
             unapplied_bytes: self.gauges.unapplied_bytes(),
-            room_bytes: self.available_bytes().saturating_sub(self.limits.disk_reserve_bytes),
+            room_bytes: self.space.available_bytes().saturating_sub(self.limits.disk_reserve_bytes),
         }
     }
 
@@ -146,7 +146,7 @@ impl<R: Environment> Core<R> {
         {
             return None;
         }
-        let members = || self.context.members.members.iter().map(|member| member.node_id.0).collect();
+        let members = || self.membership.list().members.iter().map(|member| member.node_id.0).collect();
         if request.entries.iter().any(|entry| changes_voters(entry, members)) {
             self.lifecycle.alarm(AlarmCode::PeerMessageRefused, format!(
                 "refused an entry from node {from} that changes the set of voters; investigate that member"
@@ -170,7 +170,7 @@ impl<R: Environment> Core<R> {
             return Some(Taken { request, is_whole: true });
         }
         let reserve = self.limits.disk_reserve_bytes;
-        let available = self.available_bytes();
+        let available = self.space.available_bytes();
         if available < reserve {
             request.entries.truncate(fitting(&request, self.tail.last(), available, reserve));
             if request.entries.is_empty() {
@@ -268,8 +268,8 @@ impl<R: Environment> Core<R> {
     /// as on a slow line.
     fn is_left_behind(&self, leader: NodeId) -> bool {
         let own = self.published.view().size.0;
-        let others = self.peers.iter().filter(|peer| **peer != leader);
-        others.filter_map(|peer| self.carriers.size_before(*peer)).any(|size| size > own)
+        let others = self.membership.peers().iter().filter(|peer| **peer != leader);
+        others.filter_map(|peer| self.peers.carriers.size_before(*peer)).any(|size| size > own)
     }
 
     /// How entries are stamped. One that a majority took in is the ledger's time, whatever this node's clock says; one that the log holds already was
@@ -292,46 +292,6 @@ impl<R: Environment> Core<R> {
         };
         request.entries.iter().map(|entry| stamped(entry).unwrap_or(Stamped::Now)).collect()
     }
-
-    /// Whether this node takes no entries for want of room.
-    pub(crate) fn stands_still(&self) -> bool {
-        stands_still(self.available_bytes(), self.limits.disk_reserve_bytes)
-    }
-
-    /// That this node's disk is at its reserve, and what to do.
-    pub(crate) fn full(&self) -> Option<String> {
-        let (available, reserve) = (self.available_bytes(), self.limits.disk_reserve_bytes);
-        let effect = if stands_still(available, reserve) {
-            "this member accepts no entries, so replication is stalled"
-        } else {
-            "writes are refused if a majority is in this state"
-        };
-        (available < reserve).then(|| {
-            format!(
-                "{available} bytes are free on the disk, below the reserve of {reserve}: {effect}; free \
-                 space or grow the disk"
-            )
-        })
-    }
-
-    /// Bytes that this node may still write; 0 if the disk does not say. Raises the alarm when they go below the reserve.
-    fn available_bytes(&self) -> u64 {
-        let available = self.disk.available_bytes(&self.data_dir).unwrap_or(0);
-        let reserve = self.limits.disk_reserve_bytes;
-        let is_full = available < reserve;
-        if is_full && !self.was_full.swap(is_full, Ordering::Relaxed) {
-            self.lifecycle.alarm(
-                AlarmCode::StorageFull,
-                format!(
-                    "less than {reserve} bytes are free; writes are refused if a majority is in this state; \
-                 votes and reads continue until the disk is full"
-                ),
-            );
-        } else if !is_full {
-            self.was_full.store(false, Ordering::Relaxed);
-        }
-        available
-    }
 }
 
 /// Whether an entry makes others than the members vote, or some of them not: members can't join or leave a running ledger.
@@ -340,11 +300,6 @@ fn changes_voters(entry: &RaftEntry, members: impl FnOnce() -> BTreeSet<u64>) ->
     let members = members();
     membership.get_joint_config().iter().any(|voters| *voters != members)
         || membership.nodes().any(|(node, _)| !members.contains(node))
-}
-
-/// Whether there is so little room that no submission is let in any more, whoever committed it.
-const fn stands_still(available: u64, reserve: u64) -> bool {
-    available < reserve / 2
 }
 
 /// Whether a log that ends at `last` has an entry already. One of a later term than that is not in it, whatever else stands at its index.

@@ -193,8 +193,8 @@ impl<R: Environment> Proposer<R> {
             environment,
             clock: core.clock,
             me: core.me,
-            ledger_id: core.ledger_id,
-            ledger: (core.context.suite, core.context.members.origin.clone()),
+            ledger_id: core.membership.ledger_id(),
+            ledger: (core.membership.context().suite, core.membership.list().origin.clone()),
             published: core.published.clone(),
             gauges: core.gauges.clone(),
             lifecycle: core.lifecycle.clone(),
@@ -321,7 +321,7 @@ impl<R: Environment> Proposer<R> {
         let is_recent = |(last, _)| self.clock.elapsed().saturating_sub(last) < self.timings.sync_point;
         bytes >= self.limits.short_log_bytes
             && !self.pace.last_point.is_some_and(is_recent)
-            && self.core.misses_member()
+            && self.core.peers.misses_member()
             && bytes >= self.core.quick_log_bytes()
     }
 

@@ -1,0 +1,80 @@
+//! The free space on this node's disk, compared with its reserve.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use muniment_store::disk::Disk;
+
+use crate::alarm::AlarmCode;
+use crate::lifecycle::Lifecycle;
+
+/// The disk that holds the data directory.
+pub(crate) struct DiskSpace {
+    disk: Arc<dyn Disk>,
+    data_dir: PathBuf,
+    reserve_bytes: u64,
+    lifecycle: Lifecycle,
+    /// Whether the disk was below the reserve at the last check.
+    was_full: AtomicBool,
+}
+
+impl DiskSpace {
+    pub(crate) fn new(
+        disk: Arc<dyn Disk>,
+        data_dir: PathBuf,
+        reserve_bytes: u64,
+        lifecycle: Lifecycle,
+    ) -> Self {
+        Self { disk, data_dir, reserve_bytes, lifecycle, was_full: AtomicBool::new(false) }
+    }
+
+    pub(crate) fn data_dir(&self) -> &Path {
+        &self.data_dir
+    }
+
+    /// Whether this node takes no entries for want of room.
+    pub(crate) fn stands_still(&self) -> bool {
+        stands_still(self.available_bytes(), self.reserve_bytes)
+    }
+
+    /// That this node's disk is at its reserve, and what to do.
+    pub(crate) fn full(&self) -> Option<String> {
+        let (available, reserve) = (self.available_bytes(), self.reserve_bytes);
+        let effect = if stands_still(available, reserve) {
+            "this member accepts no entries, so replication is stalled"
+        } else {
+            "writes are refused if a majority is in this state"
+        };
+        (available < reserve).then(|| {
+            format!(
+                "{available} bytes are free on the disk, below the reserve of {reserve}: {effect}; free \
+                 space or grow the disk"
+            )
+        })
+    }
+
+    /// Bytes that this node may still write; 0 if the disk does not say. Raises the alarm when they go below the reserve.
+    pub(crate) fn available_bytes(&self) -> u64 {
+        let available = self.disk.available_bytes(&self.data_dir).unwrap_or(0);
+        let reserve = self.reserve_bytes;
+        let is_full = available < reserve;
+        if is_full && !self.was_full.swap(is_full, Ordering::Relaxed) {
+            self.lifecycle.alarm(
+                AlarmCode::StorageFull,
+                format!(
+                    "less than {reserve} bytes are free; writes are refused if a majority is in this state; \
+                 votes and reads continue until the disk is full"
+                ),
+            );
+        } else if !is_full {
+            self.was_full.store(false, Ordering::Relaxed);
+        }
+        available
+    }
+}
+
+/// Whether there is so little room that no submission is let in any more, whoever committed it.
+pub(crate) const fn stands_still(available: u64, reserve: u64) -> bool {
+    available < reserve / 2
+}
