@@ -265,6 +265,12 @@ impl SimCluster {
         slot.begins_anew = true;
     }
 
+    /// Says that a node, whose machine is off, has lost its Raft log and with it its vote.
+    pub fn note_lost_log(&self, node: NodeId) {
+        self.landed.note(FaultKind::LostLog);
+        lock(&self.slots).get_mut(&node).expect("a founding node").begins_anew = true;
+    }
+
     /// Takes what is left of a life without power off the network, and lets its tasks end.
     fn bury(&self, node: NodeId) {
         let mut slots = lock(&self.slots);
@@ -292,8 +298,11 @@ impl SimCluster {
     fn observe_status(&self, node: NodeId, status: &Status) {
         let mut slots = lock(&self.slots);
         let slot = slots.get_mut(&node).expect("a founding node");
+        // Without its vote, a node must wait for all others. It still has to run again once the run heals.
+        let awaits_peers = slot.begins_anew && matches!(status.state, NodeState::RolledBack(_));
         if let NodeState::Failed(reason) | NodeState::Halted(reason) | NodeState::RolledBack(reason) =
             &status.state
+            && !awaits_peers
             && !slot.is_reported
         {
             slot.is_reported = true;
@@ -319,7 +328,7 @@ impl SimCluster {
             committed: status.committed_index.map(|index| index.0),
         };
         slot.begins_anew &= status.state != NodeState::Running;
-        // A failed node tells nobody any more what goes on in its memory, and with a new disk a node begins anew.
+        // A failed node tells nobody any more what goes on in its memory, and with a new disk or log a node begins anew.
         let counts = !matches!(status.state, NodeState::Failed(_)) && !slot.begins_anew;
         if counts && slot.noted.as_ref() != Some(&role) {
             slot.noted = Some(role.clone());

@@ -225,7 +225,7 @@ impl Nemesis {
         };
         *has_lost_log = true;
         if lost.is_ok() {
-            self.cluster.landed.note(FaultKind::LostLog);
+            self.cluster.note_lost_log(victim);
         }
         self.note(format!("the Raft log of {victim} is lost: {lost:?}"));
         self.cluster.start(victim).await;
