@@ -20,6 +20,8 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
+      <!-- The user's project chooses the version, which must match its JUnit engine. -->
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 </project>

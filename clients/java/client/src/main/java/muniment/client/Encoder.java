@@ -1,8 +1,10 @@
 package muniment.client;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -55,6 +57,7 @@ final class Encoder {
                 + bytes.size()
                 + " bytes, and the limit is 64 KiB: store digests instead of content");
       }
+      requireUnchangedText(record, bytes);
       int at = prepared.size() * BLIND_BYTES;
       ByteString blind =
           record.hasStream() ? streamBlind(bytes) : blinds.substring(at, at + BLIND_BYTES);
@@ -65,6 +68,22 @@ final class Encoder {
               trust.suite()));
     }
     return prepared;
+  }
+
+  /** Protocol Buffers encodes half of a surrogate pair as '?', which would change the record. */
+  private static void requireUnchangedText(Record record, ByteString bytes) {
+    try {
+      if (bytes.toString(ISO_8859_1).indexOf('?') < 0 || Record.parseFrom(bytes).equals(record)) {
+        return;
+      }
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("cannot parse a record that was just encoded", e);
+    }
+    throw new RefusedException(
+        Reason.INVALID_RECORD,
+        "a text in "
+            + record.getBodyCase()
+            + " or its envelope has half of a surrogate pair: cut strings at code points");
   }
 
   private Record complete(Record record) {

@@ -160,6 +160,24 @@ final class EncoderTest {
     return changed.build();
   }
 
+  @Test
+  void valuesThatEncodingWouldChangeAreRefused() throws Exception {
+    assertThrows(IllegalArgumentException.class, () -> AccessExecuted.builder().rows(-1));
+    assertThrows(IllegalArgumentException.class, () -> AccessExecuted.builder().authorisation(-1));
+    Encoder encoder = new Encoder(trust(Suite.BLAKE3), 1, null);
+    String name = "名𠮷?";
+    assertEquals(1, encoder.prepare(List.of(note(name))).size());
+    RefusedException refused =
+        assertThrows(
+            RefusedException.class, () -> encoder.prepare(List.of(note(name.substring(0, 2)))));
+    assertTrue(refused.getMessage().contains("surrogate"), refused.getMessage());
+  }
+
+  private static LedgerRecord note(String text) {
+    return LedgerRecord.builder(new GeneratedBody(Annotated.newBuilder().setNote(text).build()))
+        .build();
+  }
+
   private static List<String> generate(Suite suite) throws Exception {
     Process process;
     try {

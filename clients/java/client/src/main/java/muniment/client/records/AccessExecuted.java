@@ -157,6 +157,7 @@ public final class AccessExecuted implements Body {
 
     /** Sets the leaf of the grant that is relied on. Without one, the record is flagged A01. */
     public Builder authorisation(long leaf) {
+      Convert.requireUnsigned("authorisation", leaf);
       message.setAuthorisation(Convert.leaf(leaf));
       return this;
     }
@@ -211,12 +212,14 @@ public final class AccessExecuted implements Body {
 
     /** Sets the number of rows returned. */
     public Builder rows(long rows) {
+      Convert.requireUnsigned("rows", rows);
       message.setRows(rows);
       return this;
     }
 
     /** Sets the number of persons concerned. */
     public Builder subjects(long subjects) {
+      Convert.requireUnsigned("subjects", subjects);
       message.setSubjects(subjects);
       return this;
     }
@@ -249,12 +252,14 @@ public final class AccessExecuted implements Body {
 
     /** Sets the size of the request. */
     public Builder requestBytes(long requestBytes) {
+      Convert.requireUnsigned("requestBytes", requestBytes);
       message.setRequestBytes(requestBytes);
       return this;
     }
 
     /** Sets the size of the response. */
     public Builder responseBytes(long responseBytes) {
+      Convert.requireUnsigned("responseBytes", responseBytes);
       message.setResponseBytes(responseBytes);
       return this;
     }

@@ -108,6 +108,7 @@ public final class Actor {
 
     /** Sets the level of assurance, 1 to 4, or 0 if not stated. */
     public Builder assuranceLevel(int assuranceLevel) {
+      Convert.requireUnsigned("assuranceLevel", assuranceLevel);
       message.setAssuranceLevel(assuranceLevel);
       return this;
     }

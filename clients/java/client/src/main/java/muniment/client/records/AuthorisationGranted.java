@@ -110,6 +110,7 @@ public final class AuthorisationGranted implements Body {
 
     /** Sets the leaf of the application that is granted. */
     public Builder application(long leaf) {
+      Convert.requireUnsigned("application", leaf);
       message.setApplication(Convert.leaf(leaf));
       return this;
     }
@@ -164,6 +165,7 @@ public final class AuthorisationGranted implements Body {
 
     /** Sets how many rows may be read in total, or 0 for no limit. */
     public Builder quotaRows(long quotaRows) {
+      Convert.requireUnsigned("quotaRows", quotaRows);
       message.setQuotaRows(quotaRows);
       return this;
     }

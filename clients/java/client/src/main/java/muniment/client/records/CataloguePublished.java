@@ -141,6 +141,7 @@ public final class CataloguePublished implements Body {
 
     /** Sets the version of the entry. The default is 1. */
     public Builder version(int version) {
+      Convert.requireUnsigned("version", version);
       message.setVersion(version);
       return this;
     }

@@ -17,6 +17,14 @@ final class Convert {
     return time.toEpochMilli();
   }
 
+  /** The schema's numbers are unsigned, so -1 would be recorded as 2^64 - 1. */
+  static void requireUnsigned(String field, long value) {
+    if (value < 0) {
+      throw new IllegalArgumentException(
+          field + " is " + value + ", but cannot be negative: leave it unset if it is unknown");
+    }
+  }
+
   static Optional<Instant> instantIfSet(long millis) {
     return millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
   }

@@ -105,6 +105,7 @@ public final class DataDelivered implements Body {
 
     /** Sets the leaf of the grant that is relied on. Without one, the record is flagged A01. */
     public Builder authorisation(long leaf) {
+      Convert.requireUnsigned("authorisation", leaf);
       message.setAuthorisation(Convert.leaf(leaf));
       return this;
     }
@@ -141,12 +142,14 @@ public final class DataDelivered implements Body {
 
     /** Sets the number of rows. */
     public Builder rows(long rows) {
+      Convert.requireUnsigned("rows", rows);
       message.setRows(rows);
       return this;
     }
 
     /** Sets the size of the file. */
     public Builder bytes(long bytes) {
+      Convert.requireUnsigned("bytes", bytes);
       message.setBytes(bytes);
       return this;
     }

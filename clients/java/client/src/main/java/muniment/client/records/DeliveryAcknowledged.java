@@ -93,12 +93,14 @@ public final class DeliveryAcknowledged implements Body {
 
     /** Sets the number of rows received. */
     public Builder rows(long rows) {
+      Convert.requireUnsigned("rows", rows);
       message.setRows(rows);
       return this;
     }
 
     /** Sets the number of bytes received. */
     public Builder bytes(long bytes) {
+      Convert.requireUnsigned("bytes", bytes);
       message.setBytes(bytes);
       return this;
     }

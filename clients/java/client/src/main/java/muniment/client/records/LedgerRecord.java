@@ -199,6 +199,7 @@ public final class LedgerRecord {
 
     /** Sets the earlier leaves that the record refers to. */
     public Builder references(Collection<Long> leaves) {
+      leaves.forEach(leaf -> Convert.requireUnsigned("references", leaf));
       message.clearReferences().addAllReferences(leaves);
       return this;
     }

@@ -130,6 +130,7 @@ public final class LicenceUsed implements Body {
 
     /** Sets the leaf of a grant that is relied on. */
     public Builder authorisation(long leaf) {
+      Convert.requireUnsigned("authorisation", leaf);
       message.setAuthorisation(Convert.leaf(leaf));
       return this;
     }
