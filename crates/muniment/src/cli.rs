@@ -107,7 +107,7 @@ pub(crate) enum Command {
     /// Inspect cluster members. Requires an administrator's certificate.
     #[command(subcommand)]
     Cluster(ClusterVerb),
-    /// Bind keys that let clients write while their own member is down. Requires an administrator's
+    /// Manage keys that let clients write while their own member is down. Requires an administrator's
     /// certificate.
     #[command(subcommand)]
     Key(KeyVerb),

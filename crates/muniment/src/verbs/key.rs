@@ -9,7 +9,7 @@ use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::keys::SigningKey;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{CertificateBound, Record, Time};
+use muniment_core::v1::{CertificateBound, CertificateRevoked, Record, Time};
 use muniment_core::{Kind, LeafIndex, Reason, UnixMillis, key_file, possession};
 use muniment_proto::submission::Level;
 use muniment_proto::v1::RecordFilter;
@@ -34,6 +34,11 @@ pub(crate) enum KeyVerb {
     /// The key is valid as long as the certificate, and a certificate is bound only once. After renewing the
     /// certificate, run the command again. If it is interrupted, run it again too.
     Bind(BindArguments),
+    /// Revoke a binding, so that its admission key no longer signs for the bureau.
+    ///
+    /// The certificate can still connect, read, and write through its own member. To stop that too, put it on
+    /// your CA's revocation list.
+    Revoke(RevokeArguments),
 }
 
 /// Arguments of `muniment key bind`.
@@ -54,9 +59,59 @@ pub(crate) struct BindArguments {
     output: OutputFormat,
 }
 
+/// Arguments of `muniment key revoke`.
+#[derive(Debug, Args)]
+pub(crate) struct RevokeArguments {
+    /// The certificate's SHA-256 fingerprint in hexadecimal, as `muniment key bind` or OpenSSL prints it.
+    #[arg(value_name = "FINGERPRINT", value_parser = fingerprint, required_unless_present = "certificate")]
+    fingerprint: Option<[u8; 32]>,
+    /// The bound certificate, instead of its fingerprint.
+    #[arg(long, value_name = "FILE", conflicts_with = "fingerprint")]
+    certificate: Option<PathBuf>,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+fn fingerprint(text: &str) -> Result<[u8; 32], &'static str> {
+    super::record::hex(&text.replace(':', "")).ok_or("expected 64 hexadecimal digits")
+}
+
 /// Runs a command.
 pub(super) async fn run(connection: &Connection, client: &Client, verb: KeyVerb) -> anyhow::Result<Exit> {
-    let KeyVerb::Bind(arguments) = verb;
+    match verb {
+        KeyVerb::Bind(arguments) => create_and_bind(connection, client, arguments).await,
+        KeyVerb::Revoke(arguments) => revoke(client, arguments).await,
+    }
+}
+
+async fn revoke(client: &Client, arguments: RevokeArguments) -> anyhow::Result<Exit> {
+    let fingerprint = match &arguments.certificate {
+        Some(file) => Certificate::read(file)?.fingerprint.0,
+        None => arguments.fingerprint.context("name a fingerprint or a certificate")?,
+    };
+    // Without a time, it takes effect when the ledger accepts it.
+    let revoked = CertificateRevoked { fingerprint: fingerprint.to_vec(), ..Default::default() };
+    let leaf = append(client, Body::CertificateRevoked(revoked)).await?;
+    print_one(arguments.output, &[("leaf", leaf.to_string())], &json!({"leaf": leaf.0}))?;
+    Ok(Exit::Ok)
+}
+
+async fn append(client: &Client, body: Body) -> anyhow::Result<LeafIndex> {
+    let record = Record { occurred_at: Some(Time::at(now())), body: Some(body), ..Record::default() };
+    let submitted = client.submit(&client.prepare(record)?, Level::Cosigned).await?;
+    Ok(submitted.place.context("the member named no leaf")?.leaf)
+}
+
+fn is_refused(error: &anyhow::Error) -> bool {
+    error.downcast_ref().and_then(muniment_client::Error::reason) == Some(Reason::DecisionRefused)
+}
+
+async fn create_and_bind(
+    connection: &Connection,
+    client: &Client,
+    arguments: BindArguments,
+) -> anyhow::Result<Exit> {
     let file = contexts::file(connection)?;
     let (certificate, out) = locate(connection, &file, &arguments)?;
     // The key gets its final name only once it is bound. A running client therefore never loads an unbound key, and an
@@ -67,8 +122,7 @@ pub(super) async fn run(connection: &Connection, client: &Client, verb: KeyVerb)
         Ok(leaf) => leaf,
         Err(error) => {
             // Only the ledger's refusal proves that no earlier run has bound this key.
-            if error.downcast_ref().and_then(muniment_client::Error::reason) == Some(Reason::DecisionRefused)
-            {
+            if is_refused(&error) {
                 fs::remove_file(&pending).with_context(|| format!("remove {}", pending.display()))?;
             }
             return Err(error);
@@ -158,20 +212,18 @@ fn binding(client: &Client, certificate: &Certificate, key: &SigningKey) -> anyh
 
 /// Appends a binding, unless the ledger has this very one already. Returns its leaf.
 async fn bind(client: &Client, body: CertificateBound) -> anyhow::Result<LeafIndex> {
-    let (submitter, body) = (Some(body.bureau), Some(Body::CertificateBound(body)));
-    let record = Record { occurred_at: Some(Time::at(now())), body: body.clone(), ..Record::default() };
-    let refusal = match client.submit(&client.prepare(record)?, Level::Cosigned).await {
-        Ok(submitted) => return Ok(submitted.place.context("the member named no leaf")?.leaf),
-        Err(error) if error.reason() == Some(Reason::DecisionRefused) => error,
-        Err(error) => return Err(error.into()),
+    let (submitter, body) = (Some(body.bureau), Body::CertificateBound(body));
+    let refusal = match append(client, body.clone()).await {
+        Err(error) if is_refused(&error) => error,
+        appended => return appended,
     };
     let kinds = vec![i32::from(Kind::CertificateBound.number())];
     let filter = Some(RecordFilter { submitter, kinds, ..RecordFilter::default() });
     let mut bindings = std::pin::pin!(client.list(ListOptions { filter, ..ListOptions::default() }));
     while let Some(earlier) = bindings.try_next().await? {
-        if earlier.record.is_some_and(|record| record.body == body) {
+        if earlier.record.is_some_and(|record| record.body.as_ref() == Some(&body)) {
             return Ok(earlier.leaf);
         }
     }
-    Err(refusal.into())
+    Err(refusal)
 }

@@ -257,7 +257,7 @@ pub(crate) async fn run(client: &Client, import_key: &Path, verb: RecordVerb) ->
 }
 
 /// Reads bytes in hexadecimal.
-fn hex<const N: usize>(text: &str) -> Option<[u8; N]> {
+pub(super) fn hex<const N: usize>(text: &str) -> Option<[u8; N]> {
     let (pairs, rest) = text.as_bytes().as_chunks::<2>();
     if pairs.len() != N || !rest.is_empty() || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return None;

@@ -45,6 +45,13 @@ fn a_bound_key_lets_a_context_write_through_another_member() {
     assert_eq!(json(&ledger.run("hefei-admin", &bind).expect_code(0))["leaf"], bound["leaf"]);
     assert_eq!(fs::read(&key).unwrap(), before);
 
+    let revoke = ["key", "revoke", bound["fingerprint"].as_str().unwrap()];
+    ledger.run("hefei", &revoke).expect_code(6);
+    ledger.run("wuhu-admin", &revoke).expect_code(7);
+    submit().expect_code(0);
+    ledger.run("hefei-admin", &revoke).expect_code(0);
+    assert!(submit().expect_code(6).stderr.contains("BAD_SIGNATURE"));
+
     let (certificate, out) = (file("wuhu/client.pem"), file("apart.key"));
     ledger.run("wuhu-admin", &["key", "bind", "--certificate", &certificate, "--out", &out]).expect_code(0);
     let foreign = context(&ledger, "bozhou")["endpoints"][0].as_str().unwrap().to_owned();
@@ -52,6 +59,7 @@ fn a_bound_key_lets_a_context_write_through_another_member() {
         .run("wuhu", &["context", "set", "wuhu", "--endpoint", &foreign, "--admission-key", &out])
         .expect_code(0);
     ledger.submit("wuhu", &access("apart"));
+    ledger.run("wuhu-admin", &["key", "revoke", "--certificate", &certificate]).expect_code(0);
     ledger.end();
 }
 
