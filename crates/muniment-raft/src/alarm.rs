@@ -105,9 +105,9 @@ alarm_codes! {
         "The member had lost evidence files, state dumps or its Raft log, and installed a certified snapshot."
         "Check the disk.",
     RaftLogLost "RAFT_LOG_LOST"
-        "The Raft log is missing or unusable. The member fetches it from the leader, and does not sign \
-         until then."
-        "Wait for `RAFT_LOG_RESTORED`. Find out what removed or damaged `raft/`.",
+        "The Raft log is missing or unusable. Once all other members have responded, the member fetches it \
+         from the leader. It does not sign until then."
+        "Keep all other members running, and wait for `RAFT_LOG_RESTORED`. Find out what removed or damaged `raft/`.",
     RaftLogRestored "RAFT_LOG_RESTORED"
         "The member has fetched what it lost with its Raft log."
         "None.",

@@ -217,6 +217,8 @@ fn an_import_that_meets_another_one_reads_back_what_became_of_its_rows() {
     // Its flags were counted here, too.
     assert_eq!((&counts["flagged"], &counts["first_leaf"]), (&0.into(), &Value::Null), "{counts}");
     for member in ["hefei", "bozhou", "wuhu"] {
+        // A member that no call has reached has no call metrics at all.
+        own.run(member, &["checkpoint", "show"]).expect_code(0);
         let metrics = metrics(&own.dir.join(member).join("munimentd.toml"));
         assert!(metrics.contains("grpc_server_handled") && !metrics.contains("GetRecord\""), "{metrics}");
     }
