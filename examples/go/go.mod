@@ -19,3 +19,6 @@ require (
 	google.golang.org/grpc v1.85.0 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 )
+
+// The library in the checkout or the archive. In a copy of this directory, change the path.
+replace muniment.example/muniment => ../../clients/go
