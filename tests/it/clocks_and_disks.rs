@@ -202,7 +202,7 @@ impl Three {
             environment: self.machines[&id].clone(),
             disk: Arc::new(self.disks[&id].clone()),
             data_dir: PathBuf::from(self.root.path()).join(format!("node-{id}")),
-            founding: self.founding.clone(),
+            roster: self.founding.clone().into(),
             node_id: NodeId(id),
             incarnation: id,
             keys: keys(SUITE, u32::try_from(id).expect("a small id")),

@@ -55,8 +55,12 @@ impl Driver {
                 contact,
             }
         });
-        let founding =
-            Founding { origin: ORIGIN.to_owned(), suite: Suite::Blake3, founders: founders.collect() };
+        let founding = Founding {
+            origin: ORIGIN.to_owned(),
+            suite: Suite::Blake3,
+            rules: muniment_core::RulesVersion::FIRST,
+            founders: founders.collect(),
+        };
         founding.validate().expect("a valid founding file");
         Self { ledger: Ledger::found(&founding), founding, keys, entries: 0 }
     }

@@ -69,7 +69,7 @@ impl PanicsAtEveryFifth {
 
 impl Rules for PanicsAtEveryFifth {
     fn version(&self) -> RulesVersion {
-        V1.version()
+        muniment_core::RulesVersion::NEWEST
     }
 
     fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {

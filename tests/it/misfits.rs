@@ -25,7 +25,7 @@ struct Bent;
 
 impl Rules for Bent {
     fn version(&self) -> RulesVersion {
-        V1.version()
+        muniment_core::RulesVersion::NEWEST
     }
 
     fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {

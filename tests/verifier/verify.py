@@ -798,7 +798,7 @@ def verify_receipt(file: bytes, trust: Trust) -> Result:
     # Of two bureaus or more, no single one and no f of them can make this time too early.
     existed_s = times[min(members.quorum, max(members.faults, 1) + 1) - 1]
     judged = " ".join(find_judged(stub, record, trust.schema)) or "nothing"
-    if stub.rules != 1:
+    if stub.rules not in (1, 2):
         judged = f"not known here of rules version {stub.rules}"
     if stub.kind not in {DERIVED, PRUNE, *trust.schema.bodies}:
         judged = f"not known here of kind {stub.kind}"

@@ -111,7 +111,7 @@ impl Client {
         })
     }
 
-    /// The trust file in use.
+    /// The trust file as it was read. [`Self::current_trust`] also has the epochs that were verified since.
     #[must_use]
     pub fn trust(&self) -> &TrustFile {
         self.inner.verifier.trust()
@@ -132,7 +132,8 @@ impl Client {
     /// The last verified checkpoint of the ledger, from the state directory or this process.
     ///
     /// # Errors
-    /// [`Error::State`] if the pin can't be read or does not verify.
+    /// [`Error::State`] if the pin can't be read or does not verify. A pin of an epoch that the trust file lacks
+    /// verifies only after a call, such as [`Self::checkpoint`], has fetched the handovers.
     pub fn pinned(&self) -> Result<Option<Checkpoint>, Error> {
         let verify = |checkpoint: &Checkpoint| {
             self.inner.verifier.checkpoint(checkpoint).map_err(|error| error.to_string())
@@ -142,6 +143,10 @@ impl Client {
 
     pub(crate) fn caller(&self) -> &Caller {
         &self.inner.caller
+    }
+
+    pub(crate) fn pins(&self) -> &Pins {
+        &self.inner.pins
     }
 
     pub(crate) fn verifier(&self) -> &Verifier {
@@ -223,10 +228,11 @@ impl Client {
         offered: &Checkpoint,
     ) -> Result<Checkpoint, Error> {
         let fault = |fault| Error::evidence(call, endpoint, fault);
+        self.reach(offered).await?;
         self.verifier().checkpoint(offered).map_err(fault)?;
         let pins = &self.inner.pins;
         loop {
-            let pinned = self.pinned()?;
+            let pinned = self.pin().await?;
             let Some(pinned) = pinned else {
                 if pins.replace(None, offered)? {
                     return Ok(offered.clone());
@@ -304,7 +310,7 @@ impl Client {
 
     /// Asks whether the tree still has as many leaves as the pin says.
     pub(crate) async fn insist_on_pin(&self) -> Result<(), Error> {
-        match self.pinned()? {
+        match self.pin().await? {
             Some(pinned) => self.prove(&pinned.body, &pinned.body, &pinned.body).await,
             None => Ok(()),
         }

@@ -89,7 +89,7 @@ impl Client {
     }
 
     /// The error of a call to one member only.
-    fn alone(call: &'static str, member: &Member, fault: Fault, waited: Duration) -> Error {
+    pub(crate) fn alone(call: &'static str, member: &Member, fault: Fault, waited: Duration) -> Error {
         let endpoint = member.address.clone();
         match fault {
             Fault::Refused(report) => Error::refused(call, &endpoint, report),

@@ -13,6 +13,8 @@
 //! A client writes through its own bureau's member. One made by [`Client::with_admission_key`] writes through
 //! any other member while its own is unavailable.
 //!
+//! When members join or leave, the client fetches and verifies the handovers by itself. Its trust file can stay.
+//!
 //! Fetched, listed and watched records are verified against a cosigned checkpoint; each page of a list carries
 //! its own proof. A record that no checkpoint covers yet has no [`LedgerRecord::included_in`]. Nothing proves
 //! that a filtered list is complete. Statistics, access checks, authorisations and cluster status have no
@@ -27,6 +29,7 @@ mod first_word;
 mod identity;
 mod list;
 mod member;
+mod members;
 mod options;
 mod pin;
 mod prepared;

@@ -103,7 +103,7 @@ impl Client {
 impl Pages {
     /// Gets the next page and checks it.
     async fn turn(&mut self) -> Result<(), Error> {
-        let known = if self.pinned.is_none() { self.client.pinned()? } else { None };
+        let known = if self.pinned.is_none() { self.client.pin().await? } else { None };
         let Answered { answer, member } = match OptionFuture::from(self.ahead.take()).await {
             Some(Ok(page)) => page,
             // What failed when it was asked ahead may have passed by now.

@@ -94,7 +94,7 @@ impl Client {
         const CALL: &str = "GetInclusionProof";
         let leaf = record.leaf;
         let covers = |checkpoint: &Checkpoint| checkpoint.body.size.0 > leaf.0;
-        let pinned = match (self.pinned()?, &proof) {
+        let pinned = match (self.pin().await?, &proof) {
             (Some(pinned), _) if covers(&pinned) => pinned,
             (_, Some(proof)) => self.checkpoint(Some(proof.size)).await?,
             // No checkpoint covers it yet, as far as anybody says.

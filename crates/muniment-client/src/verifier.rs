@@ -1,8 +1,10 @@
 //! What is checked, against the trust file: checkpoints, receipts, records, paths.
 
 use std::convert::identity;
+use std::sync::{Arc, Mutex, PoisonError};
 
-use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
+use muniment_core::checkpoint::{Checkpoint, CheckpointBody, CheckpointError};
+use muniment_core::handover::{Handover, HandoverError};
 use muniment_core::leaf::{CheckedLeaf, Content, LeafError, LeafProof, OpenLeaf, TOGETHER, check_each};
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::tree::{ProofError, TreeAt};
@@ -17,16 +19,38 @@ use crate::record::LedgerRecord;
 
 /// Checks what members say.
 pub(crate) struct Verifier {
-    receipts: ReceiptVerifier,
+    trust: TrustFile,
+    /// With the trust file's epochs, and those that handovers have proven since.
+    receipts: Mutex<Arc<ReceiptVerifier>>,
 }
 
 impl Verifier {
     pub(crate) fn new(trust: TrustFile) -> Self {
-        Self { receipts: ReceiptVerifier::new(trust, HeldSignatures::default()) }
+        let receipts = ReceiptVerifier::new(trust.clone(), HeldSignatures::default());
+        Self { trust, receipts: Mutex::new(Arc::new(receipts)) }
     }
 
     pub(crate) const fn trust(&self) -> &TrustFile {
-        self.receipts.trust()
+        &self.trust
+    }
+
+    pub(crate) fn receipts(&self) -> Arc<ReceiptVerifier> {
+        Arc::clone(&self.receipts.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    pub(crate) fn latest_epoch(&self) -> u64 {
+        self.receipts().trust().epochs.last().map_or(0, |list| list.epoch)
+    }
+
+    /// Adds the epochs that handovers prove. Nothing is added if one of them fails.
+    pub(crate) fn follow(&self, handovers: &[Handover]) -> Result<(), HandoverError> {
+        let mut receipts = self.receipts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut trust = receipts.trust().clone();
+        trust.follow(handovers)?;
+        if trust != *receipts.trust() {
+            *receipts = Arc::new(ReceiptVerifier::new(trust, HeldSignatures::default()));
+        }
+        Ok(())
     }
 
     /// Insists that a member speaks of the trust file's ledger.
@@ -40,18 +64,22 @@ impl Verifier {
 
     /// Verifies that q bureaus of its epoch cosigned a checkpoint of this ledger.
     pub(crate) fn checkpoint(&self, checkpoint: &Checkpoint) -> Result<(), EvidenceError> {
-        let epoch = checkpoint.body.members_epoch;
-        let Some(members) = self.trust().epoch(epoch) else {
-            let last = self.trust().epochs.last().map_or(0, |list| list.epoch);
-            return Err(EvidenceError::UnknownEpoch { epoch, last });
+        let (receipts, epoch) = (self.receipts(), checkpoint.body.members_epoch);
+        let Some(members) = receipts.trust().epoch(epoch) else {
+            return Err(EvidenceError::UnknownEpoch { epoch, last: self.latest_epoch() });
         };
-        self.receipts.checkpoint(checkpoint, members)?;
+        // An epoch's keys count only for the sizes in it.
+        let in_force = receipts.trust().epochs.iter().rfind(|list| list.from <= checkpoint.body.size);
+        if let Some(other) = in_force.filter(|list| list.epoch != epoch) {
+            return Err(CheckpointError::OtherMembers { epoch, expected: other.epoch }.into());
+        }
+        receipts.checkpoint(checkpoint, members)?;
         Ok(())
     }
 
     /// Verifies a receipt as `muniment verify` does.
     pub(crate) fn receipt(&self, leaf: LeafIndex, bytes: &[u8]) -> Result<Box<Proven>, EvidenceError> {
-        let verification = self.receipts.verify(bytes);
+        let verification = self.receipts().verify(bytes);
         match (verification.proven, verification.failure) {
             (Some(proven), _) if proven.index == leaf => Ok(proven),
             (Some(_), _) => Err(EvidenceError::OtherReceipt { leaf, what: "leaf" }),

@@ -148,7 +148,7 @@ impl Watch {
         match fault {
             Fault::Refused(report) if retry_of(report.reason) == Retry::No => {
                 let error = Error::refused(CALL, endpoint, report);
-                let pinned = self.client.pinned()?.filter(|pinned| pinned.body.size.0 >= self.next.0);
+                let pinned = self.client.pin().await?.filter(|pinned| pinned.body.size.0 >= self.next.0);
                 return Err(match pinned {
                     Some(pinned) => self.client.is_rollback(error, &pinned.body),
                     None => error,

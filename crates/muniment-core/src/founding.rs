@@ -12,7 +12,7 @@ use crate::keys::PUBLIC_KEY_LENGTH;
 use crate::lines::{LineError, Lines, decimal};
 use crate::members::{MEMBERS_MAX, Member, MemberList, MembersError, quorum};
 use crate::note::{KeyType, VerifierKey};
-use crate::{BureauNumber, LedgerId, NodeId, Suite, TreeSize};
+use crate::{BureauNumber, LedgerId, NodeId, RulesVersion, Suite, TreeSize};
 
 /// Bytes of a founding file, at most.
 const TEXT_BYTES_MAX: usize = 256 * 1024;
@@ -54,6 +54,8 @@ pub struct Founding {
     pub origin: String,
     /// The ledger's hash suite.
     pub suite: Suite,
+    /// The rules version with which the ledger starts.
+    pub rules: RulesVersion,
     /// The founders, in order.
     pub founders: Vec<Founder>,
 }
@@ -173,9 +175,14 @@ impl Founding {
         let mut lines = Lines::new(bytes)?;
         lines.exactly(Self::TITLE)?;
         let origin = lines.next("the origin")?.to_owned();
-        let shape = "suite and its name: blake3, sha256 or sm3";
-        let suite = lines.next(shape)?.strip_prefix("suite ").and_then(Suite::from_name);
-        let suite = lines.require(suite, shape)?;
+        let suite = Self::read_suite(&mut lines)?;
+        let mut rules = RulesVersion::FIRST;
+        if let Some(version) = lines.peek().and_then(|line| line.strip_prefix("rules ")) {
+            let shape = "rules and a version from 2";
+            lines.next(shape)?;
+            rules =
+                lines.require(decimal(version).map(RulesVersion).filter(|named| *named > rules), shape)?;
+        }
         if lines.peek().is_some_and(format_8001::is_founder_line) {
             return Err(FoundingError::Format8001);
         }
@@ -184,17 +191,21 @@ impl Founding {
             if founders.len() == MEMBERS_MAX {
                 return Err(MembersError::Count(MEMBERS_MAX + 1).into());
             }
-            let [number, code, region, official_code, words @ ..] = lines.words::<8>(
+            let words = lines.words(
                 "number, code, region, official code or -, node id, cosigning key, admission key, log key or -",
             )?;
-            let number = BureauNumber(lines.require(decimal(number), "a bureau number")?);
-            let member = Member::from_words(&lines, number, code, words)?;
-            let official_code = (official_code != NO_CODE).then(|| official_code.to_owned());
-            founders.push(Founder::of(member, region, official_code, Contact::read(&mut lines)?));
+            founders.push(Founder::read(&mut lines, words)?);
         }
-        let founding = Self { origin, suite, founders };
+        let founding = Self { origin, suite, rules, founders };
         founding.validate()?;
         Ok(founding)
+    }
+
+    /// Reads the line that names the suite.
+    pub(crate) fn read_suite(lines: &mut Lines<'_>) -> Result<Suite, LineError> {
+        let shape = "suite and its name: blake3, sha256 or sm3";
+        let suite = lines.next(shape)?.strip_prefix("suite ").and_then(Suite::from_name);
+        lines.require(suite, shape)
     }
 
     /// The text, each line ended by 0a.
@@ -235,10 +246,25 @@ impl Founder {
         std::iter::once(by_code).chain(self.official_code.clone())
     }
 
-    fn of(member: Member, region: &str, official_code: Option<String>, contact: Contact) -> Self {
-        let Member { number, code, node_id, cosigning_key, admission_key, log_key } = member;
-        let region = region.to_owned();
-        Self { number, code, region, official_code, node_id, cosigning_key, admission_key, log_key, contact }
+    /// Reads a founder from the words of its first line, which was just read, and from its contact's line.
+    pub(crate) fn read(lines: &mut Lines<'_>, words: [&str; 8]) -> Result<Self, LineError> {
+        let [number, code, region, official_code, words @ ..] = words;
+        let number = BureauNumber(lines.require(decimal(number), "a bureau number")?);
+        let Member { number, code, node_id, cosigning_key, admission_key, log_key } =
+            Member::from_words(lines, number, code, words)?;
+        let official_code = (official_code != NO_CODE).then(|| official_code.to_owned());
+        let (region, contact) = (region.to_owned(), Contact::read(lines)?);
+        Ok(Self {
+            number,
+            code,
+            region,
+            official_code,
+            node_id,
+            cosigning_key,
+            admission_key,
+            log_key,
+            contact,
+        })
     }
 
     /// The founder's entry in the member list of epoch 0.
@@ -258,6 +284,9 @@ impl Founder {
 impl fmt::Display for Founding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}\n{}\nsuite {}", Self::TITLE, self.origin, self.suite)?;
+        if self.rules > RulesVersion::FIRST {
+            writeln!(f, "rules {}", self.rules)?;
+        }
         self.founders.iter().try_for_each(|founder| {
             let words = founder.member().words();
             let official_code = founder.official_code.as_deref().unwrap_or(NO_CODE);

@@ -1,8 +1,11 @@
 //! Handovers: how the members of one epoch hand the ledger over to those of the next.
 
+use std::fmt;
+
 use thiserror::Error;
 
 use crate::checkpoint::{Checkpoint, CheckpointError};
+use crate::lines::{LineError, Lines, to_base64};
 use crate::members::{MemberList, MembersError};
 use crate::receipt::ExtraError;
 use crate::signatures::HeldSignatures;
@@ -21,6 +24,9 @@ pub struct Handover {
 /// Why a handover is refused.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum HandoverError {
+    /// The line of text that should have it.
+    #[error("handover: {0}")]
+    Line(#[from] LineError),
     /// The new list.
     #[error("handover: {0}")]
     Members(#[from] MembersError),
@@ -78,11 +84,24 @@ impl Handover {
         v1::Handover { members: self.members.clone(), checkpoint: self.checkpoint.to_note().into_bytes() }
     }
 
+    /// Reads the line that `Display` writes.
+    pub(crate) fn read(lines: &mut Lines<'_>) -> Result<Self, HandoverError> {
+        let [members, note] =
+            lines.blocks("handover", "handover, a member list and a checkpoint in base64")?;
+        Ok(Self { members, checkpoint: Checkpoint::parse(&note)? })
+    }
+
     /// Reads the message.
     ///
     /// # Errors
     /// [`ExtraError::Checkpoint`].
-    pub(crate) fn from_message(message: &v1::Handover) -> Result<Self, ExtraError> {
+    pub fn from_message(message: &v1::Handover) -> Result<Self, ExtraError> {
         Ok(Self { members: message.members.clone(), checkpoint: Checkpoint::parse(&message.checkpoint)? })
+    }
+}
+
+impl fmt::Display for Handover {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "handover {} {}", to_base64(&self.members), to_base64(self.checkpoint.to_note().as_bytes()))
     }
 }

@@ -90,6 +90,18 @@ impl<'a> Lines<'a> {
             .ok_or_else(|| self.unexpected(expected))
     }
 
+    /// The next line, which must be `keyword` and then `N` words in base64.
+    pub(crate) fn blocks<const N: usize>(
+        &mut self,
+        keyword: &str,
+        expected: &'static str,
+    ) -> Result<[Vec<u8>; N], LineError> {
+        let mut words = self.next(expected)?.split(' ');
+        let blocks: Option<Vec<Vec<u8>>> =
+            words.next().filter(|first| *first == keyword).and_then(|_| words.map(from_base64).collect());
+        self.require(blocks.and_then(|blocks| blocks.try_into().ok()), expected)
+    }
+
     /// Insists that a part of the line read last was well formed.
     pub(crate) fn require<T>(&self, part: Option<T>, expected: &'static str) -> Result<T, LineError> {
         part.ok_or_else(|| self.unexpected(expected))
@@ -109,6 +121,14 @@ impl<'a> Lines<'a> {
     pub(crate) const fn unexpected(&self, expected: &'static str) -> LineError {
         LineError::Unexpected { line: self.line, expected }
     }
+}
+
+/// A text without what mail and editors add: a byte order mark, carriage returns, blank lines, and spaces around
+/// lines. Its last line ends in 0a.
+pub(crate) fn unmailed(bytes: &[u8]) -> Vec<u8> {
+    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+    let lines = bytes.split(|byte| b"\r\n".contains(byte)).map(<[u8]>::trim_ascii);
+    lines.filter(|line| !line.is_empty()).flat_map(|line| line.iter().chain(b"\n")).copied().collect()
 }
 
 /// Reads a decimal without sign or leading zero.

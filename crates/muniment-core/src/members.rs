@@ -298,6 +298,22 @@ impl MemberList {
         self.members.len() / 2 + 1
     }
 
+    /// The members of the next epoch: these without the node `leaving`, and with `joining`. The list starts at
+    /// size `from`, and is not yet validated.
+    #[must_use]
+    pub fn changed(&self, leaving: Option<NodeId>, joining: Option<Member>, from: TreeSize) -> Self {
+        let staying = self.members.iter().filter(|member| Some(member.node_id) != leaving).cloned();
+        let mut members: Vec<Member> = staying.chain(joining).collect();
+        members.sort_by_key(|member| member.number);
+        let (q, f) = quorum(u32::try_from(members.len()).unwrap_or(0));
+        Self { origin: self.origin.clone(), epoch: self.epoch + 1, from, q, f, members }
+    }
+
+    /// The IDs of the members' nodes.
+    pub fn node_ids(&self) -> impl Iterator<Item = NodeId> {
+        self.members.iter().map(|member| member.node_id)
+    }
+
     /// The member of a bureau.
     #[must_use]
     pub fn by_number(&self, number: BureauNumber) -> Option<&Member> {

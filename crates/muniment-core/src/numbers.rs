@@ -138,6 +138,15 @@ impl Blind {
     pub const ZERO: Self = Self([0; 16]);
 }
 
+impl RulesVersion {
+    /// The version of a ledger whose founding file names none.
+    pub const FIRST: Self = Self(1);
+    /// The first version under which members can join and leave.
+    pub const MEMBERSHIP: Self = Self(2);
+    /// The newest version that this build knows.
+    pub const NEWEST: Self = Self::MEMBERSHIP;
+}
+
 impl RequestId {
     /// Builds a UUIDv7 from a time and 10 random bytes, of which version and variant bits are overwritten.
     #[must_use]

@@ -12,6 +12,7 @@ use thiserror::Error;
 
 use crate::format_8001::{self, VERIFY_ADVICE};
 use crate::founding::{Founding, cosigning_key_type};
+use crate::handover::{Handover, HandoverError};
 use crate::lines::{array_from_base64, to_base64};
 use crate::members::{Member, MemberList, MembersError};
 use crate::note::VerifierKey;
@@ -247,6 +248,21 @@ impl TrustFile {
     #[must_use]
     pub fn epoch(&self, epoch: u64) -> Option<&MemberList> {
         self.epochs.iter().find(|list| list.epoch == epoch)
+    }
+
+    /// Adds the epochs to which handovers lead from the latest one. Handovers to earlier epochs are skipped.
+    ///
+    /// # Errors
+    /// The first handover that fails. The epochs before it are added.
+    pub fn follow(&mut self, handovers: &[Handover]) -> Result<(), HandoverError> {
+        for handover in handovers {
+            let latest =
+                self.epochs.last().filter(|list| list.epoch < handover.checkpoint.body.members_epoch);
+            if let Some(list) = latest.map(|latest| handover.verify(latest)).transpose()? {
+                self.epochs.push(list);
+            }
+        }
+        Ok(())
     }
 
     /// Reads a trust file: JSON, without fields that this build does not know.

@@ -109,7 +109,7 @@ impl Verdict {
     /// All flags that a rules version judges in some record ([`Judged`]: in this one); `None` for one that this build does not know.
     #[must_use]
     pub const fn judged_by(rules: RulesVersion) -> Option<Self> {
-        if rules.0 != 1 {
+        if rules.0 < RulesVersion::FIRST.0 || rules.0 > RulesVersion::NEWEST.0 {
             return None;
         }
         let authorisation = Self::NONE.with(Flag::A01).with(Flag::A02).with(Flag::A03).with(Flag::A04);

@@ -6,8 +6,6 @@ mod admission;
 mod commit;
 mod derived;
 
-use std::sync::Arc;
-
 use muniment_core::batch::{BatchHeader, SealMark};
 use muniment_core::{LogIndex, RaftTerm, TreeSize};
 
@@ -30,7 +28,7 @@ struct Run<'a> {
 /// Applies a batch.
 pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatch) -> Result<Applied, Halt> {
     let EntryPosition { log_index, raft_term } = at;
-    let known = ledger.rules.version();
+    let known = ledger.rules().version();
     let needed = ledger.world.head.rules;
     if needed > known {
         return Err(Halt::UnknownRules { log_index, needed, known });
@@ -99,9 +97,8 @@ impl<'a> Run<'a> {
         let world = &mut self.ledger.world;
         let TreeSize(size) = world.head.size;
         if let Some(mut members) = world.next_members.take() {
-            members.epoch = world.members.epoch + 1;
             members.from = TreeSize(size);
-            world.members = Arc::new(members);
+            world.begin_epoch(members);
             self.applied.members_changed = true;
         }
         if let Some(rules) = world.next_rules.take() {

@@ -36,7 +36,7 @@ pub fn check_access(
     now: UnixMillis,
 ) -> Result<Verdict, CheckAccessError> {
     let rules = world.head().rules;
-    if rules != RulesVersion(1) {
+    if rules > RulesVersion::NEWEST {
         return Err(CheckAccessError::UnknownRules(rules));
     }
     let candidate = Candidate {

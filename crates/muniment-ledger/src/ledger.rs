@@ -9,7 +9,7 @@ use muniment_core::{Hash, LedgerId, terms};
 use crate::applied::{Applied, EntryPosition, Halt};
 use crate::apply;
 use crate::judge::Rules;
-use crate::rules::V1;
+use crate::rules::{V1, V2};
 use crate::verify::{VerifiedBatch, VerifyContext};
 use crate::world::dump::RestoreError;
 use crate::world::{World, WorldView};
@@ -22,7 +22,8 @@ const VERDICT_BITS: usize = 64;
 pub struct Ledger {
     context: VerifyContext,
     pub(crate) world: World,
-    pub(crate) rules: Arc<dyn Rules>,
+    /// Ascending by version, and never empty.
+    versions: Vec<Arc<dyn Rules>>,
     /// Term key of each flag by its bit.
     pub(crate) flag_keys: Arc<[Hash; VERDICT_BITS]>,
 }
@@ -31,7 +32,7 @@ impl Ledger {
     /// A ledger before its first entry.
     #[must_use]
     pub fn found(founding: &Founding) -> Self {
-        Self::with_rules(founding, World::found(founding), Arc::new(V1))
+        Self::with_world(founding, World::found(founding))
     }
 
     /// A ledger as a world dump left it.
@@ -39,7 +40,7 @@ impl Ledger {
     /// # Errors
     /// [`RestoreError`]: nothing was changed; restore another dump, or replay the log from the start.
     pub fn restore(founding: &Founding, dump: &[u8]) -> Result<Self, RestoreError> {
-        Ok(Self::with_rules(founding, World::restore(founding, dump)?, Arc::new(V1)))
+        Ok(Self::with_world(founding, World::restore(founding, dump)?))
     }
 
     /// A ledger as another member's world dump left it, if that is the state of which members derived these values. Other bytes are only hashed.
@@ -68,11 +69,11 @@ impl Ledger {
     /// This ledger under other rules than this build's own: an auditor's what-if, and tests of rules that fail.
     #[must_use]
     pub fn judged_by(mut self, rules: Arc<dyn Rules>) -> Self {
-        self.rules = rules;
+        self.versions = vec![rules];
         self
     }
 
-    fn with_rules(founding: &Founding, world: World, rules: Arc<dyn Rules>) -> Self {
+    fn with_world(founding: &Founding, world: World) -> Self {
         let suite = founding.suite;
         let flag_keys = std::array::from_fn(|bit| {
             let bit = u8::try_from(bit).expect("a verdict has 64 bits");
@@ -80,7 +81,14 @@ impl Ledger {
         });
         let context =
             VerifyContext { suite, origin: founding.origin.as_str().into(), ledger_id: founding.ledger_id() };
-        Self { context, world, rules, flag_keys: Arc::new(flag_keys) }
+        let versions: Vec<Arc<dyn Rules>> = vec![Arc::new(V1), Arc::new(V2::new(founding))];
+        Self { context, world, versions, flag_keys: Arc::new(flag_keys) }
+    }
+
+    /// The rules of the version in force, or the newest if this build lacks that version.
+    pub(crate) fn rules(&self) -> &dyn Rules {
+        let earlier = self.versions.partition_point(|rules| rules.version() < self.world.head.rules);
+        &*self.versions[earlier.min(self.versions.len() - 1)]
     }
 
     /// What the verify stage needs to know.

@@ -2,5 +2,7 @@
 //! verdicts.
 
 mod v1;
+mod v2;
 
 pub use v1::V1;
+pub use v2::{V2, draft_invitation};

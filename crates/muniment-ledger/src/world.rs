@@ -3,6 +3,7 @@
 //! It lives in memory, follows from the log alone, and has deterministic bytes: its digest is committed by the ledger's
 //! own `derived` leaves, its dump is what a restart begins with.
 
+pub mod changes;
 pub mod dump;
 pub mod entities;
 pub mod exchanges;
@@ -32,9 +33,6 @@ use self::stream::{Stream, StreamContent};
 use self::streams::{StreamName, Streams};
 pub use self::view::WorldView;
 
-/// Rules version of a new ledger.
-const FOUNDING_RULES: RulesVersion = RulesVersion(1);
-
 /// The state that apply reads and changes. Only `commit` changes it.
 #[derive(Clone, Debug)]
 pub struct World {
@@ -60,20 +58,12 @@ impl World {
     pub fn found(founding: &Founding) -> Self {
         let mut objects = Objects::new(founding.suite);
         for founder in &founding.founders {
-            let bureau = Bureau {
-                code: founder.code.clone(),
-                name: String::new(),
-                region: founder.region.clone(),
-                level: 0,
-                roles: Vec::new(),
-                suspended: false,
-            };
             let key = AdmissionKey { bureau: founder.number, certificate: None, retired: false };
-            let node = Node { bureau: founder.number, rules_max: FOUNDING_RULES, removed: false };
+            let node = Node { bureau: founder.number, rules_max: founding.rules, removed: false };
             for identifier in founder.identifiers() {
                 objects.put(&identifier, BureauCode(founder.number));
             }
-            objects.put(&founder.number, bureau);
+            objects.put(&founder.number, Bureau::of_node(founder));
             objects.put(&founder.admission_key, key);
             objects.put(&founder.node_id, node);
         }
@@ -82,7 +72,7 @@ impl World {
             accepted_at: UnixMillis(0),
             log_index: LogIndex(0),
             raft_term: RaftTerm(0),
-            rules: FOUNDING_RULES,
+            rules: founding.rules,
             derived_size: TreeSize(0),
             derived_leaf: LeafIndex(0),
         };
@@ -97,6 +87,24 @@ impl World {
             requests: RequestWindow::new(),
             exchanges: ExchangeWindow::new(),
             streams: Streams::default(),
+        }
+    }
+
+    /// Puts the next member list in force. Admission keys become valid and retire exactly here, at the end of a
+    /// batch, because verifiers look them up in the list that is in force at a leaf.
+    pub(crate) fn begin_epoch(&mut self, members: MemberList) {
+        let ended = std::mem::replace(&mut self.members, Arc::new(members));
+        for member in ended.members.iter().filter(|member| self.members.by_node_id(member.node_id).is_none())
+        {
+            let (bureau, rules_max) = (member.number, self.head.rules);
+            self.objects.put(&member.node_id, Node { bureau, rules_max, removed: true });
+            self.objects
+                .put(&member.admission_key, AdmissionKey { bureau, certificate: None, retired: true });
+        }
+        // Second, because a replacement may have the keys of the node that left.
+        for member in &self.members.members {
+            let key = AdmissionKey { bureau: member.number, certificate: None, retired: false };
+            self.objects.put(&member.admission_key, key);
         }
     }
 

@@ -10,9 +10,11 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use muniment_core::NodeId;
+use muniment_core::roster::Standing;
 use tokio::time::sleep;
 
 use crate::dial::{DialError, Dialler};
+use crate::peers::Peer;
 use crate::tls::Credentials;
 use crate::transport::{TransportError, TransportOptions, dialler};
 
@@ -21,7 +23,7 @@ const LOOK: Duration = Duration::from_secs(2);
 
 /// The way to show a certificate to each peer, beside the connections that are open.
 #[derive(Clone, Debug, Default)]
-pub struct Introductions(Vec<(NodeId, Arc<Dialler>)>);
+pub struct Introductions(Option<TransportOptions>);
 
 /// What became of new connections to all peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -33,8 +35,8 @@ pub struct Introduced {
 }
 
 impl Introductions {
-    pub(crate) const fn new(diallers: Vec<(NodeId, Arc<Dialler>)>) -> Self {
-        Self(diallers)
+    pub(crate) const fn new(options: TransportOptions) -> Self {
+        Self(Some(options))
     }
 
     /// The way that a transport with these options would take. Nothing is dialled yet.
@@ -42,19 +44,36 @@ impl Introductions {
     /// # Errors
     /// [`TransportError`] names the node whose address is none.
     pub fn of(options: &TransportOptions) -> Result<Self, TransportError> {
-        let others = options.peers.iter().filter(|(id, _)| *id != options.me);
-        let dialler = |(id, peer)| Ok((id, Arc::new(dialler(options, id, peer)?.1)));
-        others.map(dialler).collect::<Result<_, _>>().map(Self)
+        let introductions = Self(Some(options.clone()));
+        introductions.diallers().map(|_| introductions)
+    }
+
+    /// A node with the addresses in use.
+    #[must_use]
+    pub fn peer(&self, node: NodeId) -> Option<Peer> {
+        self.0.as_ref()?.peers.get(node)
+    }
+
+    /// One for each other member.
+    fn diallers(&self) -> Result<Vec<(NodeId, Dialler)>, TransportError> {
+        let Some(options) = &self.0 else { return Ok(Vec::new()) };
+        let mut others = options.peers.all();
+        others.retain(|(id, peer)| *id != options.me && peer.standing == Standing::Member);
+        others.iter().map(|(id, peer)| Ok((*id, dialler(options, *id, peer)?.1))).collect()
     }
 
     /// Dials all peers anew, side by side. A certificate that either side refuses is a hindrance; peers that don't answer are one only if those
     /// that do are no majority with this member. Takes 2 s where one does not answer.
     pub async fn introduce(&self) -> Introduced {
-        let dial = async |(node, dialler): &(NodeId, Arc<Dialler>)| {
+        let diallers = match self.diallers() {
+            Ok(diallers) => diallers,
+            Err(error) => return Introduced { hindrances: vec![error.to_string()], ..Introduced::default() },
+        };
+        let dial = async |(node, dialler): &(NodeId, Dialler)| {
             dialler.introduce().await.err().map(|error| (*node, error))
         };
-        let failed: Vec<_> = join_all(self.0.iter().map(dial)).await.into_iter().flatten().collect();
-        let has_majority = 2 * (self.0.len() + 1 - failed.len()) > self.0.len() + 1;
+        let failed: Vec<_> = join_all(diallers.iter().map(dial)).await.into_iter().flatten().collect();
+        let has_majority = 2 * (diallers.len() + 1 - failed.len()) > diallers.len() + 1;
         let hindrance = |(node, error): &(NodeId, DialError)| match error {
             DialError::Alerted(reason) => Some(format!(
                 "node {node} refuses this member's certificate ({reason}); its log has the cause"
@@ -81,7 +100,9 @@ impl Introductions {
             if chain != shown {
                 (shown, answers) = (chain, BTreeMap::new());
             }
-            let open = self.0.iter().filter(|(node, _)| !matches!(answers.get(node), Some(Ok(()))));
+            let diallers = self.diallers().unwrap_or_default();
+            answers.retain(|answered, _| diallers.iter().any(|(node, _)| node == answered));
+            let open = diallers.iter().filter(|(node, _)| !matches!(answers.get(node), Some(Ok(()))));
             let asked = join_all(open.map(|(node, dialler)| async { (*node, dialler.introduce().await) }));
             answers.extend(asked.await.into_iter().filter_map(|(node, answer)| match answer {
                 Ok(()) => Some((node, Ok(()))),

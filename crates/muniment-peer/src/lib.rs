@@ -23,7 +23,7 @@ mod transport;
 
 pub use introductions::{Introduced, Introductions};
 pub use lanes::LaneLimits;
-pub use peers::{Peer, Peers};
+pub use peers::{Advertised, Peer, Peers};
 pub use runtime::PeerRuntime;
 pub use server::{PeerServer, PeerServerError, PeerServerOptions};
 pub use supervisor::Supervisor;

@@ -1,8 +1,11 @@
 //! The nodes of a ledger: where they are reached, and which certificate they show.
 
 use std::collections::BTreeMap;
+use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-use muniment_core::founding::Founding;
+use muniment_core::contact::is_address;
+use muniment_core::invitation::NodeEntry;
+use muniment_core::roster::{Roster, Standing};
 use muniment_core::{BureauNumber, NodeId};
 
 use crate::tls::SpiffeId;
@@ -12,45 +15,108 @@ use crate::tls::SpiffeId;
 pub struct Peer {
     /// Its bureau.
     pub bureau: BureauNumber,
-    /// The name in its certificate.
+    /// The name in its certificate: `spiffe://<trust domain>/node/<code>`.
     pub id: SpiffeId,
-    /// Where it is reached: `host:port`. Resolved at each dial.
+    /// Where its peer port is reached: `host:port`. Resolved at each dial.
     pub address: String,
+    /// Where its client port is reached.
+    pub client_address: String,
+    /// Where it stands in the roster.
+    pub standing: Standing,
 }
 
-/// All nodes by node id, this one among them.
+/// The addresses that a node has instead of those in the roster. An empty one has not changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Advertised {
+    /// Of its peer port.
+    pub peer: String,
+    /// Of its client port.
+    pub client: String,
+}
+
+/// All nodes by node ID, this one among them. The transport keeps it current.
+///
+/// A node's peer address is the first of: the one that this process was configured with, the one that the node
+/// advertises, the one in the roster.
+#[derive(Debug, Default)]
 pub struct Peers {
-    by_id: BTreeMap<NodeId, Peer>,
+    configured: BTreeMap<NodeId, String>,
+    table: RwLock<Table>,
+}
+
+#[derive(Debug, Default)]
+struct Table {
+    listed: BTreeMap<NodeId, Peer>,
+    advertised: BTreeMap<NodeId, Advertised>,
 }
 
 impl Peers {
-    /// The nodes of the founders. A founder's node bears its bureau's code as its name,
-    /// `spiffe://<trust domain>/node/<code>`; `addresses` stand above those of the founding file, which can't change.
+    /// The nodes of a roster, with the peer addresses that this process is configured with.
     #[must_use]
-    pub fn of_founding(founding: &Founding, addresses: &BTreeMap<NodeId, String>) -> Self {
-        let peer = |founder: &muniment_core::founding::Founder| Peer {
-            bureau: founder.number,
-            id: SpiffeId::node(&founder.contact.trust_domain, &founder.code),
-            address: addresses.get(&founder.node_id).unwrap_or(&founder.contact.peer_address).clone(),
+    pub fn new(roster: &Roster, configured: &BTreeMap<NodeId, String>) -> Self {
+        let peers = Self { configured: configured.clone(), table: RwLock::default() };
+        peers.set_roster(roster);
+        peers
+    }
+
+    /// A node, if it is, was or is invited to be a member.
+    #[must_use]
+    pub fn get(&self, id: NodeId) -> Option<Peer> {
+        let table = self.read();
+        let mut peer = table.listed.get(&id)?.clone();
+        let advertised = table.advertised.get(&id);
+        let peer_address = advertised.map(|it| &it.peer).filter(|address| !address.is_empty());
+        if let Some(address) = self.configured.get(&id).or(peer_address) {
+            peer.address.clone_from(address);
+        }
+        if let Some(address) = advertised.map(|it| &it.client).filter(|address| !address.is_empty()) {
+            peer.client_address.clone_from(address);
+        }
+        Some(peer)
+    }
+
+    /// All nodes, ascending by ID.
+    #[must_use]
+    pub fn all(&self) -> Vec<(NodeId, Peer)> {
+        let ids: Vec<NodeId> = self.read().listed.keys().copied().collect();
+        ids.into_iter().filter_map(|id| Some((id, self.get(id)?))).collect()
+    }
+
+    /// Notes which addresses a node advertises. One that is not `host:port` is ignored.
+    pub fn advertise(&self, id: NodeId, addresses: Advertised) {
+        let is_valid = [&addresses.peer, &addresses.client].iter().all(|it| it.is_empty() || is_address(it));
+        if is_valid && self.advertised_by(id) != addresses {
+            let Advertised { peer, client } = &addresses;
+            tracing::info!(node = id.0, peer, client, "a node advertises other addresses");
+            self.write().advertised.insert(id, addresses);
+        }
+    }
+
+    /// What a node advertises.
+    #[must_use]
+    pub fn advertised_by(&self, id: NodeId) -> Advertised {
+        self.read().advertised.get(&id).cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn set_roster(&self, roster: &Roster) {
+        let peer = |node: &NodeEntry| {
+            let peer = Peer {
+                bureau: node.number,
+                id: SpiffeId::node(&node.contact.trust_domain, &node.code),
+                address: node.contact.peer_address.clone(),
+                client_address: node.contact.client_address.clone(),
+                standing: roster.standing(node.node_id)?,
+            };
+            Some((node.node_id, peer))
         };
-        founding.founders.iter().map(|founder| (founder.node_id, peer(founder))).collect()
+        self.write().listed = roster.nodes().filter_map(peer).collect();
     }
 
-    /// A node, if it is one of this ledger's.
-    #[must_use]
-    pub fn get(&self, id: NodeId) -> Option<&Peer> {
-        self.by_id.get(&id)
+    fn read(&self) -> RwLockReadGuard<'_, Table> {
+        self.table.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// All nodes, ascending by id.
-    pub fn iter(&self) -> impl Iterator<Item = (NodeId, &Peer)> {
-        self.by_id.iter().map(|(id, peer)| (*id, peer))
-    }
-}
-
-impl FromIterator<(NodeId, Peer)> for Peers {
-    fn from_iter<I: IntoIterator<Item = (NodeId, Peer)>>(nodes: I) -> Self {
-        Self { by_id: nodes.into_iter().collect() }
+    fn write(&self) -> RwLockWriteGuard<'_, Table> {
+        self.table.write().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt as _};
+use muniment_core::roster::Standing;
 use muniment_core::{LedgerId, NodeId};
 use muniment_proto::peer::v1 as pb;
 use muniment_proto::peer::v1::peer_service_server::{PeerService as Rpc, PeerServiceServer};
@@ -22,7 +23,7 @@ use tonic::transport::Server;
 use tonic::{Request, Response, Status, Streaming};
 
 use crate::lanes::{LaneLimits, Lanes};
-use crate::peers::Peers;
+use crate::peers::{Advertised, Peers};
 use crate::refused::Refused;
 use crate::supervisor::Supervisor;
 use crate::tls::{
@@ -228,10 +229,14 @@ impl Front {
         if to != self.me {
             return Err(Refused::OtherAddressee { me: self.me, to });
         }
-        match self.peers.get(from) {
-            Some(peer) if peer.bureau == bearer.bureau && peer.id == id => Ok(from),
-            _ => Err(Refused::OtherSender { id, from }),
+        let peer = self.peers.get(from).filter(|peer| peer.bureau == bearer.bureau && peer.id == id);
+        // A replaced CA can still issue the name of its bureau's new node.
+        if peer.is_none_or(|peer| bearer.is_former && peer.standing != Standing::Removed) {
+            return Err(Refused::OtherSender { id, from });
         }
+        let (peer, client) = (route.from_peer_address.clone(), route.from_client_address.clone());
+        self.peers.advertise(from, Advertised { peer, client });
+        Ok(from)
     }
 
     fn refuse<T>(&self, request: &Request<T>, refused: Refused) -> Status {

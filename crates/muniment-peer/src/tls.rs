@@ -12,6 +12,7 @@ mod connections;
 mod credentials;
 mod file_watch;
 mod guard;
+mod hints;
 mod identity;
 mod revocation;
 mod trust;
@@ -27,8 +28,6 @@ pub use file_watch::FileWatch;
 pub use guard::{Cutter, Guard};
 pub use identity::{Identity, IdentityError, Role, SpiffeId};
 pub use revocation::{ListTerm, RevocationError, RevocationErrors};
-pub use trust::{
-    BureauTrust, KINDS_OF_KEYS, Purpose, Refusal, Trust, TrustError, has_usable_key, out_of_date,
-};
+pub use trust::{KINDS_OF_KEYS, Purpose, Refusal, Trust, TrustError, has_usable_key, out_of_date};
 
 pub(crate) use verifier::handshake_fault;

@@ -1,13 +1,14 @@
 //! The node's way to its peers: `muniment_raft::Transport` over gRPC.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _};
+use muniment_core::roster::{Roster, Standing};
 use muniment_core::{LedgerId, NodeId};
 use muniment_proto::peer::v1 as pb;
 use muniment_proto::peer::v1::peer_service_client::PeerServiceClient;
@@ -21,7 +22,7 @@ use tonic::transport::{Channel, Endpoint};
 
 use crate::dial::Dialler;
 use crate::introductions::Introductions;
-use crate::peers::{Peer, Peers};
+use crate::peers::{Advertised, Peer, Peers};
 use crate::request_gate::RequestGate;
 use crate::tls::{Credentials, Trust, client_config};
 use crate::{FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
@@ -109,61 +110,68 @@ pub enum TransportError {
 /// never wait behind entries.
 #[derive(Debug)]
 pub struct GrpcTransport {
-    route: BTreeMap<NodeId, Link>,
-    introductions: Introductions,
-    ledger_id: LedgerId,
-    me: NodeId,
-    timings: TransportTimings,
+    options: TransportOptions,
+    links: Mutex<BTreeMap<NodeId, Link>>,
 }
 
 #[derive(Debug)]
 struct Link {
+    /// What the connections dial.
+    address: String,
     urgent: Client,
     bulk: Client,
-    dialler: Arc<Dialler>,
 }
 
 impl GrpcTransport {
-    /// Prepares the connections; none is opened yet.
+    /// Checks the peers' addresses. No connection is opened yet.
     ///
     /// # Errors
     /// [`TransportError`] names the node whose address is none.
     pub fn new(options: TransportOptions) -> Result<Arc<Self>, TransportError> {
-        // tonic spawns each connection's worker where it is made.
-        let _on_the_peers_runtime = options.runtime.enter();
-        let others = options.peers.iter().filter(|(id, _)| *id != options.me);
-        let links: Result<_, _> = others
-            .map(|(id, peer)| {
-                let (urgent, dialler) = connection(&options, id, peer, Lane::Urgent)?;
-                let (bulk, _) = connection(&options, id, peer, Lane::Bulk)?;
-                Ok::<_, TransportError>((id, Link { urgent, bulk, dialler }))
-            })
-            .collect();
-        let route: BTreeMap<NodeId, Link> = links?;
-        let TransportOptions { ledger_id, me, timings, .. } = options;
-        let diallers = route.iter().map(|(id, link)| (*id, Arc::clone(&link.dialler))).collect();
-        let introductions = Introductions::new(diallers);
-        Ok(Arc::new(Self { route, introductions, ledger_id, me, timings }))
+        Introductions::of(&options)?;
+        Ok(Arc::new(Self { options, links: Mutex::default() }))
     }
 
     /// The way to the same peers for new connections.
     #[must_use]
     pub fn introductions(&self) -> Introductions {
-        self.introductions.clone()
+        Introductions::new(self.options.clone())
     }
 
+    /// A connection to the node's current address.
     fn client(&self, to: NodeId, lane: Lane) -> Result<Client, Unreachable> {
-        let unknown = || Unreachable { to, reason: "it is not a node of this ledger".to_owned() };
-        let link = self.route.get(&to).ok_or_else(unknown)?;
+        let unreachable = |reason: String| Unreachable { to, reason };
+        let peer = self.options.peers.get(to).filter(|_| to != self.options.me);
+        let peer = peer.ok_or_else(|| unreachable("it is not a node of this ledger".to_owned()))?;
+        let mut links = self.links();
+        if links.get(&to).is_none_or(|link| link.address != peer.address) {
+            // tonic spawns each connection's worker where it is made.
+            let _on_the_peers_runtime = self.options.runtime.enter();
+            let connect =
+                |lane| connection(&self.options, to, &peer, lane).map_err(|e| unreachable(e.to_string()));
+            let (urgent, bulk) = (connect(Lane::Urgent)?, connect(Lane::Bulk)?);
+            links.insert(to, Link { address: peer.address, urgent, bulk });
+        }
         Ok(match lane {
-            Lane::Urgent => link.urgent.clone(),
-            Lane::Bulk => link.bulk.clone(),
+            Lane::Urgent => links[&to].urgent.clone(),
+            Lane::Bulk => links[&to].bulk.clone(),
         })
     }
 
     fn route_to(&self, to: NodeId) -> pb::Route {
-        let ledger_id = Bytes::copy_from_slice(&self.ledger_id.0);
-        pb::Route { ledger_id, from_node_id: self.me.0, to_node_id: to.0 }
+        let TransportOptions { ledger_id, me, peers, .. } = &self.options;
+        let Advertised { peer, client } = peers.advertised_by(*me);
+        pb::Route {
+            ledger_id: Bytes::copy_from_slice(&ledger_id.0),
+            from_node_id: me.0,
+            to_node_id: to.0,
+            from_peer_address: peer,
+            from_client_address: client,
+        }
+    }
+
+    fn links(&self) -> MutexGuard<'_, BTreeMap<NodeId, Link>> {
+        self.links.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -189,11 +197,10 @@ fn connection(
     id: NodeId,
     peer: &Peer,
     lane: Lane,
-) -> Result<(Client, Arc<Dialler>), TransportError> {
+) -> Result<Client, TransportError> {
     let timings = &options.timings;
     let (endpoint, dialler) = dialler(options, id, peer)?;
-    let dialler = Arc::new(dialler);
-    let dials = Arc::clone(&dialler);
+    let dials = Arc::new(dialler);
     let (stream_window, connection_window, keep_alive_timeout) = match lane {
         Lane::Urgent => (URGENT_WINDOW, URGENT_WINDOW, timings.keep_alive_timeout),
         Lane::Bulk => (BULK_STREAM_WINDOW, BULK_CONNECTION_WINDOW, timings.bulk_keep_alive_timeout),
@@ -209,16 +216,15 @@ fn connection(
             async move { dialler.dial().await }
         }));
     let client = PeerServiceClient::new(channel);
-    let client = client.max_decoding_message_size(FRAME_BYTES_MAX).max_encoding_message_size(FRAME_BYTES_MAX);
-    Ok((client, dialler))
+    Ok(client.max_decoding_message_size(FRAME_BYTES_MAX).max_encoding_message_size(FRAME_BYTES_MAX))
 }
 
 impl Transport for GrpcTransport {
     fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
         let client = self.client(to, lane);
         let (limit, on_wire) = match lane {
-            Lane::Urgent => (self.timings.urgent_call, pb::Lane::Urgent),
-            Lane::Bulk => (self.timings.bulk_call, pb::Lane::Bulk),
+            Lane::Urgent => (self.options.timings.urgent_call, pb::Lane::Urgent),
+            Lane::Bulk => (self.options.timings.bulk_call, pb::Lane::Bulk),
         };
         let route = Some(self.route_to(to));
         async move {
@@ -251,7 +257,7 @@ impl Transport for GrpcTransport {
         requests: BoxStream<'static, Bytes>,
     ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
         let client = self.client(to, Lane::Bulk);
-        let (route, limit) = (self.route_to(to), self.timings.stream_answer);
+        let (route, limit) = (self.route_to(to), self.options.timings.stream_answer);
         let opened = async move {
             let mut requests = requests;
             // Before dialling: a caller's back-off may lie in its first request.
@@ -267,6 +273,12 @@ impl Transport for GrpcTransport {
             }
         };
         opened.flatten_stream().boxed()
+    }
+
+    fn set_roster(&self, roster: &Roster) {
+        self.options.trust.set_roster(roster);
+        self.options.peers.set_roster(roster);
+        self.links().retain(|node, _| roster.standing(*node).is_some_and(|it| it != Standing::Removed));
     }
 }
 

@@ -47,6 +47,7 @@ impl From<Route> for v1::Route {
             ledger_id: Bytes::copy_from_slice(&route.ledger_id.0),
             from_node_id: route.from.0,
             to_node_id: route.to.0,
+            ..Self::default()
         }
     }
 }

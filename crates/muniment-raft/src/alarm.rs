@@ -143,8 +143,12 @@ alarm_codes! {
         "Keep all data directories: this one has the lost records. Notify all bureaus.",
 
     PeerMessageRefused "PEER_MESSAGE_REFUSED"
-        "A peer tried to change the set of voters, or sent an implausibly high Raft term."
+        "A peer tried to set voters that no handover proves, or sent an invalid roster or an implausibly high \
+         Raft term."
         "That member may be compromised. Contact its bureau.",
+    MemberRemoved "MEMBER_REMOVED"
+        "A majority removed or replaced this node, or cancelled its invitation. It exits."
+        "Stop restarting it. To return, its bureau needs a new invitation.",
     InvalidEntry "INVALID_ENTRY"
         "A committed entry is not a batch of this ledger. It had no effect."
         "The leader that wrote it is faulty or compromised. Contact its bureau.",

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use futures::future::Either;
 use muniment_core::checkpoint::Checkpoint;
+use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
+use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize};
 use muniment_store::fsck::Finding;
 use openraft::async_runtime::WatchReceiver as _;
@@ -14,6 +16,7 @@ use tokio::sync::oneshot;
 
 use crate::alarm::AlarmCode;
 use crate::apply::published::{LedgerView, ReadError};
+use crate::change::obstacles::NodeReport;
 use crate::environment::Environment;
 use crate::health::confirmation::InitializeError;
 use crate::health::status::{Role, Status};
@@ -52,7 +55,7 @@ impl<R: Environment> Handle<R> {
 
     /// The other members.
     #[must_use]
-    pub fn peers(&self) -> &[NodeId] {
+    pub fn peers(&self) -> Vec<NodeId> {
         self.core.membership.peers()
     }
 
@@ -69,7 +72,8 @@ impl<R: Environment> Handle<R> {
     /// stopped.
     pub async fn initialize(&self) -> Result<(), InitializeError> {
         self.core.insist_on_beginning().await?;
-        let members = self.core.membership.list().members.iter();
+        let roster = self.roster();
+        let members = roster.founding().founders.iter();
         let nodes: std::collections::BTreeMap<u64, _> =
             members.map(|member| (member.node_id.0, openraft::impls::EmptyNode {})).collect();
         self.core.raft.initialize(nodes).await.map_err(|error| InitializeError(error.to_string()))
@@ -94,6 +98,7 @@ impl<R: Environment> Handle<R> {
         submissions: Vec<Submission>,
     ) -> Result<SubmissionOutcome, SubmitError> {
         admitter::check(&submissions)?;
+        admitter::check_member(&self.core)?;
         let records = submissions.iter().flat_map(|submission| &submission.records);
         let bytes = records.map(|record| record.bytes.len()).sum();
         let _waiting = self.core.admit(bytes)?;
@@ -147,10 +152,10 @@ impl<R: Environment> Handle<R> {
     /// [`ReceiptError`]; a proof that does not hold is never handed out.
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
         let checkpoint = self.wait_cosigned(muniment_core::TreeSize::after(leaf)).await?;
-        let receipt =
-            assemble(self.core.membership.context().suite, &self.core.published.view(), leaf, &checkpoint)?;
+        let members = self.core.membership.now();
+        let receipt = assemble(&members.roster, &self.core.published.view(), leaf, &checkpoint)?;
         let text = receipt.encode();
-        let verification = self.core.membership.verifier().verify(&text);
+        let verification = members.verifier.verify(&text);
         match verification.failure {
             None => Ok(ProvenReceipt {
                 receipt,
@@ -168,10 +173,29 @@ impl<R: Environment> Handle<R> {
         }
     }
 
-    /// What a verifier of this ledger's receipts needs, as the founding file has it.
+    /// The members over time, with the nodes that are invited now.
+    #[must_use]
+    pub fn roster(&self) -> Arc<Roster> {
+        Arc::clone(&self.core.membership.now().roster)
+    }
+
+    /// How the members, the invited nodes and a leaving node fare, ascending by node ID.
+    #[must_use]
+    pub fn node_reports(&self) -> Vec<NodeReport> {
+        self.core.node_reports()
+    }
+
+    /// Why a record about the members must not be submitted now, such as a quorum that the change would lose.
+    /// `None` for any other record.
+    #[must_use]
+    pub fn objection(&self, body: &Body) -> Option<String> {
+        self.core.objection(body)
+    }
+
+    /// What a verifier of this ledger's receipts needs, with all proven epochs.
     #[must_use]
     pub fn trust_file(&self) -> TrustFile {
-        self.core.membership.trust().clone()
+        self.roster().trust_file()
     }
 
     /// A linearizable view: the leader confirms with a majority that it still leads, then this node waits until it has

@@ -25,6 +25,7 @@ use crate::apply::sync_worker::SyncWorker;
 use crate::apply::verify_stage::VerifyStage;
 use crate::catch_up::derive::{self, DeriveWorker};
 use crate::catch_up::{fetch, retention};
+use crate::change::{driver, roster_exchange};
 use crate::environment::{Environment, LifeClock, SystemEnvironment};
 use crate::gauges::Gauges;
 use crate::handle::Handle;
@@ -41,9 +42,9 @@ use crate::log::log_reads::{LogReads, log_reads};
 use crate::log::log_storage::LogStorage;
 use crate::log::snapshot::{CurrentSnapshot, RaftSnapshotMeta, SnapshotPoints};
 use crate::messages::SealTask;
-use crate::notary::CheckpointContext;
 use crate::options::{Options, Timings};
 use crate::peers::lags::Lags;
+use crate::peers::membership::Membership;
 use crate::peers::network::NetworkFactory;
 use crate::peers::point_leases::PointLeases;
 use crate::peers::promises::{Confirmation, Promises};
@@ -54,7 +55,6 @@ use crate::shared::abstention::Abstentions;
 use crate::shared::core::Core;
 use crate::shared::disk_space::DiskSpace;
 use crate::shared::files_worker::{Files, files};
-use crate::shared::membership::Membership;
 use crate::shared::peer_health::PeerHealth;
 use crate::shared::points::Points;
 use crate::shared::router::Router;
@@ -113,8 +113,18 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
     let gauges = Gauges::default();
     let mut queues = Queues::<R>::new();
     let (running, ended) = mpsc::channel(1);
-    let Recovered { data_dir, log_writer, log_files, tail, opened, checkpoints, log_id, membership } =
-        recovered;
+    let Recovered {
+        data_dir,
+        roster,
+        own,
+        log_writer,
+        log_files,
+        tail,
+        opened,
+        checkpoints,
+        log_id,
+        membership,
+    } = recovered;
     let current = CurrentSnapshot::new(points, data_dir.disk(), data_dir.ledger_dir());
     lifecycle.tell_mended(data_dir.mended());
     lifecycle.tell_mended(opened.files().mended());
@@ -147,7 +157,11 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
     workers.start("files", files_worker.run());
     let leases = PointLeases::default();
     let promises = Promises::restore(workers.data_dir.kept(SideFile::Promises)?.as_deref());
+    let signatures = HeldSignatures::default();
+    let members = Membership::new(roster, own, Arc::clone(&options.transport), signatures.clone());
+    members.follow(&published.view().world).map_err(|error| StartError::Replay(error.to_string()))?;
     let parts = Parts {
+        membership: Arc::new(members),
         options,
         lifecycle,
         clock,
@@ -160,7 +174,7 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
         leases,
         lags: Lags::default(),
         promises,
-        signatures: HeldSignatures::default(),
+        signatures,
         cosigned: Cosigned::default(),
         made: Arc::new(Notify::new()),
         ended,
@@ -175,6 +189,7 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
 /// What [`Node::start`] has put together so far.
 struct Parts<R: Environment> {
     options: Options<R>,
+    membership: Arc<Membership>,
     lifecycle: Lifecycle,
     clock: LifeClock<R>,
     gauges: Gauges,
@@ -198,12 +213,7 @@ struct Parts<R: Environment> {
 impl<R: Environment> Parts<R> {
     /// Whether there is anybody to whom this node could have promised anything.
     fn has_peers(&self) -> bool {
-        self.options.founding.founders.len() > 1
-    }
-
-    fn context(&self) -> CheckpointContext {
-        let founding = &self.options.founding;
-        CheckpointContext { suite: founding.suite, members: founding.members() }
+        !self.membership.now().other_voters().is_empty()
     }
 
     fn start_sealing(
@@ -213,7 +223,6 @@ impl<R: Environment> Parts<R> {
         checkpoints: &Checkpoints,
         last_intent: Option<muniment_store::raft_log::Intent>,
     ) -> Result<(), StartError> {
-        let context = self.context();
         if let Some((_, note)) = checkpoints.latest()? {
             let checkpoint = muniment_core::checkpoint::Checkpoint::parse(&note);
             let checkpoint = checkpoint.map_err(|error| StartError::Replay(error.to_string()))?;
@@ -225,12 +234,12 @@ impl<R: Environment> Parts<R> {
             environment: self.options.environment.clone(),
             clock: self.clock,
             board: Board::new(
-                context.members.clone(),
+                Arc::clone(&self.membership),
                 self.cosigned.size(),
                 self.promises.clone(),
                 self.signatures.clone(),
             ),
-            context,
+            membership: Arc::clone(&self.membership),
             notary: Arc::clone(&self.options.notary),
             keys: self.options.keys.clone(),
             log: self.queue.clone(),
@@ -274,7 +283,7 @@ impl<R: Environment> Parts<R> {
         let commands = queues.apply.take_receiver();
         let reopening = Reopening {
             data_dir: Arc::clone(&workers.data_dir),
-            founding: self.options.founding.clone(),
+            founding: self.options.roster.founding().clone(),
             rules: self.options.rules.clone(),
             ages: self.options.timings.checkpoints,
             tail: self.reads.tail.clone(),
@@ -287,7 +296,7 @@ impl<R: Environment> Parts<R> {
             let (published, notary) = (self.published.clone(), Arc::clone(&self.options.notary));
             let (lifecycle, gauges) = (self.lifecycle.clone(), self.gauges.clone());
             let (timings, limits) = (self.options.timings.clone(), self.options.limits.clone());
-            let clock = self.clock;
+            let (clock, membership) = (self.clock, Arc::clone(&self.membership));
             move |machine: Machine, reopening: Reopening| ApplyWorker {
                 point_bytes: machine.files.derived_point().map_or(0, |point| point.record_bytes),
                 machine,
@@ -295,6 +304,7 @@ impl<R: Environment> Parts<R> {
                 verify_stage,
                 outputs,
                 published,
+                membership,
                 notary,
                 lifecycle,
                 gauges,
@@ -331,7 +341,7 @@ impl<R: Environment> Parts<R> {
     fn start_deriving(&self, workers: &Workers<R>, queues: &mut Queues<R>) {
         let worker = DeriveWorker {
             views: queues.views.take_receiver(),
-            context: self.context(),
+            membership: Arc::clone(&self.membership),
             notary: Arc::clone(&self.options.notary),
             key: self.options.keys.admission.clone(),
             lifecycle: self.lifecycle.clone(),
@@ -368,7 +378,7 @@ impl<R: Environment> Parts<R> {
             lifecycle: self.lifecycle.clone(),
             timings: options.timings.clone(),
         };
-        let membership = Arc::new(Membership::of_founders(&options.founding, me, self.signatures));
+        let membership = self.membership;
         let space = DiskSpace::new(
             options.disk,
             options.data_dir,
@@ -415,9 +425,9 @@ impl<R: Environment> Parts<R> {
         core.spawn("proposer", proposer.run());
         core.spawn("admitter", admitter.run());
         let orders = queues.orders.take_receiver();
-        core.spawn("catch-up", fetch::run(Arc::clone(&core), options.founding.clone(), orders));
+        core.spawn("catch-up", fetch::run(Arc::clone(&core), options.roster.founding().clone(), orders));
         let repairs = queues.repairs.take_receiver();
-        core.spawn("repair", repair::run(Arc::clone(&core), options.founding, repairs));
+        core.spawn("repair", repair::run(Arc::clone(&core), options.roster.founding().clone(), repairs));
         start_side_tasks(&core, queues, self.made);
         core
     }
@@ -425,6 +435,9 @@ impl<R: Environment> Parts<R> {
 
 /// What needs nothing but the core.
 fn start_side_tasks<R: Environment>(core: &Arc<Core<R>>, mut queues: Queues<R>, made: Arc<Notify>) {
+    core.spawn("roster exchange", roster_exchange::fetch(Arc::clone(core)));
+    core.spawn("roster", roster_exchange::keep(Arc::clone(core)));
+    core.spawn("membership changes", driver::run(Arc::clone(core)));
     core.spawn("scrub", scrub::run(Arc::clone(core)));
     core.spawn("clocks", clocks::run(Arc::clone(core)));
     core.spawn("quorum", quorum::run(Arc::clone(core)));

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use muniment_core::NodeId;
 use muniment_core::cosignature::{CosigningKey, LogKey};
-use muniment_core::founding::Founding;
 use muniment_core::keys::SigningKey;
+use muniment_core::roster::Roster;
 use muniment_ledger::judge::Rules;
 use muniment_store::disk::Disk;
 use muniment_store::ledger::CheckpointAges;
@@ -24,8 +24,8 @@ pub struct Options<R> {
     pub disk: Arc<dyn Disk>,
     /// The node's own directory, `<data>`; its identity file says whose it is.
     pub data_dir: PathBuf,
-    /// The ledger's founding file.
-    pub founding: Founding,
+    /// A roster that has this node: for a founder, the founding file will do. The node adds what it has stored.
+    pub roster: Roster,
     /// This node.
     pub node_id: NodeId,
     /// Made up when the node's directory was made; another one means another directory.

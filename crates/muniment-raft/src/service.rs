@@ -9,6 +9,7 @@ use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _};
 use muniment_core::derived::DerivedStatement;
 use muniment_core::reader::Reader;
+use muniment_core::roster::Standing;
 use muniment_core::{LogIndex, NodeId, TreeSize};
 use openraft::AsyncRuntime as _;
 use openraft::async_runtime::WatchReceiver as _;
@@ -16,6 +17,7 @@ use openraft::raft::AppendEntriesResponse;
 use tokio::sync::oneshot;
 
 use crate::apply::machine::prefix;
+use crate::change::roster_exchange;
 use crate::environment::Environment;
 use crate::health::clocks;
 use crate::log::codec::{self, CodecError};
@@ -39,7 +41,11 @@ impl<R: Environment> Service<R> {
     async fn dispatch(core: Arc<Core<R>>, from: NodeId, message: Bytes) -> Option<Bytes> {
         let mut reader = Reader::new(&message);
         let kind = Kind::read(&mut reader);
+        let standing = core.membership.now().roster.standing(from);
         let answered = match kind {
+            Ok(Kind::Roster) => roster_exchange::answer(&core, &mut reader).map(Some),
+            // A removed node may only learn that it was removed.
+            Ok(_) if matches!(standing, None | Some(Standing::Removed)) => Ok(None),
             Ok(kind @ (Kind::Append | Kind::Vote | Kind::PreVote | Kind::TransferLeader)) => {
                 Self::raft_message(&core, kind, from, &mut reader, &message).await
             }
@@ -64,7 +70,7 @@ impl<R: Environment> Service<R> {
                 let rounds = reader.u8().unwrap_or(0).min(ROUNDS - 1);
                 Ok(Some(core.account(&core.accounts(rounds).await).encode()))
             }
-            Ok(Kind::Promised) => Ok(Some(core.recollect(from, reader.left() > 0))),
+            Ok(Kind::Promised) => Ok(Some(core.recollect(from, reader.u8().unwrap_or(0)))),
             Ok(Kind::ReadIndex) => {
                 let index = core.router.read_log_index_as_leader().await.flatten();
                 Ok(index.map(|index| Bytes::copy_from_slice(&index.0.to_be_bytes())))
@@ -84,7 +90,7 @@ impl<R: Environment> Service<R> {
         reader: &mut Reader<'_>,
         message: &Bytes,
     ) -> Result<Option<Bytes>, CodecError> {
-        if !core.votes() {
+        if !core.votes() || !core.hears_in_raft(from) {
             return Ok(None);
         }
         let answer = match kind {
@@ -178,7 +184,8 @@ impl<R: Environment> Service<R> {
         let is_leader = vote.committed
             && vote.leader_id.voted_for == from.0
             && core.believes_term(from, vote.leader_id.term);
-        let is_believed = is_leader && core.votes() && !core.refuses_term(vote.leader_id.term);
+        let is_believed =
+            is_leader && core.hears_in_raft(from) && core.votes() && !core.refuses_term(vote.leader_id.term);
         if is_believed && core.lifecycle.is_damaged() {
             core.points.log_is_gone.store(true, Ordering::Relaxed);
             return Ok(None);
@@ -234,7 +241,7 @@ impl<R: Environment> Service<R> {
         if size > view.size {
             return Ok(None);
         }
-        let root = root_at(core.membership.context().suite, size, &view.files);
+        let root = root_at(core.membership.suite(), size, &view.files);
         Ok(root.ok().map(|root| Bytes::copy_from_slice(&prefix(&root))))
     }
 }

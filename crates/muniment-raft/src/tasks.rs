@@ -38,8 +38,8 @@ pub(crate) async fn gossip<R: Environment>(
         let mut message = Kind::Cosignature.message();
         put_signed_body(&mut message, &signed);
         let message = bytes::Bytes::from(message);
-        for peer in core.membership.peers() {
-            let call = core.transport.call(*peer, Lane::Urgent, message.clone());
+        for peer in core.membership.others() {
+            let call = core.transport.call(peer, Lane::Urgent, message.clone());
             let (call, seals) = (R::Runtime::timeout(core.timings.peer_call, call), core.seals.clone());
             calls.push(async move {
                 if let Ok(Ok(answer)) = call.await

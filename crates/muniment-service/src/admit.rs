@@ -69,6 +69,10 @@ pub(crate) fn decode(
             "governs the ledger or a bureau's signing keys, which requires an administrator's certificate";
         return Err(FieldError::new(Reason::NotPermitted, format!("record.{name}"), detail));
     }
+    if let Some(objection) = record.body.as_ref().and_then(|body| service.node.objection(body)) {
+        let name = kind.map_or("body", |kind| kind.row().name);
+        return Err(FieldError::new(Reason::DecisionRefused, format!("record.{name}"), objection));
+    }
     Ok(record)
 }
 

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use muniment_core::NodeId;
 use muniment_peer::Introduced;
 use muniment_proto::admin::v1;
 use muniment_proto::admin::v1::cluster_service_server::ClusterService;
@@ -10,6 +9,7 @@ use muniment_raft::{NodeState, Role, Status as NodeStatus};
 use tonic::{Request, Response, Status};
 
 use crate::ledger_service::{answer, call_of};
+use crate::members;
 use crate::refused::Answer;
 use crate::service::Service;
 
@@ -39,6 +39,22 @@ impl ClusterService for ClusterApi {
         };
         answer(get_status(&self.0, status, introduced))
     }
+
+    async fn list_members(
+        &self,
+        request: Request<v1::ListMembersRequest>,
+    ) -> Result<Response<v1::ListMembersResponse>, Status> {
+        call_of(&request)?;
+        answer(members::list_members(&self.0))
+    }
+
+    async fn draft_invitation(
+        &self,
+        request: Request<v1::DraftInvitationRequest>,
+    ) -> Result<Response<v1::DraftInvitationResponse>, Status> {
+        let call = call_of(&request)?;
+        answer(members::draft_invitation(&self.0, &call, request.into_inner()).await)
+    }
 }
 
 fn get_status(
@@ -46,32 +62,17 @@ fn get_status(
     status: NodeStatus,
     introduced: Introduced,
 ) -> Answer<v1::GetStatusResponse> {
-    // A node that recovers has the founding's members until it has applied its own log.
-    let view = service.node.view().ok();
-    let founding = service.founding.members();
-    let members = view.as_ref().map_or(&founding, |view| view.world.members());
-    let contact = |node_id: NodeId| {
-        let founder = service.founding.founders.iter().find(|founder| founder.node_id == node_id);
-        founder.map(|founder| (founder.region.clone(), founder.contact.clone()))
-    };
-    let member = |member: &muniment_core::members::Member| {
-        let (region, contact) = contact(member.node_id).unzip();
-        v1::Member {
-            number: member.number.0,
-            code: member.code.clone(),
-            region: region.unwrap_or_default(),
-            node_id: member.node_id.0,
-            client_address: contact.as_ref().map_or_else(String::new, |it| it.client_address.clone()),
-            peer_address: contact.as_ref().map_or_else(String::new, |it| it.peer_address.clone()),
-            trust_domain: contact.as_ref().map_or_else(String::new, |it| it.trust_domain.clone()),
-        }
-    };
+    let (view, roster) = (service.node.view().ok(), service.node.roster());
+    let members = roster.members();
     let list = v1::MemberList {
         epoch: members.epoch,
         from_size: members.from.0,
         q: members.q,
         f: members.f,
-        members: members.members.iter().map(member).collect(),
+        members: members
+            .node_ids()
+            .filter_map(|id| Some(members::member(service, roster.node(id)?)))
+            .collect(),
     };
     Ok(v1::GetStatusResponse {
         header: Some(service.header_at(status.size)),

@@ -12,7 +12,7 @@ use crate::rate_limit::hold_back;
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
 use crate::{
-    authorisation, bureau, check_access, encode_record, get_record, list_records, proofs, proposals,
+    authorisation, bureau, check_access, encode_record, get_record, list_records, members, proofs, proposals,
     statistics, submit, submit_stream, watch_records,
 };
 
@@ -166,5 +166,13 @@ impl LedgerService for LedgerApi {
     ) -> Result<Response<v1::ListProposalsResponse>, Status> {
         let call = call_of(&request)?;
         answer(proposals::list_proposals(&self.0, &call, request.into_inner()).await)
+    }
+
+    async fn get_members(
+        &self,
+        request: Request<v1::GetMembersRequest>,
+    ) -> Result<Response<v1::GetMembersResponse>, Status> {
+        let call = call_of(&request)?;
+        answer(members::get_members(&self.0, &call, request.into_inner()).await)
     }
 }

@@ -24,6 +24,7 @@ mod leaf_reader;
 mod ledger_service;
 mod list_records;
 mod lookup;
+mod members;
 mod metrics;
 mod options;
 mod outbox;

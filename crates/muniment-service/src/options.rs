@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_core::founding::Founding;
 use muniment_peer::Introductions;
 use muniment_peer::tls::{AcceptOptions, ClosedCounts, Credentials, Trust};
 use muniment_raft::{Handle, RateLimits, SystemEnvironment};
@@ -14,8 +13,6 @@ use muniment_raft::{Handle, RateLimits, SystemEnvironment};
 pub struct ServerOptions {
     /// The node. It may still recover: until it runs, calls are answered HALTED.
     pub node: Handle<SystemEnvironment>,
-    /// The ledger's founding file.
-    pub founding: Founding,
     /// Directory of the look-ups, `<data>/lookup`; made anew whenever there is a doubt about it. None = reads by digest and
     /// by submission are answered UNAVAILABLE.
     pub lookup_dir: Option<PathBuf>,

@@ -18,7 +18,7 @@ pub(crate) struct Restart {
     pub(crate) trust: Arc<Trust>,
     /// Of the ports for clients and for members.
     credentials: [Arc<Credentials>; 2],
-    introductions: Introductions,
+    pub(crate) introductions: Introductions,
     start_check: StartCheck,
     /// When the last look began, and what it found. Held while somebody looks: there is one look at a time, however many ask.
     last: Mutex<Option<(Instant, Introduced)>>,

@@ -89,7 +89,7 @@ impl Server {
     /// # Errors
     /// [`StartError`]: nothing is left running.
     pub async fn start(options: ServerOptions) -> Result<RunningServer, StartError> {
-        let ServerOptions { node, founding, lookup_dir, limits, tls, peer, .. } = options;
+        let ServerOptions { node, lookup_dir, limits, tls, peer, .. } = options;
         let ServerOptions { introductions, start_check, public_address, internal_address, .. } = options;
         let config = server_config(&tls.trust, &tls.credentials, ServerPolicy::clients(tls.anonymous))?;
         let (public_listener, public_address) = listen(public_address).await?;
@@ -99,6 +99,7 @@ impl Server {
         let (draining, draining_seen) = watch::channel(false);
         let (sealed, sealed_seen) = watch::channel(None);
         let (pulse, metrics) = (Pulse::of(&node), Metrics::new());
+        let founding = node.roster().founding().clone();
         let block_leaves = limits.lookup_block_leaves.max(1);
         let lookups =
             Lookups::start(lookup_dir, block_leaves, founding.suite, founding.ledger_id(), node.clone());

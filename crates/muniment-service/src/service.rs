@@ -56,18 +56,18 @@ pub(crate) struct Made {
 }
 
 impl Service {
-    /// The node's bureau is the founder whose node it is.
+    /// `None` if the roster lacks the node.
     pub(crate) fn new(
         node: Handle<SystemEnvironment>,
         founding: Founding,
         limits: ServiceLimits,
         made: Made,
     ) -> Option<Arc<Self>> {
-        let founder = founding.founders.iter().find(|founder| founder.node_id == node.node_id())?;
+        let bureau = node.roster().node(node.node_id())?.number;
         let Made { lookups, metrics, pulse, restart, sealed, stopping } = made;
         Some(Arc::new(Self {
             ledger_id: founding.ledger_id(),
-            bureau: founder.number,
+            bureau,
             rates: DoorRates::new(limits.rates),
             watches: Places::new("watches", limits.watches_per_bureau_max),
             submit_streams: Places::new("submit streams", limits.submit_streams_per_bureau_max),
@@ -121,9 +121,9 @@ impl Service {
 
     /// Where services reach a node.
     pub(crate) fn leader(&self, node_id: NodeId) -> Leader {
-        let founder = self.founding.founders.iter().find(|founder| founder.node_id == node_id);
-        let client_address = founder.map(|founder| founder.contact.client_address.clone());
-        Leader { node_id, client_address: client_address.unwrap_or_default() }
+        let listed = || Some(self.node.roster().node(node_id)?.contact.client_address.clone());
+        let client_address = self.restart.introductions.peer(node_id).map(|peer| peer.client_address);
+        Leader { node_id, client_address: client_address.or_else(listed).unwrap_or_default() }
     }
 
     /// A view as fresh as the caller asks for.

@@ -1,4 +1,4 @@
-//! `PROMISES` and `VOTE`: what Raft keeps beside its log, for the day on which a log is gone or too old. The bytes are the Raft layer's.
+//! `PROMISES`, `VOTE` and `MEMBERS`: files that the Raft layer keeps beside its log. It defines their content.
 
 use std::path::Path;
 
@@ -17,11 +17,13 @@ pub enum SideFile {
     Promises,
     /// That this node lost its log, with its newest vote since. Absent otherwise.
     Vote,
+    /// The roster, which a node needs before it has applied its log. Absent while the founders are the members.
+    Members,
 }
 
 impl SideFile {
     /// All of them.
-    pub(crate) const ALL: [Self; 2] = [Self::Promises, Self::Vote];
+    pub(crate) const ALL: [Self; 3] = [Self::Promises, Self::Vote, Self::Members];
 
     /// Its name below the data directory.
     #[must_use]
@@ -29,6 +31,7 @@ impl SideFile {
         match self {
             Self::Promises => "PROMISES",
             Self::Vote => "VOTE",
+            Self::Members => "MEMBERS",
         }
     }
 
@@ -37,11 +40,15 @@ impl SideFile {
         match self {
             Self::Promises => b"MUNIPROM",
             Self::Vote => b"MUNIVOTE",
+            Self::Members => b"MUNIMEMB",
         }
     }
 
-    /// What [`SideFile::store`] kept last below a data directory; `None` if that is nothing, or can't be read.
-    pub(crate) fn load(self, disk: &dyn Disk, data_dir: &Path) -> Result<Option<Vec<u8>>, StorageError> {
+    /// The file's content in a data directory; `None` if it is absent or damaged.
+    ///
+    /// # Errors
+    /// Those of the disk.
+    pub fn load(self, disk: &dyn Disk, data_dir: &Path) -> Result<Option<Vec<u8>>, StorageError> {
         match read_file(disk, &data_dir.join(self.name())) {
             Err(error) if error.is_of_content() => Ok(None),
             bytes => Ok(self.unframe(&bytes?).map(<[u8]>::to_vec)),

@@ -17,10 +17,12 @@ use crate::verbs::context::ContextVerb;
 use crate::verbs::flag::FlagVerb;
 use crate::verbs::key::KeyVerb;
 use crate::verbs::licence::LicenceVerb;
+use crate::verbs::member::MemberVerb;
 use crate::verbs::proposal::ProposalVerb;
 use crate::verbs::receipt::ReceiptVerb;
 use crate::verbs::record::RecordVerb;
 use crate::verbs::shell::{CompletionsArguments, ManArguments};
+use crate::verbs::trust::TrustVerb;
 
 /// The end of `muniment --help`.
 const AFTER_HELP: &str = "\
@@ -60,7 +62,7 @@ pub(crate) struct Cli {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run a seven-scene demo on a local cluster of three bureaus.
+    /// Run a demo on a local cluster of three bureaus.
     ///
     /// Each scene checks what it shows, and fails otherwise.
     Demo(DemoArguments),
@@ -104,7 +106,13 @@ pub(crate) enum Command {
     /// change, use `muniment record submit` with an administrator's certificate.
     #[command(subcommand)]
     Proposal(ProposalVerb),
-    /// Inspect cluster members. Requires an administrator's certificate.
+    /// Invite, replace and remove members. Requires an administrator's certificate.
+    #[command(subcommand)]
+    Member(MemberVerb),
+    /// Bring a trust file up to date after membership changes.
+    #[command(subcommand)]
+    Trust(TrustVerb),
+    /// Inspect and upgrade the cluster. Requires an administrator's certificate.
     #[command(subcommand)]
     Cluster(ClusterVerb),
     /// Manage keys that let clients write while their own member is down. Requires an administrator's
@@ -155,7 +163,8 @@ pub(crate) struct DemoArguments {
     /// Default: a new directory in the system's temporary directory.
     #[arg(long, value_name = "DIR")]
     pub(crate) dir: Option<PathBuf>,
-    /// Scenes to run, such as 1-4. A later run with the same --dir can continue with 5-7.
+    /// Scenes to run, such as 1-4. A later run with the same --dir can continue with 5-8. In scene 8 a
+    /// bureau joins and another leaves.
     #[arg(long, value_name = "SCENES", default_value = "1-7")]
     pub(crate) scenes: Scenes,
     /// Path of the node program. Default: munimentd in the same directory as this program.

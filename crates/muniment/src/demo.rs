@@ -1,4 +1,4 @@
-//! `muniment demo`: a ledger of three bureaus in seven scenes, each of which fails if what it shows does not hold.
+//! `muniment demo`: a ledger of three bureaus in eight scenes, each of which fails if what it shows does not hold.
 //!
 //! The members are processes of their own. What is said of the ledger is asked of it, over its public API; a directory is
 //! kept, so that scenes can be played one after another, by several runs.
@@ -14,6 +14,7 @@ mod kills;
 mod ledger;
 mod licence;
 mod members;
+mod membership;
 mod narrator;
 mod offline;
 mod scenario;

@@ -9,6 +9,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
+use anyhow::Context as _;
 use tempfile::{Builder, NamedTempFile};
 
 /// Who may read a new file, before the umask takes its part.
@@ -60,6 +61,15 @@ impl Draft {
         }
         Ok(())
     }
+}
+
+/// Writes a file that has no secrets, whole or not at all.
+pub(crate) fn write_public(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+    let written = Draft::create(path, Readers::All).and_then(|mut draft| {
+        draft.write_all(bytes)?;
+        draft.finish()
+    });
+    written.with_context(|| format!("write {}", path.display()))
 }
 
 impl Write for Draft {

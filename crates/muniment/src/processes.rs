@@ -2,6 +2,7 @@
 //! each. For `demo` and `bench`.
 
 use std::fs::{self, File, OpenOptions};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -28,6 +29,8 @@ pub(crate) struct Processes {
     /// The ledger's founding file.
     pub(crate) founding: Founding,
     members: Vec<Option<Child>>,
+    /// The code of each member, which names its directory.
+    codes: Vec<String>,
     /// What the members run with besides their files, as `KEY=VALUE`.
     pub(crate) settings: &'static [&'static str],
 }
@@ -65,7 +68,50 @@ impl Processes {
         let bytes = fs::read(&file).with_context(|| format!("read {}", file.display()))?;
         let founding = Founding::decode(&bytes).with_context(|| format!("read {}", file.display()))?;
         let members = founding.founders.iter().map(|_| None).collect();
-        Ok(Self { program, dir: dir.to_owned(), founding, members, settings: &[] })
+        let codes = founding.founders.iter().map(|founder| founder.code.clone()).collect();
+        Ok(Self { program, dir: dir.to_owned(), founding, members, codes, settings: &[] })
+    }
+
+    /// The node's program.
+    pub(crate) fn program(&self) -> &Path {
+        &self.program
+    }
+
+    /// Adds a member that is not a founder, and returns its position. It can only be started and stopped.
+    pub(crate) fn add(&mut self, code: &str) -> usize {
+        self.codes.push(code.to_owned());
+        self.members.push(None);
+        self.len() - 1
+    }
+
+    /// A free loopback port above the founders', and so far below those of outgoing connections as theirs.
+    ///
+    /// # Errors
+    /// When there is none.
+    pub(crate) fn free_port(&self) -> anyhow::Result<TcpListener> {
+        let port = |address: &str| address.rsplit(':').next()?.parse::<u16>().ok();
+        let highest = self.founding.founders.iter().filter_map(|it| port(&it.contact.peer_address)).max();
+        let mut candidates = highest.unwrap_or_default().saturating_add(2)..=u16::MAX;
+        candidates.find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok()).context("find a free port")
+    }
+
+    /// Waits until a member exits by itself, and returns the last line of its log.
+    ///
+    /// # Errors
+    /// When it does not in time.
+    pub(crate) fn wait_exit(&mut self, member: usize, patience: Duration) -> anyhow::Result<String> {
+        let (child, deadline) =
+            (self.members[member].as_mut().context("it is not running")?, Instant::now() + patience);
+        while child.try_wait().context("poll a member's process")?.is_none() {
+            if Instant::now() > deadline {
+                bail!("{} did not exit within {patience:?}", self.codes[member]);
+            }
+            std::thread::sleep(LOOK);
+        }
+        self.members[member] = None;
+        let log =
+            fs::read_to_string(self.bureau_dir(member).join("munimentd.log")).context("read its log")?;
+        Ok(log.lines().last().unwrap_or_default().to_owned())
     }
 
     /// How many members there are.
@@ -80,7 +126,7 @@ impl Processes {
 
     /// The directory of a member's bureau: certificates, keys, configuration, log and `data`.
     pub(crate) fn bureau_dir(&self, member: usize) -> PathBuf {
-        self.dir.join(&self.founding.founders[member].code)
+        self.dir.join(&self.codes[member])
     }
 
     /// The member's data directory.
@@ -230,7 +276,7 @@ impl Processes {
             trust_domain: Some(founders[member].contact.trust_domain.clone()),
             ca: self.bureau_dir(member).join("ca.pem"),
         };
-        let authorities = (0..self.len()).map(authority).collect();
+        let authorities = (0..founders.len()).map(authority).collect();
         let mut options = Options::new(endpoints.collect(), identity, authorities, self.trust_file());
         options.bureau = Some(self.bureau(bureau));
         options

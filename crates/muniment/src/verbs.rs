@@ -10,12 +10,14 @@ pub(crate) mod flag;
 pub(crate) mod key;
 pub(crate) mod licence;
 mod listing;
+pub(crate) mod member;
 mod period;
 pub(crate) mod proposal;
 pub(crate) mod receipt;
 pub(crate) mod record;
 mod sheet;
 pub(crate) mod shell;
+pub(crate) mod trust;
 mod view;
 mod zone;
 
@@ -85,6 +87,8 @@ async fn verb(
         Command::Flag(verb) => flag::run(client, verb).await,
         Command::Proposal(verb) => proposal::run(client, verb).await,
         Command::Cluster(verb) => cluster::run(client, verb).await,
+        Command::Member(verb) => Box::pin(member::run(client, verb)).await,
+        Command::Trust(verb) => trust::run(connection, client, verb).await,
         Command::Key(verb) => key::run(connection, client, verb).await,
         Command::Demo(_)
         | Command::Bench(_)

@@ -24,7 +24,7 @@ pub(crate) enum Command {
     /// Set up a member for a bureau that has no CA: certificates, keys, configuration and contexts.
     #[command(subcommand)]
     Setup(setup::Command),
-    /// Generate a node's signing keys and its bureau's founder file.
+    /// Generate a node's signing keys, with the public files for founding a ledger and for joining one.
     Keys(KeysArguments),
     /// Assemble the founding file, which all members share, from the founder files.
     Founding(FoundingArguments),
@@ -115,7 +115,7 @@ impl Given {
     pub(crate) fn check(&self, config: &Config, own: &[SocketAddr]) -> anyhow::Result<(Files, Vec<String>)> {
         access::insist_on_files(self.config.iter().map(|file| (file.clone(), file)))?;
         let files = Files::read(config)?;
-        let missing = init::look(config, &files.founding)?;
+        let missing = init::look(config, &files.roster)?;
         config.insist_on_machine(&[&init::ports_in_use(config), own].concat())?;
         files::insist_on_disk(config)?;
         let remarks = files.remarks(config).into_iter().chain(missing).collect();

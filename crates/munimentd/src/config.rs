@@ -16,6 +16,7 @@ use anyhow::Context as _;
 use muniment_core::contact::{ADDRESS_SHAPE, is_address};
 use muniment_core::limits::BATCH_BYTES_MAX;
 use muniment_core::{BureauNumber, NodeId};
+use muniment_peer::Advertised;
 use muniment_peer::tls::AcceptOptions;
 use muniment_raft::{Limits, RateLimits, Timings};
 use muniment_service::ServiceLimits;
@@ -51,6 +52,8 @@ pub(crate) struct Config {
     pub(crate) internal: SocketAddr,
     /// Where peers are reached instead of at the founding file's addresses.
     pub(crate) peer_addresses: BTreeMap<NodeId, String>,
+    /// Where this node is reached instead of at the addresses with which it joined.
+    pub(crate) advertised: Advertised,
     /// Lists of revoked certificates, PEM or DER, by bureau.
     pub(crate) crls: BTreeMap<BureauNumber, Vec<PathBuf>>,
     pub(crate) timings: Timings,
@@ -98,6 +101,10 @@ impl Config {
             peer: listener("peer")?,
             internal: layers.parse("internal.listen")?,
             peer_addresses: addresses(layers)?,
+            advertised: Advertised {
+                peer: advertised(layers, "peer")?,
+                client: advertised(layers, "client")?,
+            },
             crls: crls(layers)?,
             timings: timings(layers, wide)?,
             limits: limits(layers)?,
@@ -174,6 +181,16 @@ impl Config {
 fn collide(one: SocketAddr, other: SocketAddr) -> bool {
     let is_same_host = one.ip() == other.ip() || one.ip().is_unspecified() || other.ip().is_unspecified();
     one.port() == other.port() && one.port() != 0 && is_same_host
+}
+
+fn advertised(layers: &Layers, port: &str) -> anyhow::Result<String> {
+    let address = layers.require(&format!("{port}.advertise"))?;
+    let is_unspecified = address.parse().is_ok_and(|address: SocketAddr| address.ip().is_unspecified());
+    anyhow::ensure!(
+        address.is_empty() || is_address(address) && !is_unspecified,
+        "{port}.advertise = {address}: {ADDRESS_SHAPE}, to which others can connect"
+    );
+    Ok(address.to_owned())
 }
 
 fn timings(layers: &Layers, wide: bool) -> anyhow::Result<Timings> {

@@ -6,9 +6,10 @@ use std::path::{self, Path};
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use muniment_core::founding::{Founder, Founding};
+use muniment_core::founding::Founder;
+use muniment_core::roster::{Roster, Standing};
 use muniment_peer::tls::{Credentials, Holder, Purpose, SpiffeId, Trust, out_of_date};
-use muniment_raft::{Limits, NodeKeys};
+use muniment_raft::{Limits, NodeKeys, stored_roster};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk as _;
 use rustls_pki_types::UnixTime;
@@ -18,7 +19,8 @@ use crate::{access, founding, secrets};
 
 /// What the files say that a configuration names, but for the data directory.
 pub(crate) struct Files {
-    pub(crate) founding: Founding,
+    /// The configured file, with the later members that the data directory has stored.
+    pub(crate) roster: Roster,
     pub(crate) keys: NodeKeys,
     pub(crate) trust: Arc<Trust>,
     /// The certificate for services.
@@ -38,16 +40,22 @@ impl Files {
         let single = single.into_iter().chain(config.crls.values().flatten());
         let keys = secrets::NAMES.map(|name| (config.keys.join(name), &config.keys));
         access::insist_on_files(keys.into_iter().chain(single.map(|file| (file.clone(), file))))?;
-        let founding = founding::read(&config.founding)?;
-        let founder = founding::founder_of(&founding, config.node)?;
-        insist_on_peers(config, &founding)?;
+        let mut roster = founding::read(&config.founding)?;
+        roster.drop_open_invitations(Some(config.node));
+        // What is wrong with the data directory is reported when that is opened.
+        let roster = stored_roster(roster.clone(), &FileDisk, &config.data).unwrap_or(roster);
+        let (founding, founder) = (roster.founding(), founding::node_of(&roster, config.node)?);
+        if roster.standing(config.node) == Some(Standing::Removed) {
+            anyhow::bail!("{}", muniment_raft::removal_notice(&roster, config.node));
+        }
+        insist_on_peers(config, &roster)?;
         let keys = secrets::load(&config.keys, &founding.origin, &founder.code, founding.suite)?;
         secrets::insist_on(&keys, founder)?;
-        let trust = Trust::of_founding(&founding, &config.crls)?;
+        let trust = Trust::new(&roster, &config.crls)?;
         // The peer port first: where one certificate serves both, an error names all that it needs.
         let peer = credentials(&config.peer, &trust, founder, &[Purpose::Server, Purpose::Client])?;
         let client = credentials(&config.client, &trust, founder, &[Purpose::Server])?;
-        Ok(Self { founding, keys, trust, client, peer })
+        Ok(Self { roster, keys, trust, client, peer })
     }
 
     /// What holds and should be looked at all the same.
@@ -73,21 +81,22 @@ impl Files {
                  put a new list in `crls`, or remove the list if that CA is retired"
             )
         });
-        self.founding.founders.iter().filter_map(remark).chain(ended).chain(little_room(config)).collect()
+        let members = self.roster.members().node_ids().filter_map(|node| self.roster.node(node));
+        members.filter_map(remark).chain(ended).chain(little_room(config)).collect()
     }
 }
 
 /// Insists that `peer.addresses` names members, and gives none the address of another that has it still, or has been given this one's.
-fn insist_on_peers(config: &Config, founding: &Founding) -> anyhow::Result<()> {
+fn insist_on_peers(config: &Config, roster: &Roster) -> anyhow::Result<()> {
     for (node, address) in &config.peer_addresses {
-        let founder = founding::founder_of(founding, *node).context("peer.addresses")?;
+        let founder = founding::node_of(roster, *node).context("peer.addresses")?;
         let is_taken = |other: &&Founder| {
             let now = config.peer_addresses.get(&other.node_id);
             other.node_id != *node
                 && other.contact.peer_address == *address
                 && now.is_none_or(|now| *now == founder.contact.peer_address)
         };
-        if let Some(other) = founding.founders.iter().find(is_taken) {
+        if let Some(other) = roster.members().node_ids().filter_map(|id| roster.node(id)).find(is_taken) {
             anyhow::bail!(
                 "peer.addresses: {address} of node {node} is the address of node {} in the founding file",
                 other.node_id

@@ -12,17 +12,21 @@ use clap::Args;
 use muniment_core::contact::Contact;
 use muniment_core::founding::{Founder, Founding};
 use muniment_core::identifier::Identifier;
+use muniment_core::invitation::{JoinRequest, NodeEntry};
 use muniment_core::note::VerifierKey;
+use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
-use muniment_core::{BureauNumber, NodeId, Suite};
+use muniment_core::{BureauNumber, NodeId, RulesVersion, Suite};
 use muniment_peer::tls::{KINDS_OF_KEYS, certificates, has_usable_key, out_of_date};
 use serde::{Deserialize, Serialize};
 use x509_parser::parse_x509_certificate;
 
-use crate::secrets;
+use crate::{secrets, setup};
 
 /// Name of a founder's file beside its keys.
 pub(crate) const FOUNDER_FILE: &str = "founder.toml";
+/// Name of the join request beside the keys.
+pub(crate) const JOIN_REQUEST: &str = "join-request";
 /// Name of the trust file beside the founding file.
 pub(crate) const TRUST_FILE: &str = "trust.json";
 /// Days that a CA must have left. OpenSSL gives it 30 unless it is told otherwise.
@@ -67,9 +71,13 @@ pub(crate) struct KeysArguments {
     /// The bureau's CA certificate (PEM).
     #[arg(long)]
     pub(crate) ca: PathBuf,
-    /// Output directory for the keys and founder.toml. Created if missing.
+    /// Output directory for the keys, founder.toml and join-request. Created if missing.
     #[arg(long)]
     pub(crate) out: PathBuf,
+    /// Keep the keys that --out has, and only write the two public files again. For replacing a member that
+    /// has lost its disk but not its keys.
+    #[arg(long)]
+    pub(crate) reuse: bool,
 }
 
 /// Arguments of `munimentd founding`.
@@ -84,6 +92,9 @@ pub(crate) struct FoundingArguments {
     /// The founding file to write. The trust file for verifying receipts, trust.json, is written beside it.
     #[arg(long)]
     pub(crate) out: PathBuf,
+    /// The rules version with which the ledger starts. Use 1 only if a founder's build knows no later one.
+    #[arg(long, default_value_t = RulesVersion::NEWEST.0, value_parser = clap::value_parser!(u8).range(1..=i64::from(RulesVersion::NEWEST.0)))]
+    pub(crate) rules: u8,
     /// The founder files. Their order assigns the node IDs and bureau numbers, starting at 1.
     #[arg(required = true)]
     pub(crate) founders: Vec<PathBuf>,
@@ -116,11 +127,11 @@ pub(crate) fn suite(name: &str) -> Result<Suite, String> {
     Suite::from_name(name).ok_or_else(|| format!("{name:?} is not blake3, sha256 or sm3"))
 }
 
-/// Makes a node's keys and its founder's file.
+/// Makes a node's keys, its founder file and its join request, and returns that request.
 ///
 /// # Errors
 /// If keys are there already, or the result would not be valid in a founding file.
-pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<()> {
+pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest> {
     let bureau = &arguments.bureau;
     let BureauArguments { origin, suite, code, .. } = bureau;
     let ca = arguments.ca.display();
@@ -133,7 +144,11 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<()> {
         bail!("{ca} is not a CA certificate: its basic constraints must have CA:TRUE");
     }
     insist_on_authority(&ca_certificate).with_context(|| format!("CA certificate {ca}"))?;
-    let (keys, mut files) = secrets::draw(origin, code, *suite)?;
+    let (keys, mut files) = if arguments.reuse {
+        (secrets::load(&arguments.out, origin, code, *suite)?, secrets::Files::new())
+    } else {
+        secrets::draw(origin, code, *suite)?
+    };
     let file = FounderFile {
         code: code.clone(),
         region: bureau.region.clone(),
@@ -147,10 +162,22 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<()> {
         ca_certificate: STANDARD.encode(&ca_certificate),
     };
     // Checked alone before anybody relies on it.
-    let founding = Founding { origin: origin.clone(), suite: *suite, founders: vec![founder(&file, 1)?] };
+    let founding = Founding {
+        origin: origin.clone(),
+        suite: *suite,
+        rules: RulesVersion::NEWEST,
+        founders: vec![founder(&file, 1)?],
+    };
     founding.validate()?;
     files.push((FOUNDER_FILE, toml::to_string(&file).context("cannot write the founder file")?));
-    secrets::keep(&arguments.out, &files)
+    let request = JoinRequest::sign(origin, *suite, founder(&file, 1)?, &keys.admission)?;
+    files.push((JOIN_REQUEST, request.to_string()));
+    if arguments.reuse {
+        files.iter().try_for_each(|(name, text)| setup::write(&arguments.out.join(name), text))?;
+    } else {
+        secrets::keep(&arguments.out, &files)?;
+    }
+    Ok(request)
 }
 
 /// Puts a founding file and its trust file together. Answers the ledger's id in words.
@@ -169,7 +196,12 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
             Ok(founder)
         })
         .collect();
-    let founding = Founding { origin: arguments.origin.clone(), suite: arguments.suite, founders: founders? };
+    let founding = Founding {
+        origin: arguments.origin.clone(),
+        suite: arguments.suite,
+        rules: RulesVersion(arguments.rules),
+        founders: founders?,
+    };
     founding.validate().map_err(|error| {
         anyhow!("{error}; create each founder file with this origin and suite, and list it once")
     })?;
@@ -195,7 +227,7 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
     written.map(|()| founding.ledger_id().to_string())
 }
 
-/// Insists that a CA's certificate is in date, and its key of a kind that members can use: the founding file keeps it for ever.
+/// Insists that a CA's certificate is in date, and its key of a kind that members can use.
 fn insist_on_authority(ca_certificate: &[u8]) -> anyhow::Result<()> {
     if !has_usable_key(ca_certificate) {
         bail!("its key type is not supported; create a CA with one of {KINDS_OF_KEYS}");
@@ -207,8 +239,8 @@ fn insist_on_authority(ca_certificate: &[u8]) -> anyhow::Result<()> {
     };
     let Some(what) = out_of_date(ca_certificate).or_else(ends_soon) else { return Ok(()) };
     bail!(
-        "{what}; a ledger cannot replace a CA certificate, so create one that is valid for the ledger's \
-         lifetime"
+        "{what}; changing a CA certificate needs a new node and a majority, so create one that is valid for many \
+         years"
     )
 }
 
@@ -222,22 +254,24 @@ pub(crate) fn read_founder(path: &Path, number: u32) -> anyhow::Result<Founder> 
     founder(&file, number).with_context(|| path.display().to_string())
 }
 
-/// Reads a founding file.
+/// Reads a founding file, an invitation file or a roster.
 ///
 /// # Errors
-/// Names the line or the founder that does not hold.
-pub(crate) fn read(path: &Path) -> anyhow::Result<Founding> {
+/// Names the line, the founder or the proof that is invalid.
+pub(crate) fn read(path: &Path) -> anyhow::Result<Roster> {
     let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
-    Founding::decode(&bytes).with_context(|| path.display().to_string())
+    Roster::decode(&bytes).with_context(|| path.display().to_string())
 }
 
-/// The founder whose node this is.
+/// A node of a roster.
 ///
 /// # Errors
-/// If the founding file names no such node.
-pub(crate) fn founder_of(founding: &Founding, node: NodeId) -> anyhow::Result<&Founder> {
-    let found = founding.founders.iter().find(|founder| founder.node_id == node);
-    found.with_context(|| format!("the founding file has no node {node}: it has {}", founding.founders.len()))
+/// If the roster has no such node.
+pub(crate) fn node_of(roster: &Roster, node: NodeId) -> anyhow::Result<&NodeEntry> {
+    roster.node(node).with_context(|| {
+        let count = roster.nodes().count();
+        format!("the founding file has no node {node}: it has {count}; for a node that joins, use its invitation file")
+    })
 }
 
 fn founder(file: &FounderFile, number: u32) -> anyhow::Result<Founder> {

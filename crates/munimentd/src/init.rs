@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
-use muniment_core::founding::Founding;
+use muniment_core::roster::Roster;
 use muniment_store::disk::Disk;
 use muniment_store::{DataDir, FileDisk, Identity, SideFile, clear_unused, raft_log};
 
@@ -56,9 +56,13 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
     {
         return Ok(None);
     }
-    let Files { founding, .. } = Files::read(config)?;
+    let Files { roster, .. } = Files::read(config)?;
+    let founding = roster.founding();
+    if manner.first && roster.invitation(config.node).is_some() {
+        bail!("node {} joins a ledger that is already running; omit `--first`", config.node);
+    }
     if let (Some(found), true) = (&found, manner.first)
-        && *found == identity(&founding, config, found.incarnation)?
+        && *found == identity(&roster, config, found.incarnation)?
     {
         let has_voted = raft_log::has_vote(&disk, &config.data.join("raft"));
         if has_voted
@@ -101,7 +105,7 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
     }
     let mut incarnation = [0; 8];
     getrandom::fill(&mut incarnation).context("cannot generate an incarnation ID")?;
-    let identity = identity(&founding, config, u64::from_be_bytes(incarnation))?;
+    let identity = identity(&roster, config, u64::from_be_bytes(incarnation))?;
     let data = DataDir::open(disk, &config.data, &identity)?;
     if manner.first {
         mark_first(data.path())?;
@@ -121,8 +125,8 @@ fn mark_first(data: &Path) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// If the founding file names no such node.
-pub(crate) fn identity(founding: &Founding, config: &Config, incarnation: u64) -> anyhow::Result<Identity> {
-    let founder = founding::founder_of(founding, config.node)?;
+pub(crate) fn identity(roster: &Roster, config: &Config, incarnation: u64) -> anyhow::Result<Identity> {
+    let (founding, founder) = (roster.founding(), founding::node_of(roster, config.node)?);
     Ok(Identity {
         ledger_id: founding.ledger_id(),
         origin: founding.origin.clone(),
@@ -137,14 +141,14 @@ pub(crate) fn identity(founding: &Founding, config: &Config, incarnation: u64) -
 ///
 /// # Errors
 /// If it is another node's or another ledger's: nothing is changed.
-pub(crate) fn look(config: &Config, founding: &Founding) -> anyhow::Result<Option<String>> {
+pub(crate) fn look(config: &Config, roster: &Roster) -> anyhow::Result<Option<String>> {
     access::insist_on_data(&config.data)?;
     let Some(found) = Identity::load(&FileDisk, &config.data)? else {
         insist_on_place(&config.data)?;
         return Ok(Some(unmade(&config.data)));
     };
     // Only compares where there is an identity.
-    identity(founding, config, found.incarnation)?.claim(&FileDisk, &config.data)?;
+    identity(roster, config, found.incarnation)?.claim(&FileDisk, &config.data)?;
     Ok(None)
 }
 

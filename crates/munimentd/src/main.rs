@@ -3,6 +3,7 @@
 //! Owns: the node's command line, its configuration, the order in which it starts and stops. Holds no logic of the ledger.
 
 mod access;
+mod addresses;
 mod cli;
 mod config;
 mod dev;
@@ -34,7 +35,7 @@ fn main() -> ExitCode {
     let done = match command {
         Command::Fsck(arguments) => return fsck::run(&arguments),
         Command::Setup(command) => setup::run(&command).and_then(|done| say(&done)),
-        Command::Keys(arguments) => founding::make_keys(&arguments),
+        Command::Keys(arguments) => founding::make_keys(&arguments).map(drop),
         Command::Founding(arguments) => founding::put_together(&arguments).and_then(|id| say(&id)),
         Command::Init { given, manner } => given
             .config()

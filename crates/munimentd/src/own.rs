@@ -7,7 +7,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
-use muniment_core::founding::Founding;
+use muniment_core::roster::Roster;
 use muniment_store::{FileDisk, Identity};
 
 use crate::access;
@@ -75,9 +75,11 @@ impl Own {
     ///
     /// # Errors
     /// Names both addresses. Where something leads from one to the other already, nothing can be told.
-    pub(crate) fn insist_on_port(&self, config: &Config, founding: &Founding) -> anyhow::Result<()> {
-        let founder = founding::founder_of(founding, config.node)?;
-        let address = config.peer_addresses.get(&config.node).unwrap_or(&founder.contact.peer_address);
+    pub(crate) fn insist_on_port(&self, config: &Config, roster: &Roster) -> anyhow::Result<()> {
+        let founder = founding::node_of(roster, config.node)?;
+        let advertised = Some(&config.advertised.peer).filter(|address| !address.is_empty());
+        let address =
+            advertised.or(config.peer_addresses.get(&config.node)).unwrap_or(&founder.contact.peer_address);
         let (own, new) = (self.peer, config.peer.listen);
         let is_dialled = |listen: SocketAddr| address.parse() == Ok(listen);
         let has_left = is_dialled(own) && !is_dialled(new) && !new.ip().is_unspecified();

@@ -45,7 +45,7 @@ pub(crate) fn run(config: &Config, given: Given) -> anyhow::Result<()> {
             own.insist_on_data(&config.data)?;
             init::incarnation(&config.data)?;
             let (files, _) = given.check(&config, &own.ports)?;
-            own.insist_on_port(&config, &files.founding)?;
+            own.insist_on_port(&config, &files.roster)?;
             node::introductions(&config, &files, &runtime_handle)
         });
         checked.map_err(|error| format!("{error:#}"))

@@ -12,11 +12,11 @@ use std::path::{self, Path, PathBuf};
 use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
 use muniment_core::founding::Founder;
-use muniment_core::trust::TrustFile;
+use muniment_core::roster::Standing;
 use muniment_core::{Suite, pem};
 
 use crate::config::{Config, Layers};
-use crate::founding::{self, BureauArguments, FOUNDER_FILE, KeysArguments, TRUST_FILE};
+use crate::founding::{self, BureauArguments, FOUNDER_FILE, JOIN_REQUEST, KeysArguments, TRUST_FILE};
 use crate::init::{self, Manner};
 use crate::secrets;
 use authority::Authority;
@@ -27,14 +27,14 @@ const DAYS: u16 = 365;
 /// The steps.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Create a directory with a CA, certificates, signing keys and the bureau's founder file.
+    /// Create a directory with a CA, certificates, signing keys, and the files to send for founding or joining.
     New {
         /// The directory to create.
         dir: PathBuf,
         #[command(flatten)]
         bureau: BureauArguments,
     },
-    /// Add the founding file, and create the configuration, the contexts and the data directory.
+    /// Add the founding or invitation file, and create the configuration, the contexts and the data directory.
     ///
     /// Until the member has run, repeat it to use a corrected founding file. An existing configuration is
     /// then replaced.
@@ -60,8 +60,8 @@ pub(crate) enum Command {
 pub(crate) struct FinishArguments {
     /// The directory that `setup new` created.
     dir: PathBuf,
-    /// The founding file that `munimentd founding` wrote.
-    #[arg(long, value_name = "FILE")]
+    /// The founding file that `munimentd founding` wrote, or the invitation file from `muniment member invite`.
+    #[arg(long, visible_alias = "invitation", value_name = "FILE")]
     founding: PathBuf,
     /// Bootstrap the ledger from this member. Exactly one bureau uses this.
     #[arg(long)]
@@ -96,39 +96,54 @@ fn new(dir: &Path, bureau: &BureauArguments) -> anyhow::Result<String> {
     let (authority, certificate) = Authority::create(&authority_name(&bureau.code))?;
     write(&at("ca.pem"), certificate)?;
     write(&at("ca.key"), authority.key_pem())?;
-    founding::make_keys(&KeysArguments { bureau: bureau.clone(), ca: at("ca.pem"), out: at("keys") })?;
+    let keys = KeysArguments { bureau: bureau.clone(), ca: at("ca.pem"), out: at("keys"), reuse: false };
+    let fingerprint = founding::make_keys(&keys)?.fingerprint();
     write(&at("stream.key"), secrets::random()?)?;
     issue(draft.path(), None, DAYS)?;
     fs::rename(draft.path(), &place)
         .and_then(|()| File::open(parent)?.sync_all())
         .with_context(|| format!("cannot create {}", dir.display()))?;
-    let founder_file = dir.join("keys").join(FOUNDER_FILE);
+    let [founder_file, request] = [FOUNDER_FILE, JOIN_REQUEST].map(|name| dir.join("keys").join(name));
     Ok(format!(
-        "send {} to the bureau that assembles the founding file; it has no secrets",
-        founder_file.display()
+        "to found a ledger, send {} to the bureau that assembles the founding file\n\
+         to join one, send {} to a member; its fingerprint is {fingerprint}\n\
+         neither file has secrets",
+        founder_file.display(),
+        request.display()
     ))
 }
 
 fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
     let dir = path::absolute(&arguments.dir)?;
-    let (own, founding) = (own_founder(&dir)?, founding::read(&arguments.founding)?);
+    let (own, roster) = (own_founder(&dir)?, founding::read(&arguments.founding)?);
     let is_own = |listed: &&Founder| {
         **listed == Founder { number: listed.number, node_id: listed.node_id, ..own.clone() }
     };
-    let Some(own) = founding.founders.iter().find(is_own) else {
+    // The last, because a replacement may have the keys of the node that it replaces.
+    let Some(own) = roster.nodes().filter(is_own).last() else {
         bail!(
-            "{} does not list this bureau with the keys, CA and addresses in {}; have it assembled again from that file",
+            "{} does not list this bureau with the keys, CA and addresses in {}; have it created again from the \
+             files there",
             arguments.founding.display(),
-            dir.join("keys").join(FOUNDER_FILE).display()
+            dir.join("keys").display()
         );
     };
-    let trust = TrustFile::of_founding(&founding).to_json();
-    let is_finished = fs::read_to_string(dir.join(TRUST_FILE)).is_ok_and(|found| found == trust);
+    let founding = roster.founding();
+    let is_founding = roster.nodes().count() == founding.founders.len() && roster.epoch() == 0;
+    let text = if is_founding { founding.encode() } else { roster.encode() };
+    let trust = roster.trust_file().to_json();
+    let is_kept = |name: &str, text: &[u8]| fs::read(dir.join(name)).is_ok_and(|found| found == text);
     ensure!(
-        !is_finished,
+        !is_kept(TRUST_FILE, trust.as_bytes()) || !is_kept("founding", &text),
         "{} is already set up for this ledger; to bootstrap from this member, run `munimentd init --first`",
         dir.display()
     );
+    let is_other_member = |node: &&Founder| {
+        node.number != own.number && roster.standing(node.node_id) == Some(Standing::Member)
+    };
+    let mut members: Vec<Founder> = roster.nodes().filter(is_other_member).chain([own]).cloned().collect();
+    members.sort_by_key(|member| member.number);
+
     // `init` refuses a data directory that another ledger has used, so it runs before any file is replaced.
     let listen = [
         listen_on(&own.contact.client_address),
@@ -143,16 +158,16 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
     init::run(&Config::read(&layers)?, Manner { first: arguments.first, if_needed: !arguments.first })?;
 
     let ca = |code: &str| format!("authorities/{code}.pem");
-    for founder in &founding.founders {
+    for founder in &members {
         write(&dir.join(ca(&founder.code)), pem::certificate(&founder.contact.ca_certificate))?;
     }
-    write(&dir.join("founding"), founding.encode())?;
     write(&dir.join("munimentd.toml"), config)?;
     write(
         &dir.join(contexts::FILE),
-        contexts::text(&founding, std::slice::from_ref(own), |_| String::new(), ca),
+        contexts::text(&members, std::slice::from_ref(own), |_| String::new(), ca),
     )?;
     // Written last, so that an interrupted step can be repeated.
+    write(&dir.join("founding"), text)?;
     write(&dir.join(TRUST_FILE), trust)?;
     Ok(format!(
         "ledger ID {}\nCompare it with the other bureaus over a separate channel. Then run:\n  munimentd serve --config {}",
@@ -233,7 +248,7 @@ fn owner_only() -> fs::Permissions {
 }
 
 /// Replaces a file atomically and durably. Only its owner can read it.
-fn write(file: &Path, content: impl AsRef<[u8]>) -> anyhow::Result<()> {
+pub(crate) fn write(file: &Path, content: impl AsRef<[u8]>) -> anyhow::Result<()> {
     let replace = || {
         let dir = file.parent().unwrap_or(Path::new("."));
         fs::create_dir_all(dir)?;

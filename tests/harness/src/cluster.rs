@@ -99,7 +99,7 @@ impl<R: Environment> Cluster<R> {
             environment: self.environment.clone(),
             disk,
             data_dir,
-            founding: self.founding.clone(),
+            roster: self.founding.clone().into(),
             node_id: id,
             incarnation: id.0,
             keys: ledger::keys(self.founding.suite, number),

@@ -22,7 +22,7 @@ const CODES: [&str; 8] = ["hefei", "bozhou", "wuhu", "anqing", "bengbu", "chuzho
 #[must_use]
 pub fn founding(suite: Suite, n: u32) -> Founding {
     let founders = (1..=n).map(|number| founder(suite, number)).collect();
-    Founding { origin: ORIGIN.to_owned(), suite, founders }
+    Founding { origin: ORIGIN.to_owned(), suite, rules: muniment_core::RulesVersion::NEWEST, founders }
 }
 
 /// The keys of the node of a bureau.

@@ -116,7 +116,7 @@ impl Ledger {
         let list = dir.path().join("hefei.crl");
         std::fs::write(&list, ca.revoke(1, &[])).expect("write the list");
         let lists = BTreeMap::from([(BureauNumber(1), vec![list])]);
-        let trust = Trust::of_founding(&founding, &lists).expect("one CA");
+        let trust = Trust::new(&founding.clone().into(), &lists).expect("one CA");
         std::fs::write(dir.path().join("ca.pem"), &ca.pem).expect("write the CA");
         let trust_file = TrustFile::of_founding(&founding).to_json();
         std::fs::write(dir.path().join("trust.json"), trust_file).expect("write the trust file");
@@ -125,7 +125,7 @@ impl Ledger {
             environment: SystemEnvironment,
             disk: Arc::new(FileDisk),
             data_dir: dir.path().join("data"),
-            founding: founding.clone(),
+            roster: founding.clone().into(),
             node_id: NodeId(1),
             incarnation: 1,
             keys: keys(SUITE, 1),
@@ -146,7 +146,6 @@ impl Ledger {
         let tls = ServerTls { trust: trusted, credentials: shown, anonymous: false, accept };
         let server = Server::start(ServerOptions {
             node: node.clone(),
-            founding: founding.clone(),
             lookup_dir: None,
             limits: ServiceLimits::default(),
             tls,

@@ -48,7 +48,8 @@ impl Failure {
     pub(super) fn of_handover(error: &HandoverError) -> Self {
         let outcome = match error {
             HandoverError::Members(error) if error.is_undecidable() => Outcome::Undecidable,
-            HandoverError::Members(_)
+            HandoverError::Line(_)
+            | HandoverError::Members(_)
             | HandoverError::Succession { .. }
             | HandoverError::Size
             | HandoverError::Lines

@@ -79,7 +79,7 @@ pub(crate) fn bureaus(suite: Suite, n: u32) -> Vec<Bureau> {
 /// The founding file of these bureaus.
 pub(crate) fn founding(suite: Suite, bureaus: &[Bureau]) -> Founding {
     let founders = bureaus.iter().map(|bureau| bureau.founder(suite)).collect();
-    Founding { origin: ORIGIN.to_owned(), suite, founders }
+    Founding { origin: ORIGIN.to_owned(), suite, rules: muniment_core::RulesVersion::FIRST, founders }
 }
 
 /// A body under a member list.

@@ -232,7 +232,7 @@ impl Run<'_> {
             side: checked.digests.side,
         };
         // Judging changes nothing, so unwinding out of it leaves the state as it was.
-        let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.rules.judge(world, &candidate)));
+        let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.rules().judge(world, &candidate)));
         let accepted = match judged {
             Ok(Ok(accepted)) => accepted,
             Ok(Err(rejection)) => return Outcome::Rejected(rejection),

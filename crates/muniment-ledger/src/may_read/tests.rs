@@ -34,8 +34,12 @@ fn code(bureau: u32) -> String {
 
 /// A world in which one bureau has some roles.
 fn world(caller: u32, roles: &[Role]) -> WorldView {
-    let founding =
-        Founding { origin: "example/ledger".to_owned(), suite: Suite::Blake3, founders: Vec::new() };
+    let founding = Founding {
+        origin: "example/ledger".to_owned(),
+        suite: Suite::Blake3,
+        rules: muniment_core::RulesVersion::FIRST,
+        founders: Vec::new(),
+    };
     let mut world = World::found(&founding);
     for number in SUBMITTER..=STRANGER {
         let roles = if number == caller { roles } else { &[] };

@@ -4,13 +4,13 @@
 
 mod authorisation;
 mod catalogue;
-mod governance;
+pub(super) mod governance;
 mod licence;
 mod names;
 mod oversight;
 mod participants;
-mod proposal;
-mod time;
+pub(super) mod proposal;
+pub(super) mod time;
 mod usage;
 
 use muniment_core::v1::record::Body;
@@ -104,6 +104,6 @@ fn decision(world: &World, candidate: &Candidate<'_>) -> Result<Effects, Rejecti
 }
 
 /// An impossible decision.
-fn refuse(field: &str, detail: &str) -> Rejection {
+pub(super) fn refuse(field: &str, detail: &str) -> Rejection {
     Rejection::new(Reason::DecisionRefused, field, detail)
 }

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use muniment_core::invitation::NodeEntry;
 use muniment_core::{BureauNumber, LeafIndex, LogIndex, RaftTerm, RulesVersion, TreeSize, UnixMillis};
 
 use super::layout::{layout, layout_byte};
@@ -44,6 +45,14 @@ layout! {
         pub roles: Vec<u32>,
         /// Whether it is suspended: its decisions are refused, its facts are not.
         pub suspended: bool,
+    }
+}
+
+impl Bureau {
+    /// The bureau of a founder or an invited node, before any `bureau_updated`.
+    pub(crate) fn of_node(node: &NodeEntry) -> Self {
+        let (code, region) = (node.code.clone(), node.region.clone());
+        Self { code, name: String::new(), region, level: 0, roles: Vec::new(), suspended: false }
     }
 }
 

@@ -3,6 +3,7 @@
 use muniment_core::reader::Reader;
 use muniment_core::{BureauNumber, LeafIndex, NodeId, UnixMillis};
 
+use super::changes::Changes;
 use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
     Dispute, Licence, Matter, Node, Objection, Proposal,
@@ -126,6 +127,8 @@ entities! {
     0x13 Hold(Hold): LeafIndex,
     /// All proposals of the last 30 days.
     0x14 Proposals(Proposals): (),
+    /// All membership changes; absent before the first invitation or removal.
+    0x15 Changes(Changes): (),
 }
 
 /// Declares a type of object over a shared layout.

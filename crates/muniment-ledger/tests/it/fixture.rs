@@ -85,7 +85,8 @@ pub(crate) fn founding(suite: Suite) -> Founding {
         founder(BOZHOU, "bozhou", "gbt2260:341600"),
         founder(WUHU, "wuhu", "gbt2260:340200"),
     ];
-    let founding = Founding { origin: ORIGIN.to_owned(), suite, founders };
+    let founding =
+        Founding { origin: ORIGIN.to_owned(), suite, rules: muniment_core::RulesVersion::FIRST, founders };
     founding.validate().unwrap();
     founding
 }

@@ -50,6 +50,8 @@ pub struct Identity {
     pub name: String,
     /// Fingerprint: SHA-256 of the certificate's DER.
     pub certificate: [u8; 32],
+    /// Whether only removed nodes have that CA. Such a bearer may learn of its removal, and nothing else.
+    pub is_former: bool,
 }
 
 /// Why a certificate names nobody.
@@ -162,9 +164,9 @@ impl fmt::Display for SpiffeId {
 }
 
 impl Identity {
-    pub(super) fn new(bureau: BureauNumber, id: SpiffeId, der: &[u8]) -> Self {
+    pub(super) fn new(bureau: BureauNumber, id: SpiffeId, der: &[u8], is_former: bool) -> Self {
         let SpiffeId { trust_domain, role, name } = id;
-        Self { bureau, trust_domain, role, name, certificate: Sha256::digest(der).into() }
+        Self { bureau, trust_domain, role, name, certificate: Sha256::digest(der).into(), is_former }
     }
 
     /// The name as it stands in the certificate.

@@ -8,9 +8,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use arc_swap::ArcSwap;
 use muniment_core::BureauNumber;
-use muniment_core::founding::Founding;
+use muniment_core::invitation::NodeEntry;
+use muniment_core::roster::{Roster, Standing};
+use rustls::RootCertStore;
 use rustls::crypto::CryptoProvider;
-use rustls::{DistinguishedName, RootCertStore};
 use rustls_pki_types::{CertificateDer, UnixTime};
 use thiserror::Error;
 use webpki::{
@@ -24,6 +25,7 @@ use x509_parser::time::ASN1Time;
 
 use super::config::provider;
 use super::guard::{Bearer, Guard, OpenConnections};
+use super::hints::Hints;
 use super::identity::{Identity, IdentityError, Role, SpiffeId};
 use super::revocation::{ListTerm, RevocationError, RevocationErrors, RevocationLists, issuer_key};
 use super::undecided::Undecided;
@@ -33,17 +35,19 @@ const ISSUERS_MAX: usize = 64;
 /// Bearers of a bureau whose last certificate is remembered: nodes, services and administrators.
 const BEARERS_MAX: usize = 1_024;
 
-/// One bureau's part of a [`Trust`].
+/// One CA's part of a [`Trust`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BureauTrust {
+struct BureauTrust {
     /// The bureau.
-    pub bureau: BureauNumber,
+    bureau: BureauNumber,
     /// Its trust domain.
-    pub trust_domain: String,
+    trust_domain: String,
     /// Its CA certificate, DER.
-    pub ca_certificate: Vec<u8>,
+    ca_certificate: Vec<u8>,
     /// Files of revocation lists, PEM (several in a file) or DER (one). None: nothing of this bureau is revoked.
-    pub revocation_files: Vec<PathBuf>,
+    revocation_files: Vec<PathBuf>,
+    /// Whether only removed nodes have this CA.
+    is_former: bool,
 }
 
 /// What a certificate is used for: the extended key usage that it must allow, if it limits any (RFC 5280 4.2.1.12).
@@ -67,7 +71,10 @@ impl Purpose {
 
 /// Whom this process believes: trust domain to CA, revocation lists, and the connections that stand on them.
 pub struct Trust {
-    bureaus: BTreeMap<String, Bureau>,
+    /// One for each CA, those in use first. A bureau has two in use while its member is replaced with a new CA.
+    bureaus: ArcSwap<Vec<Arc<Bureau>>>,
+    revocation_files: BTreeMap<BureauNumber, Vec<PathBuf>>,
+    pub(super) hints: Hints,
     provider: Arc<CryptoProvider>,
     open: OpenConnections,
     /// Held while lists are read and put in place, so that an older reload can't overtake a newer one.
@@ -78,10 +85,8 @@ pub struct Trust {
 }
 
 struct Bureau {
-    number: BureauNumber,
+    about: BureauTrust,
     roots: RootCertStore,
-    ca_certificate: Vec<u8>,
-    revocation_files: Vec<PathBuf>,
     revocations: ArcSwap<RevocationLists>,
     /// Of each issuer of leaves the last chain that held, whose bearer may be gone.
     last: Mutex<BTreeMap<IssuerKey, Arc<Shown>>>,
@@ -115,7 +120,9 @@ pub enum TrustError {
     #[error("trust domains {0} and {1} are not distinct: they share a name or a CA key")]
     Shared(String, String),
     /// Revocation lists are named for a bureau that is none.
-    #[error("`crls` has lists for bureau {0}, which this ledger does not have")]
+    #[error(
+        "`crls` has lists for bureau {0}, which this ledger does not have; if it joined later, set `founding` to a file from `muniment member export`"
+    )]
     NoBureau(BureauNumber),
     /// A file of revocation lists.
     #[error(transparent)]
@@ -142,6 +149,12 @@ pub enum Refusal {
     /// A bearer of this role has no business on this port.
     #[error("{id} is refused on this port, because it is a {}", .id.role)]
     Role {
+        /// Whom it names.
+        id: SpiffeId,
+    },
+    /// Its CA is that of a member which has left or was replaced.
+    #[error("the certificate of {id} is issued under a CA that has left the ledger")]
+    Former {
         /// Whom it names.
         id: SpiffeId,
     },
@@ -189,59 +202,102 @@ pub fn has_usable_key(ca_certificate: &[u8]) -> bool {
 }
 
 impl Trust {
-    /// Reads every CA certificate and every file of revocation lists.
+    /// Reads the CA certificates of a roster, and the `revocation_files` of each bureau.
     ///
     /// # Errors
     /// [`TrustError`] names the trust domain or the file.
-    pub fn new(bureaus: Vec<BureauTrust>) -> Result<Arc<Self>, TrustError> {
-        let mut by_domain = BTreeMap::new();
-        let mut ca_keys: BTreeMap<Vec<u8>, String> = BTreeMap::new();
-        for bureau in bureaus {
-            let trust_domain = bureau.trust_domain.clone();
-            let (bureau, ca_key) = Bureau::open(bureau)?;
-            if let Some(other) = ca_keys.insert(ca_key, trust_domain.clone()) {
-                return Err(TrustError::Shared(other, trust_domain));
-            }
-            if by_domain.insert(trust_domain.clone(), bureau).is_some() {
-                return Err(TrustError::Shared(trust_domain.clone(), trust_domain));
-            }
+    pub fn new(
+        roster: &Roster,
+        revocation_files: &BTreeMap<BureauNumber, Vec<PathBuf>>,
+    ) -> Result<Arc<Self>, TrustError> {
+        let is_known = |bureau: &BureauNumber| roster.nodes().any(|node| node.number == *bureau);
+        if let Some(other) = revocation_files.keys().find(|bureau| !is_known(bureau)) {
+            return Err(TrustError::NoBureau(*other));
         }
-        Ok(Arc::new(Self {
-            bureaus: by_domain,
+        let trust = Self {
+            bureaus: ArcSwap::default(),
+            revocation_files: revocation_files.clone(),
+            hints: Hints::default(),
             provider: provider(),
             open: OpenConnections::default(),
             reloading: Mutex::new(()),
             was_refused: AtomicBool::new(false),
             undecided: Undecided::default(),
-        }))
-    }
-
-    /// The founders of a ledger; `revocation_files` by bureau.
-    ///
-    /// # Errors
-    /// As [`Trust::new`].
-    pub fn of_founding(
-        founding: &Founding,
-        revocation_files: &BTreeMap<BureauNumber, Vec<PathBuf>>,
-    ) -> Result<Arc<Self>, TrustError> {
-        let is_founder = |bureau: &BureauNumber| founding.founders.iter().any(|it| it.number == *bureau);
-        if let Some(other) = revocation_files.keys().find(|bureau| !is_founder(bureau)) {
-            return Err(TrustError::NoBureau(*other));
+        };
+        let (founders, mut ca_keys) = (&roster.founding().founders, BTreeMap::new());
+        for about in founders.iter().map(|founder| trust.about(founder, true)) {
+            let trust_domain = about.trust_domain.clone();
+            if let Some(other) = ca_keys.insert(Bureau::open(about)?.1, trust_domain.clone()) {
+                return Err(TrustError::Shared(other, trust_domain));
+            }
         }
-        let bureaus = founding.founders.iter().map(|founder| BureauTrust {
-            bureau: founder.number,
-            trust_domain: founder.contact.trust_domain.clone(),
-            ca_certificate: founder.contact.ca_certificate.clone(),
-            revocation_files: revocation_files.get(&founder.number).cloned().unwrap_or_default(),
-        });
-        Self::new(bureaus.collect())
+        trust.take_roster(roster).into_iter().next().map_or(Ok(Arc::new(trust)), |fault| Err(fault.into()))
     }
 
-    /// The trust domain of a bureau.
-    #[must_use]
-    pub fn trust_domain(&self, bureau: BureauNumber) -> Option<&str> {
-        let found = self.bureaus.iter().find(|(_, candidate)| candidate.number == bureau);
-        found.map(|(trust_domain, _)| trust_domain.as_str())
+    /// Trusts the CAs of a later roster, and cuts the connections that stood on one which has left.
+    pub fn set_roster(&self, roster: &Roster) {
+        for error in self.take_roster(roster) {
+            tracing::error!(%error, "cannot read the revocation lists of a bureau; refusing its certificates");
+        }
+    }
+
+    fn about(&self, node: &NodeEntry, is_former: bool) -> BureauTrust {
+        let files = self.revocation_files.get(&node.number).filter(|_| !is_former);
+        BureauTrust {
+            bureau: node.number,
+            trust_domain: node.contact.trust_domain.clone(),
+            ca_certificate: node.contact.ca_certificate.clone(),
+            revocation_files: files.cloned().unwrap_or_default(),
+            is_former,
+        }
+    }
+
+    /// Returns what is wrong with the revocation lists of the CAs that are new here.
+    fn take_roster(&self, roster: &Roster) -> Vec<RevocationError> {
+        let _turn = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_removed = |node: &NodeEntry| roster.standing(node.node_id) == Some(Standing::Removed);
+        let mut wanted: Vec<BureauTrust> =
+            roster.nodes().map(|node| self.about(node, is_removed(node))).collect();
+        wanted.sort_by_key(|about| about.is_former);
+        let (known, mut bureaus, mut faults) =
+            (self.bureaus.load_full(), Vec::<Arc<Bureau>>::new(), Vec::new());
+        for about in wanted {
+            let is_same = |other: &BureauTrust| {
+                other.trust_domain == about.trust_domain && other.ca_certificate == about.ca_certificate
+            };
+            if bureaus.iter().any(|bureau| is_same(&bureau.about)) {
+                continue;
+            }
+            match known.iter().find(|bureau| bureau.about == about) {
+                Some(bureau) => bureaus.push(Arc::clone(bureau)),
+                None => match Bureau::open(about) {
+                    Ok((bureau, _)) => {
+                        let (lists, found) = bureau.load_revocations();
+                        bureau.revocations.store(Arc::new(lists));
+                        faults.extend(found);
+                        bureaus.push(Arc::new(bureau));
+                    }
+                    // Only that bureau is affected, and a majority can cancel its invitation.
+                    Err(error) => tracing::error!(%error, "cannot use the CA of an invited node"),
+                },
+            }
+        }
+        if bureaus.iter().map(|bureau| &bureau.about).ne(known.iter().map(|bureau| &bureau.about)) {
+            self.hints.set(bureaus.iter().flat_map(|bureau| bureau.roots.subjects()).collect());
+            self.bureaus.store(Arc::new(bureaus));
+            self.cut_former();
+        }
+        faults
+    }
+
+    /// A connection keeps the identity of its handshake, so a removed node must connect again too.
+    fn cut_former(&self) {
+        for bearer in self.open.bearers().into_iter().filter(|bearer| !bearer.chain.is_empty()) {
+            let identity = self.verify_by_any_list(&bearer.chain, bearer.purpose, UnixTime::now());
+            if !identity.is_ok_and(|identity| !identity.is_former) {
+                bearer.cut();
+            }
+        }
     }
 
     /// Verifies a chain, leaf first, at time `now`: its one URI names a bearer in a known trust domain, and it holds
@@ -279,13 +335,24 @@ impl Trust {
     ) -> Result<Identity, Refusal> {
         let leaf = chain.first().ok_or(Refusal::NoCertificate)?;
         let id = SpiffeId::of_certificate(leaf)?;
-        let unknown = || IdentityError::UnknownTrustDomain(id.trust_domain.clone());
-        let bureau = self.bureaus.get(&id.trust_domain).ok_or_else(unknown)?;
-        let lists = (&**bureau.revocations.load(), lists);
-        let verified = self.verify_under(bureau, lists, chain, purpose, now);
-        match verified {
-            Ok(()) => Ok(Identity::new(bureau.number, id, leaf)),
-            Err(error) => Err(Refusal::Chain { id, error }),
+        let mut refusal = None;
+        for bureau in self.bureaus.load().iter().filter(|bureau| bureau.about.trust_domain == id.trust_domain)
+        {
+            let BureauTrust { bureau: number, is_former, .. } = bureau.about;
+            match self.verify_under(bureau, (&**bureau.revocations.load(), lists), chain, purpose, now) {
+                // Not if the CA in use refuses it for a reason of its own: both may have one key.
+                Ok(()) if is_former && refusal.as_ref().is_some_and(is_about_revocation) => {}
+                Ok(()) if is_former && (id.role, purpose) != (Role::Node, Purpose::Client) => {
+                    return Err(Refusal::Former { id });
+                }
+                Ok(()) => return Ok(Identity::new(number, id, leaf, is_former)),
+                Err(error) if refusal.is_none() || is_about_revocation(&error) => refusal = Some(error),
+                Err(_) => {}
+            }
+        }
+        match refusal {
+            Some(error) => Err(Refusal::Chain { id, error }),
+            None => Err(IdentityError::UnknownTrustDomain(id.trust_domain).into()),
         }
     }
 
@@ -316,6 +383,9 @@ impl Trust {
         let algorithms = self.provider.signature_verification_algorithms.all;
         let roots = &bureau.roots.roots;
         let path = leaf.verify_for_usage(algorithms, roots, intermediates, now, usage, revocation, None)?;
+        if lists.is_empty() && !bureau.about.revocation_files.is_empty() {
+            return Err(webpki::Error::UnknownRevocationStatus);
+        }
         let below = path.intermediate_certificates().map(|issuer| issuer.der());
         for certificate in chain.iter().take(1).map(|leaf| CertificateDer::from(&**leaf)).chain(below) {
             if let Ok((_, certificate)) = parse_x509_certificate(&certificate)
@@ -353,7 +423,7 @@ impl Trust {
 
     /// Remembers a chain that holds: new lists must say of it whether it is revoked.
     pub(super) fn remember(&self, id: &SpiffeId, chain: &[CertificateDer<'_>], purpose: Purpose) {
-        if let Some(bureau) = self.bureaus.get(&id.trust_domain)
+        if let Some(bureau) = self.bureaus.load().iter().find(|it| it.about.trust_domain == id.trust_domain)
             && let Some(Ok((_, leaf))) = chain.first().map(|leaf| parse_x509_certificate(leaf))
         {
             let mut newest = bureau.newest.lock().unwrap_or_else(PoisonError::into_inner);
@@ -397,10 +467,10 @@ impl Trust {
     pub fn reload_revocations(&self) -> Result<usize, RevocationErrors> {
         let _turn = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
         let mut faults = Vec::new();
-        for (trust_domain, bureau) in &self.bureaus {
+        for bureau in self.bureaus.load().iter() {
             let (lists, found) = bureau.load_revocations();
             if found.is_empty() {
-                faults.extend(self.uncovered(trust_domain, bureau, &lists.in_files()));
+                faults.extend(self.uncovered(bureau, &lists.in_files()));
             }
             faults.extend(found);
             bureau.revocations.store(Arc::new(lists));
@@ -414,12 +484,7 @@ impl Trust {
 
     /// Looks for a certificate that is connected, or was the last one of its issuer that was, of which `lists` don't say whether it is revoked: it
     /// would be refused if they were all.
-    fn uncovered(
-        &self,
-        trust_domain: &str,
-        bureau: &Bureau,
-        lists: &RevocationLists,
-    ) -> Option<RevocationError> {
+    fn uncovered(&self, bureau: &Bureau, lists: &RevocationLists) -> Option<RevocationError> {
         let now = UnixTime::now();
         let open = self.open.bearers();
         let newest = bureau.newest.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -433,13 +498,13 @@ impl Trust {
                 let lists = (lists, ExpirationPolicy::Enforce);
                 self.verify_under(bureau, lists, chain, purpose, now)
             };
-            if id.trust_domain != trust_domain || verify(&bureau.revocations.load()).is_err() {
+            if id.trust_domain != bureau.about.trust_domain || verify(&bureau.revocations.load()).is_err() {
                 continue;
             }
             if let Err(error) = verify(lists)
                 && error != webpki::Error::CertRevoked
             {
-                let file = bureau.revocation_files.first().cloned().unwrap_or_default();
+                let file = bureau.about.revocation_files.first().cloned().unwrap_or_default();
                 let reason = format!(
                     "they do not cover the certificate of {id} ({error}). The lists in use do; after a \
                      restart the certificate would be refused, unless it is replaced first"
@@ -459,11 +524,11 @@ impl Trust {
     /// The terms of each bureau's revocation lists. From the end of one on no connection with that bureau comes about.
     #[must_use]
     pub fn revocation_terms(&self) -> Vec<(BureauNumber, ListTerm)> {
-        let terms = |bureau: &Bureau| {
-            let of_bureau = |term| (bureau.number, term);
+        let terms = |bureau: &Arc<Bureau>| {
+            let of_bureau = |term| (bureau.about.bureau, term);
             bureau.revocations.load().terms().map(of_bureau).collect::<Vec<_>>()
         };
-        self.bureaus.values().flat_map(terms).collect()
+        self.bureaus.load().iter().flat_map(terms).collect()
     }
 
     /// The term of the revocation list that ends first, of those of which less than a quarter is left if there are any: a list for an hour
@@ -479,30 +544,25 @@ impl Trust {
 
     /// All files of revocation lists.
     pub(super) fn revocation_files(&self) -> Vec<PathBuf> {
-        self.bureaus.values().flat_map(|bureau| &bureau.revocation_files).cloned().collect()
-    }
-
-    /// The names of all CAs: a hint for clients that have several certificates.
-    pub(super) fn subjects(&self) -> Vec<DistinguishedName> {
-        self.bureaus.values().flat_map(|bureau| bureau.roots.subjects()).collect()
+        self.revocation_files.values().flatten().cloned().collect()
     }
 }
 
 impl fmt::Debug for Trust {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let domains = self.bureaus.iter().map(|(domain, bureau)| (domain, bureau.number));
+        let bureaus = self.bureaus.load();
+        let domains = bureaus.iter().map(|bureau| (&bureau.about.trust_domain, bureau.about.bureau));
         f.debug_map().entries(domains).finish()
     }
 }
 
 impl Bureau {
     /// Answers its CA's public key too.
-    fn open(bureau: BureauTrust) -> Result<(Self, Vec<u8>), TrustError> {
-        let BureauTrust { bureau: number, trust_domain, ca_certificate, revocation_files } = bureau;
+    fn open(about: BureauTrust) -> Result<(Self, Vec<u8>), TrustError> {
+        let BureauTrust { trust_domain, ca_certificate, .. } = &about;
         let fault = |reason| TrustError::CaCertificate { trust_domain: trust_domain.clone(), reason };
         let key = {
-            let (_, ca) =
-                parse_x509_certificate(&ca_certificate).map_err(|error| fault(error.to_string()))?;
+            let (_, ca) = parse_x509_certificate(ca_certificate).map_err(|error| fault(error.to_string()))?;
             if !ca.is_ca() {
                 return Err(fault("its basic constraints do not make it a CA".to_owned()));
             }
@@ -512,22 +572,16 @@ impl Bureau {
         roots.add(CertificateDer::from(ca_certificate.clone())).map_err(|error| fault(error.to_string()))?;
         let revocations = ArcSwap::from_pointee(RevocationLists::default());
         let (last, newest, issuers) = Default::default();
-        let bureau =
-            Self { number, roots, ca_certificate, revocation_files, revocations, last, newest, issuers };
-        let (lists, faults) = bureau.load_revocations();
-        if let Some(fault) = faults.into_iter().next() {
-            return Err(fault.into());
-        }
-        bureau.revocations.store(Arc::new(lists));
-        Ok((bureau, key))
+        Ok((Self { about, roots, revocations, last, newest, issuers }, key))
     }
 
     fn load_revocations(&self) -> (RevocationLists, Vec<RevocationError>) {
-        let (_, ca) = parse_x509_certificate(&self.ca_certificate).expect("it was parsed when it was opened");
+        let (_, ca) =
+            parse_x509_certificate(&self.about.ca_certificate).expect("it was parsed when it was opened");
         let issuers = self.issuers.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let issuers: Vec<_> =
             issuers.iter().filter_map(|der| Some(parse_x509_certificate(der).ok()?.1)).collect();
-        RevocationLists::load(&self.revocation_files, (&ca, &issuers), &self.revocations.load())
+        RevocationLists::load(&self.about.revocation_files, (&ca, &issuers), &self.revocations.load())
     }
 }
 
@@ -552,6 +606,10 @@ fn why(error: &webpki::Error) -> String {
         }
         _ => format!("is not valid under its bureau's CA: {error}"),
     }
+}
+
+fn is_about_revocation(error: &webpki::Error) -> bool {
+    *error == webpki::Error::CertRevoked || missing_list(error).is_some()
 }
 
 /// What is wrong with lists, if that is why a chain does not hold.

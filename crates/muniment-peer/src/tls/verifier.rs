@@ -21,7 +21,6 @@ use super::trust::{Purpose, Refusal, Trust};
 pub(super) struct ClientVerifier {
     trust: Arc<Trust>,
     policy: ServerPolicy,
-    subjects: Vec<DistinguishedName>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
@@ -35,8 +34,7 @@ pub(super) struct NodeVerifier {
 
 impl ClientVerifier {
     pub(super) fn new(trust: Arc<Trust>, policy: ServerPolicy) -> Self {
-        let subjects = trust.subjects();
-        Self { trust, policy, subjects, algorithms: provider().signature_verification_algorithms }
+        Self { trust, policy, algorithms: provider().signature_verification_algorithms }
     }
 }
 
@@ -48,7 +46,7 @@ impl NodeVerifier {
 
 impl ClientCertVerifier for ClientVerifier {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        &self.subjects
+        self.trust.hints.get()
     }
 
     fn client_auth_mandatory(&self) -> bool {

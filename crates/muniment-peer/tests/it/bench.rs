@@ -135,7 +135,7 @@ impl Bench {
     }
 
     pub(crate) fn trust(&self) -> Arc<Trust> {
-        Trust::of_founding(&self.founding, &BTreeMap::new()).expect("trust")
+        Trust::new(&self.founding.clone().into(), &BTreeMap::new()).expect("trust")
     }
 
     /// Trust with one file of revocation lists of bureau `number`.
@@ -143,11 +143,11 @@ impl Bench {
         let file = self.dir.path().join(format!("bureau-{number}.crl"));
         std::fs::write(&file, list).expect("write the list");
         let files = BTreeMap::from([(BureauNumber(number), vec![file.clone()])]);
-        (Trust::of_founding(&self.founding, &files).expect("trust"), file)
+        (Trust::new(&self.founding.clone().into(), &files).expect("trust"), file)
     }
 
     pub(crate) fn peers(&self, addresses: &BTreeMap<NodeId, String>) -> Arc<Peers> {
-        Arc::new(Peers::of_founding(&self.founding, addresses))
+        Arc::new(Peers::new(&self.founding.clone().into(), addresses))
     }
 
     /// The server of a node, with everything good, on a free port.

@@ -17,7 +17,7 @@ const ONE: NodeId = NodeId(1);
 
 fn route(bench: &Bench, from: u64, to: u64) -> pb::Route {
     let ledger_id = Bytes::copy_from_slice(&bench.ledger_id().0);
-    pb::Route { ledger_id, from_node_id: from, to_node_id: to }
+    pb::Route { ledger_id, from_node_id: from, to_node_id: to, ..pb::Route::default() }
 }
 
 fn call(route: Option<pb::Route>, lane: pb::Lane, payload: Vec<u8>) -> pb::CallRequest {

@@ -107,7 +107,7 @@ async fn two_bureaus_can_t_share_a_ca_or_a_domain() {
     let shared = |change: fn(&mut muniment_core::founding::Founding)| {
         let mut founding = bench.founding.clone();
         change(&mut founding);
-        Trust::of_founding(&founding, &Default::default()).err()
+        Trust::new(&founding.clone().into(), &Default::default()).err()
     };
     let ca = shared(|f| f.founders[1].contact.ca_certificate = f.founders[0].contact.ca_certificate.clone());
     assert!(matches!(ca, Some(TrustError::Shared(..))), "{ca:?}");
@@ -116,7 +116,7 @@ async fn two_bureaus_can_t_share_a_ca_or_a_domain() {
     let mut founding = bench.founding.clone();
     let leaf = bench.node(1).credentials(bench.dir.path()).chain().remove(0).to_vec();
     founding.founders[0].contact.ca_certificate = leaf;
-    let no_ca = Trust::of_founding(&founding, &Default::default()).err();
+    let no_ca = Trust::new(&founding.clone().into(), &Default::default()).err();
     assert!(matches!(no_ca, Some(TrustError::CaCertificate { .. })), "{no_ca:?}");
 }
 

@@ -30,6 +30,7 @@ use crate::messages::{
 };
 use crate::notary::Notary;
 use crate::options::{Limits, Timings};
+use crate::peers::membership::Membership;
 
 /// Bytes of a backlog that are read from the log at once.
 const BACKLOG_BYTES: usize = 8 * 1024 * 1024;
@@ -56,6 +57,7 @@ pub(crate) struct ApplyWorker<R: Environment> {
     pub(crate) verify_stage: VerifyStage,
     pub(crate) outputs: ApplyOutputs,
     pub(crate) published: Published,
+    pub(crate) membership: Arc<Membership>,
     pub(crate) notary: Arc<dyn Notary>,
     pub(crate) lifecycle: Lifecycle,
     pub(crate) gauges: Gauges,
@@ -209,7 +211,12 @@ impl<R: Environment> ApplyWorker<R> {
         let now = self.clock.elapsed();
         let Step { mut applied, background_sync, diverged } = self.machine.apply(log_id, &batch)?;
         self.gauges.sub_unapplied(bytes);
-        self.published.publish(self.machine.publish());
+        let view = self.machine.publish();
+        // Every record about the members seals its batch.
+        if applied.seal {
+            self.follow_members(&view.world);
+        }
+        self.published.publish(view);
         for alarm in &applied.alarms {
             self.lifecycle.alarm(AlarmCode::of_ledger(alarm), alarm.to_string());
         }
@@ -237,6 +244,13 @@ impl<R: Environment> ApplyWorker<R> {
             size: applied.size,
             parts: std::mem::take(&mut applied.parts),
         }))
+    }
+
+    fn follow_members(&self, world: &WorldView) {
+        if let Err(error) = self.membership.follow(world) {
+            let text = format!("this node's state contradicts the member lists that it knows: {error}");
+            self.lifecycle.halt(AlarmCode::TreeDiverged, text);
+        }
     }
 
     fn sync_if_due(&mut self) -> Result<(), ApplyError> {
@@ -289,6 +303,7 @@ impl<R: Environment> ApplyWorker<R> {
     /// Shows everybody the files that were opened.
     async fn present(&mut self, checkpoints: Checkpoints) -> Result<(), String> {
         self.reopening.current.open(&self.machine.files).map_err(|error| error.to_string())?;
+        self.follow_members(&self.machine.ledger.view());
         let (done, taken) = oneshot::channel();
         drop(self.outputs.tasks.send(SealTask::Reopened(checkpoints, done)));
         // A seal worker that is gone belongs to a node that is over.

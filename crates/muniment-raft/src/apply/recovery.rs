@@ -2,16 +2,21 @@
 //! that ran before. openraft brings what lies beyond.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 
 use muniment_core::founding::Founding;
+use muniment_core::invitation::NodeEntry;
+use muniment_core::members::MemberList;
+use muniment_core::roster::Roster;
 use muniment_core::{LogIndex, RaftTerm, TreeSize};
 use muniment_ledger::judge::Rules;
 use muniment_ledger::{Ledger, VerifyContext};
+use muniment_store::disk::Disk;
 use muniment_store::fsck::Finding;
 use muniment_store::ledger::{CheckpointAges, Checkpoints, OpenLedger, SyncPoint, View};
 use muniment_store::raft_log::{LogReader, LogWriter};
-use muniment_store::{DataDir, Identity, StorageError, insist_on_log_start};
+use muniment_store::{DataDir, Identity, SideFile, StorageError, insist_on_log_start};
 
 use crate::apply::machine::{ApplyError, Machine};
 use crate::apply::own_log::{OwnLog, open_own_log};
@@ -32,6 +37,10 @@ const REPLAY_BYTES: usize = 8 * 1024 * 1024;
 /// An opened directory, replayed to its sync point.
 pub(crate) struct Recovered {
     pub(crate) data_dir: Arc<DataDir>,
+    /// With what the directory has stored of it.
+    pub(crate) roster: Roster,
+    /// This node.
+    pub(crate) own: NodeEntry,
     pub(crate) log_writer: LogWriter,
     pub(crate) log_files: LogReader,
     pub(crate) tail: LogTail,
@@ -94,9 +103,12 @@ impl Opened {
 /// Opens and replays. Evidence files that are damaged or lost are left to a repair, and so are those that a lost log led to: the node takes in entries
 /// meanwhile.
 pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> {
-    let identity = identity(options)?;
+    let (identity, own) = identity(options)?;
     let mut data_dir = DataDir::open(Arc::clone(&options.disk), &options.data_dir, &identity)?;
-    let has_peers = options.founding.founders.len() > 1;
+    let mut roster = stored_roster(options.roster.clone(), &*options.disk, &options.data_dir)?;
+    roster.drop_open_invitations(Some(options.node_id));
+    let has_peers =
+        roster.voting_lists().iter().flat_map(MemberList::node_ids).any(|id| id != options.node_id);
     let log = open_own_log(&mut data_dir, options.limits.log_segment_bytes, has_peers)?;
     let OwnLog { writer: log_writer, files: log_files, tail } = log;
     let open = |data_dir: &DataDir| {
@@ -104,7 +116,7 @@ pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> 
             return Err(StartError::LogLost(upto));
         }
         let ages = options.timings.checkpoints;
-        open_machine(data_dir, &options.founding, options.rules.as_ref(), &tail, ages, None)
+        open_machine(data_dir, roster.founding(), options.rules.as_ref(), &tail, ages, None)
     };
     let machine = match open(&data_dir) {
         // The log may lead on from an older state, or from the beginning. Else another member has one.
@@ -119,10 +131,33 @@ pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> 
             let (log_id, membership) = (machine.position, machine.membership.clone());
             (Opened::Sound(Box::new(machine)), checkpoints, log_id, membership)
         }
-        Err(error) => open_closed(&data_dir, &options.founding, tail.purged(), error)?,
+        Err(error) => open_closed(&data_dir, (&roster, has_peers), tail.purged(), error)?,
     };
     let data_dir = Arc::new(data_dir);
-    Ok(Recovered { data_dir, log_writer, log_files, tail, opened, checkpoints, log_id, membership })
+    Ok(Recovered {
+        data_dir,
+        roster,
+        own,
+        log_writer,
+        log_files,
+        tail,
+        opened,
+        checkpoints,
+        log_id,
+        membership,
+    })
+}
+
+/// A configured roster with the later epochs that a data directory has stored.
+///
+/// # Errors
+/// If the disk fails, or the stored roster is not of the same ledger.
+pub fn stored_roster(mut roster: Roster, disk: &dyn Disk, data_dir: &Path) -> Result<Roster, StartError> {
+    if let Some(text) = SideFile::Members.load(disk, data_dir)? {
+        let merged = Roster::decode(&text).and_then(|stored| roster.merge(&stored));
+        merged.map_err(|error| StartError::Founding(format!("it does not match MEMBERS: {error}")))?;
+    }
+    Ok(roster)
 }
 
 type ClosedParts = (Opened, Checkpoints, Option<RaftLogId>, RaftStoredMembership);
@@ -138,12 +173,12 @@ fn awaited(data_dir: &DataDir, tail: &LogTail) -> Result<Option<LogIndex>, Stora
 /// What a node with damaged evidence files starts with; `error` itself if it is about anything that no peer has.
 fn open_closed(
     data_dir: &DataDir,
-    founding: &Founding,
+    (roster, has_peers): (&Roster, bool),
     purged: Option<RaftLogId>,
     error: StartError,
 ) -> Result<ClosedParts, StartError> {
     let (found, missing) = match &error {
-        StartError::NoState(lost) if founding.founders.len() > 1 => {
+        StartError::NoState(lost) if has_peers => {
             (Finding::of_failure(&data_dir.ledger_dir(), lost), Missing::State)
         }
         StartError::LogLost(upto) => {
@@ -157,7 +192,7 @@ fn open_closed(
         muniment_store::ledger::open_closed(data_dir.disk(), &data_dir.ledger_dir(), data_dir.identity())?;
     let (mut log_id, mut membership) = decode_raft_state(&closed.point.membership)?;
     if log_id.is_none() && purged.is_some() {
-        membership = founders(founding)?;
+        membership = possible_voters(roster)?;
     }
     // Raft goes on from where its log begins, and the entries that are handed over wait for the state. A newer derived point counts as well: openraft would
     // install it first, and wait for it.
@@ -168,14 +203,17 @@ fn open_closed(
     if log_id.is_none() {
         membership = RaftStoredMembership::default();
     }
-    let opened = Closed { ledger: Ledger::found(founding), files: closed.view, found, missing };
+    let opened = Closed { ledger: Ledger::found(roster.founding()), files: closed.view, found, missing };
     Ok((Opened::Damaged(Box::new(opened)), closed.checkpoints, log_id, membership))
 }
 
-/// The membership that the log's first entry sets. It stays until others can join.
-fn founders(founding: &Founding) -> Result<RaftStoredMembership, CodecError> {
-    let ids: BTreeSet<u64> = founding.founders.iter().map(|founder| founder.node_id.0).collect();
-    let membership = RaftMembership::new(vec![ids.clone()], ids).map_err(|_| CodecError::Membership)?;
+/// Stands in for a Raft configuration that was lost with the recovery points, until the log or a snapshot has one.
+/// During a change it is the joint configuration, whose quorums meet those of both lists.
+fn possible_voters(roster: &Roster) -> Result<RaftStoredMembership, CodecError> {
+    let voters = |list: &MemberList| list.node_ids().map(|node| node.0).collect();
+    let sets: Vec<BTreeSet<u64>> = roster.voting_lists().iter().map(voters).collect();
+    let nodes: BTreeSet<u64> = sets.iter().flatten().copied().collect();
+    let membership = RaftMembership::new(sets, nodes).map_err(|_| CodecError::Membership)?;
     let first = RaftLogId::new(RaftLogLeader::new(0), 0);
     Ok(RaftStoredMembership::new(Some(first), membership))
 }
@@ -239,19 +277,20 @@ pub(crate) fn open_machine(
     Ok((machine, checkpoints))
 }
 
-fn identity<R>(options: &Options<R>) -> Result<Identity, StartError> {
-    let founding: &Founding = &options.founding;
+fn identity<R>(options: &Options<R>) -> Result<(Identity, NodeEntry), StartError> {
+    let founding = options.roster.founding();
     founding.validate().map_err(|error| StartError::Founding(error.to_string()))?;
-    let founder = founding.founders.iter().find(|founder| founder.node_id == options.node_id);
     let unknown = || StartError::Founding(format!("it does not list node {}", options.node_id));
-    Ok(Identity {
+    let own = options.roster.node(options.node_id).ok_or_else(unknown)?;
+    let identity = Identity {
         ledger_id: founding.ledger_id(),
         origin: founding.origin.clone(),
         suite: founding.suite,
-        bureau: founder.ok_or_else(unknown)?.number,
+        bureau: own.number,
         node_id: options.node_id,
         incarnation: options.incarnation,
-    })
+    };
+    Ok((identity, own.clone()))
 }
 
 /// Applies the log from behind the dump up to the sync point; the files are compared, not written.

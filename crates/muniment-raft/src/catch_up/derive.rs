@@ -19,7 +19,8 @@ use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::lifecycle::Lifecycle;
 use crate::messages::DeriveTask;
-use crate::notary::{CheckpointContext, Notary};
+use crate::notary::Notary;
+use crate::peers::membership::Membership;
 use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
 use crate::shared::core::Core;
@@ -33,7 +34,7 @@ const ROUND: Duration = Duration::from_millis(500);
 /// Derives and signs on a worker of its own: hashing a whole state takes seconds.
 pub(crate) struct DeriveWorker {
     pub(crate) views: mpsc::UnboundedReceiver<WorldView>,
-    pub(crate) context: CheckpointContext,
+    pub(crate) membership: Arc<Membership>,
     pub(crate) notary: Arc<dyn Notary>,
     pub(crate) key: SigningKey,
     pub(crate) lifecycle: Lifecycle,
@@ -44,11 +45,11 @@ impl DeriveWorker {
     /// Works until the node is over.
     pub(crate) async fn run(mut self) {
         while let Some(view) = self.lifecycle.next(&mut self.views).await {
-            let derived = self.notary.derived(&self.context, &view);
+            let derived = self.notary.derived(&self.membership.context_at(view.head().size), &view);
             if !self.lifecycle.may_sign() {
                 continue;
             }
-            let signature = derived.sign(&self.context.members.origin, &self.key);
+            let signature = derived.sign(self.membership.origin(), &self.key);
             // A task that is gone belongs to a node that is over.
             drop(self.tasks.send(DeriveTask::Own(derived, signature)));
         }
@@ -134,7 +135,7 @@ impl<R: Environment> Board<R> {
         if size <= self.core.published.view().world.head().derived_size {
             return;
         }
-        let origin = &self.core.membership.list().origin;
+        let (origin, members) = (self.core.membership.origin(), self.core.membership.now());
         let point = point_of(&statement.derived);
         let Some(own) = self.own.get_mut(&point) else {
             let heard = self.waiting.entry(point).or_default();
@@ -148,7 +149,7 @@ impl<R: Environment> Board<R> {
         };
         let mut contradicting: Vec<BureauNumber> = Vec::new();
         for signature in &statement.signatures {
-            let Some(member) = self.core.membership.list().by_admission_key(&signature.public_key) else {
+            let Some(member) = members.in_force().by_admission_key(&signature.public_key) else {
                 continue;
             };
             if own.derived == statement.derived && own.signatures.contains_key(&signature.public_key) {
@@ -181,11 +182,17 @@ impl<R: Environment> Board<R> {
     /// On the leader: the newest statement with q signatures goes into the log.
     fn propose(&mut self) {
         let core = &self.core;
-        let quorum = usize::try_from(core.membership.list().q).unwrap_or(usize::MAX);
+        let members = core.membership.now();
+        let list = members.in_force();
+        // Signatures from before a membership change may not count any more.
+        let has_quorum = |own: &&mut Own| {
+            own.signatures.keys().filter(|key| list.by_admission_key(key).is_some()).count()
+                >= list.q as usize
+        };
         if core.router.leader() != Some(core.me) || !core.lifecycle.is_running() {
             return;
         }
-        let complete = self.own.values_mut().rev().find(|own| own.signatures.len() >= quorum);
+        let complete = self.own.values_mut().rev().find(has_quorum);
         let Some(own) = complete else { return };
         if let Some(proposed) = &mut own.proposed {
             match proposed.try_recv() {
@@ -205,8 +212,8 @@ impl<R: Environment> Board<R> {
             let mut message = Kind::Derived.message();
             message.extend_from_slice(&own.statement().encode());
             let message = Bytes::from(message);
-            for peer in self.core.membership.peers() {
-                let call = self.core.transport.call(*peer, Lane::Urgent, message.clone());
+            for peer in self.core.membership.others() {
+                let call = self.core.transport.call(peer, Lane::Urgent, message.clone());
                 let call = R::Runtime::timeout(self.core.timings.peer_call, call);
                 let tasks = self.core.points.tasks.clone();
                 drop(R::Runtime::spawn(async move {

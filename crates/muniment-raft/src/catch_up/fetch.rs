@@ -83,8 +83,11 @@ pub(crate) async fn run<R: Environment>(
             "too far behind for log replication: fetching a snapshot"
         );
         // Files of the same point are the same on all members: after a failure another one is asked first.
-        let source =
-            core.membership.peers().iter().copied().cycle().skip_while(|peer| *peer != from).nth(failures);
+        let source = {
+            let mut peers = core.membership.peers();
+            peers.sort_by_key(|peer| (*peer < from, *peer));
+            peers.get(failures).copied()
+        };
         // If the leader has a newer point by now, its next question is to install that one.
         let from_entry = LogIndex(log_id.index);
         let state = match fetch_point(&core, &founding, (from, source.unwrap_or(from)), from_entry).await {
@@ -119,8 +122,9 @@ pub(crate) async fn fetch_point<R: Environment>(
     let held = core.published.view().files.sync_point();
     let question = point_question(held.size, from_entry);
     let offer = ask_for_offer(core, from, &question).await?;
-    let offer =
-        offer.check(core.membership.trust(), (held.size, held.root)).map_err(|error| error.to_string())?;
+    let offer = offer
+        .check(core.membership.now().verifier.trust(), (held.size, held.root))
+        .map_err(|error| error.to_string())?;
     if offer.meta.last_log_id.is_none_or(|log_id| log_id.index < from_entry.0) {
         return Err("it offers an older snapshot than requested".to_owned());
     }
@@ -234,7 +238,8 @@ async fn suspect<R: Environment>(core: &Core<R>, name: &str) {
     let mut message = Kind::Suspect.message();
     put_block(&mut message, name.as_bytes());
     let message = Bytes::from(message);
-    let calls = core.membership.peers().iter().map(|peer| {
+    let peers = core.membership.peers();
+    let calls = peers.iter().map(|peer| {
         let call = core.transport.call(*peer, Lane::Urgent, message.clone());
         R::Runtime::timeout(core.timings.peer_call, call)
     });
@@ -335,7 +340,7 @@ async fn fetch_range<R: Environment>(
     length: u64,
 ) -> Result<Bytes, String> {
     let from = NodeId(source.first.load(Ordering::Relaxed));
-    let others = core.membership.peers().iter().copied().filter(|peer| *peer != from);
+    let others = core.membership.peers().into_iter().filter(|peer| *peer != from);
     let sources: Vec<NodeId> = std::iter::once(from).chain(others).collect();
     let mut is_damaged = false;
     for (tries, peer) in (1..).zip(sources.iter().cycle().take(RANGE_TRIES.max(sources.len()))) {

@@ -8,11 +8,13 @@ use muniment_core::derived::Derived;
 use muniment_core::founding::Founding;
 use muniment_core::index::root_of_no_runs;
 use muniment_core::leaf::Content;
+use muniment_core::members::MemberList;
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_core::receipt::Receipt;
 use muniment_core::tree::TreeAt;
 use muniment_core::trust::TrustFile;
 use muniment_core::{Hash, Kind, Tree, TreeSize, verify};
+use muniment_ledger::world::changes::Changes;
 use muniment_ledger::{Ledger, RestoreError};
 use muniment_store::StorageError;
 use muniment_store::ledger::EntryPosition;
@@ -21,6 +23,7 @@ use thiserror::Error;
 
 use crate::log::codec::{CodecError, put_block, put_count, read_count};
 use crate::log::snapshot::{RaftSnapshotMeta, decode_raft_state};
+use crate::write::voters;
 
 /// Hashes of a consistency path, at most: two for each level of a tree of 2^62 leaves.
 const PATH_MAX: u32 = 124;
@@ -161,9 +164,10 @@ impl CheckedOffer {
     /// The state of the fetched world dump, if it is the one that members derived.
     pub(crate) fn restore(&self, founding: &Founding, dump: &[u8]) -> Result<Ledger, OfferError> {
         let ledger = Ledger::restore_derived(founding, dump, &self.derived)?;
-        let voters: std::collections::BTreeSet<u64> =
-            self.meta.last_membership.membership().get_joint_config().iter().flatten().copied().collect();
-        if !ledger.view().members().members.iter().map(|member| member.node_id.0).eq(voters) {
+        let world = ledger.view();
+        let outgoing = world.get::<Changes>(&()).and_then(Changes::outgoing);
+        let lists: Vec<MemberList> = outgoing.into_iter().chain([world.members().clone()]).collect();
+        if !voters::is_proven(&lists, None, self.meta.last_membership.membership()) {
             return Err(OfferError::Unproven(
                 "the set of Raft voters does not match the signed state digest".to_owned(),
             ));

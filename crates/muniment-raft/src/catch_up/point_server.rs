@@ -41,10 +41,9 @@ impl<R: Environment> Core<R> {
         let leaf = manifest.leaf()?;
         let view = self.published.view();
         let checkpoint = self.checkpoint_over(leaf, &view)?;
-        let receipt = assemble(self.membership.context().suite, &view, leaf, &checkpoint).ok()?;
+        let receipt = assemble(&self.membership.now().roster, &view, leaf, &checkpoint).ok()?;
         let files = &view.files;
-        let tree =
-            TreeAt { suite: self.membership.context().suite, tree: Tree::Ledger, size: checkpoint.body.size };
+        let tree = TreeAt { suite: self.membership.suite(), tree: Tree::Ledger, size: checkpoint.body.size };
         let path = |from| tree.consistency_path(&TreeReader(files), from).ok();
         let (point, held) = (path(manifest.size())?, path(held)?);
         Some(Offer { manifest: manifest.encode(), receipt: receipt.encode(), point, held }.encode().into())

@@ -40,7 +40,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
                 );
             }
             // Of two members that differ each takes the other's clock for the right one: they would hand over to each other for ever.
-            let near = core.membership.peers().iter().find(|peer| {
+            let peers = core.membership.peers();
+            let near = peers.iter().find(|peer| {
                 core.peers.clocks.is_near(**peer, ahead.saturating_neg(), core.moment())
                     && core.peers.carriers.carries(**peer, core.clock.now_ms())
             });
@@ -67,9 +68,8 @@ pub(crate) fn answer<R: Environment>(core: &Core<R>) -> Bytes {
 /// One round of questions. Half of the way there and back is taken for the way back.
 async fn ask<R: Environment>(core: &Core<R>) {
     let question = Bytes::from(Kind::Clock.message());
-    let mut answers: FuturesUnordered<_> = core
-        .membership
-        .peers()
+    let peers = core.membership.peers();
+    let mut answers: FuturesUnordered<_> = peers
         .iter()
         .map(|peer| {
             let call = core.transport.call(*peer, Lane::Urgent, question.clone());

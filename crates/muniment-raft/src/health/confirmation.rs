@@ -56,9 +56,12 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             R::Runtime::sleep(ASK_LATER).await;
             continue;
         }
-        let answered = core.confirmation.lock().from.len();
-        let all = answered == core.membership.peers().len();
-        let enough = are_majority(answered, core.membership.peers().len()) && !core.has_empty_disk();
+        let members = core.membership.now();
+        let (all, is_majority) = {
+            let heard = core.confirmation.lock();
+            (heard.are_all(&members), members.is_majority(|node| heard.from.contains_key(&node)))
+        };
+        let enough = is_majority && !core.has_empty_disk();
         if all || enough && core.clock.elapsed().saturating_sub(begun) >= patience {
             core.lifecycle.confirm();
         }
@@ -83,11 +86,6 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     }
 }
 
-/// Whether a node and `answered` of its `peers` are a majority: with fewer it could do nothing in Raft.
-const fn are_majority(answered: usize, peers: usize) -> bool {
-    2 * (answered + 1) > peers + 1
-}
-
 /// Keeps what others promised on disk, for the day on which both they and this node are started again.
 pub(crate) async fn keep<R: Environment>(core: Arc<Core<R>>) {
     while !core.lifecycle.is_over() {
@@ -98,7 +96,7 @@ pub(crate) async fn keep<R: Environment>(core: Arc<Core<R>>) {
 
 impl<R: Environment> Core<R> {
     /// What `from` promised to this node. It is told so in every state: after a power cut all ask each other.
-    pub(crate) fn recollect(&self, from: NodeId, reads_all: bool) -> Bytes {
+    pub(crate) fn recollect(&self, from: NodeId, version: u8) -> Bytes {
         let mut promise = self.promises.of(from);
         let vote = self.tail.vote();
         // A vote for somebody: that one had asked for it.
@@ -114,9 +112,10 @@ impl<R: Environment> Core<R> {
             last: self.tail.last(),
             committed: self.tail.committed(),
             vote,
+            epoch: self.membership.now().roster.epoch(),
             is_whole: self.confirmation.is_whole.load(Ordering::Relaxed) && self.votes(),
         };
-        told.encode(reads_all)
+        told.encode(version)
     }
 
     fn has_empty_disk(&self) -> bool {
@@ -127,12 +126,13 @@ impl<R: Environment> Core<R> {
     /// knows more than this node's disk ends its part in Raft.
     async fn ask(&self) {
         let heard = self.confirmation.lock().from.clone();
-        // More than the kind: this version reads all of the answer.
-        let question = Bytes::from([Kind::Promised.message(), vec![1]].concat());
+        // The version of the response that this build reads.
+        let question = Bytes::from([Kind::Promised.message(), vec![2]].concat());
         let begins = self.confirmation.begins.load(Ordering::Relaxed);
         let needs_whole = begins || self.lifecycle.is_rolled_back() || self.tail.lacks_entries();
         let has_answered = |peer| heard.get(peer).is_some_and(|is_whole| *is_whole || !needs_whole);
-        let missing = self.membership.peers().iter().filter(|peer| !has_answered(*peer));
+        let voters = self.membership.now().other_voters();
+        let missing = voters.iter().filter(|peer| !has_answered(*peer));
         let mut answers: FuturesUnordered<_> = missing
             .map(|peer| {
                 let call = self.transport.call(*peer, Lane::Urgent, question.clone());
@@ -152,7 +152,11 @@ impl<R: Environment> Core<R> {
     /// Holds what a member remembers against what this node has now, which is no less than it had when it was started: a
     /// promise made since then is kept, too.
     fn hear(&self, peer: NodeId, told: &Recollection) {
-        let Some(me) = self.membership.list().by_node_id(self.me) else { return };
+        let (me, members) = (self.membership.own(), self.membership.now());
+        // There may be voters that this node does not know of. It asks again when it has that roster.
+        if told.epoch > members.roster.epoch() {
+            return self.membership.note_behind();
+        }
         // This node may have to begin a term after it.
         if !self.believes_term(peer, told.newest_term()) || self.is_of_other_history(peer, told) {
             return;
@@ -168,7 +172,7 @@ impl<R: Environment> Core<R> {
             // Taken over in any case. A worker that is gone belongs to a node that is over.
             drop(self.seals.send(SealTask::SignedBefore(body, time_s)));
         }
-        let missing = standing.misses(&told.promise, &me.cosigning_key);
+        let missing = standing.misses(&told.promise, &me.cosigning_key).filter(|_| !members.is_invited());
         self.confirmation.note(peer, told);
         if let Some(missing) = missing {
             self.forget(format!(
@@ -218,7 +222,7 @@ impl<R: Environment> Core<R> {
             }
             let (have_met, last) = {
                 let heard = self.confirmation.lock();
-                (heard.are_whole(self.membership.peers().len()), heard.last)
+                (heard.are_whole(&self.membership.now()), heard.last)
             };
             if let Some(last) = last {
                 let what = "it is already bootstrapped: a member's log ends at log index";
@@ -240,7 +244,8 @@ impl<R: Environment> Core<R> {
         if self.tail.last().is_some() || heard.last.is_some() || self.published.view().log_index.is_some() {
             return None;
         }
-        let silent = self.membership.peers().iter().filter(|peer| !heard.from.contains_key(peer));
+        let peers = self.membership.peers();
+        let silent = peers.iter().filter(|peer| !heard.from.contains_key(peer));
         // Why one does not: it may well be there, with another founding file.
         let fault = |peer: &NodeId| self.peers.clocks.silence(*peer, self.clock.now_ms()).fault;
         let named = |peer: &NodeId| match fault(peer) {
@@ -289,17 +294,5 @@ impl<R: Environment> Core<R> {
         let vote_term = self.tail.vote().map_or(0, |vote| vote.leader_id.term);
         let signed = self.tail.last_intent().map_or(TreeSize(0), |intent| intent.size);
         Standing { vote_term, last, signed }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn as_many_must_answer_as_make_a_majority_with_the_node_itself() {
-        let needed = |members: usize| (0..members).find(|answered| are_majority(*answered, members - 1));
-        let found: Vec<_> = (1..=7).map(needed).collect();
-        assert_eq!(found, [0, 1, 1, 2, 2, 3, 3].map(Some));
     }
 }

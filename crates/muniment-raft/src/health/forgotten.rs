@@ -59,7 +59,7 @@ impl<R: Environment> Core<R> {
     pub(crate) async fn remember(&self) {
         let (forgotten, are_whole, vote_term) = {
             let heard = self.confirmation.lock();
-            (heard.forgotten.clone(), heard.are_whole(self.membership.peers().len()), heard.vote_term)
+            (heard.forgotten.clone(), heard.are_whole(&self.membership.now()), heard.vote_term)
         };
         // It may have led before it was told.
         self.hand_over().await;
@@ -98,9 +98,10 @@ impl<R: Environment> Core<R> {
     /// Why this node takes no part, and for whom it waits.
     fn awaits(&self) -> String {
         let heard = self.confirmation.lock();
-        let silent = self.membership.peers().iter().filter(|peer| !heard.from.contains_key(peer));
+        let voters = self.membership.now().other_voters();
+        let silent = voters.iter().filter(|peer| !heard.from.contains_key(peer));
         let silent: Vec<String> = silent.map(|peer| format!("node {peer} has not responded")).collect();
-        let lacking = heard.from.iter().filter(|(_, is_whole)| !**is_whole);
+        let lacking = heard.from.iter().filter(|(peer, is_whole)| voters.contains(peer) && !**is_whole);
         let lacking =
             lacking.map(|(peer, _)| format!("node {peer} has not yet confirmed its own durable state"));
         let awaited: Vec<String> = silent.into_iter().chain(lacking).collect();

@@ -65,13 +65,14 @@ struct Progress {
 
 /// Looks until the node is over, and asks all other members meanwhile.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    for peer in core.membership.peers() {
-        core.spawn("peer health poll", ask(Arc::clone(&core), *peer));
-    }
+    let mut polled = BTreeSet::new();
     let mut progress = Progress { committed: None, at_ms: core.clock.now_ms() };
     let (mut was_lost, mut was_unreached, mut made_way_ms) = (false, false, 0);
     let (mut looked_at, mut leader) = (core.clock.elapsed(), None);
     while !core.lifecycle.is_over() {
+        for peer in core.membership.others().into_iter().filter(|peer| polled.insert(*peer)) {
+            core.spawn("peer health poll", ask(Arc::clone(&core), peer));
+        }
         let since_look = core.clock.elapsed().saturating_sub(looked_at);
         looked_at += since_look;
         if since_look > PAUSE {
@@ -140,6 +141,11 @@ async fn make_way<R: Environment>(core: Arc<Core<R>>) {
 /// Asks one member until the node is over: one that is slow holds up no question to another.
 async fn ask<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
     while !core.lifecycle.is_over() {
+        if !core.membership.others().contains(&peer) {
+            core.peers.carriers.note_fault(peer, "it has left the ledger".to_owned());
+            R::Runtime::sleep(ROUND).await;
+            continue;
+        }
         let asked = core.clock.now_ms();
         match core.account_of(peer, 0, ANSWER_MAX).await {
             Ok(account) => {
@@ -180,8 +186,8 @@ impl<R: Environment> Core<R> {
             _ if node == self.me => carriers.clone(),
             other => other.map(|other| other.carriers.clone()).unwrap_or_default(),
         };
-        let members = self.membership.list().members.iter().map(|member| member.node_id);
-        let reached: Vec<_> = members.map(|node| (node, reached_by(node))).collect();
+        let members = self.membership.now();
+        let reached: Vec<_> = members.list().node_ids().map(|node| (node, reached_by(node))).collect();
         // A ledger that stands still would not go on without one either.
         let dispensable = if self.quorum_lost().is_some() { Vec::new() } else { dispensable(&reached) };
         let size = self.published.view().size.0;
@@ -333,8 +339,10 @@ impl<R: Environment> Core<R> {
 
     /// The members that carry the ledger, ascending: this one, and those that say so and are near enough.
     pub(crate) fn carriers(&self, others: &Accounts) -> Vec<NodeId> {
-        let is_carrier =
-            |(peer, other): &(&NodeId, &Account)| other.carriers.contains(peer) && self.is_near(**peer);
+        let peers = self.membership.peers();
+        let is_carrier = |(peer, other): &(&NodeId, &Account)| {
+            peers.contains(peer) && other.carriers.contains(peer) && self.is_near(**peer)
+        };
         let others = others.iter().filter(is_carrier).map(|(peer, _)| *peer);
         let mut carriers: Vec<NodeId> = others.chain(self.carries().then_some(self.me)).collect();
         carriers.sort_unstable();

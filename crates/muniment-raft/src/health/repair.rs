@@ -134,7 +134,7 @@ async fn take_point<R: Environment>(
     from_entry: LogIndex,
 ) -> Result<(), RepairError> {
     let mut refusal = "there is no other member".to_owned();
-    for from in core.membership.peers() {
+    for from in &core.membership.peers() {
         let fetched = fetch_point(core, founding, (*from, *from), from_entry).await;
         let installed = match fetched {
             Ok((_, FetchedPoint { files, .. })) => {
@@ -208,7 +208,7 @@ async fn attempt<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
 /// Puts copies of the damaged files in place, from the first peer whose copies hold; says whether there was one. Takes no
 /// longer in a large ledger than in a small one.
 async fn mend_known<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
-    for from in core.membership.peers() {
+    for from in &core.membership.peers() {
         if let Some(sound) = fetch_known(core, *from).await? {
             return put_in_place(core, sound).await.map(|()| true);
         }
@@ -266,7 +266,8 @@ async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
         }
         found = findings.first().map(ToString::to_string).unwrap_or_default();
         let needed = repair.needed(&findings)?;
-        let Some(from) = core.membership.peers().get(round / CHECKS_FOR_EACH_PEER) else { break };
+        let peers = core.membership.peers();
+        let Some(from) = peers.get(round / CHECKS_FOR_EACH_PEER) else { break };
         repair = fetch(core, *from, repair, needed, &mut meter).await?;
     }
     core.files.run(|_| repair.discard()).await.ok_or(RepairError::Over)??;
@@ -297,7 +298,7 @@ async fn fetch<R: Environment>(
 
 /// The last look before anything changes: the files must lead to what q bureaus signed, too.
 async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Result<(), RepairError> {
-    let context = core.membership.context().clone();
+    let members = core.membership.now();
     let put = core.files.run(move |_| {
         let (size, _) = sound.tree_head();
         let against = match sound.newest_note()? {
@@ -307,7 +308,7 @@ async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Res
                     RepairError::Beyond(format!("this node's checkpoint of size {signed_size}: {error}"))
                 };
                 let checkpoint = Checkpoint::parse(&note).map_err(|error| unproven(&error))?;
-                checkpoint.verify(&context.members).map_err(|error| unproven(&error))?;
+                checkpoint.verify(members.at(signed_size)).map_err(|error| unproven(&error))?;
                 if sound.root_at(signed_size)? != checkpoint.body.root {
                     return Err(unproven(&"its root does not match the files"));
                 }

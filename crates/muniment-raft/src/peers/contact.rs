@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 
 use muniment_core::{NodeId, UnixMillis};
 
+use crate::log::type_config::RaftLogId;
 use crate::peers::peer_clocks::Moment;
 
 /// A leader that was not heard for longer was cut off or paused, or this node was. Heartbeats come ten times as often.
@@ -24,11 +25,13 @@ pub(crate) struct Contact {
     since_ms: u64,
     /// The last break, by this node's clock.
     last_break: RangeInclusive<u64>,
+    /// The entry that was refused last for its voters, and when that first happened, in the node's life.
+    refused: Option<(RaftLogId, u64)>,
 }
 
 impl Default for Contact {
     fn default() -> Self {
-        Self { from: None, heard_at_ms: 0, since_ms: 0, last_break: 0..=0 }
+        Self { from: None, heard_at_ms: 0, since_ms: 0, last_break: 0..=0, refused: None }
     }
 }
 
@@ -41,6 +44,12 @@ impl Contact {
             self.since_ms = now.life_ms;
         }
         (self.from, self.heard_at_ms) = (Some(from), now.life_ms);
+    }
+
+    /// Notes that an entry is refused, and returns for how long it has been.
+    pub(crate) fn refuses_for_ms(&mut self, entry: RaftLogId, now_ms: u64) -> u64 {
+        let known = self.refused.filter(|(known, _)| *known == entry);
+        now_ms.saturating_sub(self.refused.insert(known.unwrap_or((entry, now_ms))).1)
     }
 
     /// Whether an entry that was stamped then may have waited for the way to this node.

@@ -3,6 +3,7 @@
 pub(crate) mod carriers;
 pub(crate) mod contact;
 pub(crate) mod lags;
+pub(crate) mod membership;
 pub(crate) mod memory_network;
 pub(crate) mod network;
 pub(crate) mod peer_clocks;

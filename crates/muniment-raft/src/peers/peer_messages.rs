@@ -33,9 +33,10 @@ pub(crate) enum Kind {
     Promised = 16,
     Account = 17,
     Suspect = 18,
+    Roster = 19,
 }
 
-const KINDS: [Kind; 17] = [
+const KINDS: [Kind; 18] = [
     Kind::Append,
     Kind::Vote,
     Kind::PreVote,
@@ -53,6 +54,7 @@ const KINDS: [Kind; 17] = [
     Kind::Promised,
     Kind::Account,
     Kind::Suspect,
+    Kind::Roster,
 ];
 
 /// Most outcomes of one answer: the records of one batch.

@@ -19,6 +19,7 @@ use crate::log::codec::{
 };
 use crate::log::kept_vote::NOBODY;
 use crate::log::type_config::{RaftLogId, RaftVote};
+use crate::peers::membership::Members;
 use crate::peers::peer_messages::{SignedBody, put_signed_body, read_signed_body};
 
 /// Most members of which promises are kept.
@@ -55,6 +56,8 @@ pub(crate) struct Recollection {
     pub(crate) vote: Option<RaftVote>,
     /// Whether that node itself has all that it ever promised: every other member has said so.
     pub(crate) is_whole: bool,
+    /// The latest epoch of that node's roster.
+    pub(crate) epoch: u64,
 }
 
 /// Where a member stands by its own disk.
@@ -210,15 +213,18 @@ impl Recollection {
         vote.max(self.promise.vote_term).max(acknowledged)
     }
 
-    /// Members of older versions read no more than the last entries: who reads all says so when it asks.
-    pub(crate) fn encode(&self, reads_all: bool) -> Bytes {
+    /// The request names the version that its sender reads: 0 ends with the log positions, 1 before the epoch.
+    pub(crate) fn encode(&self, version: u8) -> Bytes {
         let mut bytes = Vec::new();
         self.promise.put(&mut bytes);
         put_optional_log_id(&mut bytes, self.last.as_ref());
         put_optional_log_id(&mut bytes, self.committed.as_ref());
-        if reads_all {
+        if version >= 1 {
             put_vote(&mut bytes, &self.vote.unwrap_or(RaftVote::new(0, NOBODY)));
             bytes.push(u8::from(self.is_whole));
+        }
+        if version >= 2 {
+            bytes.extend_from_slice(&self.epoch.to_be_bytes());
         }
         bytes.into()
     }
@@ -233,8 +239,9 @@ impl Recollection {
             vote = Some(read_vote(&mut reader)?).filter(|vote| vote.leader_id.term > 0);
             is_whole = read_bool(&mut reader, "mark of a whole member")?;
         }
+        let epoch = if reader.left() > 0 { reader.u64()? } else { 0 };
         reader.end()?;
-        Ok(Self { promise, last, committed, vote, is_whole })
+        Ok(Self { promise, last, committed, vote, is_whole, epoch })
     }
 }
 
@@ -317,9 +324,9 @@ impl Confirmation {
 
     /// Whether a log that ends at `last` surely has all that this node may have forgotten: all `peers` have answered, each has what it promised itself, and none
     /// has more. Whatever this node had helped to commit one of them has, too.
-    pub(crate) fn reaches_all(&self, last: Option<RaftLogId>, peers: usize) -> bool {
+    pub(crate) fn reaches_all(&self, last: Option<RaftLogId>, members: &Members) -> bool {
         let heard = self.lock();
-        heard.are_whole(peers) && last >= heard.last
+        heard.are_whole(members) && last >= heard.last
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, Heard> {
@@ -328,9 +335,20 @@ impl Confirmation {
 }
 
 impl Heard {
-    /// Whether all `peers` have answered and have what they promised themselves.
-    pub(crate) fn are_whole(&self, peers: usize) -> bool {
-        self.from.len() == peers && self.from.values().all(|is_whole| *is_whole)
+    /// Whether all other voters have responded. A node that is only invited has never voted alone with anybody, and
+    /// may be replacing a dead one, so for it a majority will do.
+    pub(crate) fn are_all(&self, members: &Members) -> bool {
+        let has_responded = |node: NodeId| self.from.contains_key(&node);
+        if members.is_invited() {
+            return members.is_majority(has_responded);
+        }
+        members.other_voters().into_iter().all(has_responded)
+    }
+
+    /// Whether [`Self::are_all`], and their own durable state is intact as far as that matters.
+    pub(crate) fn are_whole(&self, members: &Members) -> bool {
+        let is_whole = |node: &NodeId| self.from.get(node) == Some(&true);
+        self.are_all(members) && (members.is_invited() || members.other_voters().iter().all(is_whole))
     }
 }
 
@@ -428,17 +446,20 @@ mod tests {
         assert_eq!(cut.of(peer), Promise::default(), "what can't be read says nothing");
         let last = Some(log_id(3, 11));
         let told = Recollection {
+            epoch: 0,
             promise: expected,
             last,
             committed: None,
             vote: Some(RaftVote::new(4, 2)),
             is_whole: true,
         };
-        assert_eq!(Recollection::decode(&told.encode(true)), Ok(told.clone()));
-        assert!(Recollection::decode(&told.encode(true)[1..]).is_err());
+        assert_eq!(Recollection::decode(&told.encode(1)), Ok(told.clone()));
+        let later = Recollection { epoch: 3, ..told.clone() };
+        assert_eq!(Recollection::decode(&later.encode(2)), Ok(later));
+        assert!(Recollection::decode(&told.encode(1)[1..]).is_err());
         // To and from a member of an older version.
         let short = Recollection { vote: None, is_whole: false, ..told.clone() };
-        assert_eq!(Recollection::decode(&told.encode(false)), Ok(short));
+        assert_eq!(Recollection::decode(&told.encode(0)), Ok(short));
     }
 
     #[test]

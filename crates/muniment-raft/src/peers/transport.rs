@@ -4,6 +4,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use muniment_core::NodeId;
+use muniment_core::roster::Roster;
 use thiserror::Error;
 
 /// Why a message got no answer. Whether the peer saw it is unknown.
@@ -37,6 +38,9 @@ pub trait Transport: Send + Sync + 'static {
         to: NodeId,
         requests: BoxStream<'static, Bytes>,
     ) -> BoxStream<'static, Result<Bytes, Unreachable>>;
+
+    /// Tells which nodes there are: at the start, and whenever that changes.
+    fn set_roster(&self, _: &Roster) {}
 }
 
 /// What a node answers its peers; the transport's server side calls it with an authenticated `from`.

@@ -5,12 +5,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
 use muniment_core::cosignature;
+use muniment_core::handover::Handover;
 use muniment_core::members::MemberList;
-use muniment_core::note::Line;
+use muniment_core::note::{KeyId, Line};
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::{BureauNumber, TreeSize};
 use tokio::sync::Notify;
 
+use crate::peers::membership::Membership;
 use crate::peers::peer_messages::SignedBody;
 use crate::peers::promises::Promises;
 
@@ -77,7 +79,8 @@ impl Cosigned {
 /// A checkpoint that this node formed from its own state, with the lines over that very body.
 struct Candidate {
     body: CheckpointBody,
-    lines: BTreeMap<BureauNumber, Line>,
+    /// By key: during a handover a bureau may sign with an old and a new one.
+    lines: BTreeMap<(String, KeyId), Line>,
 }
 
 /// What lines from a peer led to.
@@ -100,7 +103,7 @@ pub(crate) enum Reaction {
 
 /// Candidates and what peers said, owned by the seal worker.
 pub(crate) struct Board {
-    members: MemberList,
+    membership: Arc<Membership>,
     candidates: BTreeMap<TreeSize, Candidate>,
     /// Sizes that this node's tree has not reached.
     waiting: BTreeMap<TreeSize, Vec<SignedBody>>,
@@ -115,13 +118,13 @@ pub(crate) struct Board {
 
 impl Board {
     pub(crate) fn new(
-        members: MemberList,
+        membership: Arc<Membership>,
         cosigned: TreeSize,
         promises: Promises,
         signatures: HeldSignatures,
     ) -> Self {
         Self {
-            members,
+            membership,
             candidates: BTreeMap::new(),
             waiting: BTreeMap::new(),
             contradictions: BTreeMap::new(),
@@ -147,7 +150,7 @@ impl Board {
     pub(crate) fn take(&mut self, signed: &SignedBody) -> Reaction {
         let Ok(body) = CheckpointBody::parse(&signed.body) else { return Reaction::Nothing };
         let size = body.size;
-        if body.origin != self.members.origin {
+        if body.origin != self.membership.origin() {
             return Reaction::Nothing;
         }
         self.note_signers(&body, signed);
@@ -159,23 +162,27 @@ impl Board {
             return Reaction::Wanted(size);
         };
         let agrees = candidate.body == body;
+        let members = self.membership.now();
+        let list = members.at(size);
+        let outgoing = (agrees && list.epoch > members.list().epoch).then(|| members.list());
         let holding: Vec<(BureauNumber, Line)> = signed
             .lines
             .iter()
             .filter_map(|line| {
-                let member = self.members.by_cosigning_line(line)?;
-                let known = agrees && candidate.lines.contains_key(&member.number);
+                let member = list.by_cosigning_line(line).or_else(|| outgoing?.by_cosigning_line(line))?;
+                let known = agrees && candidate.lines.contains_key(&key_of(line));
                 let verify = |key| cosignature::verify_once(&body, line, key, &self.signatures);
                 let holds = !known && verify(&member.cosigning_key).is_ok();
                 holds.then(|| (member.number, line.clone()))
             })
             .collect();
+        // Also without new lines: those at hand suffice once a peer has sent the handover.
+        if agrees {
+            candidate.lines.extend(holding.into_iter().map(|(_, line)| (key_of(&line), line)));
+            return self.complete(size, list, outgoing.is_some());
+        }
         if holding.is_empty() {
             return Reaction::Nothing;
-        }
-        if agrees {
-            candidate.lines.extend(holding);
-            return self.complete(size);
         }
         let by = self.contradictions.entry((size, signed.body.clone())).or_default();
         by.extend(holding.into_iter().map(|(number, _)| number));
@@ -185,8 +192,10 @@ impl Board {
     /// Remembers the largest size that each member signed, proven by its line. q lines make a checkpoint, and whoever signed
     /// after that is held to it all the same.
     fn note_signers(&self, body: &CheckpointBody, signed: &SignedBody) {
+        let members = self.membership.now();
+        let list = members.of_epoch(body.members_epoch).unwrap_or_else(|| members.in_force());
         for line in &signed.lines {
-            let Some(member) = self.members.by_cosigning_line(line) else { continue };
+            let Some(member) = list.by_cosigning_line(line) else { continue };
             let is_new = self.promises.signed_size(member.node_id) < body.size;
             let verify = |key| cosignature::verify_once(body, line, key, &self.signatures);
             if is_new && verify(&member.cosigning_key).is_ok() {
@@ -220,14 +229,19 @@ impl Board {
         }
     }
 
-    fn complete(&mut self, size: TreeSize) -> Reaction {
+    /// The first checkpoint of an epoch is its handover, and needs a quorum of the previous list too.
+    fn complete(&mut self, size: TreeSize, list: &MemberList, is_handover: bool) -> Reaction {
         let candidate = &self.candidates[&size];
         let lines = candidate.lines.values().cloned().collect();
         let mut checkpoint = Checkpoint { body: candidate.body.clone(), lines };
-        if checkpoint.verify_once(&self.members, &self.signatures).is_err() {
+        if checkpoint.verify_once(list, &self.signatures).is_err() {
             return Reaction::Nothing;
         }
         checkpoint.sort_lines();
+        let handover = || Handover { members: list.encode(), checkpoint: checkpoint.clone() };
+        if is_handover && self.membership.prove(handover()).is_err() {
+            return Reaction::Nothing;
+        }
         self.cosigned = size;
         self.candidates.retain(|at, _| *at > size);
         self.waiting.retain(|at, _| *at > size);
@@ -236,13 +250,20 @@ impl Board {
     }
 }
 
+fn key_of(line: &Line) -> (String, KeyId) {
+    (line.name.clone(), line.key_id)
+}
+
 #[cfg(test)]
 mod tests {
+    use muniment_core::contact::Contact;
     use muniment_core::cosignature::CosigningKey;
-    use muniment_core::members::Member;
-    use muniment_core::{Hash, NodeId, Suite};
+    use muniment_core::founding::{Founder, Founding};
+    use muniment_core::{Hash, NodeId, RulesVersion, Suite};
 
     use super::*;
+    use crate::environment::SystemEnvironment;
+    use crate::peers::memory_network::{MemoryNetwork, PerfectLinks};
 
     const ORIGIN: &str = "anhui.example/ledger/test";
 
@@ -251,24 +272,31 @@ mod tests {
         CosigningKey::from_seed(Suite::Blake3, &name, &[number; 32]).expect("a key name")
     }
 
-    fn members() -> MemberList {
-        let member = |number: u8| Member {
+    fn founding() -> Founding {
+        let founder = |number: u8| Founder {
             number: BureauNumber(u32::from(number)),
             code: format!("bureau-{number}"),
+            region: String::new(),
+            official_code: None,
             node_id: NodeId(u64::from(number)),
             cosigning_key: key(number).verifier_key().clone(),
             admission_key: [number; 32],
             log_key: None,
+            contact: Contact {
+                trust_domain: String::new(),
+                peer_address: String::new(),
+                client_address: String::new(),
+                ca_certificate: Vec::new(),
+            },
         };
-        let (epoch, from) = (0, TreeSize(0));
-        MemberList {
-            origin: ORIGIN.to_owned(),
-            epoch,
-            from,
-            q: 2,
-            f: 0,
-            members: (1..=3).map(member).collect(),
-        }
+        let founders = (1..=3).map(founder).collect();
+        Founding { origin: ORIGIN.to_owned(), suite: Suite::Blake3, rules: RulesVersion::NEWEST, founders }
+    }
+
+    fn membership() -> Arc<Membership> {
+        let transport = MemoryNetwork::<SystemEnvironment>::new(Arc::new(PerfectLinks)).endpoint(NodeId(1));
+        let own = founding().founders.remove(0);
+        Arc::new(Membership::new(founding().into(), own, transport, HeldSignatures::default()))
     }
 
     fn body(size: u64) -> CheckpointBody {
@@ -279,14 +307,14 @@ mod tests {
             root: hash,
             suite: Suite::Blake3,
             members_epoch: 0,
-            members_digest: members().digest(Suite::Blake3),
+            members_digest: founding().members().digest(Suite::Blake3),
         }
     }
 
     #[test]
     fn who_signs_when_q_have_signed_is_remembered_all_the_same_and_a_false_line_is_not() {
         let promises = Promises::default();
-        let mut board = Board::new(members(), TreeSize(0), promises.clone(), HeldSignatures::default());
+        let mut board = Board::new(membership(), TreeSize(0), promises.clone(), HeldSignatures::default());
         let body = body(8);
         board.form(body.clone());
         let signed = |line| SignedBody { body: body.to_text(), lines: vec![line] };

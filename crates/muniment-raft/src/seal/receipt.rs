@@ -4,6 +4,7 @@ use muniment_core::admission::AdmissionStatement;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::leaf::{Content, LeafProof};
 use muniment_core::receipt::{AdmissionProof, KeyBinding, Receipt};
+use muniment_core::roster::Roster;
 use muniment_core::tree::TreeAt;
 use muniment_core::{LeafIndex, Suite, Tree, v1};
 use muniment_ledger::world::entities::{AdmissionKey, Certificate};
@@ -26,12 +27,12 @@ pub struct ProvenReceipt {
 
 /// The receipt of a leaf, from the files of `view` and under a checkpoint that covers it.
 pub(crate) fn assemble(
-    suite: Suite,
+    roster: &Roster,
     view: &LedgerView,
     leaf: LeafIndex,
     checkpoint: &Checkpoint,
 ) -> Result<Receipt, ReceiptError> {
-    let files = &view.files;
+    let (suite, files) = (roster.founding().suite, &view.files);
     let admission = admission_proof(suite, files, leaf)?;
     let binding = match &admission {
         Some(admission) => binding(suite, view, leaf, admission, checkpoint)?,
@@ -42,7 +43,7 @@ pub(crate) fn assemble(
         leaf: leaf_proof(suite, files, leaf, checkpoint)?,
         admission,
         binding,
-        handovers: Vec::new(),
+        handovers: roster.handovers_to(checkpoint.body.members_epoch).to_vec(),
         checkpoint: checkpoint.clone(),
     })
 }

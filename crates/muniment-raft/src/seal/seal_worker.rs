@@ -16,8 +16,9 @@ use crate::gauges::Gauges;
 use crate::lifecycle::Lifecycle;
 use crate::log::log_queue::{LogQueue, Write};
 use crate::messages::{SealMark, SealTask};
-use crate::notary::{CheckpointContext, Notary};
+use crate::notary::Notary;
 use crate::options::NodeKeys;
+use crate::peers::membership::Membership;
 use crate::peers::peer_messages::SignedBody;
 use crate::seal::board::{Board, Cosigned, Reaction};
 
@@ -28,7 +29,7 @@ pub(crate) struct SealWorker<R: Environment> {
     pub(crate) gossip: mpsc::UnboundedSender<SignedBody>,
     pub(crate) environment: R,
     pub(crate) clock: LifeClock<R>,
-    pub(crate) context: CheckpointContext,
+    pub(crate) membership: Arc<Membership>,
     pub(crate) notary: Arc<dyn Notary>,
     pub(crate) keys: NodeKeys,
     pub(crate) log: LogQueue,
@@ -114,7 +115,11 @@ impl<R: Environment> SealWorker<R> {
             return Ok(());
         }
         let size = mark.size;
-        let body = self.notary.body(&self.context, size, &self.published.view().files)?;
+        if !self.signs(size) {
+            self.gauges.clear_unsigned();
+            return Ok(());
+        }
+        let body = self.body(size)?;
         let digest = self.digest(&body);
         if !self.agrees_with_last_intent(size, digest)? {
             // A mark behind which no leaf was added (retries, refusals) asks for what is signed: nothing waits for it.
@@ -145,6 +150,18 @@ impl<R: Environment> SealWorker<R> {
         Ok(())
     }
 
+    /// Whether this node signs a size: as a member of its epoch, or of the one that hands over to it.
+    fn signs(&self, size: TreeSize) -> bool {
+        let members = self.membership.now();
+        let epoch = members.at(size).epoch;
+        let mut lists = (epoch.saturating_sub(1)..=epoch).filter_map(|epoch| members.of_epoch(epoch));
+        lists.any(|list| list.by_node_id(self.membership.own().node_id).is_some())
+    }
+
+    fn body(&self, size: TreeSize) -> Result<CheckpointBody, StorageError> {
+        self.notary.body(&self.membership.context_at(size), size, &self.published.view().files)
+    }
+
     /// Whether signing a body of `size` keeps every promise made before.
     fn agrees_with_last_intent(&mut self, size: TreeSize, digest: Hash) -> Result<bool, StorageError> {
         let Some(last) = self.last_intent else { return Ok(true) };
@@ -155,8 +172,7 @@ impl<R: Environment> SealWorker<R> {
             let now = if size == last.size {
                 digest
             } else {
-                let files = self.published.view().files.clone();
-                let body = self.notary.body(&self.context, last.size, &files);
+                let body = self.body(last.size);
                 // A tree that can't be read has proven nothing.
                 self.intent_unproven = body.is_err();
                 self.digest(&body?)
@@ -185,7 +201,7 @@ impl<R: Environment> SealWorker<R> {
     }
 
     fn digest(&self, body: &CheckpointBody) -> Hash {
-        self.context.suite.hash(&[body.to_text().as_bytes()])
+        self.membership.suite().hash(&[body.to_text().as_bytes()])
     }
 
     fn take_and_answer(&mut self, signed: &SignedBody, answer: Option<oneshot::Sender<SignedBody>>) {
@@ -218,7 +234,7 @@ impl<R: Environment> SealWorker<R> {
             Reaction::Contradicted { size, by } => {
                 let bureaus: Vec<String> = by.iter().map(ToString::to_string).collect();
                 let text = format!("bureaus {} signed a different tree at size {size}", bureaus.join(", "));
-                let quorum = usize::try_from(self.context.members.q).unwrap_or(usize::MAX);
+                let quorum = usize::try_from(self.membership.now().at(size).q).unwrap_or(usize::MAX);
                 if by.len() >= quorum {
                     self.lifecycle.halt(AlarmCode::CheckpointConflict, text);
                 } else {
@@ -250,7 +266,7 @@ impl<R: Environment> SealWorker<R> {
     fn look_at_waiting(&mut self) {
         let view = self.published.view();
         for size in self.board.wanted_up_to(view.size) {
-            match self.notary.body(&self.context, size, &view.files) {
+            match self.body(size) {
                 Ok(body) => {
                     for said_before in self.board.form(body) {
                         self.take(&said_before);

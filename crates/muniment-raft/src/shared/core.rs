@@ -18,6 +18,7 @@ use crate::log::type_config::RaftLogId;
 use crate::messages::{ApplyCommand, SealTask, Waiting};
 use crate::options::{Limits, Timings};
 use crate::peers::contact::Contact;
+use crate::peers::membership::Membership;
 use crate::peers::peer_clocks::{Moment, is_off};
 use crate::peers::promises::{Confirmation, Promises};
 use crate::peers::transport::Transport;
@@ -25,7 +26,6 @@ use crate::seal::board::Cosigned;
 use crate::shared::abstention::{Abstention, Abstentions};
 use crate::shared::disk_space::DiskSpace;
 use crate::shared::files_worker::Files;
-use crate::shared::membership::Membership;
 use crate::shared::peer_health::PeerHealth;
 use crate::shared::points::Points;
 use crate::shared::router::Router;
@@ -84,14 +84,14 @@ impl<R: Environment> Core<R> {
     /// Whether another member whose log ends at `last` may have this node's vote. After a loss of the log only one that surely has what this node acknowledged
     /// may. Of two members each has all that was ever committed.
     pub(crate) fn may_vote_for(&self, last: Option<RaftLogId>) -> bool {
-        self.may_lead(last) || self.membership.peers().len() == 1 && self.confirmation.reaches_committed(last)
+        self.may_lead(last)
+            || self.membership.now().other_voters().len() == 1 && self.confirmation.reaches_committed(last)
     }
 
     /// Whether a log that ends at `last` surely has all that was ever committed, as far as this node may judge that.
     pub(crate) fn may_lead(&self, last: Option<RaftLogId>) -> bool {
         self.confirmation.reaches_committed(last)
-            && (!self.tail.lacks_entries()
-                || self.confirmation.reaches_all(last, self.membership.peers().len()))
+            && (!self.tail.lacks_entries() || self.confirmation.reaches_all(last, &self.membership.now()))
     }
 
     /// Whether entries of the leader of this term are refused.
@@ -180,7 +180,7 @@ impl<R: Environment> Core<R> {
             .copied()
             .filter(|peer| self.peers.carriers.carries(*peer, now))
             .collect();
-        let asked = if able.is_empty() { self.membership.peers() } else { &able };
+        let asked = if able.is_empty() { self.membership.peers() } else { able };
         let turn = self.abstentions.next_offer(asked.len());
         // Fails only when Raft has stopped.
         drop(self.raft.trigger().transfer_leader(asked[turn].0).await);

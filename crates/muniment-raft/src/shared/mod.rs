@@ -4,7 +4,6 @@ pub(crate) mod abstention;
 pub(crate) mod core;
 pub(crate) mod disk_space;
 pub(crate) mod files_worker;
-pub(crate) mod membership;
 pub(crate) mod peer_health;
 pub(crate) mod points;
 pub(crate) mod router;

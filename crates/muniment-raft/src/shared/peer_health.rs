@@ -8,8 +8,8 @@ use muniment_core::NodeId;
 use crate::environment::{Environment, LifeClock};
 use crate::peers::carriers::Carriers;
 use crate::peers::lags::Lags;
+use crate::peers::membership::Membership;
 use crate::peers::peer_clocks::{Clocks, Silence};
-use crate::shared::membership::Membership;
 
 /// For how long no write may get through before a majority counts as lost, and nobody call before this member's port counts
 /// as shut.

@@ -73,6 +73,16 @@ pub(crate) fn check(submissions: &[Submission]) -> Result<(), Refusal> {
     Ok(())
 }
 
+/// Refuses to sign for the bureau before this node is admitted, and after its removal.
+pub(crate) fn check_member<R: Environment>(core: &Core<R>) -> Result<(), Refusal> {
+    let is_member = core.membership.now().in_force().by_node_id(core.me).is_some();
+    if is_member { Ok(()) } else { Err(not_a_member()) }
+}
+
+fn not_a_member() -> Refusal {
+    Refusal::NotRunning("it is not a member yet, or not any more: see `muniment member list`".to_owned())
+}
+
 impl<R: Environment> Admitter<R> {
     /// Works until the node is over.
     pub(crate) async fn run(mut self) {
@@ -126,6 +136,12 @@ impl<R: Environment> Admitter<R> {
                 {
                     Err(Refusal::ClockUnsynced { ahead_ms: core.ahead_ms().unwrap_or_default() }.into())
                 }
+                // Its key retired while the admission was on its way.
+                Err(SubmitError::NotWritten(Refusal::Rejected(rejection)))
+                    if rejection.reason == Reason::BadSignature =>
+                {
+                    Err(not_a_member().into())
+                }
                 result => result,
             };
             hand_out(group, &result);
@@ -145,7 +161,7 @@ fn sign<R: Environment>(core: &Core<R>, key: &SigningKey, now: UnixMillis, group
             count: u32::try_from(submission.records.len()).expect("check bounds a submission"),
         })
         .collect();
-    let (suite, origin) = (core.membership.context().suite, &core.membership.list().origin);
+    let (suite, origin) = (core.membership.suite(), core.membership.origin());
     let digests = records.iter().map(|record| record_digest(suite, &record.blind, record.bytes));
     let admission = Admission::sign(suite, origin, key, now, submissions, digests);
     let wait = in_order().map(|submission| submission.wait).max().unwrap_or(Wait::Committed);

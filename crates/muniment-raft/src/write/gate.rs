@@ -1,11 +1,11 @@
 //! What this node takes in, and what it refuses before Raft sees it: one append that fails ends openraft for good, and an
 //! entry that is in the log can't be taken back.
 
-use std::collections::BTreeSet;
 use std::sync::PoisonError;
 
 use muniment_core::NodeId;
 use muniment_core::batch::{BATCH_HEADER_LENGTH, Batch};
+use muniment_core::roster::Standing;
 use openraft::AsyncRuntime;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::AppendEntriesRequest;
@@ -20,10 +20,14 @@ use crate::peers::network::is_credible_term;
 use crate::shared::core::Core;
 use crate::shared::disk_space::stands_still;
 use crate::submission::Refusal;
+use crate::write::voters;
 
 /// How far from this node's clock an entry may be stamped that is not known to be committed: further ahead it is refused, unless the ledger's time has
 /// come to its stamp already; further behind it raises an alarm.
 const STAMP_OFF_MAX_MS: u64 = 10_000;
+
+/// How long an entry that changes the voters may wait for the roster that proves them.
+const ROSTER_WAIT_MS: u64 = 10_000;
 
 /// A leader's message.
 pub(crate) type Append<R> = AppendEntriesRequest<TypeConfig<<R as Environment>::Runtime>>;
@@ -146,11 +150,7 @@ impl<R: Environment> Core<R> {
         {
             return None;
         }
-        let members = || self.membership.list().members.iter().map(|member| member.node_id.0).collect();
-        if request.entries.iter().any(|entry| changes_voters(entry, members)) {
-            self.lifecycle.alarm(AlarmCode::PeerMessageRefused, format!(
-                "refused an entry from node {from} that changes the set of voters; investigate that member"
-            ));
+        if !self.hears_in_raft(from) {
             return None;
         }
         if request.vote.leader_id.term < self.own_term() {
@@ -168,6 +168,12 @@ impl<R: Environment> Core<R> {
         let sent = request.entries.len();
         if sent == 0 {
             return Some(Taken { request, is_whole: true });
+        }
+        if let Some(first) = self.first_unproven_voters(from, &request) {
+            request.entries.truncate(first);
+            if request.entries.is_empty() {
+                return None;
+            }
         }
         let reserve = self.limits.disk_reserve_bytes;
         let available = self.space.available_bytes();
@@ -202,6 +208,40 @@ impl<R: Environment> Core<R> {
         }
         let is_whole = request.entries.len() == sent;
         Some(Taken { request, is_whole })
+    }
+
+    /// Whether a node may ask for votes or lead. One that is only invited may have become a member meanwhile.
+    pub(crate) fn hears_in_raft(&self, from: NodeId) -> bool {
+        let standing = self.membership.now().roster.standing(from);
+        if matches!(standing, None | Some(Standing::Invited)) {
+            self.membership.note_behind();
+        }
+        matches!(standing, Some(Standing::Member | Standing::Leaving))
+    }
+
+    /// The position of the first entry that sets voters which the stored roster does not prove. The roster may only
+    /// be behind, so the alarm waits until the peers have had time to send theirs.
+    fn first_unproven_voters(&self, from: NodeId, request: &Append<R>) -> Option<usize> {
+        let is_unproven = |entry: &RaftEntry| {
+            let RaftPayload::Membership(proposed) = &entry.payload else { return false };
+            let roster = &self.membership.now().roster;
+            let stored = roster.lists().partition_point(|list| list.epoch <= self.membership.stored_epoch());
+            // Cloned at once: a watch that is held blocks openraft's core.
+            let current = self.raft.server_metrics().borrow_watched().membership_config.clone();
+            let is_later = current.log_id().is_some_and(|log_id| log_id.index < entry.log_id.index);
+            !voters::is_proven(&roster.lists()[..stored], is_later.then(|| current.membership()), proposed)
+        };
+        let first = request.entries.iter().position(is_unproven)?;
+        self.membership.note_behind();
+        let mut contact = self.contact.lock().unwrap_or_else(PoisonError::into_inner);
+        if contact.refuses_for_ms(request.entries[first].log_id, self.clock.now_ms()) > ROSTER_WAIT_MS {
+            let text = format!(
+                "refused an entry from node {from} that sets voters which no handover proves; investigate that \
+                 member"
+            );
+            self.lifecycle.alarm(AlarmCode::PeerMessageRefused, text);
+        }
+        Some(first)
     }
 
     /// The first committed entry of this log in whose place the leader has another one.
@@ -268,8 +308,8 @@ impl<R: Environment> Core<R> {
     /// as on a slow line.
     fn is_left_behind(&self, leader: NodeId) -> bool {
         let own = self.published.view().size.0;
-        let others = self.membership.peers().iter().filter(|peer| **peer != leader);
-        others.filter_map(|peer| self.peers.carriers.size_before(*peer)).any(|size| size > own)
+        let others = self.membership.peers().into_iter().filter(|peer| *peer != leader);
+        others.filter_map(|peer| self.peers.carriers.size_before(peer)).any(|size| size > own)
     }
 
     /// How entries are stamped. One that a majority took in is the ledger's time, whatever this node's clock says; one that the log holds already was
@@ -292,14 +332,6 @@ impl<R: Environment> Core<R> {
         };
         request.entries.iter().map(|entry| stamped(entry).unwrap_or(Stamped::Now)).collect()
     }
-}
-
-/// Whether an entry makes others than the members vote, or some of them not: members can't join or leave a running ledger.
-fn changes_voters(entry: &RaftEntry, members: impl FnOnce() -> BTreeSet<u64>) -> bool {
-    let RaftPayload::Membership(membership) = &entry.payload else { return false };
-    let members = members();
-    membership.get_joint_config().iter().any(|voters| *voters != members)
-        || membership.nodes().any(|(node, _)| !members.contains(node))
 }
 
 /// Whether a log that ends at `last` has an entry already. One of a later term than that is not in it, whatever else stands at its index.
@@ -334,7 +366,6 @@ fn fitting<Rt: AsyncRuntime>(
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use openraft::Membership;
     use openraft_rt_tokio::TokioRuntime;
 
     use super::*;
@@ -356,20 +387,7 @@ mod tests {
     }
 
     #[test]
-    fn no_leader_changes_who_votes_and_no_term_is_far_ahead() {
-        let members = || BTreeSet::from([1, 2, 3]);
-        let entry = |voters: Vec<BTreeSet<u64>>, others: &[u64]| RaftEntry {
-            log_id: log_id(1, 1),
-            payload: RaftPayload::Membership(Membership::new_with_defaults(voters, others.iter().copied())),
-        };
-        assert!(!changes_voters(&entry(vec![members()], &[]), members));
-        assert!(changes_voters(&entry(vec![BTreeSet::from([3])], &[]), members), "one for itself");
-        assert!(
-            changes_voters(&entry(vec![members(), BTreeSet::from([3])], &[]), members),
-            "on the way there"
-        );
-        assert!(changes_voters(&entry(vec![members()], &[4]), members), "a learner");
-        assert!(!changes_voters(&super::tests::entry(1, 1, None), members));
+    fn a_term_far_ahead_is_not_credible() {
         assert!(is_credible_term(7, 1) && is_credible_term(7, 7 + TERMS_MISSED_MAX));
         assert!(!is_credible_term(7, 8 + TERMS_MISSED_MAX) && !is_credible_term(7, u64::MAX));
     }

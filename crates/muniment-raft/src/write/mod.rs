@@ -4,3 +4,4 @@ pub(crate) mod admitter;
 pub(crate) mod charge;
 pub(crate) mod gate;
 pub(crate) mod proposer;
+pub(crate) mod voters;

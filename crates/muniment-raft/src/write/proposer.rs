@@ -194,7 +194,7 @@ impl<R: Environment> Proposer<R> {
             clock: core.clock,
             me: core.me,
             ledger_id: core.membership.ledger_id(),
-            ledger: (core.membership.context().suite, core.membership.list().origin.clone()),
+            ledger: (core.membership.suite(), core.membership.origin().to_owned()),
             published: core.published.clone(),
             gauges: core.gauges.clone(),
             lifecycle: core.lifecycle.clone(),

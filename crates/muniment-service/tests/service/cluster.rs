@@ -115,9 +115,14 @@ impl Cluster {
             },
         };
         let founders = (1..).zip(&authorities).map(founder).collect();
-        let founding = Founding { origin: ORIGIN.to_owned(), suite: Suite::Blake3, founders };
+        let founding = Founding {
+            origin: ORIGIN.to_owned(),
+            suite: Suite::Blake3,
+            rules: muniment_core::RulesVersion::NEWEST,
+            founders,
+        };
         founding.validate().expect("a founding file");
-        let trust = Trust::of_founding(&founding, &BTreeMap::new()).expect("three CAs");
+        let trust = Trust::new(&founding.clone().into(), &BTreeMap::new()).expect("three CAs");
         let network = MemoryNetwork::new(Arc::new(PerfectLinks));
         let members = BTreeMap::new();
         let mut cluster =
@@ -148,7 +153,7 @@ impl Cluster {
             environment: SystemEnvironment,
             disk: Arc::new(FileDisk),
             data_dir: self.data_dir(number),
-            founding: self.founding.clone(),
+            roster: self.founding.clone().into(),
             node_id: NodeId(number),
             incarnation: number,
             keys: NodeKeys { admission: admission_key(small), cosigning: cosigning_key(small), log: None },
@@ -170,7 +175,6 @@ impl Cluster {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let server = Server::start(ServerOptions {
             node: node.clone(),
-            founding: self.founding.clone(),
             lookup_dir: Some(self.data_dir(number).join("lookup")),
             limits: self.limits.clone(),
             tls: ServerTls {

@@ -5,10 +5,10 @@ use std::str::FromStr;
 use anyhow::Context as _;
 
 use super::stage::Stage;
-use super::{damage, import, kills, licence, members, offline};
+use super::{damage, import, kills, licence, members, membership, offline};
 
 /// What each scene shows, from scene 1.
-const TITLES: [&str; 7] = [
+const TITLES: [&str; 8] = [
     "Start three members, each with its own bureau and CA",
     "Use a licence under an authorisation",
     "Use it again after the grant is revoked",
@@ -16,6 +16,7 @@ const TITLES: [&str; 7] = [
     "Stop the cluster and verify offline",
     "Kill the leader under load",
     "Corrupt one byte in a member's file",
+    "Admit a fourth bureau under load, and let a founder leave",
 ];
 
 /// The scenes asked for, ascending: "1-4", "5", "1,4-6".
@@ -64,7 +65,8 @@ pub(super) async fn play(stage: &mut Stage, scenes: &Scenes) -> anyhow::Result<(
             4 => import::import(stage).await,
             5 => offline::check(stage).await,
             6 => kills::kill_leaders(stage).await,
-            _ => damage::damage_and_repair(stage).await,
+            7 => damage::damage_and_repair(stage).await,
+            _ => Box::pin(membership::join_and_leave(stage)).await,
         };
         stage.narrator.end(&played)?;
         played.with_context(|| format!("scene {scene}, {title}"))?;
@@ -99,7 +101,7 @@ mod tests {
         for (text, scenes) in
             [("5", Some(vec![5])), ("1-3", Some(vec![1, 2, 3])), ("1,4-5", Some(vec![1, 4, 5]))]
                 .into_iter()
-                .chain(["", "0", "8", "3-1", "2,1", "1,1", "one"].map(|text| (text, None)))
+                .chain(["", "0", "9", "3-1", "2,1", "1,1", "one"].map(|text| (text, None)))
         {
             assert_eq!(text.parse::<Scenes>().ok().map(|scenes| scenes.0), scenes, "{text:?}");
         }

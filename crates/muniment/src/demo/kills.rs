@@ -32,16 +32,16 @@ const LOOK_UPS: usize = 8;
 
 /// One acknowledged submission.
 #[derive(Clone, Debug)]
-struct Acknowledged {
+pub(super) struct Acknowledged {
     bureau: BureauNumber,
-    prepared: Prepared,
-    leaf: LeafIndex,
+    pub(super) prepared: Prepared,
+    pub(super) leaf: LeafIndex,
 }
 
 /// What the callers share.
 #[derive(Default)]
-struct Load {
-    is_over: AtomicBool,
+pub(super) struct Load {
+    pub(super) is_over: AtomicBool,
     acknowledged: AtomicU64,
     /// Calls without an answer: sent again, with the same id.
     unanswered: AtomicU64,
@@ -117,7 +117,7 @@ async fn kill_leader(stage: &mut Stage, kill: usize, load: &Load) -> anyhow::Res
 }
 
 /// Waits for so many further acknowledgements.
-async fn wait_load(load: &Load, further: u64) -> anyhow::Result<()> {
+pub(super) async fn wait_load(load: &Load, further: u64) -> anyhow::Result<()> {
     let due = load.acknowledged.load(Ordering::SeqCst) + further;
     let deadline = Instant::now() + PATIENCE;
     while load.acknowledged.load(Ordering::SeqCst) < due {
@@ -130,7 +130,7 @@ async fn wait_load(load: &Load, further: u64) -> anyhow::Result<()> {
 }
 
 /// Submits one record after another until the load is over; one that is not answered again, as it is.
-async fn call(
+pub(super) async fn call(
     client: Client,
     bureau: BureauNumber,
     template: Record,

@@ -59,7 +59,10 @@ impl Bureaus {
     /// # Errors
     /// When the ledger can't be read.
     pub(super) async fn read(client: &Client) -> anyhow::Result<Self> {
-        let members = client.trust().epochs.iter().flat_map(|epoch| &epoch.members);
+        // A checkpoint brings the members that joined after the trust file was written. Without one there are none.
+        drop(Box::pin(client.checkpoint(None)).await);
+        let trust = client.current_trust();
+        let members = trust.epochs.iter().flat_map(|epoch| &epoch.members);
         let members = members.map(|member| (member.number.0, member.code.clone()));
         let mut codes: BTreeMap<u32, String> = members.collect();
         let kinds = vec![i32::from(Kind::BureauRegistered.number())];

@@ -1,5 +1,7 @@
 //! `muniment cluster status`: how each member fares, by its own word.
 
+mod upgrade;
+
 use std::fmt;
 use std::time::{Duration, Instant};
 
@@ -29,6 +31,11 @@ pub(crate) enum ClusterVerb {
     /// a restart, for example because its certificate is refused. This command changes nothing: a leader
     /// transfers leadership by itself when it is stopped.
     Drain(DrainArguments),
+    /// Adopt the newest rules version, after this bureau's member has been upgraded.
+    ///
+    /// Every bureau runs this. It records what the member's build knows, and approves the version once all members
+    /// know it. A majority of approvals puts it in force. After that, older builds cannot run the ledger.
+    Upgrade(upgrade::UpgradeArguments),
 }
 
 /// Arguments of `muniment cluster drain`.
@@ -58,6 +65,7 @@ pub(crate) async fn run(client: &Client, verb: ClusterVerb) -> anyhow::Result<Ex
     match verb {
         ClusterVerb::Status(arguments) => status(client, &arguments).await,
         ClusterVerb::Drain(arguments) => drain(client, &arguments).await,
+        ClusterVerb::Upgrade(arguments) => Box::pin(upgrade::run(client, &arguments)).await,
     }
 }
 

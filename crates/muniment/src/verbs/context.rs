@@ -39,8 +39,8 @@ pub(crate) struct SetArguments {
     /// Client address of a member. May be repeated.
     #[arg(long = "endpoint", value_name = "HOST:PORT")]
     endpoints: Vec<String>,
-    /// The ledger's founding file. Adds the address and CA of every bureau that the context lacks, and sets
-    /// --bureau. The CAs are saved in a directory beside the contexts file.
+    /// The ledger's founding file, or a roster from `muniment member export`. Adds the address and CA of every
+    /// member that the context lacks, drops those that have left, and sets --bureau. The CAs are saved in a directory beside the contexts file.
     #[arg(long, value_name = "FILE")]
     founding: Option<PathBuf>,
     /// Client certificate chain, in PEM format.

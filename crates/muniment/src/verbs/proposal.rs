@@ -2,7 +2,8 @@
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use muniment_client::{Client, LedgerRecord};
+use muniment_client::{Client, Error, LedgerRecord, Submitted};
+use muniment_core::invitation::MembershipDocument;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{ProposalWithdrawn, Record, Time};
 use muniment_core::{LeafIndex, UnixMillis};
@@ -120,7 +121,11 @@ impl Found {
             lines.push(("approved by", text));
         }
         let body = &record["record"][kind];
-        lines.push(("content", serde_json::to_string_pretty(body)?));
+        let document = self.record.record.as_ref().and_then(|it| MembershipDocument::of(it.body.as_ref()?));
+        match document {
+            Some(_) => lines.push(("content", view::about(&self.record))),
+            None => lines.push(("content", serde_json::to_string_pretty(body)?)),
+        }
         // In JSON it is base64, in which nobody reads what is to be approved.
         let body = self.record.record.as_ref().and_then(|record| record.body.as_ref());
         if let Some(Body::PolicyAdopted(policy)) = body
@@ -157,10 +162,11 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
 }
 
 /// Submits a record about the ledger, and says what came of it.
-async fn submit(client: &Client, body: Body, output: OutputFormat) -> anyhow::Result<Exit> {
-    let record = Record { body: Some(body), occurred_at: Some(Time::at(now())), ..Record::default() };
-    let submitted = client.submit(&client.prepare(record)?, Level::Cosigned).await?;
-    let leaf = submitted.place.context("the response has no leaf index")?.leaf;
+pub(super) async fn submit(client: &Client, body: Body, output: OutputFormat) -> anyhow::Result<Exit> {
+    // A replacement may be what brings the signing quorum back.
+    let is_about_members = MembershipDocument::of(&body).is_some() || matches!(body, Body::MemberRemoved(_));
+    let level = if is_about_members { Level::Committed } else { Level::Cosigned };
+    let leaf = submit_body(client, body, level).await?.place.context("the response has no leaf index")?.leaf;
     let known = client.proposals(Freshness::Linearizable).await?;
     let is_of =
         |proposal: &&Proposal| proposal.approvals.iter().any(|approval| approval.leaf_index == leaf.0);
@@ -175,6 +181,12 @@ async fn submit(client: &Client, body: Body, output: OutputFormat) -> anyhow::Re
     Ok(Exit::Ok)
 }
 
+/// Submits a record of this moment that has nothing but a body.
+pub(super) async fn submit_body(client: &Client, body: Body, level: Level) -> Result<Submitted, Error> {
+    let record = Record { body: Some(body), occurred_at: Some(Time::at(now())), ..Record::default() };
+    client.submit(&client.prepare(record)?, level).await
+}
+
 /// How a proposal stands, in a few words.
 fn state(proposal: &Proposal, needed: u32) -> String {
     let approved = proposal.approvals.len();
@@ -186,8 +198,8 @@ fn state(proposal: &Proposal, needed: u32) -> String {
 
 /// A bureau as people know it.
 fn name(client: &Client, number: u32) -> String {
-    let members = client.trust().epochs.last();
-    let member = members.and_then(|list| list.by_number(muniment_core::BureauNumber(number)));
+    let trust = client.current_trust();
+    let member = trust.epochs.iter().find_map(|list| list.by_number(muniment_core::BureauNumber(number)));
     member.map_or_else(|| number.to_string(), |member| member.code.clone())
 }
 

@@ -1,6 +1,7 @@
 //! How things of the ledger look: in cells for people, in JSON for programs.
 
 use muniment_client::LedgerRecord;
+use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::terms::{Field, terms_of};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Role};
@@ -132,9 +133,24 @@ pub(crate) fn is_proposal(record: &Record) -> bool {
     match &record.body {
         Some(Body::CertificateBound(bound)) => bound.bureau != record.submitter,
         Some(Body::CertificateRevoked(revoked)) => ![0, record.submitter].contains(&revoked.bureau),
-        Some(Body::MemberCapabilities(_) | Body::ProposalWithdrawn(_)) | None => false,
+        Some(Body::MemberCapabilities(_) | Body::MemberAdmitted(_) | Body::ProposalWithdrawn(_)) | None => {
+            false
+        }
+        Some(body) if matches!(MembershipDocument::of(body), Some(MembershipDocument::Completion(_))) => {
+            false
+        }
         Some(body) => Kind::of(body).row().nature == Nature::Governance,
     }
+}
+
+fn about_members(document: MembershipDocument<'_>) -> String {
+    let MembershipDocument::Invitation(text) = document else {
+        return "a membership change is complete".to_owned();
+    };
+    let Ok(invitation) = Invitation::decode(text) else { return "an invalid invitation".to_owned() };
+    let (node, fingerprint) = (invitation.node(), invitation.request().fingerprint());
+    let replacing = invitation.replaces().map_or_else(String::new, |old| format!(" in place of node {old}"));
+    format!("invite {} as node {}{replacing}, fingerprint {fingerprint}", node.code, node.node_id)
 }
 
 fn subject(record: Option<&Record>) -> String {
@@ -157,7 +173,11 @@ fn subject(record: Option<&Record>) -> String {
             format!("bureau {}: {}, {}", bureau.number, bureau.name, roles(bureau.roles()))
         }
         Some(Body::BureauSuspended(bureau)) => format!("bureau {}", bureau.number),
-        Some(Body::PolicyAdopted(policy)) => format!("version {}", policy.version),
+        Some(body @ Body::PolicyAdopted(policy)) => {
+            MembershipDocument::of(body).map_or_else(|| format!("version {}", policy.version), about_members)
+        }
+        Some(Body::MemberAdmitted(it)) => format!("node {} of bureau {}", it.node_id, it.bureau),
+        Some(Body::MemberRemoved(it)) => format!("node {} of bureau {}", it.node_id, it.bureau),
         Some(Body::CalendarAdopted(calendar)) => format!("{}, version {}", calendar.year, calendar.version),
         Some(Body::VocabularyAdopted(words)) => format!("{}, version {}", words.name, words.version),
         Some(Body::RuleSetAdopted(rules)) => format!("version {}", rules.rules),

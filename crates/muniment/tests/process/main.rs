@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod bench;
 #[cfg(test)]
+mod bureaus;
+#[cfg(test)]
 mod clocks;
 #[cfg(test)]
 mod contexts;
@@ -32,6 +34,8 @@ mod import_silence;
 mod keys;
 #[cfg(test)]
 mod ledger;
+#[cfg(test)]
+mod members;
 #[cfg(test)]
 mod muniment;
 #[cfg(test)]

@@ -11,6 +11,8 @@ pub(crate) enum Form {
     Listen,
     /// Node ids with addresses: a table, or `2=host:port,3=host:port`.
     Addresses,
+    /// `host:port` at which a port is reached, or nothing.
+    Address,
     /// A number.
     Number,
     /// One of these words.
@@ -35,12 +37,18 @@ const fn key(name: &'static str, form: Form, default: Option<&'static str>, help
 /// Every key, in the order in which a file reads well.
 pub(crate) const KEYS: &[Key] = &[
     key("data", Form::Path, None, "The node's data directory, created by `munimentd init`."),
-    key("founding", Form::Path, None, "The ledger's founding file. It is the same on every member."),
+    key(
+        "founding",
+        Form::Path,
+        None,
+        "The ledger's founding file. A node that joined later uses its invitation file instead, and any node can use \
+         a roster from `muniment member export`.",
+    ),
     key(
         "node",
         Form::Number,
         None,
-        "This node's ID: its founder's position in the founding file, starting at 1.",
+        "This node's ID: its founder's position in the founding file, starting at 1, or the ID in its invitation.",
     ),
     key("keys", Form::Path, None, "Directory with the node's signing keys, created by `munimentd keys`."),
     key(
@@ -87,6 +95,12 @@ pub(crate) const KEYS: &[Key] = &[
         Form::Listen,
         Some("0.0.0.0:7443"),
         "Address of the client port: gRPC over mutual TLS.",
+    ),
+    key(
+        "client.advertise",
+        Form::Address,
+        Some(""),
+        "The `host:port` at which clients reach this node, if it has changed since the node joined.",
     ),
     key("client.certificate", Form::Path, None, "The node's certificate chain for this port (PEM)."),
     key("client.key", Form::Path, None, "The private key of that certificate (PEM)."),
@@ -147,13 +161,21 @@ pub(crate) const KEYS: &[Key] = &[
         Some("0.0.0.0:7444"),
         "Address of the peer port: mutual TLS, for other members' node certificates only.",
     ),
+    key(
+        "peer.advertise",
+        Form::Address,
+        Some(""),
+        "The `host:port` at which other members reach this node, if it has changed since the node joined. They \
+         learn it when this node calls them.",
+    ),
     key("peer.certificate", Form::Path, None, "The node's certificate chain for this port (PEM)."),
     key("peer.key", Form::Path, None, "The private key of that certificate (PEM)."),
     key(
         "peer.addresses",
         Form::Addresses,
         Some(""),
-        "Addresses of other members by node ID. They override those in the founding file.",
+        "Addresses of other members by node ID. They override those in the founding file, and those that members \
+         advertise.",
     ),
     key(
         "internal.listen",
@@ -222,6 +244,7 @@ impl Key {
             Form::Path => "a path".to_owned(),
             Form::Paths => "bureau numbers with paths".to_owned(),
             Form::Listen => "address:port".to_owned(),
+            Form::Address => "host:port".to_owned(),
             Form::Addresses => "node IDs with host:port".to_owned(),
             Form::Number => "a number without a unit".to_owned(),
             Form::Word(words) => format!("one of {}", words.join(", ")),
@@ -232,7 +255,7 @@ impl Key {
     pub(crate) fn accepts(&self, value: &str) -> bool {
         match self.form {
             Form::Path => !value.is_empty(),
-            Form::Paths | Form::Addresses => true,
+            Form::Paths | Form::Address | Form::Addresses => true,
             Form::Listen => value.parse::<std::net::SocketAddr>().is_ok(),
             Form::Number => value.parse::<u64>().is_ok(),
             Form::Word(words) => words.contains(&value),

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use muniment_core::identifier::credit_code_check;
-use muniment_core::{NodeId, Suite};
+use muniment_core::{NodeId, RulesVersion, Suite};
 
 use super::contexts;
 use crate::config::{Config, Form, Layers};
@@ -121,14 +121,20 @@ pub(super) fn found(root: &Path, bureaus: &[Bureau], suite: Suite) -> anyhow::Re
             peer_address: format!("127.0.0.1:{peer}"),
             client_address: format!("127.0.0.1:{client}"),
         };
-        make_keys(&KeysArguments { bureau: about, ca: bureau.dir.join("ca.pem"), out: keys.clone() })?;
+        make_keys(&KeysArguments {
+            bureau: about,
+            ca: bureau.dir.join("ca.pem"),
+            out: keys.clone(),
+            reuse: false,
+        })?;
         founders.push(keys.join("founder.toml"));
         let listen = [client, peer, internal].map(|port| format!("127.0.0.1:{port}"));
         write(&bureau.config_file(), member_config::text(&bureau.dir, &founding, NodeId(node), listen)?)?;
     }
-    let arguments = FoundingArguments { origin, suite, out: founding, founders };
+    let arguments =
+        FoundingArguments { origin, suite, out: founding, rules: RulesVersion::NEWEST.0, founders };
     put_together(&arguments)?;
-    contexts::write(root, &crate::founding::read(&arguments.out)?)
+    contexts::write(root, crate::founding::read(&arguments.out)?.founding())
 }
 
 fn certify(bureau: &Bureau) -> anyhow::Result<()> {

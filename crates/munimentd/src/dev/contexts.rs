@@ -19,7 +19,12 @@ pub(super) fn file(root: &Path) -> PathBuf {
 /// # Errors
 /// What the disk answers.
 pub(super) fn write(root: &Path, founding: &Founding) -> anyhow::Result<()> {
-    let text = text(founding, &founding.founders, |code| format!("{code}/"), |code| format!("{code}/ca.pem"));
+    let text = text(
+        &founding.founders,
+        &founding.founders,
+        |code| format!("{code}/"),
+        |code| format!("{code}/ca.pem"),
+    );
     let path = file(root);
     fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
 }

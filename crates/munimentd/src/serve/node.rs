@@ -9,8 +9,8 @@ use anyhow::Context as _;
 use muniment_core::NodeId;
 use muniment_peer::tls::{AcceptOptions, Credentials, FileWatch, Trust};
 use muniment_peer::{
-    GrpcTransport, Introductions, LaneLimits, PeerRuntime, PeerServer, PeerServerOptions, Peers,
-    TransportOptions, TransportTimings,
+    GrpcTransport, Introductions, LaneLimits, PeerRuntime, PeerServer, PeerServerOptions, TransportOptions,
+    TransportTimings,
 };
 use muniment_raft::{Handle, Node, NodeState, Options, OwnState, SystemEnvironment};
 use muniment_service::{ObservedPort, RunningServer, Server, ServerOptions, ServerTls, StartCheck};
@@ -20,7 +20,7 @@ use tokio::task::JoinHandle;
 
 use crate::config::Config;
 use crate::files::Files;
-use crate::init;
+use crate::{addresses, init};
 
 /// How long peers' calls may finish after the public port is closed.
 const PEER_DRAIN: Duration = Duration::from_secs(3);
@@ -55,9 +55,9 @@ fn peer_threads() -> usize {
 /// The way to the other members.
 fn transport_options(config: &Config, files: &Files, runtime: Runtime) -> TransportOptions {
     TransportOptions {
-        ledger_id: files.founding.ledger_id(),
+        ledger_id: files.roster.founding().ledger_id(),
         me: config.node,
-        peers: Arc::new(Peers::of_founding(&files.founding, &config.peer_addresses)),
+        peers: Arc::new(addresses::peers(config, &files.roster)),
         trust: Arc::clone(&files.trust),
         credentials: Arc::clone(&files.peer),
         runtime,
@@ -90,12 +90,13 @@ impl Running {
         let transport = transport_options(config, &files, runtime.handle());
         let peers = Arc::clone(&transport.peers);
         let transport = GrpcTransport::new(transport)?;
-        let Files { founding, keys, trust, client, peer } = files;
+        let Files { roster, keys, trust, client, peer } = files;
+        let ledger_id = roster.founding().ledger_id();
         let options = Options {
             environment: SystemEnvironment,
             disk: Arc::new(FileDisk),
             data_dir: config.data.clone(),
-            founding: founding.clone(),
+            roster,
             node_id: config.node,
             incarnation,
             keys,
@@ -109,8 +110,11 @@ impl Running {
         let handle =
             runtime.handle().spawn(Node::start_here(options)).await.context("cannot start the node")??;
         init::note_ports(config);
+        runtime
+            .handle()
+            .spawn(handle.guard("addresses", addresses::keep(config.data.clone(), Arc::clone(&peers))));
         let server = PeerServer::start(PeerServerOptions {
-            ledger_id: founding.ledger_id(),
+            ledger_id,
             me: config.node,
             peers,
             trust: Arc::clone(&trust),
@@ -125,7 +129,6 @@ impl Running {
         .await?;
         let public = Server::start(ServerOptions {
             node: handle.clone(),
-            founding,
             lookup_dir: Some(config.data.join("lookup")),
             limits: config.service.clone(),
             tls: ServerTls {

@@ -22,7 +22,7 @@ pub(crate) struct Issued {
 }
 
 impl Authority {
-    /// A new CA and its certificate. It does not expire, because the founding file pins it.
+    /// A new CA and its certificate. It does not expire, because changing it needs a new node.
     ///
     /// # Errors
     /// If the system gives no random numbers.

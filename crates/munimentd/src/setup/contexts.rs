@@ -1,6 +1,6 @@
 //! Contexts with which `muniment` and the client libraries call a new ledger.
 
-use muniment_core::founding::{Founder, Founding};
+use muniment_core::founding::Founder;
 use toml::{Table, Value};
 
 use crate::founding::TRUST_FILE;
@@ -13,7 +13,7 @@ pub(crate) const FILE: &str = "contexts.toml";
 /// Given a bureau's code, `prefix` is what precedes the names of its certificates and keys, and `ca` is its CA's
 /// file. Both are relative to the contexts file, so that the directory can be moved.
 pub(crate) fn text(
-    founding: &Founding,
+    members: &[Founder],
     bureaus: &[Founder],
     prefix: impl Fn(&str) -> String,
     ca: impl Fn(&str) -> String,
@@ -24,12 +24,12 @@ pub(crate) fn text(
             ("ca".to_owned(), Value::from(ca(&founder.code))),
         ])
     };
-    let authorities: Vec<Table> = founding.founders.iter().map(authority).collect();
+    let authorities: Vec<Table> = members.iter().map(authority).collect();
     let mut contexts = Table::new();
     for Founder { number, code, .. } in bureaus {
-        let from_own = founding.founders.iter().cycle().skip_while(|founder| founder.number != *number);
+        let from_own = members.iter().cycle().skip_while(|founder| founder.number != *number);
         let endpoints: Vec<&str> =
-            from_own.take(founding.founders.len()).map(|founder| &*founder.contact.client_address).collect();
+            from_own.take(members.len()).map(|founder| &*founder.contact.client_address).collect();
         for (name, certificate) in [(code.clone(), "client"), (format!("{code}-admin"), "admin")] {
             let context = Table::from_iter([
                 ("endpoints".to_owned(), Value::from(endpoints.clone())),

@@ -47,7 +47,7 @@ impl Supervisor for NoNode {
 
 /// Starts a liar with Hefei's node's certificate; answers its address.
 pub(crate) async fn liar(ledger: &Ledger, lie: impl Fn(Saying<'_>) + Send + Sync + 'static) -> String {
-    let trust = Trust::of_founding(&ledger.founding, &BTreeMap::new()).expect("CAs");
+    let trust = Trust::new(&ledger.founding.clone().into(), &BTreeMap::new()).expect("CAs");
     let channel = ledger.wire(0, 0).channel().await;
     let real = LedgerServiceClient::new(channel.expect("the real member is up"));
     let config =
@@ -96,6 +96,10 @@ impl LedgerService for Liar {
         _: Request<Streaming<v1::SubmitStreamRequest>>,
     ) -> Answer<Self::SubmitStreamStream> {
         Err(Status::unimplemented("not among the lies"))
+    }
+
+    async fn get_members(&self, request: Request<v1::GetMembersRequest>) -> Answer<v1::GetMembersResponse> {
+        self.real().get_members(request.into_inner()).await
     }
 
     async fn check_access(

@@ -36,7 +36,7 @@ impl Ledger {
 
     /// The same with any certificate, to any port of that member.
     pub(crate) fn wire_to(&self, credentials: &Arc<Credentials>, member: usize, address: String) -> Wire {
-        let trust = Trust::of_founding(&self.founding, &BTreeMap::new()).expect("CAs");
+        let trust = Trust::new(&self.founding.clone().into(), &BTreeMap::new()).expect("CAs");
         let contact = &self.founding.founders[member].contact;
         let expected = SpiffeId::node(&contact.trust_domain, CODES[member]);
         let config = client_config(&trust, credentials, expected).expect("TLS 1.3");

@@ -195,7 +195,7 @@ impl SimCluster {
                 flushing: self.setup.flushing,
             }),
             data_dir: PathBuf::from(DATA_DIR),
-            founding: self.bureaus.founding.clone(),
+            roster: self.bureaus.founding.clone().into(),
             node_id: node,
             incarnation: node.0,
             keys: NodeKeys {

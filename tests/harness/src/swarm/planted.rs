@@ -118,7 +118,7 @@ impl fmt::Debug for WallClock {
 
 impl Rules for WallClock {
     fn version(&self) -> RulesVersion {
-        V1.version()
+        muniment_core::RulesVersion::NEWEST
     }
 
     fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {
@@ -163,7 +163,7 @@ impl Hasher for Mixed {
 
 impl Rules for MapOrder {
     fn version(&self) -> RulesVersion {
-        V1.version()
+        muniment_core::RulesVersion::NEWEST
     }
 
     fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {

@@ -24,7 +24,7 @@ pub(super) fn judge(world: &World, candidate: &Candidate<'_>) -> Result<Effects,
 }
 
 /// Only bureaus that have a member govern the ledger.
-pub(super) fn check_member(world: &World, candidate: &Candidate<'_>) -> Result<(), Rejection> {
+pub(in crate::rules) fn check_member(world: &World, candidate: &Candidate<'_>) -> Result<(), Rejection> {
     if world.coming_members().by_number(candidate.submitter).is_some() {
         return Ok(());
     }
@@ -54,7 +54,7 @@ fn decided(world: &World, candidate: &Candidate<'_>) -> Result<Effects, Rejectio
         }
         Body::RuleSetAdopted(body) => rules_adopted(world, body),
         Body::MemberAdmitted(_) | Body::MemberRemoved(_) => {
-            not_yet("can't be recorded: this build's members can't join or leave a running ledger")
+            not_yet("needs rules version 2: run `muniment cluster upgrade` first")
         }
         Body::Recovery(_) => not_yet("can't be recorded: this build can't recover a ledger"),
         _ => Err(refuse("body", "is no governance record that rules version 1 knows")),

@@ -21,7 +21,7 @@ const LABEL: &[u8] = b"muniment/v1/proposal\0";
 const OPEN_MAX: usize = 16;
 
 /// Counts the submitter's word for the candidate's body. The effects are those that it has if it completes the majority.
-pub(super) fn count(
+pub(in crate::rules) fn count(
     world: &World,
     candidate: &Candidate<'_>,
     adopted: Effects,

@@ -7,7 +7,7 @@ use crate::applied::Rejection;
 use crate::judge::Candidate;
 
 /// Judges the claimed time. A decision from the future is refused, a fact is flagged.
-pub(super) fn judge(candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+pub(in crate::rules) fn judge(candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
     let (now, occurred) = (candidate.accepted_at.0, &candidate.occurred);
     let is_fact = candidate.kind.row().nature == Nature::Fact;
     let mut verdict = Verdict::NONE;

@@ -1,54 +1,76 @@
-//! `muniment context set --founding`: the members' addresses and CAs, from the founding file.
+//! `muniment context set --founding`: the members' addresses and CAs, from the founding file or a roster.
 
 use std::fmt::Display;
 use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
-use muniment_core::founding::Founding;
+use muniment_core::invitation::NodeEntry;
 use muniment_core::pem;
+use muniment_core::roster::{Roster, Standing};
 use muniment_core::trust::TrustFile;
 
 use crate::certificate::Certificate;
 use crate::contexts::{Context, ContextAuthority, resolve};
 use crate::exit::UsageError;
 
-/// Adds the founders that a context lacks. `file` is the contexts file.
+/// Adds the members that a context lacks, and drops those that have left. `file` is the contexts file.
 ///
 /// Endpoints that the context has already are kept and taken for its own member's, which services often reach by an
 /// internal address.
-pub(super) fn add(context: &mut Context, file: &Path, founding_file: &Path) -> anyhow::Result<()> {
-    let founding = read(founding_file, Founding::decode)?;
+pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> anyhow::Result<()> {
+    let roster = read(roster_file, Roster::decode)?;
     let trust_file = resolve(file, &context.trust);
-    // The ledger id is the founding file's digest, so the trust file vouches for the CAs.
-    if read(&trust_file, TrustFile::from_json)?.ledger_id != founding.ledger_id() {
-        let (founding, trust) = (founding_file.display(), trust_file.display());
+    let trust = read(&trust_file, TrustFile::from_json)?;
+    // The ledger id is the founding file's digest, and handovers prove the rest, so the trust file vouches for the CAs.
+    let contradicts =
+        roster.lists().iter().any(|list| trust.epoch(list.epoch).is_some_and(|known| known != list));
+    if trust.ledger_id != roster.founding().ledger_id() || contradicts {
+        let (roster, trust) = (roster_file.display(), trust_file.display());
         let remedy = "use the unmodified founding file of the same ledger";
-        return Err(UsageError(format!("{founding} does not match the trust file {trust}: {remedy}")).into());
+        return Err(UsageError(format!("{roster} does not match the trust file {trust}: {remedy}")).into());
     }
     let own_domain = Certificate::read(&resolve(file, &context.certificate))?.trust_domain;
-    let Some(own) = founding.founders.iter().find(|founder| founder.contact.trust_domain == own_domain)
-    else {
-        let (founding, remedy) = (founding_file.display(), "use a certificate issued by your bureau");
-        return Err(UsageError(format!(
-            "no bureau in {founding} has the trust domain {own_domain}: {remedy}"
-        ))
-        .into());
+    let nodes = |standings: &[Standing]| -> Vec<&NodeEntry> {
+        roster
+            .nodes()
+            .filter(|node| roster.standing(node.node_id).is_some_and(|it| standings.contains(&it)))
+            .collect()
+    };
+    let mut members = nodes(&[Standing::Member]);
+    let is_own = |node: &&NodeEntry| node.contact.trust_domain == own_domain;
+    if !members.iter().any(is_own) {
+        members.extend(nodes(&[Standing::Invited]).into_iter().find(is_own));
+    }
+    let Some(own) = members.iter().copied().find(is_own) else {
+        let (roster, remedy) = (roster_file.display(), "use a certificate issued by your bureau");
+        return Err(
+            UsageError(format!("no bureau in {roster} has the trust domain {own_domain}: {remedy}")).into()
+        );
     };
     context.bureau = Some(own.number.0);
-    if context.endpoints.is_empty() {
-        context.endpoints.push(own.contact.client_address.clone());
+
+    let domain = |known: &ContextAuthority| known.trust_domain.clone().unwrap_or_else(|| own_domain.clone());
+    let mut lacks_own = context.endpoints.is_empty();
+    for gone in nodes(&[Standing::Leaving, Standing::Removed]) {
+        let address = &gone.contact.client_address;
+        if members.iter().all(|member| member.contact.client_address != *address) {
+            lacks_own |= gone.number == own.number && context.endpoints.contains(address);
+            context.endpoints.retain(|endpoint| endpoint != address);
+        }
+        if members.iter().all(|member| member.contact.ca_certificate != gone.contact.ca_certificate) {
+            context.authorities.retain(|known| domain(known) != gone.contact.trust_domain);
+        }
     }
-    let dir = Path::new("authorities").join(founding.ledger_id().to_string());
-    for founder in &founding.founders {
-        let contact = &founder.contact;
-        if founder.number != own.number && !context.endpoints.contains(&contact.client_address) {
+    if lacks_own && !context.endpoints.contains(&own.contact.client_address) {
+        context.endpoints.insert(0, own.contact.client_address.clone());
+    }
+    let dir = Path::new("authorities").join(trust.ledger_id.to_string());
+    for NodeEntry { number, contact, .. } in members {
+        if *number != own.number && !context.endpoints.contains(&contact.client_address) {
             context.endpoints.push(contact.client_address.clone());
         }
-        let is_its = |known: &ContextAuthority| {
-            *known.trust_domain.as_ref().unwrap_or(&own_domain) == contact.trust_domain
-        };
-        if !context.authorities.iter().any(is_its) {
+        if context.authorities.iter().all(|known| domain(known) != contact.trust_domain) {
             let ca = dir.join(format!("{}.pem", contact.trust_domain));
             let path = resolve(file, &ca);
             fs::create_dir_all(resolve(file, &dir))

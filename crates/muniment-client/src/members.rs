@@ -1,0 +1,137 @@
+//! Membership: following new epochs by their handovers, and the operators' calls about members.
+
+use std::sync::Arc;
+
+use futures::future::join_all;
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::handover::Handover;
+use muniment_core::invitation::{Invitation, JoinRequest};
+use muniment_core::roster::Roster;
+use muniment_core::trust::TrustFile;
+use muniment_proto::admin::v1 as admin;
+use muniment_proto::admin::v1::cluster_service_client::ClusterServiceClient;
+use muniment_proto::{FieldError, v1};
+use tokio::time::Instant;
+
+use crate::call::{Answered, Purpose};
+use crate::client::{Client, broken};
+use crate::error::Error;
+use crate::member::Member;
+
+const CALL: &str = "GetMembers";
+
+impl Client {
+    /// The trust file with the later epochs that this client has verified so far. [`Self::roster`] brings it up to
+    /// date.
+    #[must_use]
+    pub fn current_trust(&self) -> TrustFile {
+        self.verifier().receipts().trust().clone()
+    }
+
+    /// The ledger's members over time, verified against the trust file. Its open invitations are one member's word.
+    ///
+    /// # Errors
+    /// [`Error`]; [`Error::Answer`] if no member's proofs are valid.
+    pub async fn roster(&self) -> Result<Roster, Error> {
+        let (endpoint, answer) = self.follow(0).await?;
+        let invalid = |what: String| broken(CALL, &endpoint, FieldError::invalid("roster", what));
+        let roster =
+            Roster::decode(&answer.roster).map_err(|error| invalid(format!("is invalid: {error}")))?;
+        let trust = self.current_trust();
+        let agrees = trust.epochs.iter().all(|known| roster.lists().contains(known));
+        if roster.founding().ledger_id() != trust.ledger_id || !agrees {
+            return Err(invalid("lacks a member list that the trust file or a handover proves".to_owned()));
+        }
+        Ok(roster)
+    }
+
+    /// How the nodes fare, as each endpoint sees them. Needs an administrator's certificate.
+    pub async fn list_members(&self) -> Vec<(String, Result<admin::ListMembersResponse, Error>)> {
+        const CALL: &str = "ListMembers";
+        let ask = async |member: &Member| {
+            let (caller, began) = (self.caller(), Instant::now());
+            let answered =
+                caller.once(
+                    member,
+                    admin::ListMembersRequest {},
+                    caller.deadline,
+                    |channel, request| async move {
+                        ClusterServiceClient::new(channel).list_members(request).await
+                    },
+                );
+            let answer = answered.await.map_err(|fault| Self::alone(CALL, member, fault, began.elapsed()))?;
+            self.header(CALL, &member.address, answer.header.clone()).map(|_| answer)
+        };
+        let named = async |member: &Arc<Member>| (member.address.clone(), ask(member).await);
+        join_all(self.caller().members.iter().map(named)).await
+    }
+
+    /// The invitation for a join request, with the next unused numbers. Nothing is written. Needs an
+    /// administrator's certificate.
+    ///
+    /// # Errors
+    /// [`Error`]; DECISION_REFUSED before rules version 2.
+    pub async fn draft_invitation(&self, join: &JoinRequest) -> Result<Invitation, Error> {
+        const CALL: &str = "DraftInvitation";
+        let request = admin::DraftInvitationRequest { join_request: join.to_string().into() };
+        let answered = self.caller().call(CALL, Purpose::Read, request, |channel, request| async move {
+            ClusterServiceClient::new(channel).draft_invitation(request).await
+        });
+        let Answered { answer, member } = answered.await?;
+        self.header(CALL, &member.address, answer.header)?;
+        let invitation = Invitation::decode(&answer.invitation).ok().filter(|it| it.request() == join);
+        let fault = || FieldError::invalid("invitation", "is not an invitation for this join request");
+        invitation.ok_or_else(|| broken(CALL, &member.address, fault()))
+    }
+
+    /// Learns the epoch of a checkpoint, if it is later than all known ones.
+    pub(crate) async fn reach(&self, checkpoint: &Checkpoint) -> Result<(), Error> {
+        let epoch = checkpoint.body.members_epoch;
+        if self.verifier().latest_epoch() < epoch {
+            Box::pin(self.follow(epoch)).await?;
+        }
+        Ok(())
+    }
+
+    /// The pinned checkpoint. An earlier process may have pinned it in an epoch that the trust file lacks.
+    pub(crate) async fn pin(&self) -> Result<Option<Checkpoint>, Error> {
+        if let Some(unverified) = self.pins().load(|_| Ok(()))? {
+            self.reach(&unverified).await?;
+            // Another process may pin a later epoch in between.
+            return match self.pinned() {
+                Err(_) if self.pins().load(|_| Ok(()))? != Some(unverified) => Box::pin(self.pin()).await,
+                pinned => pinned,
+            };
+        }
+        Ok(None)
+    }
+
+    /// Fetches and verifies the handovers up to `min_epoch` at least. One member's invalid proof is not believed
+    /// before the others have been asked.
+    async fn follow(&self, min_epoch: u64) -> Result<(String, v1::GetMembersResponse), Error> {
+        let mut others = self.caller().members.len().saturating_sub(1);
+        loop {
+            let request = v1::GetMembersRequest { min_epoch };
+            let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+                ledger.get_members(request).await
+            });
+            let Answered { answer, member } = answered.await?;
+            self.header(CALL, &member.address, answer.header.clone())?;
+            let handovers: Result<Vec<_>, _> = answer.handovers.iter().map(Handover::from_message).collect();
+            let followed = handovers
+                .map_err(|error| error.to_string())
+                .and_then(|handovers| self.verifier().follow(&handovers).map_err(|error| error.to_string()));
+            let fault = match followed {
+                Ok(()) if self.verifier().latest_epoch() >= min_epoch => {
+                    return Ok((member.address.clone(), answer));
+                }
+                Ok(()) => format!("end before epoch {min_epoch}"),
+                Err(error) => format!("are invalid: {error}"),
+            };
+            if others == 0 {
+                return Err(broken(CALL, &member.address, FieldError::invalid("handovers", fault)));
+            }
+            others -= 1;
+        }
+    }
+}

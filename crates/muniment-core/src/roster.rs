@@ -1,0 +1,280 @@
+//! The roster: every member list of a ledger with its proof, and how to reach each node
+//! (`docs/reference/data-format.md`, "Roster").
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use thiserror::Error;
+
+use crate::NodeId;
+use crate::founding::{Founding, FoundingError};
+use crate::handover::{Handover, HandoverError};
+use crate::invitation::{Invitation, InvitationError, NodeEntry};
+use crate::lines::{LineError, Lines, decimal, to_base64, unmailed};
+use crate::members::MemberList;
+use crate::trust::TrustFile;
+
+/// The largest roster, in bytes. The rules refuse invitations long before a roster reaches it.
+pub const ROSTER_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+const TITLE: &str = "muniment/v1/roster";
+
+/// A ledger's members over time.
+///
+/// Handovers prove each member list from the founding file on, and the keys in the lists prove the join
+/// requests. Two things are only the word of the roster's source: invitations of nodes that no list has yet, and
+/// that the latest change is complete.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Roster {
+    founding: Founding,
+    /// By epoch, from 0.
+    lists: Vec<MemberList>,
+    /// The handover to each epoch from 1.
+    handovers: Vec<Handover>,
+    invitations: BTreeMap<NodeId, Invitation>,
+    /// The latest epoch whose members are the only Raft voters: the latest epoch, or the one before.
+    completed: u64,
+}
+
+/// Where a node stands in a roster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// It has an invitation, and no proven member list has it.
+    Invited,
+    /// The latest member list has it.
+    Member,
+    /// The latest member list lacks it, but it votes until that change is complete.
+    Leaving,
+    /// It has left for good.
+    Removed,
+}
+
+/// Why bytes are not a roster, or a roster cannot be extended.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum RosterError {
+    /// Larger than [`ROSTER_BYTES_MAX`].
+    #[error("roster: it is over {ROSTER_BYTES_MAX} bytes")]
+    TooLarge,
+    /// The text's shape.
+    #[error("roster: {0}")]
+    Line(#[from] LineError),
+    /// The founding file.
+    #[error(transparent)]
+    Founding(#[from] FoundingError),
+    /// An invitation.
+    #[error("roster: invitation: {0}")]
+    Invitation(#[from] InvitationError),
+    /// A handover.
+    #[error("roster: {0}")]
+    Handover(#[from] HandoverError),
+    /// A member list has a node for whose keys there is no join request.
+    #[error("roster: node {0} has no invitation with its keys")]
+    Uninvited(NodeId),
+    /// It belongs to another founding file.
+    #[error("roster: it belongs to another ledger")]
+    OtherLedger,
+}
+
+impl From<Founding> for Roster {
+    fn from(founding: Founding) -> Self {
+        let lists = vec![founding.members()];
+        Self { founding, lists, handovers: Vec::new(), invitations: BTreeMap::new(), completed: 0 }
+    }
+}
+
+impl Roster {
+    /// Reads and verifies a roster, or a founding file as the roster of epoch 0. Mail or an editor may have
+    /// changed a roster's line ends.
+    ///
+    /// # Errors
+    /// [`RosterError`] names the line, or the proof that fails.
+    pub fn decode(bytes: &[u8]) -> Result<Self, RosterError> {
+        if bytes.len() > ROSTER_BYTES_MAX {
+            return Err(RosterError::TooLarge);
+        }
+        let text = unmailed(bytes);
+        if !text.starts_with(TITLE.as_bytes()) {
+            return Ok(Founding::decode(bytes)?.into());
+        }
+        let mut lines = Lines::new(&text)?;
+        lines.exactly(TITLE)?;
+        let [founding] = lines.blocks("founding", "founding and the founding file in base64")?;
+        let mut roster = Self::from(Founding::decode(&founding)?);
+        while lines.peek().is_some_and(|line| line.starts_with("invitation ")) {
+            let [text] = lines.blocks("invitation", "invitation and its text in base64")?;
+            roster.invite(Invitation::decode(&text)?)?;
+        }
+        while lines.peek().is_some_and(|line| line.starts_with("handover ")) {
+            roster.hand_over(Handover::read(&mut lines)?)?;
+        }
+        let shape = "completed and the latest or the previous epoch, as the last line";
+        let completed = lines.next(shape)?.strip_prefix("completed ").and_then(decimal);
+        let fits =
+            |epoch: &u64| (roster.completed..=roster.epoch()).contains(epoch) && lines.peek().is_none();
+        roster.completed = lines.require(completed.filter(fits), shape)?;
+        Ok(roster)
+    }
+
+    /// The text, each line ended by 0a.
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        self.to_string().into_bytes()
+    }
+
+    /// Adds an invitation, unless a member list already has its node ID.
+    ///
+    /// # Errors
+    /// If it is for another origin or suite.
+    pub fn invite(&mut self, invitation: Invitation) -> Result<(), RosterError> {
+        invitation.request().check_ledger(&self.founding.origin, self.founding.suite)?;
+        let node_id = invitation.node().node_id;
+        if !self.was_member(node_id) {
+            self.invitations.insert(node_id, invitation);
+        }
+        Ok(())
+    }
+
+    /// Drops the invitations of nodes that no member list has, except that of `kept`.
+    pub fn drop_open_invitations(&mut self, kept: Option<NodeId>) {
+        let mut invitations = std::mem::take(&mut self.invitations);
+        invitations.retain(|node_id, _| Some(*node_id) == kept || self.was_member(*node_id));
+        self.invitations = invitations;
+    }
+
+    /// Verifies the handover to the next epoch and adds it. A new member's invitation must be added first.
+    ///
+    /// # Errors
+    /// [`RosterError`]; the roster is unchanged.
+    pub fn hand_over(&mut self, handover: Handover) -> Result<(), RosterError> {
+        let list = handover.verify(self.members())?;
+        for member in &list.members {
+            if self.node(member.node_id).is_none_or(|node| node.member() != *member) {
+                return Err(RosterError::Uninvited(member.node_id));
+            }
+        }
+        // The rules start no change before the previous one is complete.
+        self.completed = self.epoch();
+        self.lists.push(list);
+        self.handovers.push(handover);
+        Ok(())
+    }
+
+    /// Notes that the change to `epoch` is complete. An epoch that the roster lacks is ignored.
+    pub fn complete(&mut self, epoch: u64) {
+        if epoch <= self.epoch() {
+            self.completed = self.completed.max(epoch);
+        }
+    }
+
+    /// Adds the later epochs of another roster. Its invitations of nodes that are not members are not taken.
+    ///
+    /// # Errors
+    /// If it belongs to another ledger, or its handovers do not continue these.
+    pub fn merge(&mut self, other: &Self) -> Result<(), RosterError> {
+        if other.founding != self.founding {
+            return Err(RosterError::OtherLedger);
+        }
+        for (list, handover) in other.lists[1..].iter().zip(&other.handovers).skip(self.handovers.len()) {
+            for invitation in list.members.iter().filter_map(|member| other.invitation(member.node_id)) {
+                self.invite(invitation.clone())?;
+            }
+            self.hand_over(handover.clone())?;
+        }
+        self.complete(other.completed);
+        Ok(())
+    }
+
+    /// The founding file.
+    #[must_use]
+    pub const fn founding(&self) -> &Founding {
+        &self.founding
+    }
+
+    /// The latest proven epoch.
+    #[must_use]
+    pub fn epoch(&self) -> u64 {
+        self.members().epoch
+    }
+
+    /// The latest epoch whose membership change is complete.
+    #[must_use]
+    pub const fn completed(&self) -> u64 {
+        self.completed
+    }
+
+    /// The member list of the latest proven epoch.
+    #[must_use]
+    pub fn members(&self) -> &MemberList {
+        &self.lists[self.handovers.len()]
+    }
+
+    /// All member lists, by epoch.
+    #[must_use]
+    pub fn lists(&self) -> &[MemberList] {
+        &self.lists
+    }
+
+    /// The member lists whose nodes may be Raft voters: the latest, preceded by the previous one during a change.
+    #[must_use]
+    pub fn voting_lists(&self) -> &[MemberList] {
+        &self.lists[self.lists.partition_point(|list| list.epoch < self.completed)..]
+    }
+
+    /// The handovers that lead from epoch 0 to `epoch`, as far as the roster has them.
+    #[must_use]
+    pub fn handovers_to(&self, epoch: u64) -> &[Handover] {
+        &self.handovers[..self.lists[1..].partition_point(|list| list.epoch <= epoch)]
+    }
+
+    /// The invitation of a node that is not a founder's.
+    #[must_use]
+    pub fn invitation(&self, node_id: NodeId) -> Option<&Invitation> {
+        self.invitations.get(&node_id)
+    }
+
+    /// Every node that is, was or is invited to be a member, ascending by node ID.
+    pub fn nodes(&self) -> impl Iterator<Item = &NodeEntry> {
+        self.founding.founders.iter().chain(self.invitations.values().map(Invitation::node))
+    }
+
+    /// One of [`Self::nodes`].
+    #[must_use]
+    pub fn node(&self, node_id: NodeId) -> Option<&NodeEntry> {
+        self.nodes().find(|node| node.node_id == node_id)
+    }
+
+    /// Where a node stands; `None` if it is not one of [`Self::nodes`].
+    #[must_use]
+    pub fn standing(&self, node_id: NodeId) -> Option<Standing> {
+        let has = |list: &MemberList| list.by_node_id(node_id).is_some();
+        match self.lists.iter().rfind(|list| has(list)) {
+            Some(list) if list.epoch == self.epoch() => Some(Standing::Member),
+            Some(list) if list.epoch >= self.completed => Some(Standing::Leaving),
+            Some(_) => Some(Standing::Removed),
+            None => self.invitation(node_id).map(|_| Standing::Invited),
+        }
+    }
+
+    /// A trust file with all proven epochs.
+    #[must_use]
+    pub fn trust_file(&self) -> TrustFile {
+        TrustFile { epochs: self.lists.clone(), ..TrustFile::of_founding(&self.founding) }
+    }
+
+    fn was_member(&self, node_id: NodeId) -> bool {
+        self.lists.iter().any(|list| list.by_node_id(node_id).is_some())
+    }
+}
+
+impl fmt::Display for Roster {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{TITLE}\nfounding {}", to_base64(&self.founding.encode()))?;
+        for invitation in self.invitations.values() {
+            writeln!(f, "invitation {}", to_base64(invitation.to_string().as_bytes()))?;
+        }
+        for handover in &self.handovers {
+            writeln!(f, "{handover}")?;
+        }
+        writeln!(f, "completed {}", self.completed)
+    }
+}

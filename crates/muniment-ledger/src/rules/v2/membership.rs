@@ -1,0 +1,201 @@
+//! Invitations, admissions, removals and their completion (`docs/internals/membership.md`).
+
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::handover::Handover;
+use muniment_core::invitation::{Invitation, JoinRequest, NodeEntry};
+use muniment_core::members::{MEMBERS_MAX, MemberList};
+use muniment_core::{BureauNumber, NodeId, TreeSize, v1};
+
+use crate::applied::Rejection;
+use crate::judge::Effects;
+use crate::rules::v1::refuse;
+use crate::world::changes::Changes;
+use crate::world::entities::{AdmissionKey, Bureau, Node};
+use crate::world::object::BureauCode;
+use crate::world::{World, WorldView};
+
+/// No node is invited once the changes have this many bytes: receipts and rosters carry them, in at most 4 MiB.
+const CHANGES_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// The field that has an invitation or a completion.
+const DOCUMENT: &str = "policy_adopted.document";
+
+/// The invitation for a join request: the next unused node ID, and its bureau's number or the next unused one.
+/// It replaces that bureau's member, if there is one.
+#[must_use]
+pub fn draft_invitation(world: &WorldView, request: JoinRequest) -> Invitation {
+    let known = request.node().identifiers().find_map(|name| world.get::<BureauCode>(&name).cloned());
+    let mut bureau = known.as_ref().map_or(BureauNumber(1), |BureauCode(number)| *number);
+    while known.is_none() && world.get::<Bureau>(&bureau).is_some() {
+        bureau.0 += 1;
+    }
+    let mut node_id = NodeId(1);
+    while world.get::<Node>(&node_id).is_some() {
+        node_id.0 += 1;
+    }
+    let replaces = world.members().by_number(bureau).map(|member| member.node_id);
+    Invitation::new(request, bureau, node_id, replaces)
+}
+
+/// An invitation registers the node, and its bureau if that is new. The member list does not change.
+pub(super) fn invited(world: &World, founders: &[NodeEntry], text: &[u8]) -> Result<Effects, Rejection> {
+    let invitation = Invitation::decode(text)
+        .and_then(|read| read.request().check_ledger(&world.members().origin, world.suite()).map(|()| read))
+        .map_err(|error| refuse(DOCUMENT, &format!("is not a valid invitation: {error}")))?;
+    let (node, mut changes) = (invitation.node(), changes(world));
+    let refused = |detail: &str| Err(refuse(DOCUMENT, detail));
+    if world.get::<Node>(&node.node_id).is_some() {
+        return refused("gives out a node ID that is taken: create the invitation again");
+    }
+    if changes.bytes() > CHANGES_BYTES_MAX {
+        return refused("finds no room: this ledger has had too many membership changes");
+    }
+    let earlier: Vec<NodeEntry> = changes.invitations().map(|earlier| earlier.node().clone()).collect();
+    let open: Vec<&NodeEntry> = earlier.iter().filter(|other| is_open(world, other.node_id)).collect();
+    if open.iter().any(|other| other.number == node.number) {
+        return refused("invites a bureau that already has an invited node: cancel that invitation first");
+    }
+    if open.len() == MEMBERS_MAX {
+        return refused("finds too many open invitations: cancel one first");
+    }
+    let shares_identity = |other: &NodeEntry| {
+        let (ours, theirs) = (&node.contact, &other.contact);
+        ours.trust_domain == theirs.trust_domain || ours.ca_certificate == theirs.ca_certificate
+    };
+    if founders.iter().chain(&earlier).any(|other| other.number != node.number && shares_identity(other)) {
+        return refused("has the trust domain or the CA of another bureau");
+    }
+    with_node(world, &invitation).map_err(|detail| refuse(DOCUMENT, &detail))?;
+
+    let mut effects = registered(world, node)?;
+    effects.put(&node.node_id, Node { bureau: node.number, rules_max: world.head().rules, removed: false });
+    changes.invitations.push(invitation.to_string());
+    effects.put(&(), changes);
+    Ok(effects)
+}
+
+/// An invited node becomes a member at the end of the batch.
+pub(super) fn admitted(world: &World, body: &v1::MemberAdmitted) -> Result<Effects, Rejection> {
+    let field = "member_admitted";
+    let changes = changes(world);
+    let invitation = changes.invitations().find(|invitation| invitation.admission() == *body);
+    let invitation = invitation.filter(|_| is_open(world, NodeId(body.node_id)));
+    let invitation = invitation.ok_or_else(|| refuse(field, "does not match an open invitation"))?;
+    let members = with_node(world, &invitation).map_err(|detail| refuse(field, &detail))?;
+    begin_change(world, changes, members, field)
+}
+
+/// A member leaves at the end of the batch, or an invitation is cancelled.
+pub(super) fn removed(world: &World, body: &v1::MemberRemoved) -> Result<Effects, Rejection> {
+    let field = "member_removed.node_id";
+    let (node_id, bureau) = (NodeId(body.node_id), BureauNumber(body.bureau));
+    if world.get::<Node>(&node_id).is_none_or(|node| node.removed || node.bureau != bureau) {
+        return Err(refuse(field, "is neither the member nor an invited node of this bureau"));
+    }
+    // A bureau has at most one open invitation. It ends too if it would have replaced the member that leaves.
+    let mut changes = changes(world);
+    let is_cancelled = |node: &NodeEntry| node.number == bureau && is_open(world, node.node_id);
+    let cancelled = changes.invitations().find(|invitation| is_cancelled(invitation.node()));
+    changes.invitations.retain(|text| cancelled.as_ref().is_none_or(|it| it.to_string() != *text));
+
+    let mut effects = if is_open(world, node_id) {
+        Effects::of(&(), changes)
+    } else if world.coming_members().members.len() == 1 {
+        return Err(refuse(field, "is the only member"));
+    } else {
+        let members = world.coming_members().changed(Some(node_id), None, earliest_start(world));
+        begin_change(world, changes, members, field)?
+    };
+    if let Some(cancelled) = cancelled {
+        effects.put(&cancelled.node().node_id, Node { bureau, rules_max: world.head().rules, removed: true });
+    }
+    Ok(effects)
+}
+
+/// Keeps the handover of the change that is under way, and lets the next change begin.
+pub(super) fn completed(world: &World, note: &[u8]) -> Result<Effects, Rejection> {
+    let mut changes = changes(world);
+    let outgoing =
+        changes.outgoing().ok_or_else(|| refuse(DOCUMENT, "completes no change: none is under way"))?;
+    let invalid =
+        |error: &dyn std::fmt::Display| refuse(DOCUMENT, &format!("is not a valid handover: {error}"));
+    let mut checkpoint = Checkpoint::parse(note).map_err(|error| invalid(&error))?;
+    // Every later receipt carries this note, so lines that prove nothing are not kept.
+    let lists = [&outgoing, world.members()];
+    checkpoint.lines.retain(|line| lists.iter().any(|list| list.by_cosigning_line(line).is_some()));
+    let handover = Handover { members: world.members().encode(), checkpoint };
+    handover.verify(&outgoing).map_err(|error| invalid(&error))?;
+    changes.notes.push(handover.checkpoint.to_note());
+    Ok(Effects::of(&(), changes))
+}
+
+fn changes(world: &World) -> Changes {
+    world.get::<Changes>(&()).cloned().unwrap_or_default()
+}
+
+/// Whether a node is invited, and neither admitted nor cancelled.
+fn is_open(world: &World, node_id: NodeId) -> bool {
+    let lists = [world.members(), world.coming_members()];
+    world.get::<Node>(&node_id).is_some_and(|node| !node.removed)
+        && lists.iter().all(|list| list.by_node_id(node_id).is_none())
+}
+
+/// The size after the record at hand. Apply moves an epoch's start to the end of the batch.
+const fn earliest_start(world: &World) -> TreeSize {
+    TreeSize(world.head().size.0 + 1)
+}
+
+/// The member list with an invited node, or why it cannot be a member.
+fn with_node(world: &World, invitation: &Invitation) -> Result<MemberList, String> {
+    let (node, members) = (invitation.node(), world.coming_members());
+    let replaced = members.by_number(node.number);
+    if replaced.map(|member| member.node_id) != invitation.replaces() {
+        return Err("must replace its bureau's member, if and only if it has one".to_owned());
+    }
+    if replaced.is_some_and(|member| member.code != node.code) {
+        return Err("must have the code of the member that it replaces".to_owned());
+    }
+    let keeps_key = replaced.is_some_and(|member| member.admission_key == node.admission_key);
+    if !keeps_key && world.get::<AdmissionKey>(&node.admission_key).is_some() {
+        return Err("has an admission key that was used before: create new keys".to_owned());
+    }
+    let members = members.changed(invitation.replaces(), Some(node.member()), earliest_start(world));
+    members.validate().map_err(|error| format!("gives an invalid member list: {error}"))?;
+    Ok(members)
+}
+
+/// Registers a node's bureau unless it is known, and gives it the node's identifiers.
+fn registered(world: &World, node: &NodeEntry) -> Result<Effects, Rejection> {
+    let owners: Vec<BureauNumber> =
+        node.identifiers().filter_map(|name| Some(world.get::<BureauCode>(&name)?.0)).collect();
+    let is_known = world.get::<Bureau>(&node.number).is_some();
+    if owners.iter().any(|owner| *owner != node.number) {
+        return Err(refuse(DOCUMENT, "has the code or the official code of another bureau"));
+    }
+    if is_known && owners.is_empty() {
+        return Err(refuse(DOCUMENT, "gives out a bureau number that is taken: create the invitation again"));
+    }
+    let mut effects = Effects::none();
+    if !is_known {
+        effects.put(&node.number, Bureau::of_node(node));
+    }
+    for name in node.identifiers() {
+        effects.put(&name, BureauCode(node.number));
+    }
+    Ok(effects)
+}
+
+fn begin_change(
+    world: &World,
+    mut changes: Changes,
+    members: MemberList,
+    field: &str,
+) -> Result<Effects, Rejection> {
+    if changes.is_under_way() {
+        return Err(refuse(
+            field,
+            "must wait until the previous change is complete: see `muniment member list`",
+        ));
+    }
+    changes.ended.push(world.members().to_string());
+    Ok(Effects { members: Some(members), ..Effects::of(&(), changes) })
+}

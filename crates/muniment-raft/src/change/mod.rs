@@ -1,0 +1,5 @@
+//! Membership changes (`docs/internals/membership.md`).
+
+pub(crate) mod driver;
+pub(crate) mod obstacles;
+pub(crate) mod roster_exchange;

@@ -1,0 +1,149 @@
+//! What keeps a membership change from being safe now, by this node's peer health reports.
+
+use muniment_core::invitation::{Invitation, MembershipDocument};
+use muniment_core::members::{Member, MemberList};
+use muniment_core::roster::Standing;
+use muniment_core::v1::record::Body;
+use muniment_core::{NodeId, TreeSize};
+
+use crate::environment::Environment;
+use crate::peers::membership::Members;
+use crate::shared::core::Core;
+
+/// One node of the ledger, as another one sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NodeReport {
+    /// The node.
+    pub node_id: NodeId,
+    /// Where it stands in the roster.
+    pub standing: Standing,
+    /// Its tree size; `None` if it did not respond to the last request.
+    pub size: Option<TreeSize>,
+    /// Whether it runs, has caught up and can sign.
+    pub is_healthy: bool,
+    /// Why it has not joined or left yet; `None` for a member.
+    pub waits_for: Option<String>,
+}
+
+impl<R: Environment> Core<R> {
+    /// All nodes that take part, this one included, ascending by node ID.
+    pub(crate) fn node_reports(&self) -> Vec<NodeReport> {
+        let members = self.membership.now();
+        let report = |node_id: NodeId| {
+            let standing = members.roster.standing(node_id).filter(|it| *it != Standing::Removed)?;
+            let is_in_force = members.in_force().by_node_id(node_id).is_some();
+            let was_member = members.roster.voting_lists()[0].by_node_id(node_id).is_some();
+            let waits_for = match members.roster.invitation(node_id) {
+                _ if is_in_force != was_member => Some(self.change_waits_for(&members)),
+                Some(invitation) if standing == Standing::Invited => {
+                    let obstacle = self.admission_obstacle(&members, invitation);
+                    Some(obstacle.unwrap_or_else(|| "the leader is about to admit it".to_owned()))
+                }
+                _ => None,
+            };
+            let (size, is_healthy) = (self.size_of(node_id), self.is_healthy(node_id));
+            Some(NodeReport { node_id, standing, size, is_healthy, waits_for })
+        };
+        members.roster.nodes().filter_map(|node| report(node.node_id)).collect()
+    }
+
+    /// Why this node does not submit a record about the members. The rules cannot see which nodes are up, and an
+    /// epoch cannot be taken back once it has begun.
+    pub(crate) fn objection(&self, body: &Body) -> Option<String> {
+        let document = MembershipDocument::of(body);
+        // Every submitted record passes here.
+        if document.is_none() && !matches!(body, Body::MemberAdmitted(_) | Body::MemberRemoved(_)) {
+            return None;
+        }
+        let members = self.membership.now();
+        let list = members.in_force();
+        match (body, document) {
+            (Body::MemberAdmitted(_), _) | (_, Some(MembershipDocument::Completion(_))) => {
+                Some("is recorded by the leader alone, when the nodes are ready".to_owned())
+            }
+            (Body::MemberRemoved(removed), _) if list.members.len() > 1 => {
+                let leaving = list.by_node_id(NodeId(removed.node_id))?.node_id;
+                self.missing_quorum(list, &list.changed(Some(leaving), None, list.from), None)
+            }
+            (_, Some(MembershipDocument::Invitation(text))) => {
+                self.missing_quorum_with(list, &Invitation::decode(text).ok()?)
+            }
+            _ => None,
+        }
+    }
+
+    /// Why an invited node cannot be admitted now.
+    pub(crate) fn admission_obstacle(&self, members: &Members, invitation: &Invitation) -> Option<String> {
+        let (node, list) = (invitation.node(), members.in_force());
+        let Some(size) = self.size_of(node.node_id) else {
+            return Some("it has not started, or its peer port cannot be reached".to_owned());
+        };
+        if !self.is_healthy(node.node_id) {
+            let all = self.published.view().size;
+            return Some(format!(
+                "it is not ready, and has {size} of {all} records; see its `/readyz?verbose`"
+            ));
+        }
+        if members.is_changing() {
+            return Some("another change must complete first".to_owned());
+        }
+        // Two nodes that sign with one key would sooner or later give it a conflict file.
+        let twin = list.members.iter().find(|member| member.cosigning_key == node.cosigning_key);
+        if let Some(twin) = twin.filter(|twin| self.size_of(twin.node_id).is_some()) {
+            return Some(format!("node {} has the same keys, and must be stopped first", twin.node_id));
+        }
+        self.missing_quorum_with(list, invitation)
+    }
+
+    /// Whether a node runs, has caught up and can sign.
+    pub(crate) fn is_healthy(&self, node: NodeId) -> bool {
+        if node == self.me { self.carries() } else { self.peers.carriers.carries(node, self.clock.now_ms()) }
+    }
+
+    /// A node's tree size, if it responded to the last request.
+    pub(crate) fn size_of(&self, node: NodeId) -> Option<TreeSize> {
+        if node == self.me {
+            return Some(self.published.view().size);
+        }
+        self.peers.carriers.accounts(self.clock.now_ms()).get(&node).map(|account| TreeSize(account.size))
+    }
+
+    fn change_waits_for(&self, members: &Members) -> String {
+        match &members.unproven {
+            Some(next) => self
+                .missing_quorum(members.list(), next, None)
+                .unwrap_or_else(|| "the old and the new members are signing the handover".to_owned()),
+            None => "the leader is changing the Raft voters".to_owned(),
+        }
+    }
+
+    fn missing_quorum_with(&self, list: &MemberList, invitation: &Invitation) -> Option<String> {
+        let joining = invitation.node().member();
+        let next = list.changed(invitation.replaces(), Some(joining.clone()), list.from);
+        self.missing_quorum(list, &next, Some(&joining))
+    }
+
+    /// Which list lacks the signatures for a handover, if `joining` is healthy too. A signing quorum is never
+    /// smaller than a Raft majority, so this covers both.
+    fn missing_quorum(&self, old: &MemberList, new: &MemberList, joining: Option<&Member>) -> Option<String> {
+        let signs = |member: &&Member| {
+            joining.is_some_and(|joining| joining.cosigning_key == member.cosigning_key)
+                || self.is_healthy(member.node_id)
+        };
+        [("before", old), ("after", new)].into_iter().find_map(|(when, list)| {
+            let (up, down): (Vec<&Member>, Vec<&Member>) = list.members.iter().partition(signs);
+            let down: Vec<&str> = down.iter().map(|member| member.code.as_str()).collect();
+            let lost = if up.len() < list.majority() { "Raft majority" } else { "signing quorum" };
+            (up.len() < list.q as usize).then(|| {
+                format!(
+                    "the {} members {when} the change have no {lost}: {} must sign, and {} are healthy; first \
+                     bring back or replace {}",
+                    list.members.len(),
+                    list.q,
+                    up.len(),
+                    down.join(", ")
+                )
+            })
+        })
+    }
+}

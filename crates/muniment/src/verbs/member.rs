@@ -1,0 +1,173 @@
+//! `muniment member`: bureaus join, leave and replace their nodes.
+
+mod list;
+
+use std::fs::File;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use clap::{Args, Subcommand};
+use muniment_client::Client;
+use muniment_core::invitation::{JoinRequest, MembershipDocument, NodeEntry, TEXT_BYTES_MAX};
+use muniment_core::roster::{Roster, Standing};
+use muniment_core::v1::MemberRemoved;
+use muniment_core::v1::record::Body;
+
+pub(super) use self::list::answers;
+use super::proposal;
+use crate::cli::OutputFormat;
+use crate::console;
+use crate::draft::write_public;
+use crate::exit::{Exit, Missing, UsageError};
+
+/// Verbs of members.
+#[derive(Debug, Subcommand)]
+pub(crate) enum MemberVerb {
+    /// List the members, and the nodes that are joining or leaving with what they wait for.
+    List(list::ListArguments),
+    /// Propose that a bureau joins, and write the invitation file that it needs.
+    ///
+    /// The other bureaus run `muniment proposal approve`. Once a majority has approved, the new node catches up
+    /// and becomes a voter by itself.
+    Invite(InviteArguments),
+    /// Propose a new node in place of a bureau's member: for lost keys, new keys or a new CA.
+    ///
+    /// The old node stays a member until the new one has caught up.
+    Replace(InviteArguments),
+    /// Propose that a bureau leaves.
+    ///
+    /// Refused unless the members before and after the change have enough healthy nodes to sign. Keep the node
+    /// running until it exits by itself.
+    Remove(RemoveArguments),
+    /// Propose to cancel a bureau's invitation.
+    Cancel(RemoveArguments),
+    /// Write the roster: the founding file, and all later members with their proofs, addresses and CAs.
+    ///
+    /// It can be used wherever the founding file is, and as the invitation file of any invited node.
+    Export {
+        /// The file to write.
+        #[arg(value_name = "FILE")]
+        file: PathBuf,
+    },
+}
+
+/// Arguments of `muniment member invite` and `replace`.
+#[derive(Debug, Args)]
+pub(crate) struct InviteArguments {
+    /// The bureau's join request: keys/join-request from `munimentd setup new` or `munimentd keys`.
+    #[arg(value_name = "FILE")]
+    request: PathBuf,
+    /// Where to write the invitation file. Default: CODE.invitation in the working directory.
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+/// Arguments of `muniment member remove` and `cancel`.
+#[derive(Debug, Args)]
+pub(crate) struct RemoveArguments {
+    /// Code of the bureau.
+    #[arg(value_name = "BUREAU")]
+    code: String,
+    /// Why, for the record.
+    #[arg(long, default_value = "", hide_default_value = true)]
+    reason: String,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+/// Runs a verb.
+pub(crate) async fn run(client: &Client, verb: MemberVerb) -> anyhow::Result<Exit> {
+    match verb {
+        MemberVerb::List(arguments) => list::run(client, &arguments).await,
+        MemberVerb::Invite(arguments) => invite(client, arguments, false).await,
+        MemberVerb::Replace(arguments) => invite(client, arguments, true).await,
+        MemberVerb::Remove(arguments) => remove(client, arguments, Standing::Member).await,
+        MemberVerb::Cancel(arguments) => remove(client, arguments, Standing::Invited).await,
+        MemberVerb::Export { file } => {
+            write_public(&file, &client.roster().await?.encode())?;
+            console::note(format_args!("wrote {}", file.display()))?;
+            Ok(Exit::Ok)
+        }
+    }
+}
+
+async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> anyhow::Result<Exit> {
+    let request = read_request(client, &arguments.request)?;
+    let invitation = client.draft_invitation(&request).await?;
+    let code = &request.node().code;
+    if invitation.replaces().is_some() != replaces {
+        let (has, verb) = if replaces { ("no", "invite") } else { ("a", "replace") };
+        return Err(UsageError(format!("{code} has {has} member: use `muniment member {verb}`")).into());
+    }
+    let mut roster = client.roster().await?;
+    if let Some(open) = find(&roster, code, Standing::Invited) {
+        let remedy =
+            "`muniment member export` writes its invitation file, and `muniment member cancel` cancels it";
+        return Err(
+            UsageError(format!("{code} is already invited, as node {}: {remedy}", open.node_id)).into()
+        );
+    }
+    roster.invite(invitation.clone())?;
+    // First, so that a proposal never lacks its file.
+    let file = arguments.out.unwrap_or_else(|| format!("{code}.invitation").into());
+    write_public(&file, &roster.encode())?;
+    let body = MembershipDocument::Invitation(invitation.to_string().as_bytes()).to_body();
+    proposal::submit(client, body, arguments.output).await?;
+    console::note(format_args!(
+        "send {} to {code}; it has no secrets\n\
+         confirm the join request's fingerprint with {code} over a separate channel: {}",
+        file.display(),
+        request.fingerprint()
+    ))?;
+    Ok(Exit::Ok)
+}
+
+async fn remove(client: &Client, arguments: RemoveArguments, standing: Standing) -> anyhow::Result<Exit> {
+    let (roster, code) = (client.roster().await?, &arguments.code);
+    let node = find(&roster, code, standing).ok_or_else(|| {
+        let what = match (standing, find(&roster, code, Standing::Invited)) {
+            (Standing::Invited, _) => "has no open invitation: see `muniment member list`",
+            (_, Some(_)) => "is only invited: use `muniment member cancel`",
+            (_, None) => "is not a member: see `muniment member list`",
+        };
+        Missing(format!("{code} {what}"))
+    })?;
+    let body = MemberRemoved { bureau: node.number.0, node_id: node.node_id.0, reason: arguments.reason };
+    proposal::submit(client, Body::MemberRemoved(body), arguments.output).await?;
+    let left = roster.members().members.len() - 1;
+    if standing == Standing::Member && left < 3 {
+        console::note(format_args!(
+            "muniment: with {left} left, the ledger stops whenever one member is down"
+        ))?;
+    }
+    Ok(Exit::Ok)
+}
+
+fn find<'a>(roster: &'a Roster, code: &str, standing: Standing) -> Option<&'a NodeEntry> {
+    roster
+        .nodes()
+        .find(|node| node.code.eq_ignore_ascii_case(code) && roster.standing(node.node_id) == Some(standing))
+}
+
+fn read_request(client: &Client, file: &Path) -> anyhow::Result<JoinRequest> {
+    let mut bytes = Vec::new();
+    File::open(file)
+        .and_then(|opened| opened.take(TEXT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
+        .with_context(|| UsageError(format!("read {}", file.display())))?;
+    let trust = client.trust();
+    let request = JoinRequest::decode(&bytes);
+    let request = request.and_then(|it| it.check_ledger(&trust.origin, trust.suite).map(|()| it));
+    request.map_err(|error| {
+        let remedy = format!(
+            "ask the bureau for keys/join-request, created with --origin {} --suite {}",
+            trust.origin, trust.suite
+        );
+        UsageError(format!("{} is not a join request for this ledger: {error}; {remedy}", file.display()))
+            .into()
+    })
+}

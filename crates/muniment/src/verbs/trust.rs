@@ -1,0 +1,54 @@
+//! `muniment trust update`.
+
+use std::path::PathBuf;
+
+use clap::Subcommand;
+use muniment_client::Client;
+
+use crate::cli::Connection;
+use crate::console;
+use crate::contexts::{self, Contexts};
+use crate::draft::write_public;
+use crate::exit::Exit;
+
+/// Verbs of trust files.
+#[derive(Debug, Subcommand)]
+pub(crate) enum TrustVerb {
+    /// Add the member lists after the last one in the context's trust file.
+    ///
+    /// Each new list is verified by its handover, which a quorum of the previous members signed, so the
+    /// responding member is not trusted. Receipts that verified before still do. Update after every membership
+    /// change: an older file still accepts the keys of members that have left.
+    Update {
+        /// Write here, and leave the context's trust file as it is.
+        #[arg(long, value_name = "FILE")]
+        out: Option<PathBuf>,
+    },
+}
+
+/// Runs a verb.
+pub(crate) async fn run(connection: &Connection, client: &Client, verb: TrustVerb) -> anyhow::Result<Exit> {
+    let TrustVerb::Update { out } = verb;
+    client.roster().await?;
+    let trust = client.current_trust();
+    let added = trust.epochs.len() - client.trust().epochs.len();
+    let file = if let Some(file) = &out {
+        file.clone()
+    } else {
+        let contexts_file = contexts::file(connection)?;
+        let contexts = Contexts::read(&contexts_file)?;
+        contexts::resolve(
+            &contexts_file,
+            &contexts.chosen(connection.context.as_deref(), &contexts_file)?.1.trust,
+        )
+    };
+    if added > 0 || out.is_some() {
+        write_public(&file, trust.to_json().as_bytes())?;
+    }
+    if let Some(list) = trust.epochs.last() {
+        let codes: Vec<&str> = list.members.iter().map(|member| member.code.as_str()).collect();
+        let (file, epoch) = (file.display(), list.epoch);
+        console::result(format_args!("{file} ends at epoch {epoch} ({added} added): {}", codes.join(", ")))?;
+    }
+    Ok(Exit::Ok)
+}

@@ -1,0 +1,327 @@
+//! Bureaus that `munimentd setup` made, their member processes, and a writer that remembers its acknowledgements.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use futures::TryStreamExt as _;
+use muniment_client::{Authority, Class, Client, IdentityFiles, ListOptions, Options};
+use muniment_core::roster::Roster;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{AccessExecuted, Actor, Outcome, Record, Side, Time};
+use muniment_core::{Hash, LeafIndex, UnixMillis};
+use muniment_proto::submission::Level;
+use serde_json::Value;
+
+use crate::ledger::{json, munimentd, now_ms};
+use crate::muniment::{Ended, ended};
+
+pub(crate) const SETUP: &str = include_str!("../../../../docs/operate/setup.md");
+pub(crate) const MEMBERS: &str = include_str!("../../../../docs/operate/members.md");
+const PATIENCE: Duration = Duration::from_secs(90);
+
+/// The commands that a page has under a label.
+pub(crate) fn block(page: &'static str, label: &str) -> &'static str {
+    page.split_once(&format!("```sh {label}\n")).unwrap().1.split_once("\n```").unwrap().0
+}
+
+pub(crate) fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
+    let began = Instant::now();
+    while !holds() {
+        assert!(began.elapsed() < PATIENCE, "timed out: {what}");
+        thread::sleep(Duration::from_millis(5));
+    }
+}
+
+/// A directory for each bureau, and their running members.
+pub(crate) struct Bureaus {
+    pub(crate) root: tempfile::TempDir,
+    /// Peer, client and internal port of each bureau.
+    ports: Mutex<BTreeMap<String, [u16; 3]>>,
+    /// Reserves the 50 ports above it against other tests, which run in other processes.
+    reservation: TcpListener,
+    next_port: Mutex<u16>,
+    members: BTreeMap<String, Child>,
+}
+
+impl Drop for Bureaus {
+    fn drop(&mut self) {
+        for member in self.members.values_mut() {
+            drop(member.kill());
+            drop(member.wait());
+        }
+        for code in self.ports.lock().unwrap().keys().filter(|_| thread::panicking()) {
+            let log = self.log(code);
+            let last: Vec<&str> = log.lines().rev().take(25).collect();
+            crate::muniment::say(&format!("--- {code}, newest first\n{}", last.join("\n")));
+        }
+    }
+}
+
+impl Bureaus {
+    /// The ports are below those that `munimentd dev` and outgoing connections use.
+    pub(crate) fn new() -> Self {
+        let mut firsts = (2_000..10_000).step_by(50);
+        let reservation = firsts.find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok()).unwrap();
+        let next_port = Mutex::new(reservation.local_addr().unwrap().port() + 1);
+        let root = tempfile::tempdir().unwrap();
+        Self { root, ports: Mutex::default(), reservation, next_port, members: BTreeMap::new() }
+    }
+
+    /// A running ledger of these founders. `options` are for `munimentd founding`.
+    pub(crate) fn found(codes: &[&str], options: &str) -> Self {
+        let mut bureaus = Self::new();
+        codes.iter().for_each(|code| drop(bureaus.run(code, block(SETUP, "new")).expect_code(0)));
+        let files: Vec<String> = codes.iter().map(|code| format!("{code}/keys/founder.toml")).collect();
+        let (command, _) = block(SETUP, "founding").split_once('\\').unwrap();
+        bureaus.run(codes[0], &format!("{command} {options} {}", files.join(" "))).expect_code(0);
+        for code in codes {
+            bureaus.run(code, block(SETUP, "finish")).expect_code(0);
+            bureaus.start(code);
+        }
+        bureaus.wait_healthy(codes[0], codes);
+        bureaus
+    }
+
+    pub(crate) fn at(&self, name: &str) -> PathBuf {
+        self.root.path().join(name)
+    }
+
+    pub(crate) fn ports(&self, code: &str) -> [u16; 3] {
+        let next = || {
+            let mut next = self.next_port.lock().unwrap();
+            let end = self.reservation.local_addr().unwrap().port() + 50;
+            let port = (*next..end).find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap();
+            *next = port + 1;
+            port
+        };
+        *self.ports.lock().unwrap().entry(code.to_owned()).or_insert_with(|| [next(), next(), next()])
+    }
+
+    /// Gives a bureau other ports, for the commands from now on.
+    pub(crate) fn move_ports(&self, code: &str) -> [u16; 3] {
+        self.ports.lock().unwrap().remove(code);
+        self.ports(code)
+    }
+
+    /// A shell with a bureau's variables, and only the two programs on its `PATH`.
+    fn shell(&self, code: &str, script: &str) -> Command {
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-ec", script]).current_dir(self.root.path()).env("PATH", munimentd().parent().unwrap());
+        for (name, port) in ["PEER", "CLIENT", "INTERNAL"].iter().zip(self.ports(code)) {
+            shell.env(name, format!("127.0.0.1:{port}"));
+        }
+        shell.env("CODE", code).env("FIRST", if code == "hefei" { "--first" } else { "" });
+        shell
+    }
+
+    pub(crate) fn run(&self, code: &str, script: &str) -> Ended {
+        ended(&mut self.shell(code, script))
+    }
+
+    /// Runs commands as a bureau's administrator.
+    pub(crate) fn admin(&self, code: &str, script: &str) -> Ended {
+        self.run(code, &format!("{}\n{script}", block(MEMBERS, "context")))
+    }
+
+    /// The same until they succeed: a change is refused while a member that has just started counts as unhealthy.
+    pub(crate) fn decide(&self, code: &str, script: &str) -> Ended {
+        let mut last = None;
+        wait_until(script, || !last.insert(self.admin(code, script)).stderr.contains("are healthy"));
+        last.unwrap().expect_code(0)
+    }
+
+    /// Has the first bureau propose, and the others approve. The proposal is in effect only after the last.
+    pub(crate) fn by_majority(&self, codes: &[&str], proposal: &str) {
+        let mut state = self.decide(codes[0], proposal).stdout;
+        let leaf = state.split_whitespace().nth(1).unwrap().to_owned();
+        for code in &codes[1..] {
+            assert!(state.contains("waits: "), "{state}");
+            let approved = self.decide(code, &format!("LEAF={leaf}\n{}", block(MEMBERS, "approve")));
+            approved.last_line().clone_into(&mut state);
+        }
+        assert!(state.contains("in effect"), "{state}");
+    }
+
+    /// Creates a bureau's files, has it invited or its member replaced, and sets it up. It is not started.
+    pub(crate) fn invite(&self, code: &str, verb: &str, majority: &[&str]) {
+        self.run(code, block(MEMBERS, "new")).expect_code(0);
+        self.by_majority(majority, &block(MEMBERS, verb).replace("fuyang", code).replace("wuhu", code));
+        self.run(code, block(MEMBERS, "finish")).expect_code(0);
+    }
+
+    pub(crate) fn start(&mut self, code: &str) {
+        self.start_with(code, "");
+    }
+
+    pub(crate) fn start_with(&mut self, code: &str, options: &str) {
+        let log = File::options().create(true).append(true).open(self.at(&format!("{code}.log"))).unwrap();
+        let serve = format!("exec {} {options}", block(MEMBERS, "serve"));
+        let member = self.shell(code, &serve).env_remove("RUST_LOG").stderr(log).spawn().unwrap();
+        assert!(self.members.insert(code.to_owned(), member).is_none(), "{code} runs already");
+    }
+
+    pub(crate) fn kill(&mut self, code: &str) {
+        let mut member = self.members.remove(code).unwrap();
+        assert_eq!(member.try_wait().unwrap(), None, "{code} has exited");
+        member.kill().unwrap();
+        member.wait().unwrap();
+    }
+
+    /// Waits until a member exits by itself, and returns its last words.
+    pub(crate) fn wait_exit(&mut self, code: &str) -> String {
+        let member = self.members.get_mut(code).unwrap();
+        wait_until(&format!("{code} exits"), || member.try_wait().unwrap().is_some());
+        assert_eq!(self.members.remove(code).unwrap().wait().unwrap().code(), Some(1));
+        self.log(code).lines().last().unwrap().to_owned()
+    }
+
+    pub(crate) fn log(&self, code: &str) -> String {
+        fs::read_to_string(self.at(&format!("{code}.log"))).unwrap_or_default()
+    }
+
+    /// The rows of `member list`; none while no member responds.
+    pub(crate) fn nodes(&self, asker: &str) -> Vec<Value> {
+        let listed = self.admin(asker, "muniment member list -o json");
+        if listed.code == 0 { json(&listed).as_array().unwrap().clone() } else { Vec::new() }
+    }
+
+    /// Waits until exactly these bureaus are members, all healthy, and no change is under way.
+    pub(crate) fn wait_healthy(&self, asker: &str, codes: &[&str]) {
+        wait_until(&format!("{codes:?} are the healthy members"), || {
+            let nodes = self.nodes(asker);
+            let is_there = |code: &&str| {
+                nodes.iter().any(|node| {
+                    node["bureau"] == *code && node["health"] == "healthy" && node["waits_for"] == ""
+                })
+            };
+            thread::sleep(Duration::from_millis(100));
+            nodes.len() == codes.len() && codes.iter().all(is_there)
+        });
+    }
+
+    /// The bureau whose member leads.
+    pub(crate) fn leader(&self, asker: &str) -> String {
+        let mut leader = None;
+        wait_until("a leader", || {
+            let statuses = json(&self.admin(asker, "muniment cluster status -o json"));
+            let id = statuses
+                .as_array()
+                .unwrap()
+                .iter()
+                .find_map(|row| row["status"]["node"].get("leader_id").cloned());
+            let id = id.map(|id| id.as_str().unwrap().parse::<u64>().unwrap());
+            leader = self.nodes(asker).into_iter().find(|node| node["node"].as_u64() == id);
+            leader.is_some()
+        });
+        leader.unwrap()["bureau"].as_str().unwrap().to_owned()
+    }
+
+    /// A client of a bureau's own member, with the trust file that the founders made.
+    pub(crate) fn client(&self, code: &str) -> Client {
+        let dir = self.at(code);
+        let identity = IdentityFiles { certificate: dir.join("client.pem"), key: dir.join("client.key") };
+        let authority = Authority { trust_domain: None, ca: dir.join("ca.pem") };
+        let endpoint = format!("127.0.0.1:{}", self.ports(code)[1]);
+        let mut options = Options::new(vec![endpoint], identity, vec![authority], self.at("trust.json"));
+        options.bureau =
+            roster(&dir.join("founding")).nodes().find(|node| node.code == code).map(|node| node.number);
+        Client::new(&options).unwrap()
+    }
+
+    /// Writes a record through a bureau's member, verifies its receipt offline with the founders' trust file, and
+    /// returns who cosigned it.
+    pub(crate) fn write(&self, code: &str) -> Vec<String> {
+        let client = self.client(code);
+        let receipt = block_on(async { client.receipt(submit(&client).await.0).await.unwrap() });
+        fs::write(self.at("receipt"), &receipt.text).unwrap();
+        self.run(code, "muniment verify receipt --trust trust.json").expect_code(0);
+        let signers = receipt.proven.cosigned.times.iter();
+        signers.map(|(number, _)| receipt.proven.members.by_number(*number).unwrap().code.clone()).collect()
+    }
+}
+
+fn roster(file: &Path) -> Roster {
+    Roster::decode(&fs::read(file).unwrap()).unwrap()
+}
+
+fn block_on<T>(work: impl Future<Output = T>) -> T {
+    tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work)
+}
+
+/// Submits a new record until it is acknowledged.
+async fn submit(client: &Client) -> (LeafIndex, Hash) {
+    let access = AccessExecuted {
+        side: Side::Provider.into(),
+        exchange: format!("{:?}", Instant::now()).replace(|sign: char| !sign.is_ascii_digit(), ""),
+        provider: "org:a".to_owned(),
+        consumer: "org:b".to_owned(),
+        data_set: "dataset:c".to_owned(),
+        outcome: Outcome::Succeeded.into(),
+        ..AccessExecuted::default()
+    };
+    let record = Record {
+        actor: Some(Actor { system: "system:test".to_owned(), ..Actor::default() }),
+        occurred_at: Some(Time::at(UnixMillis(now_ms()))),
+        body: Some(Body::AccessExecuted(access)),
+        ..Record::default()
+    };
+    let (prepared, began) = (client.prepare(record).unwrap(), Instant::now());
+    loop {
+        match client.submit(&prepared, Level::Committed).await {
+            Ok(submitted) => return (submitted.place.unwrap().leaf, prepared.digest),
+            Err(error) => {
+                assert!(error.class() == Class::Unavailable && began.elapsed() < PATIENCE, "{error}")
+            }
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+/// One client that keeps writing, and is never restarted.
+pub(crate) struct Load {
+    is_over: Arc<AtomicBool>,
+    writer: Option<JoinHandle<()>>,
+}
+
+impl Load {
+    pub(crate) fn start(client: Client) -> Self {
+        let is_over = Arc::new(AtomicBool::new(false));
+        let seen = Arc::clone(&is_over);
+        let write = async move {
+            let mut acknowledged = Vec::new();
+            while !seen.load(Ordering::SeqCst) {
+                acknowledged.push(submit(&client).await);
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            client.receipt(acknowledged.last().unwrap().0).await.unwrap();
+            let records: Vec<_> = client.list(ListOptions::default()).try_collect().await.unwrap();
+            for (leaf, digest) in acknowledged {
+                let same: Vec<_> = records.iter().filter(|record| record.record_digest == digest).collect();
+                assert!(
+                    same.len() == 1 && same[0].leaf == leaf && same[0].included_in.is_some(),
+                    "leaf {leaf}"
+                );
+            }
+        };
+        Self { is_over, writer: Some(thread::spawn(|| block_on(write))) }
+    }
+
+    /// Stops, and checks that each acknowledged record is in the cosigned ledger once, at its leaf.
+    pub(crate) fn check(mut self) {
+        self.is_over.store(true, Ordering::SeqCst);
+        self.writer.take().unwrap().join().unwrap();
+    }
+}
+
+impl Drop for Load {
+    fn drop(&mut self) {
+        self.is_over.store(true, Ordering::SeqCst);
+    }
+}
