@@ -70,7 +70,7 @@ type submission struct {
 
 // sign returns an admission for these submissions, signed now.
 func (c *Client) sign(submissions ...submission) []byte {
-	return signAdmission(c.admissionKey.current(), c.suite, c.trust.Origin(), c.clock.now(), submissions)
+	return signAdmission(c.admissionKey.current(), c.suite, c.Trust().Origin(), c.clock.now(), submissions)
 }
 
 // signAdmission implements "Admission" in docs/reference/data-format.md.

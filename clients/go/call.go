@@ -56,7 +56,7 @@ func (c *Client) invoke(
 }
 
 func (c *Client) checkHeader(from origin, message response) error {
-	want, got := c.trust.LedgerID(), message.GetHeader().GetLedgerId()
+	want, got := c.Trust().LedgerID(), message.GetHeader().GetLedgerId()
 	if !bytes.Equal(got, want[:]) {
 		return from.invalid("the member serves ledger %.32x, but the trust file is for %v", got, want)
 	}

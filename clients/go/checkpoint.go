@@ -18,6 +18,9 @@ func (c *Client) Checkpoint(ctx context.Context) (*verify.Checkpoint, error) {
 }
 
 func (c *Client) checkpoint(ctx context.Context, minSize uint64) (*verify.Checkpoint, error) {
+	if _, err := c.pinned(ctx); err != nil {
+		return nil, err
+	}
 	var response munimentv1.GetCheckpointResponse
 	from, err := c.read(ctx, "GetCheckpoint", &munimentv1.GetCheckpointRequest{MinSize: minSize}, &response)
 	if pinned := c.pin.get(); errors.Is(err, ErrNotFound) && pinned != nil {
@@ -29,9 +32,9 @@ func (c *Client) checkpoint(ctx context.Context, minSize uint64) (*verify.Checkp
 	if err != nil {
 		return nil, err
 	}
-	offered, err := c.trust.VerifyCheckpoint(response.Checkpoint)
+	offered, err := c.verifyCheckpoint(ctx, from, response.Checkpoint)
 	if err != nil {
-		return nil, from.invalid("%w", err)
+		return nil, err
 	}
 	if offered.Size < minSize {
 		return nil, from.invalid("the checkpoint has size %d, but at least %d was requested", offered.Size, minSize)
@@ -41,6 +44,22 @@ func (c *Client) checkpoint(ctx context.Context, minSize uint64) (*verify.Checkp
 		return nil, err
 	}
 	return c.pin.get(), nil
+}
+
+// pinned returns the newest verified checkpoint, or nil. An earlier process may have stored it in an epoch
+// that the trust file lacks: the first call then verifies it.
+func (c *Client) pinned(ctx context.Context) (*verify.Checkpoint, error) {
+	if newest := c.pin.get(); newest != nil || c.pin.inherited == nil {
+		return newest, nil
+	}
+	if err := c.reach(ctx, c.Trust().EpochOf(c.pin.inherited)); err != nil {
+		return nil, err
+	}
+	inherited, err := c.pin.verify(c.pin.inherited)
+	if err != nil {
+		return nil, fmt.Errorf("muniment: %w", err)
+	}
+	return c.pin.setFirst(inherited), nil
 }
 
 // accept proves that a verified checkpoint is consistent with the pin, and pins it if it is newer.
@@ -55,6 +74,9 @@ func (c *Client) accept(ctx context.Context, from origin, offered *verify.Checkp
 // reconcile waits for its turn. Unless isDone reports that another call did the work meanwhile, it then
 // compares the pin's file and the offered checkpoint with the pin, and stores the newest of them.
 func (c *Client) reconcile(ctx context.Context, from origin, offered *verify.Checkpoint, isDone func() bool) error {
+	if _, err := c.pinned(ctx); err != nil {
+		return err
+	}
 	select {
 	case c.pin.turn <- struct{}{}:
 		defer func() { <-c.pin.turn }()
@@ -62,15 +84,21 @@ func (c *Client) reconcile(ctx context.Context, from origin, offered *verify.Che
 		return contextError(ctx, from.method)
 	}
 	for done := isDone(); !done; {
-		if err := c.pin.load(); err != nil {
+		later, err := c.pin.load()
+		if err != nil {
 			return fmt.Errorf("muniment: %w", err)
+		}
+		if later != nil {
+			if err := c.reach(ctx, c.Trust().EpochOf(later)); err != nil {
+				return err
+			}
+			continue
 		}
 		for _, checkpoint := range []*verify.Checkpoint{c.pin.stored, offered} {
 			if err := c.advance(ctx, from, checkpoint); err != nil {
 				return err
 			}
 		}
-		var err error
 		if done, err = c.pin.store(ctx); err != nil {
 			return fmt.Errorf("muniment: store the pinned checkpoint: %w", err)
 		}
@@ -111,7 +139,7 @@ func (c *Client) proveConsistent(ctx context.Context, older, newer *verify.Check
 	if err != nil {
 		return asRollback(err, ErrResumePointUnavailable, newer)
 	}
-	if err := c.trust.VerifyConsistency(older, newer, response.Path); err != nil {
+	if err := c.Trust().VerifyConsistency(older, newer, response.Path); err != nil {
 		return from.invalid("%w, or the member's proof is wrong: %w", ErrForked, err)
 	}
 	return nil

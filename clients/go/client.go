@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"muniment.example/muniment/internal/suite"
@@ -20,7 +21,7 @@ const (
 
 // A Client calls one ledger. It is safe for concurrent use: create one and share it.
 type Client struct {
-	trust   *verify.Trust
+	trust   atomic.Pointer[verify.Trust] // Replaced when handovers prove later epochs.
 	suite   *suite.Suite
 	pool    *transport.Pool
 	pin     *pin
@@ -66,8 +67,9 @@ func newClient(config Config, o options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{trust: trust, suite: suite.ByName(trust.Suite()), timeout: o.timeout, bureau: config.Bureau}
-	if c.pin, err = loadPin(trust, config.State); err != nil {
+	c := &Client{suite: suite.ByName(trust.Suite()), timeout: o.timeout, bureau: config.Bureau}
+	c.trust.Store(trust)
+	if c.pin, err = loadPin(c.Trust, config.State); err != nil {
 		return nil, err
 	}
 	if c.streamKey, err = loadStreamKey(config.StreamKey, o.streamKey); err != nil {
@@ -104,8 +106,9 @@ func loadStreamKey(file string, key []byte) (_ []byte, err error) {
 	return key, nil
 }
 
-// Trust returns the trust file that the client verifies against.
-func (c *Client) Trust() *verify.Trust { return c.trust }
+// Trust returns the trust file that the client verifies against, with the later epochs that it has verified
+// so far.
+func (c *Client) Trust() *verify.Trust { return c.trust.Load() }
 
 // Close closes the connections, and ends running calls. Later calls return [ErrClosed]. The error is nil.
 func (c *Client) Close() error {

@@ -25,8 +25,13 @@ type process struct {
 // newCluster creates the files of a ledger, and starts no member.
 func newCluster(t *testing.T, size int) *cluster {
 	t.Helper()
-	c := &cluster{dir: t.TempDir(), members: map[string]process{}}
+	c := emptyCluster(t)
 	run(t, "munimentd", "dev", "--data", c.dir, "--files-only", "--nodes", strconv.Itoa(size))
+	return c
+}
+
+func emptyCluster(t *testing.T) *cluster {
+	c := &cluster{dir: t.TempDir(), members: map[string]process{}}
 	t.Cleanup(func() {
 		for bureau := range c.members {
 			c.kill(t, bureau)

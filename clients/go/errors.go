@@ -40,7 +40,8 @@ func contextError(ctx context.Context, method string) error {
 }
 
 // A VerificationError reports a response that fails a check, or that breaks the schema. Either a member is
-// faulty or dishonest, or the trust file is the wrong one. The client never retries such a call.
+// faulty or dishonest, or the trust file is the wrong one. The client never retries such a call,
+// except that it asks the other members for handovers.
 type VerificationError struct {
 	// Method is the gRPC method, and Endpoint the member that responded.
 	Method, Endpoint string

@@ -1,6 +1,16 @@
 package muniment
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"muniment.example/muniment/verify"
+)
+
+// Accept makes the client behave as if a member had sent this checkpoint.
+func (c *Client) Accept(ctx context.Context, checkpoint *verify.Checkpoint) error {
+	return c.accept(ctx, origin{}, checkpoint)
+}
 
 // SkewClock makes the client behave as if the machine's clock were off by this much.
 func (c *Client) SkewClock(offset time.Duration) { c.clock.offset.Store(int64(offset)) }

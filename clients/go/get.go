@@ -64,7 +64,12 @@ func staleOK(opts []ReadOption) *munimentv1.StaleOk {
 
 // Get returns the record at a leaf, or [ErrNotFound].
 func (c *Client) Get(ctx context.Context, leaf uint64, opts ...ReadOption) (Entry, error) {
-	pinned := c.pin.get()
+	ctx, cancel := c.withDeadline(ctx)
+	defer cancel()
+	pinned, err := c.pinned(ctx)
+	if err != nil {
+		return Entry{}, err
+	}
 	request := &munimentv1.GetRecordRequest{
 		Name: &munimentv1.GetRecordRequest_LeafIndex{LeafIndex: leaf}, StaleOk: staleOK(opts),
 	}
@@ -94,7 +99,7 @@ func (c *Client) get(
 	if err != nil {
 		return Entry{}, err
 	}
-	leaf, err := c.trust.CheckLeaf(response.Record)
+	leaf, err := c.Trust().CheckLeaf(response.Record)
 	if err != nil {
 		return Entry{}, from.invalid("%w", err)
 	}
@@ -112,8 +117,11 @@ func (c *Client) get(
 // proof if necessary. It returns false if no checkpoint is known to cover the leaf.
 func (c *Client) proveInclusion(
 	ctx context.Context, from origin, leaf *verify.Leaf, proof *munimentv1.InclusionProof,
-) (_ bool, err error) {
-	checkpoint := c.pin.get()
+) (bool, error) {
+	checkpoint, err := c.pinned(ctx)
+	if err != nil {
+		return false, err
+	}
 	if checkpoint == nil || checkpoint.Size <= leaf.Index {
 		if proof == nil {
 			return false, nil
@@ -133,7 +141,7 @@ func (c *Client) proveInclusion(
 		}
 		proof = response.Proof
 	}
-	if err := c.trust.VerifyInclusion(leaf, checkpoint, proof.GetPath()); err != nil {
+	if err := c.Trust().VerifyInclusion(leaf, checkpoint, proof.GetPath()); err != nil {
 		return false, from.invalid("%w", err)
 	}
 	return true, nil

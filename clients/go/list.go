@@ -44,7 +44,11 @@ type list struct {
 func (l *list) nextPage(ctx context.Context) ([]Entry, error) {
 	ctx, cancel := context.WithTimeout(ctx, l.client.timeout)
 	defer cancel()
-	pinned, isFirst := l.client.pin.get(), l.request.PageToken == ""
+	pinned, err := l.client.pinned(ctx)
+	if err != nil {
+		return nil, err
+	}
+	isFirst := l.request.PageToken == ""
 	var page munimentv1.ListRecordsResponse
 	from, err := l.client.read(ctx, "ListRecords", l.request, &page)
 	switch {

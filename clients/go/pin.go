@@ -2,6 +2,7 @@ package muniment
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,8 +26,10 @@ const maxRecent = 64
 // A pin holds the newest verified checkpoint, in memory and optionally in a file. Other processes, including
 // the Rust client, may share the file.
 type pin struct {
-	trust *verify.Trust
+	trust func() *verify.Trust
 	path  string // Empty without a state directory.
+	// inherited is what the file held at the start, if that was of an epoch after the trust file's.
+	inherited []byte
 
 	// turn is held to compare a checkpoint with the newest one. It guards stored.
 	turn chan struct{}
@@ -38,13 +41,13 @@ type pin struct {
 	recent []*verify.Checkpoint
 }
 
-func loadPin(trust *verify.Trust, dir string) (*pin, error) {
+func loadPin(trust func() *verify.Trust, dir string) (*pin, error) {
 	p := &pin{trust: trust, turn: make(chan struct{}, 1)}
 	if dir != "" {
-		p.path = filepath.Join(dir, trust.LedgerID().String()+".checkpoint")
+		p.path = filepath.Join(dir, trust().LedgerID().String()+".checkpoint")
 	}
-	err := p.load()
-	p.newest = p.stored
+	later, err := p.load()
+	p.newest, p.inherited = p.stored, later
 	return p, err
 }
 
@@ -61,6 +64,14 @@ func (p *pin) set(newest *verify.Checkpoint) {
 	p.newest = newest
 }
 
+// setFirst pins a checkpoint unless there is one, and returns the pinned one.
+func (p *pin) setFirst(first *verify.Checkpoint) *verify.Checkpoint {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.newest = cmp.Or(p.newest, first)
+	return p.newest
+}
+
 func (p *pin) isRecent(c *verify.Checkpoint) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -75,28 +86,38 @@ func (p *pin) addRecent(c *verify.Checkpoint) {
 
 func isSameTree(a, b *verify.Checkpoint) bool { return a.Size == b.Size && a.Root == b.Root }
 
-// load reads the file into stored.
-func (p *pin) load() error {
+// load reads the file into stored. If the checkpoint's epoch is not known yet, it returns the note instead.
+func (p *pin) load() (later []byte, _ error) {
 	if p.path == "" {
-		return nil
+		return nil, nil
 	}
 	note, err := os.ReadFile(p.path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		p.stored = nil
-		return nil
+		return nil, nil
 	case err != nil:
-		return fmt.Errorf("read the pinned checkpoint: %w", err)
+		return nil, fmt.Errorf("read the pinned checkpoint: %w", err)
 	case p.stored != nil && bytes.Equal(note, []byte(p.stored.Note)):
-		return nil
+		return nil, nil
+	case p.trust().EpochOf(note) > p.trust().NewestEpoch():
+		return note, nil
 	}
-	checkpoint, err := p.trust.VerifyCheckpoint(note)
+	checkpoint, err := p.verify(note)
+	if err == nil {
+		p.stored = checkpoint
+	}
+	return nil, err
+}
+
+// verify verifies a note that was read from the file.
+func (p *pin) verify(note []byte) (*verify.Checkpoint, error) {
+	checkpoint, err := p.trust().VerifyCheckpoint(note)
 	if err != nil {
-		return fmt.Errorf("%s is not a valid checkpoint of this ledger; remove it only if you know the cause: %w",
+		return nil, fmt.Errorf("%s is not a valid checkpoint of this ledger; remove it only if you know the cause: %w",
 			p.path, err)
 	}
-	p.stored = checkpoint
-	return nil
+	return checkpoint, nil
 }
 
 // store writes the newest checkpoint to the file. It returns false, and writes nothing, if another process
@@ -114,7 +135,7 @@ func (p *pin) store(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	defer lock.Unlock()
-	if err := p.load(); err != nil || p.stored != expected {
+	if later, err := p.load(); err != nil || later != nil || p.stored != expected {
 		return false, err
 	}
 	if err := replaceFile(p.path, newest.Note); err != nil {

@@ -49,7 +49,7 @@ func (c *Client) prepare(record *Record) (*prepared, error) {
 	if e.err != nil {
 		return nil, e.err
 	}
-	ledgerID := c.trust.LedgerID()
+	ledgerID := c.Trust().LedgerID()
 	message.SchemaVersion, message.LedgerId, message.Submitter = schemaVersion, ledgerID[:], c.bureau
 
 	// Go writes fields in ascending order and a oneof last, which is the canonical form of every record.

@@ -35,7 +35,9 @@ func offlineClient(t *testing.T, suiteName string) *Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Client{trust: trust, suite: suite.ByName(suiteName), bureau: 1, streamKey: make([]byte, streamKeyBytes)}
+	client := &Client{suite: suite.ByName(suiteName), bureau: 1, streamKey: make([]byte, streamKeyBytes)}
+	client.trust.Store(trust)
+	return client
 }
 
 // disorder repeats an element of every list that the schema wants ascending, and shuffles the list.
@@ -62,7 +64,7 @@ func TestGeneratedRecordsHaveRustsBytesAndDigests(t *testing.T) {
 	for _, name := range testenv.Suites {
 		client, random := offlineClient(t, name), rand.New(rand.NewPCG(1, 2))
 		output, err := exec.CommandContext(t.Context(), testenv.Program(t, "muniment"), "generate",
-			"--count", "10000", "--suite", name, "--ledger", client.trust.LedgerID().String()).Output()
+			"--count", "10000", "--suite", name, "--ledger", client.Trust().LedgerID().String()).Output()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,7 +18,7 @@ import (
 	"muniment.example/muniment"
 )
 
-// A proxy poses as Hefei's member of the shared ledger. It forwards calls, and lets a test change responses.
+// A proxy poses as Hefei's member. It forwards calls, and lets a test change responses.
 type proxy struct {
 	// config is Hefei's context, with the proxy as both of two endpoints so that a retry would be seen.
 	config   muniment.Config
@@ -63,7 +63,15 @@ func startProxy(t *testing.T, opts ...grpc.ServerOption) *proxy {
 func startProxyAs(t *testing.T, certificate tls.Certificate, opts ...grpc.ServerOption) *proxy {
 	t.Helper()
 	dir := sharedDir(t)
-	p := &proxy{config: configOf(t, dir, "hefei")}
+	return startProxyOf(t, dir, configOf(t, dir, "hefei"), certificate, opts...)
+}
+
+// startProxyOf starts a proxy for the ledger in dir. The first endpoint of config must be Hefei's member.
+func startProxyOf(
+	t *testing.T, dir string, config muniment.Config, certificate tls.Certificate, opts ...grpc.ServerOption,
+) *proxy {
+	t.Helper()
+	p := &proxy{config: config}
 	p.set(nil)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(must(os.ReadFile(filepath.Join(dir, "hefei", "ca.pem")))(t))

@@ -70,7 +70,7 @@ func (c *cursor) page(
 			return nil, from.invalid("received leaf %d where leaf %d was due", record.LeafIndex, c.next)
 		}
 		var err error
-		if leaves[i], err = c.client.trust.CheckLeaf(record); err != nil {
+		if leaves[i], err = c.client.Trust().CheckLeaf(record); err != nil {
 			return nil, from.invalid("leaf %d: %w", record.LeafIndex, err)
 		}
 		c.next = record.LeafIndex + 1
@@ -100,12 +100,12 @@ func (c *Client) provePage(
 	if proof == nil {
 		return 0, nil
 	}
-	checkpoint, err := c.trust.VerifyCheckpoint(proof.Checkpoint)
+	checkpoint, err := c.verifyCheckpoint(ctx, from, proof.Checkpoint)
 	if err != nil {
-		return 0, from.invalid("%w", err)
+		return 0, err
 	}
 	covered := sort.Search(len(leaves), func(i int) bool { return leaves[i].Index >= checkpoint.Size })
-	if err := c.trust.VerifyPage(leaves[:covered], checkpoint, proof.Hashes); err != nil {
+	if err := c.Trust().VerifyPage(leaves[:covered], checkpoint, proof.Hashes); err != nil {
 		return 0, from.invalid("%w", err)
 	}
 	return covered, c.accept(ctx, from, checkpoint)

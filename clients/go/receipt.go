@@ -26,7 +26,15 @@ func (c *Client) fetchReceipt(ctx context.Context, leaf uint64) (origin, []byte,
 
 // verifyReceipt verifies the receipt of a leaf, and compares its checkpoint with the pin.
 func (c *Client) verifyReceipt(ctx context.Context, from origin, leaf uint64, text []byte) (*verify.Receipt, error) {
-	receipt, err := c.trust.VerifyReceipt(text)
+	trust := c.Trust()
+	receipt, err := trust.VerifyReceipt(text)
+	if err == nil && receipt.Checkpoint.Epoch > trust.NewestEpoch() {
+		if err := c.reach(ctx, receipt.Checkpoint.Epoch); err != nil {
+			return nil, err
+		}
+		// The handovers may show that the receipt's epoch had ended before its checkpoint.
+		receipt, err = c.Trust().VerifyReceipt(text)
+	}
 	if err != nil {
 		return nil, from.invalid("the receipt of leaf %d: %w", leaf, err)
 	}

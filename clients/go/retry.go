@@ -47,6 +47,8 @@ type retrier struct {
 	// refusal is the latest refusal, and last the latest failure of any kind.
 	refusal *RefusedError
 	last    error
+	// refuted is a member's invalid proof. The round then asks all other members, and is the last one.
+	refuted error
 }
 
 func (c *Client) reading(method string) *retrier { return &retrier{client: c, method: method} }
@@ -95,7 +97,7 @@ func (r *retrier) next(ctx context.Context) (*transport.Conn, error) {
 // choose returns the best member that this round has not tried, or nil. Members that respond come before
 // failing ones. For a write, members that may be the client's own come before those of other bureaus.
 func (r *retrier) choose() (best *transport.Member, known transport.Status) {
-	if r.endRound {
+	if r.endRound && r.refuted == nil {
 		return nil, known
 	}
 	// Without any own member, an unsigned write goes to another one, whose refusal explains the remedy.
@@ -125,6 +127,9 @@ func (r *retrier) mayHaveOwnMember() bool {
 
 // nextRound pauses, unless another round would be pointless.
 func (r *retrier) nextRound(ctx context.Context) error {
+	if r.refuted != nil {
+		return r.refuted
+	}
 	if r.certificateErr != nil && !r.reached && (r.ownRefused || !r.unreached) {
 		return r.certificateErr
 	}

@@ -64,8 +64,12 @@ type watch struct {
 func (w *watch) run(ctx context.Context) error {
 	w.deadline = time.Now().Add(w.client.timeout)
 	for {
-		pinned := w.client.pin.get()
 		limited, cancel := context.WithDeadline(ctx, w.deadline)
+		pinned, err := w.client.pinned(limited)
+		if err != nil {
+			cancel()
+			return err
+		}
 		conn, err := w.retrier.next(limited)
 		cancel()
 		if err == nil {

@@ -2,7 +2,10 @@ package verify
 
 import (
 	"errors"
+	"math"
 	"slices"
+
+	munimentv1 "muniment.example/muniment/gen/muniment/v1"
 )
 
 // epochs holds the member lists of consecutive epochs, at least one. All lookups of members go through it.
@@ -50,8 +53,46 @@ type handover struct {
 	checkpoint *Checkpoint
 }
 
-// withHandovers returns the trusted epochs and those that the handovers add (rows 19 to 22).
-func (t *Trust) withHandovers(handovers []handover, lastEpoch uint64) (epochs, error) {
+func parseHandovers(messages []*munimentv1.Handover) (handovers []handover, _ error) {
+	for _, h := range messages {
+		checkpoint, err := parseCheckpoint(string(h.GetCheckpoint()))
+		if err != nil {
+			return nil, err
+		}
+		handovers = append(handovers, handover{string(h.GetMembers()), checkpoint})
+	}
+	return handovers, nil
+}
+
+// NewestEpoch returns the number of the newest member list.
+func (t *Trust) NewestEpoch() uint64 { return t.epochs.newest().epoch }
+
+// EpochOf returns the epoch that a checkpoint note claims, or 0 if the note is malformed or of another
+// ledger. It verifies no signature.
+func (t *Trust) EpochOf(note []byte) uint64 {
+	c, err := parseCheckpoint(string(note))
+	if err != nil || t.checkLedger(c) != nil {
+		return 0
+	}
+	return c.Epoch
+}
+
+// WithHandovers returns a copy that also has the later epochs that ascending handovers prove. Handovers to
+// known epochs are skipped. An error is an [*Error].
+func (t *Trust) WithHandovers(messages []*munimentv1.Handover) (*Trust, error) {
+	handovers, err := parseHandovers(messages)
+	if err != nil {
+		return nil, at(StepFormat, err)
+	}
+	later := *t
+	if later.epochs, err = t.epochsAfter(handovers, math.MaxUint64); err != nil {
+		return nil, at(StepHandover, err)
+	}
+	return &later, nil
+}
+
+// epochsAfter returns the trusted epochs and those that the handovers add (rows 19 to 22).
+func (t *Trust) epochsAfter(handovers []handover, lastEpoch uint64) (epochs, error) {
 	known := slices.Clip(t.epochs)
 	for i, h := range handovers {
 		epoch, newest := h.checkpoint.Epoch, known.newest()

@@ -10,7 +10,8 @@ import (
 //
 // It returns false if this version does not know the record's kind or the version of the rules.
 func (l *Leaf) Judged() (Flags, bool) {
-	if l.stub.rules() != 1 || !isKnown(l.Kind) {
+	// Version 2 adds membership changes, and evaluates the same flags as version 1.
+	if rules := l.stub.rules(); rules != 1 && rules != 2 || !isKnown(l.Kind) {
 		return 0, false
 	}
 	if l.Kind >= firstLedgerKind {

@@ -54,7 +54,7 @@ func (t *Trust) VerifyReceipt(text []byte) (*Receipt, error) {
 	if err := t.VerifyInclusion(leaf, checkpoint, parts.path); err != nil {
 		return nil, err
 	}
-	known, err := t.withHandovers(parts.handovers, checkpoint.Epoch)
+	known, err := t.epochsAfter(parts.handovers, checkpoint.Epoch)
 	if err != nil {
 		return nil, at(StepHandover, err)
 	}
@@ -135,7 +135,7 @@ func (p *receiptParts) parseProof(lines []string) ([]byte, error) {
 	return extra, nil
 }
 
-func (p *receiptParts) parseExtra(data []byte) error {
+func (p *receiptParts) parseExtra(data []byte) (err error) {
 	extra := p.extra
 	if err := canonical.Unmarshal(data, extra); errors.Is(err, canonical.ErrLaterSchema) {
 		return undecidable("the extra line %v", err)
@@ -160,12 +160,6 @@ func (p *receiptParts) parseExtra(data []byte) error {
 			return malformed("a path is too long, or has an element that is not a hash")
 		}
 	}
-	for _, h := range extra.Handovers {
-		checkpoint, err := parseCheckpoint(string(h.Checkpoint))
-		if err != nil {
-			return err
-		}
-		p.handovers = append(p.handovers, handover{string(h.Members), checkpoint})
-	}
-	return nil
+	p.handovers, err = parseHandovers(extra.Handovers)
+	return err
 }

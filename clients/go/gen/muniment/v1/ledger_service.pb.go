@@ -26,8 +26,7 @@ var File_muniment_v1_ledger_service_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 	"\n" +
-	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x17muniment/v1/proof.proto\x1a\x16muniment/v1/read.proto\x1a\x18muniment/v1/submit.proto2\xeb\n" +
-	"\n" +
+	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x19muniment/v1/members.proto\x1a\x17muniment/v1/proof.proto\x1a\x16muniment/v1/read.proto\x1a\x18muniment/v1/submit.proto2\xba\v\n" +
 	"\rLedgerService\x12A\n" +
 	"\x06Submit\x12\x1a.muniment.v1.SubmitRequest\x1a\x1b.muniment.v1.SubmitResponse\x12P\n" +
 	"\vSubmitBatch\x12\x1f.muniment.v1.SubmitBatchRequest\x1a .muniment.v1.SubmitBatchResponse\x12W\n" +
@@ -45,7 +44,9 @@ const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 	"\rGetStatistics\x12!.muniment.v1.GetStatisticsRequest\x1a\".muniment.v1.GetStatisticsResponse\x12_\n" +
 	"\x10GetAuthorisation\x12$.muniment.v1.GetAuthorisationRequest\x1a%.muniment.v1.GetAuthorisationResponse\x12J\n" +
 	"\tGetBureau\x12\x1d.muniment.v1.GetBureauRequest\x1a\x1e.muniment.v1.GetBureauResponse\x12V\n" +
-	"\rListProposals\x12!.muniment.v1.ListProposalsRequest\x1a\".muniment.v1.ListProposalsResponseB6Z4muniment.example/muniment/gen/muniment/v1;munimentv1b\x06proto3"
+	"\rListProposals\x12!.muniment.v1.ListProposalsRequest\x1a\".muniment.v1.ListProposalsResponse\x12M\n" +
+	"\n" +
+	"GetMembers\x12\x1e.muniment.v1.GetMembersRequest\x1a\x1f.muniment.v1.GetMembersResponseB6Z4muniment.example/muniment/gen/muniment/v1;munimentv1b\x06proto3"
 
 var file_muniment_v1_ledger_service_proto_goTypes = []any{
 	(*SubmitRequest)(nil),               // 0: muniment.v1.SubmitRequest
@@ -64,22 +65,24 @@ var file_muniment_v1_ledger_service_proto_goTypes = []any{
 	(*GetAuthorisationRequest)(nil),     // 13: muniment.v1.GetAuthorisationRequest
 	(*GetBureauRequest)(nil),            // 14: muniment.v1.GetBureauRequest
 	(*ListProposalsRequest)(nil),        // 15: muniment.v1.ListProposalsRequest
-	(*SubmitResponse)(nil),              // 16: muniment.v1.SubmitResponse
-	(*SubmitBatchResponse)(nil),         // 17: muniment.v1.SubmitBatchResponse
-	(*SubmitStreamResponse)(nil),        // 18: muniment.v1.SubmitStreamResponse
-	(*CheckAccessResponse)(nil),         // 19: muniment.v1.CheckAccessResponse
-	(*EncodeRecordResponse)(nil),        // 20: muniment.v1.EncodeRecordResponse
-	(*GetRecordResponse)(nil),           // 21: muniment.v1.GetRecordResponse
-	(*ListRecordsResponse)(nil),         // 22: muniment.v1.ListRecordsResponse
-	(*GetReceiptResponse)(nil),          // 23: muniment.v1.GetReceiptResponse
-	(*GetInclusionProofResponse)(nil),   // 24: muniment.v1.GetInclusionProofResponse
-	(*GetConsistencyProofResponse)(nil), // 25: muniment.v1.GetConsistencyProofResponse
-	(*GetCheckpointResponse)(nil),       // 26: muniment.v1.GetCheckpointResponse
-	(*WatchRecordsResponse)(nil),        // 27: muniment.v1.WatchRecordsResponse
-	(*GetStatisticsResponse)(nil),       // 28: muniment.v1.GetStatisticsResponse
-	(*GetAuthorisationResponse)(nil),    // 29: muniment.v1.GetAuthorisationResponse
-	(*GetBureauResponse)(nil),           // 30: muniment.v1.GetBureauResponse
-	(*ListProposalsResponse)(nil),       // 31: muniment.v1.ListProposalsResponse
+	(*GetMembersRequest)(nil),           // 16: muniment.v1.GetMembersRequest
+	(*SubmitResponse)(nil),              // 17: muniment.v1.SubmitResponse
+	(*SubmitBatchResponse)(nil),         // 18: muniment.v1.SubmitBatchResponse
+	(*SubmitStreamResponse)(nil),        // 19: muniment.v1.SubmitStreamResponse
+	(*CheckAccessResponse)(nil),         // 20: muniment.v1.CheckAccessResponse
+	(*EncodeRecordResponse)(nil),        // 21: muniment.v1.EncodeRecordResponse
+	(*GetRecordResponse)(nil),           // 22: muniment.v1.GetRecordResponse
+	(*ListRecordsResponse)(nil),         // 23: muniment.v1.ListRecordsResponse
+	(*GetReceiptResponse)(nil),          // 24: muniment.v1.GetReceiptResponse
+	(*GetInclusionProofResponse)(nil),   // 25: muniment.v1.GetInclusionProofResponse
+	(*GetConsistencyProofResponse)(nil), // 26: muniment.v1.GetConsistencyProofResponse
+	(*GetCheckpointResponse)(nil),       // 27: muniment.v1.GetCheckpointResponse
+	(*WatchRecordsResponse)(nil),        // 28: muniment.v1.WatchRecordsResponse
+	(*GetStatisticsResponse)(nil),       // 29: muniment.v1.GetStatisticsResponse
+	(*GetAuthorisationResponse)(nil),    // 30: muniment.v1.GetAuthorisationResponse
+	(*GetBureauResponse)(nil),           // 31: muniment.v1.GetBureauResponse
+	(*ListProposalsResponse)(nil),       // 32: muniment.v1.ListProposalsResponse
+	(*GetMembersResponse)(nil),          // 33: muniment.v1.GetMembersResponse
 }
 var file_muniment_v1_ledger_service_proto_depIdxs = []int32{
 	0,  // 0: muniment.v1.LedgerService.Submit:input_type -> muniment.v1.SubmitRequest
@@ -98,24 +101,26 @@ var file_muniment_v1_ledger_service_proto_depIdxs = []int32{
 	13, // 13: muniment.v1.LedgerService.GetAuthorisation:input_type -> muniment.v1.GetAuthorisationRequest
 	14, // 14: muniment.v1.LedgerService.GetBureau:input_type -> muniment.v1.GetBureauRequest
 	15, // 15: muniment.v1.LedgerService.ListProposals:input_type -> muniment.v1.ListProposalsRequest
-	16, // 16: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
-	17, // 17: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
-	18, // 18: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
-	19, // 19: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
-	20, // 20: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
-	21, // 21: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
-	22, // 22: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
-	23, // 23: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
-	24, // 24: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
-	25, // 25: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
-	26, // 26: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
-	27, // 27: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
-	28, // 28: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
-	29, // 29: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
-	30, // 30: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
-	31, // 31: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
-	16, // [16:32] is the sub-list for method output_type
-	0,  // [0:16] is the sub-list for method input_type
+	16, // 16: muniment.v1.LedgerService.GetMembers:input_type -> muniment.v1.GetMembersRequest
+	17, // 17: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
+	18, // 18: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
+	19, // 19: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
+	20, // 20: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
+	21, // 21: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
+	22, // 22: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
+	23, // 23: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
+	24, // 24: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
+	25, // 25: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
+	26, // 26: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
+	27, // 27: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
+	28, // 28: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
+	29, // 29: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
+	30, // 30: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
+	31, // 31: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
+	32, // 32: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
+	33, // 33: muniment.v1.LedgerService.GetMembers:output_type -> muniment.v1.GetMembersResponse
+	17, // [17:34] is the sub-list for method output_type
+	0,  // [0:17] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name
@@ -127,6 +132,7 @@ func file_muniment_v1_ledger_service_proto_init() {
 		return
 	}
 	file_muniment_v1_check_proto_init()
+	file_muniment_v1_members_proto_init()
 	file_muniment_v1_proof_proto_init()
 	file_muniment_v1_read_proto_init()
 	file_muniment_v1_submit_proto_init()

@@ -5445,7 +5445,8 @@ func (x *LedgerRead) GetReader() string {
 // A versioned policy document comes into force.
 type PolicyAdopted struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Version, one more than before, from 1.
+	// Version, one more than before, from 1. From rules version 2, 4294967295 marks a document that is no policy: an
+	// invitation, or the completion of a membership change (docs/reference/data-format.md, "Membership changes").
 	Version uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
 	// Document in canonical text, 1 byte to 32 KiB.
 	Document      []byte `protobuf:"bytes,2,opt,name=document,proto3" json:"document,omitempty"`
@@ -5726,7 +5727,8 @@ func (x *RuleSetAdopted) GetRules() uint32 {
 	return 0
 }
 
-// A bureau's node becomes a member; starts an epoch at the end of its batch. Refused until members can join a running ledger.
+// A bureau's node becomes a member; starts an epoch at the end of its batch. The leader records it when an invited
+// node has caught up. Needs rules version 2.
 type MemberAdmitted struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Number of the bureau.
@@ -5872,7 +5874,7 @@ func (x *MemberCapabilities) GetBuild() string {
 	return ""
 }
 
-// A member leaves; starts an epoch at the end of its batch. Refused until members can leave a running ledger.
+// A member leaves, which starts an epoch at the end of its batch; or an invitation is cancelled. Needs rules version 2.
 type MemberRemoved struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Number of the bureau.
