@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::process::Command;
 
+use harness::swarm::governor::Change;
 use harness::swarm::landed::FaultKind;
 use harness::swarm::planted::Bug;
 use harness::swarm::run::{Harm, Run, Scenario};
@@ -30,10 +31,14 @@ const FOUND_WITH_LOGS: [u64; 3] = [318, 1133, 1529];
 const SEEDS: u64 = 50;
 /// Seeds of the sweeps of one special scenario. The soak part runs many more.
 const FEW_SEEDS: u64 = 12;
+/// Seeds of the sweep with changes of the members.
+const SEEDS_WITH_CHANGES: u64 = 36;
+
 /// Of so many seeds one may be void.
 const SEEDS_PER_VOID: usize = 25;
 
-/// The seeds to run: `MUNIMENT_SEED=n` runs one alone and tells all that happened, `MUNIMENT_SEEDS=n` that many.
+/// The seeds to run: `MUNIMENT_SEED=n` runs one alone and tells all that happened, `MUNIMENT_SEEDS=n` that many,
+/// from `MUNIMENT_FIRST_SEED` or 0.
 fn seeds() -> Range<u64> {
     seeds_or(SEEDS)
 }
@@ -42,7 +47,10 @@ fn seeds_or(default: u64) -> Range<u64> {
     let number = |name| std::env::var(name).ok().and_then(|value| value.parse::<u64>().ok());
     match number("MUNIMENT_SEED") {
         Some(seed) => seed..seed + 1,
-        None => 0..number("MUNIMENT_SEEDS").unwrap_or(default),
+        None => {
+            let first = number("MUNIMENT_FIRST_SEED").unwrap_or(0);
+            first..first + number("MUNIMENT_SEEDS").unwrap_or(default)
+        }
     }
 }
 
@@ -147,6 +155,30 @@ fn members_that_catch_up_by_files_in_a_swarm_break_no_invariant() {
     assert_eq!(violations, 0);
     landings.insist_on_few_void();
     assert!(caught_up > 0 || !is_sweep, "no member caught up by files: the runs are void");
+}
+
+/// Bureaus join, leave and replace their nodes under the same faults. With every other seed, logs are purged, so
+/// that new nodes catch up by files.
+#[test]
+fn changes_of_the_members_in_a_swarm_break_no_invariant() {
+    let (mut broken, mut changes, mut landings) = (Vec::new(), BTreeMap::new(), Landings::default());
+    let seeds = seeds_or(SEEDS_WITH_CHANGES);
+    for seed in seeds.clone() {
+        let setup = if seed % 2 == 0 { Setup::honest } else { Setup::purging };
+        let swarm = Scenario::swarm(setup(3 + u32::try_from(seed % 3).expect("a small number")));
+        let run = Scenario { harm: Harm::NemesisAndGovernor, ..swarm }.run(seed);
+        tell(&run);
+        broken.extend(run.violations.first().map(|_| seed));
+        landings.add(seed, &run);
+        run.history.changes().for_each(|change| *changes.entry(change).or_insert(0) += 1);
+    }
+    println!("changes that were completed: {changes:?}");
+    landings.tell();
+    assert_eq!(broken, [0; 0], "seeds with violations");
+    landings.insist_on_few_void();
+    if seeds.end - seeds.start >= SEEDS_WITH_CHANGES {
+        assert!(changes.keys().eq(&Change::ALL), "some kind of change never happened");
+    }
 }
 
 /// Those that come back may need files, and nobody is there to spare.

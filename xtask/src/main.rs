@@ -30,7 +30,7 @@ use clients::Language;
 
 const USAGE: &str = "usage: cargo xtask <command>
 
-  demo [OPTIONS]   build and run `muniment demo` (options are passed on; try --help)
+  demo [OPTIONS]   build and run all scenes of `muniment demo` (options are passed on; try --help)
   dev [OPTIONS]    build and run `munimentd dev`, a local ledger of three bureaus (try --help)
   test [PART...]   install what the checks need, and run them all or the parts named (try --help)
   example go|java  build a library's example outside the checkout, and run it against a new ledger
@@ -46,6 +46,9 @@ fn main() -> ExitCode {
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let own = |name: &str| tools::programs().map(|programs| Command::new(programs.join(name)));
     let done = match arguments[..] {
+        ["demo", ref options @ ..] if !options.iter().any(|option| option.starts_with("--scenes")) => {
+            run(own("muniment"), &[&["demo", "--scenes", "1-8"], options].concat())
+        }
         ["demo", ..] => run(own("muniment"), &arguments),
         ["dev", ..] => run(own("munimentd"), &arguments),
         ["test", "--help" | "-h"] => help(&suite::usage()),

@@ -36,7 +36,7 @@ pub(crate) fn c2sp(root: &Path) -> Outcome {
     )
 }
 
-/// The directory with `SUITE.jsonl` for each suite. In a full run, an earlier part has written them.
+/// The directory with `SUITE.jsonl` for each suite, and `epochs.jsonl`. In a full run, an earlier part has written them.
 pub(crate) fn mutated_receipts(root: &Path) -> Result<PathBuf, String> {
     if std::env::var_os(tools::IS_BUILT).is_none() {
         write_cases(root)?;
@@ -47,7 +47,18 @@ pub(crate) fn mutated_receipts(root: &Path) -> Result<PathBuf, String> {
 fn write_cases(root: &Path) -> Result<Vec<PathBuf>, String> {
     let (programs, dir) = (tools::tests()?, root.join(CASES));
     files::empty_dir(&dir)?;
-    SUITES.iter().map(|suite| cases(root, &programs, &dir, suite)).collect()
+    let of_suites = SUITES.iter().map(|suite| cases(root, &programs, &dir, suite));
+    of_suites.chain([cases_across_epochs(&programs, &dir)]).collect()
+}
+
+/// The same of the demo's receipts from before a bureau joins, after that, and after a founder has left, with the
+/// first trust file. The scene fails unless our verifier accepts all three.
+fn cases_across_epochs(programs: &Path, dir: &Path) -> Result<PathBuf, String> {
+    let (demo, mut play) = (dir.join("demo"), Command::new(programs.join("muniment")));
+    part::succeed(play.args(["demo", "--scenes", "1,8", "--dir"]).arg(&demo).stdout(Stdio::null()))?;
+    let file = |name: &str| demo.join("membership").join(name);
+    let receipts = ["before", "joined", "after"].map(|name| file(&format!("receipt-{name}.txt")));
+    write_changes(programs, &file("trust.json"), &receipts, dir.join("epochs.jsonl"))
 }
 
 /// Receipts of a ledger of one suite, changes of them, and what our verifier says of each, as a file.
@@ -72,11 +83,19 @@ fn cases(root: &Path, programs: &Path, dir: &Path, suite: &str) -> Result<PathBu
         part::succeed(muniment(reader, &["receipt", "get", &leaf.to_string(), "--out"]).arg(&withheld))?;
         receipts.extend([open, withheld]);
     }
-    let path = dir.join(format!("{suite}.jsonl"));
+    write_changes(programs, &ledger.dir().join("trust.json"), &receipts, dir.join(format!("{suite}.jsonl")))
+}
+
+fn write_changes(
+    programs: &Path,
+    trust: &Path,
+    receipts: &[PathBuf],
+    path: PathBuf,
+) -> Result<PathBuf, String> {
     let file = fs::File::create(&path).map_err(|error| format!("{}: {error}", path.display()))?;
     let mut write = Command::new(programs.join("examples/verifier_cases"));
     write.arg(CHANGES);
-    part::succeed(write.arg(ledger.dir().join("trust.json")).args(receipts).stdout(file))?;
+    part::succeed(write.arg(trust).args(receipts).stdout(file))?;
     Ok(path)
 }
 

@@ -38,7 +38,12 @@ pub mod v1 {
 /// Package `muniment.admin`.
 pub mod admin {
     /// Package `muniment.admin.v1`: the operators' service.
-    #[expect(clippy::allow_attributes_without_reason, clippy::missing_errors_doc, reason = "generated")]
+    #[expect(
+        clippy::allow_attributes_without_reason,
+        clippy::missing_errors_doc,
+        clippy::too_many_lines,
+        reason = "generated"
+    )]
     pub mod v1 {
         tonic::include_proto!("muniment.admin.v1");
     }

@@ -36,7 +36,9 @@ fn the_services_have_the_methods_that_a_server_implements() {
         })
         .collect();
     let expected = [
+        "muniment.admin.v1.ClusterService/DraftInvitation",
         "muniment.admin.v1.ClusterService/GetStatus",
+        "muniment.admin.v1.ClusterService/ListMembers",
         "muniment.peer.v1.PeerService/Append",
         "muniment.peer.v1.PeerService/Call",
         "muniment.v1.LedgerService/CheckAccess",
@@ -46,6 +48,7 @@ fn the_services_have_the_methods_that_a_server_implements() {
         "muniment.v1.LedgerService/GetCheckpoint",
         "muniment.v1.LedgerService/GetConsistencyProof",
         "muniment.v1.LedgerService/GetInclusionProof",
+        "muniment.v1.LedgerService/GetMembers",
         "muniment.v1.LedgerService/GetReceipt",
         "muniment.v1.LedgerService/GetRecord",
         "muniment.v1.LedgerService/GetStatistics",

@@ -113,18 +113,8 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
     let gauges = Gauges::default();
     let mut queues = Queues::<R>::new();
     let (running, ended) = mpsc::channel(1);
-    let Recovered {
-        data_dir,
-        roster,
-        own,
-        log_writer,
-        log_files,
-        tail,
-        opened,
-        checkpoints,
-        log_id,
-        membership,
-    } = recovered;
+    let Recovered { data_dir, log_writer, log_files, tail, opened, checkpoints, log_id, membership, .. } =
+        recovered;
     let current = CurrentSnapshot::new(points, data_dir.disk(), data_dir.ledger_dir());
     lifecycle.tell_mended(data_dir.mended());
     lifecycle.tell_mended(opened.files().mended());
@@ -155,10 +145,10 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
     };
     let (files, files_worker) = files(&workers.data_dir, lifecycle.clone());
     workers.start("files", files_worker.run());
-    let leases = PointLeases::default();
     let promises = Promises::restore(workers.data_dir.kept(SideFile::Promises)?.as_deref());
     let signatures = HeldSignatures::default();
-    let members = Membership::new(roster, own, Arc::clone(&options.transport), signatures.clone());
+    let members =
+        Membership::new(recovered.roster, recovered.own, Arc::clone(&options.transport), signatures.clone());
     members.follow(&published.view().world).map_err(|error| StartError::Replay(error.to_string()))?;
     let parts = Parts {
         membership: Arc::new(members),
@@ -171,7 +161,7 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
         reads,
         current,
         files,
-        leases,
+        leases: PointLeases::default(),
         lags: Lags::default(),
         promises,
         signatures,

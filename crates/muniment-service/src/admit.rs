@@ -71,7 +71,7 @@ pub(crate) fn decode(
     }
     if let Some(objection) = record.body.as_ref().and_then(|body| service.node.objection(body)) {
         let name = kind.map_or("body", |kind| kind.row().name);
-        return Err(FieldError::new(Reason::DecisionRefused, format!("record.{name}"), objection));
+        return Err(FieldError::new(Reason::UnsafeMembershipChange, format!("record.{name}"), objection));
     }
     Ok(record)
 }

@@ -118,10 +118,10 @@ impl Server {
         let (reporter, health) = tonic_health::server::health_reporter();
         let gate = Gate::of::<ConnectionInfo>(limits.clone(), metrics);
         let routes = public_routes(&service, health.clone(), gate)?;
-        let age = limits.connection_age.saturating_add(limits.drain);
-        let options = AcceptOptions { age_max: Some(age), ..tls.accept };
+        let age_max = Some(limits.connection_age.saturating_add(limits.drain));
         let (credentials, shown) = (Arc::clone(&tls.credentials), tls.credentials);
-        let incoming = accept(public_listener, config, tls.trust, options, &node);
+        let incoming =
+            accept(public_listener, config, tls.trust, AcceptOptions { age_max, ..tls.accept }, &node);
         let closed = incoming.closed();
         let end = ended(stopping_seen.clone());
         let serving = transport(&limits).add_routes(routes).serve_with_incoming_shutdown(incoming, end);

@@ -64,17 +64,7 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
     if let (Some(found), true) = (&found, manner.first)
         && *found == identity(&roster, config, found.incarnation)?
     {
-        let has_voted = raft_log::has_vote(&disk, &config.data.join("raft"));
-        if has_voted
-            .context("cannot tell whether this member has voted; if it has run before, omit `--first`")?
-            || config.data.join(SideFile::Vote.name()).exists()
-        {
-            bail!("the ledger is already bootstrapped, and this member has taken part in it; omit `--first`");
-        }
-        mark_first(&config.data)?;
-        let said = "this member will bootstrap the ledger once it runs and reaches all other members, unless one of \
-             them already has";
-        return Ok(Some(said.to_owned()));
+        return mark_first_later(&disk, &config.data).map(Some);
     }
     let mut made_anew = None;
     if let Some(found) = found {
@@ -111,6 +101,20 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
         mark_first(data.path())?;
     }
     Ok(made_anew)
+}
+
+/// `--first` for a directory that is initialised already.
+fn mark_first_later(disk: &Arc<dyn Disk>, data: &Path) -> anyhow::Result<String> {
+    let has_voted = raft_log::has_vote(disk, &data.join("raft"));
+    if has_voted.context("cannot tell whether this member has voted; if it has run before, omit `--first`")?
+        || data.join(SideFile::Vote.name()).exists()
+    {
+        bail!("the ledger is already bootstrapped, and this member has taken part in it; omit `--first`");
+    }
+    mark_first(data)?;
+    let said = "this member will bootstrap the ledger once it runs and reaches all other members, unless one of \
+             them already has";
+    Ok(said.to_owned())
 }
 
 /// Lets the node begin the ledger, if it holds nothing of one by then and no member does.

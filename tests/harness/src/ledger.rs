@@ -13,7 +13,11 @@ use muniment_raft::{NodeKeys, Submission, Wait};
 /// The origin of every ledger here.
 pub const ORIGIN: &str = "anhui.example/ledger/2026";
 
-const CODES: [&str; 8] = ["hefei", "bozhou", "wuhu", "anqing", "bengbu", "chuzhou", "fuyang", "huaibei"];
+/// The most bureaus of a ledger here.
+pub const BUREAUS_MAX: u32 = 8;
+
+const CODES: [&str; BUREAUS_MAX as usize] =
+    ["hefei", "bozhou", "wuhu", "anqing", "bengbu", "chuzhou", "fuyang", "huaibei"];
 
 /// The founding file of bureaus 1 to `n`, one node each.
 ///
@@ -21,24 +25,31 @@ const CODES: [&str; 8] = ["hefei", "bozhou", "wuhu", "anqing", "bengbu", "chuzho
 /// For more than eight bureaus.
 #[must_use]
 pub fn founding(suite: Suite, n: u32) -> Founding {
-    let founders = (1..=n).map(|number| founder(suite, number)).collect();
+    let founders = (1..=n).map(|number| node_entry(number, &keys(suite, number))).collect();
     Founding { origin: ORIGIN.to_owned(), suite, rules: muniment_core::RulesVersion::NEWEST, founders }
 }
 
 /// The keys of the node of a bureau.
 #[must_use]
 pub fn keys(suite: Suite, number: u32) -> NodeKeys {
+    node_keys(suite, number, number)
+}
+
+/// The keys of one of a bureau's nodes. No two nodes have the same `serial`.
+#[must_use]
+pub fn node_keys(suite: Suite, number: u32, serial: u32) -> NodeKeys {
     let name = format!("{ORIGIN}/{}", code(number));
     NodeKeys {
-        admission: SigningKey::from_seed(&seed(number, 2)),
-        cosigning: CosigningKey::from_seed(suite, &name, &seed(number, 1)).expect("a key name"),
+        admission: SigningKey::from_seed(&seed(serial, 2)),
+        cosigning: CosigningKey::from_seed(suite, &name, &seed(serial, 1)).expect("a key name"),
         log: (suite == Suite::Sha256)
-            .then(|| LogKey::from_seed(ORIGIN, &seed(number, 3)).expect("an origin")),
+            .then(|| LogKey::from_seed(ORIGIN, &seed(serial, 3)).expect("an origin")),
     }
 }
 
-fn founder(suite: Suite, number: u32) -> Founder {
-    let keys = keys(suite, number);
+/// A bureau's node with these keys, and the bureau's number as its node ID.
+#[must_use]
+pub fn node_entry(number: u32, keys: &NodeKeys) -> Founder {
     Founder {
         number: BureauNumber(number),
         code: code(number).to_owned(),
@@ -47,8 +58,11 @@ fn founder(suite: Suite, number: u32) -> Founder {
         node_id: NodeId(u64::from(number)),
         cosigning_key: keys.cosigning.verifier_key().clone(),
         admission_key: keys.admission.public_key().to_bytes(),
-        log_key: keys.log.map(|key| key.verifier_key().clone()),
-        contact: contact(code(number)),
+        log_key: keys.log.as_ref().map(|key| key.verifier_key().clone()),
+        contact: Contact {
+            ca_certificate: [&[0x30, 4], &number.to_be_bytes()[..]].concat(),
+            ..contact(code(number))
+        },
     }
 }
 

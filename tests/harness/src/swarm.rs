@@ -13,6 +13,7 @@ pub mod bureaus;
 pub mod checker;
 pub mod cluster;
 pub mod final_state;
+pub mod governor;
 pub mod history;
 pub mod landed;
 pub mod links;

@@ -163,7 +163,8 @@ mod tests {
             (201, Verdict::NONE, ", perhaps "),
         ] {
             assert_eq!(told(1, kind, verdict).as_deref(), Some(expected), "kind {kind}, flags {verdict}");
-            assert_eq!(told(2, kind, verdict), None, "nobody knows what a later version judges");
+            assert_eq!(told(2, kind, verdict).as_deref(), Some(expected), "version 2 adds no flags");
+            assert_eq!(told(3, kind, verdict), None, "nobody knows what a later version judges");
         }
         assert_eq!(told(1, 199, Verdict::NONE), None, "a later kind");
     }

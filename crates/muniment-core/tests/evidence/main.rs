@@ -7,6 +7,7 @@ mod fixture;
 mod hostile;
 mod ledger;
 mod receipt;
+mod roster;
 mod tampering;
 mod together;
 mod tree;

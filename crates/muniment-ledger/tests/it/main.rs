@@ -9,6 +9,7 @@ mod entries;
 mod facts;
 mod fixture;
 mod governance;
+mod membership;
 mod names;
 mod oversight;
 mod restore;

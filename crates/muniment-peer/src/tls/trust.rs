@@ -224,12 +224,13 @@ impl Trust {
             was_refused: AtomicBool::new(false),
             undecided: Undecided::default(),
         };
-        let (founders, mut ca_keys) = (&roster.founding().founders, BTreeMap::new());
-        for about in founders.iter().map(|founder| trust.about(founder, true)) {
-            let trust_domain = about.trust_domain.clone();
-            if let Some(other) = ca_keys.insert(Bureau::open(about)?.1, trust_domain.clone()) {
-                return Err(TrustError::Shared(other, trust_domain));
+        let mut seen: Vec<(String, Vec<u8>)> = Vec::new();
+        for about in roster.founding().founders.iter().map(|founder| trust.about(founder, true)) {
+            let (domain, key) = (about.trust_domain.clone(), Bureau::open(about)?.1);
+            if let Some((other, _)) = seen.iter().find(|other| other.0 == domain || other.1 == key) {
+                return Err(TrustError::Shared(other.clone(), domain));
             }
+            seen.push((domain, key));
         }
         trust.take_roster(roster).into_iter().next().map_or(Ok(Arc::new(trust)), |fault| Err(fault.into()))
     }

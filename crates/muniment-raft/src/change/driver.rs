@@ -37,7 +37,7 @@ enum Step {
     /// This node cannot record the next step, or is about to leave.
     TransferLeadership(NodeId),
     Configure(ChangeMembers<u64, EmptyNode>),
-    Record(Body),
+    Record(Box<Body>),
 }
 
 /// Works until the node is over.
@@ -57,7 +57,9 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         allow_empty_disks(&core, &members).await;
         let step = successor(&core, &members, &config).map(Step::TransferLeadership);
         let step = step.or_else(|| configure(&core, &members, &config).map(Step::Configure));
-        let Some(step) = step.or_else(|| record(&core, &members, &config, changes).map(Step::Record)) else {
+        let Some(step) =
+            step.or_else(|| record(&core, &members, &config, changes).map(Box::new).map(Step::Record))
+        else {
             continue;
         };
         let done = R::Runtime::timeout(core.timings.submit, take(&core, &config, step)).await;
@@ -169,7 +171,7 @@ async fn take<R: Environment>(
         }
         Step::Record(body) => {
             tracing::info!(kind = Kind::of(&body).row().name, "recording a step of a membership change");
-            submit(core, body).await
+            submit(core, *body).await
         }
     }
 }

@@ -216,7 +216,7 @@ impl Bureaus {
                 .unwrap()
                 .iter()
                 .find_map(|row| row["status"]["node"].get("leader_id").cloned());
-            let id = id.map(|id| id.as_str().unwrap().parse::<u64>().unwrap());
+            let id = id.map(|id| id.as_u64().unwrap());
             leader = self.nodes(asker).into_iter().find(|node| node["node"].as_u64() == id);
             leader.is_some()
         });

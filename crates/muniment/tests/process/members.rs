@@ -93,6 +93,7 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     let refused = bureaus.admin("wuhu", block(MEMBERS, "remove")).expect_code(7);
     assert!(refused.stderr.contains("after the change have no Raft majority"), "{}", refused.stderr);
     assert!(refused.stderr.contains("bozhou"), "{}", refused.stderr);
+    assert!(refused.stderr.contains("UNSAFE_MEMBERSHIP_CHANGE"), "{}", refused.stderr);
 
     bureaus.by_majority(&["hefei", "wuhu"], block(MEMBERS, "cancel"));
     bureaus.start("bozhou");

@@ -5,7 +5,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muniment_core::checkpoint::Checkpoint;
+use muniment_core::roster::Roster;
 use muniment_core::{LeafIndex, LogIndex, NodeId};
+use muniment_raft::stored_roster;
 use muniment_store::disk::Disk;
 use muniment_store::{Identity, StorageError, ledger, raft_log};
 
@@ -30,8 +32,15 @@ pub async fn examine(cluster: &SimCluster) -> (FinalState, Vec<String>) {
     }
     cluster.stop().await;
     let founding = cluster.bureaus.founding.clone();
+    let mut roster = Roster::from(founding.clone());
     let mut members = BTreeMap::new();
     for (node, leaves) in leaves {
+        let stored = stored_roster(founding.clone().into(), &cluster.disk(node), cluster.data_dir());
+        match stored {
+            Ok(stored) if members.is_empty() || stored.lists() == roster.lists() => roster = stored,
+            Ok(_) => unreadable.push(format!("node {node} has stored other member lists")),
+            Err(error) => unreadable.push(format!("node {node}: {error}")),
+        }
         match read_member(cluster, node, leaves) {
             Ok(member) => drop(members.insert(node, member)),
             Err(error) => unreadable.push(format!("node {node}: {error}")),
@@ -40,7 +49,7 @@ pub async fn examine(cluster: &SimCluster) -> (FinalState, Vec<String>) {
     let log = members.values().map(|member: &MemberState| &member.log).max_by_key(|log| log.len());
     let whole = log.filter(|log| log.contains_key(&0));
     let derived_anew = whole.and_then(|log| rederive(&founding, log, last).ok());
-    (FinalState { founding, members, derived_anew }, unreadable)
+    (FinalState { founding, roster, members, derived_anew }, unreadable)
 }
 
 /// Leaves as the node's evidence files hold them, through a reader that verifies each.

@@ -1,50 +1,80 @@
 //! The bureaus of a simulated ledger: founding file and keys in one place.
 
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
 use muniment_core::founding::Founding;
+use muniment_core::invitation::{Invitation, JoinRequest};
 use muniment_core::{BureauNumber, NodeId, Suite};
 use muniment_raft::NodeKeys;
 
 use crate::ledger;
+use crate::swarm::machine::lock;
 
-/// Founding bureaus 1 to n with one node each, node ids 1 to n. Everything follows from suite and number.
-#[derive(Clone, Debug)]
+/// Founding bureaus 1 to n with node IDs 1 to n, and the nodes that were invited later. Keys follow from the suite
+/// and the numbers.
+#[derive(Debug)]
 pub struct Bureaus {
     /// The founding file.
     pub founding: Founding,
-    keys: Vec<NodeKeys>,
+    nodes: Mutex<BTreeMap<NodeId, (BureauNumber, NodeKeys)>>,
+    /// The node that each bureau's clients use.
+    members: Mutex<BTreeMap<BureauNumber, NodeId>>,
 }
 
 impl Bureaus {
     /// `count` bureaus, 1 to 8.
     #[must_use]
     pub fn new(suite: Suite, count: u32) -> Self {
-        let keys = (1..=count).map(|number| ledger::keys(suite, number)).collect();
-        Self { founding: ledger::founding(suite, count), keys }
+        let founding = ledger::founding(suite, count);
+        let founders = founding.founders.iter();
+        let nodes = founders.clone().map(|it| (it.node_id, (it.number, ledger::keys(suite, it.number.0))));
+        let members = founders.map(|founder| (founder.number, founder.node_id));
+        Self { nodes: Mutex::new(nodes.collect()), members: Mutex::new(members.collect()), founding }
     }
 
-    /// The nodes, ascending.
+    /// The founders' nodes, ascending.
     pub fn nodes(&self) -> impl Iterator<Item = NodeId> + use<> {
-        (1..=self.keys.len() as u64).map(NodeId)
+        (1..=self.founding.founders.len() as u64).map(NodeId)
     }
 
     /// The bureau of a node.
     #[must_use]
     pub fn bureau_of(&self, node: NodeId) -> BureauNumber {
-        let founders = &self.founding.founders;
-        let founder = founders.iter().find(|founder| founder.node_id == node);
-        founder.expect("the harness names founding nodes only").number
+        lock(&self.nodes)[&node].0
     }
 
-    /// The node of a bureau.
+    /// The latest member node of a bureau.
     #[must_use]
-    pub const fn node_of(&self, bureau: BureauNumber) -> NodeId {
-        NodeId(bureau.0 as u64)
+    pub fn node_of(&self, bureau: BureauNumber) -> NodeId {
+        lock(&self.members)[&bureau]
     }
 
     /// The keys of a node.
     #[must_use]
-    pub fn keys(&self, node: NodeId) -> &NodeKeys {
-        let position = usize::try_from(node.0 - 1).ok();
-        position.and_then(|position| self.keys.get(position)).expect("the harness names founding nodes only")
+    pub fn keys(&self, node: NodeId) -> NodeKeys {
+        lock(&self.nodes)[&node].1.clone()
+    }
+
+    /// The invitation for the next node ID. With `keeps_keys`, the node has the keys of the one that it replaces.
+    #[must_use]
+    pub fn draft(&self, bureau: BureauNumber, replaces: Option<NodeId>, keeps_keys: bool) -> Invitation {
+        let (suite, count) = (self.founding.suite, lock(&self.nodes).len());
+        let serial = u32::try_from(count + 1).expect("a small number");
+        let keys = match replaces.filter(|_| keeps_keys) {
+            Some(replaced) => self.keys(replaced),
+            None => ledger::node_keys(suite, bureau.0, serial),
+        };
+        let entry = ledger::node_entry(bureau.0, &keys);
+        let request = JoinRequest::sign(ledger::ORIGIN, suite, entry, &keys.admission).expect("a valid node");
+        let node = NodeId(serial.into());
+        lock(&self.nodes).insert(node, (bureau, keys));
+        Invitation::new(request, bureau, node, replaces)
+    }
+
+    /// Has a bureau's clients use a node that has become its member.
+    pub fn note_member(&self, node: NodeId) {
+        let bureau = self.bureau_of(node);
+        lock(&self.members).insert(bureau, node);
     }
 }

@@ -1,15 +1,19 @@
 //! A cluster of real nodes on simulated machines.
 
+mod members;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use muniment_core::NodeId;
-use muniment_raft::{Handle, MemoryNetwork, Node, NodeKeys, NodeState, Options, Role, Status};
+use muniment_core::roster::Roster;
+use muniment_raft::{AlarmCode, Handle, MemoryNetwork, Node, NodeState, Options, Role, Status};
 use openraft::AsyncRuntime as _;
 use openraft_rt_sim::SimRuntime;
 
+use self::members::Tenure;
 use crate::disk::{Fault, SimDisk};
 use crate::random::Random;
 use crate::swarm::bureaus::Bureaus;
@@ -40,11 +44,16 @@ pub struct SimCluster {
     slots: Mutex<BTreeMap<NodeId, Slot>>,
     history: Arc<Mutex<History>>,
     random: Mutex<Random>,
+    /// The latest roster that any node was seen with.
+    roster: Mutex<Roster>,
 }
 
 /// One node's place: its disk outlives its machine's lives.
 struct Slot {
     disk: SimDisk,
+    /// What its configuration has: the founding file, or its invitation file.
+    roster: Roster,
+    tenure: Tenure,
     /// Its disk is a new one, and it has not got everything back.
     begins_anew: bool,
     /// Faults under way over which the node may end by itself.
@@ -67,7 +76,9 @@ impl SimCluster {
         let bureaus = Bureaus::new(setup.suite, setup.voters);
         let landed = Landed::default();
         let links = SimLinks::new(random.fork(1), setup.network_delay, landed.clone());
-        let slots: BTreeMap<_, _> = bureaus.nodes().map(|node| (node, Slot::off(node))).collect();
+        let roster = Roster::from(bureaus.founding.clone());
+        let slots: BTreeMap<_, _> =
+            bureaus.nodes().map(|node| (node, Slot::off(node, roster.clone()))).collect();
         if setup.forgets_unsynced_log {
             slots
                 .values()
@@ -80,6 +91,7 @@ impl SimCluster {
             landed,
             history: Arc::default(),
             random: Mutex::new(random.fork(2)),
+            roster: Mutex::new(roster),
             bureaus,
             setup,
         })
@@ -95,10 +107,14 @@ impl SimCluster {
         read(&mut lock(&self.history))
     }
 
-    /// All nodes, ascending.
+    /// All nodes that have not left, ascending.
     #[must_use]
     pub fn nodes(&self) -> Vec<NodeId> {
-        self.bureaus.nodes().collect()
+        lock(&self.slots)
+            .iter()
+            .filter(|(_, slot)| slot.tenure != Tenure::Left)
+            .map(|(node, _)| *node)
+            .collect()
     }
 
     /// A node that is on.
@@ -112,13 +128,13 @@ impl SimCluster {
     /// A node's machine in its present life.
     #[must_use]
     pub fn machine(&self, node: NodeId) -> Arc<Machine> {
-        Arc::clone(&lock(&self.slots).get(&node).expect("a founding node").machine)
+        Arc::clone(&lock(&self.slots).get(&node).expect("a known node").machine)
     }
 
     /// A node's disk.
     #[must_use]
     pub fn disk(&self, node: NodeId) -> SimDisk {
-        lock(&self.slots).get(&node).expect("a founding node").disk.clone()
+        lock(&self.slots).get(&node).expect("a known node").disk.clone()
     }
 
     /// Where a node's directory lies on its disk.
@@ -152,7 +168,7 @@ impl SimCluster {
         let Some((disk, machine)) = self.power_on(node) else { return };
         let result = Node::start(self.options(node, disk, &machine)).await;
         let mut slots = lock(&self.slots);
-        let slot = slots.get_mut(&node).expect("a founding node");
+        let slot = slots.get_mut(&node).expect("a known node");
         slot.is_starting = false;
         match result {
             Ok(handle) if !machine.is_off() => {
@@ -174,7 +190,7 @@ impl SimCluster {
         let seed = lock(&self.random).next();
         let mut slots = lock(&self.slots);
         let slot = slots.get_mut(&node)?;
-        if slot.is_starting || !slot.machine.is_off() {
+        if slot.is_starting || slot.tenure == Tenure::Left || !slot.machine.is_off() {
             return None;
         }
         slot.disk.restart(seed);
@@ -185,7 +201,6 @@ impl SimCluster {
     }
 
     fn options(&self, node: NodeId, disk: SimDisk, machine: &Arc<Machine>) -> Options<SimEnvironment> {
-        let keys = self.bureaus.keys(node);
         let inner = self.network.endpoint(node);
         Options {
             environment: SimEnvironment { machine: Arc::clone(machine) },
@@ -195,14 +210,10 @@ impl SimCluster {
                 flushing: self.setup.flushing,
             }),
             data_dir: PathBuf::from(DATA_DIR),
-            roster: self.bureaus.founding.clone().into(),
+            roster: self.configured_roster(node),
             node_id: node,
             incarnation: node.0,
-            keys: NodeKeys {
-                admission: keys.admission.clone(),
-                cosigning: keys.cosigning.clone(),
-                log: keys.log.clone(),
-            },
+            keys: self.bureaus.keys(node),
             transport: Arc::new(MachineTransport {
                 machine: Arc::clone(machine),
                 inner,
@@ -241,7 +252,7 @@ impl SimCluster {
 
     /// From now on the node may end by itself, until [`Self::start_again`].
     pub fn excuse(&self, node: NodeId) {
-        lock(&self.slots).get_mut(&node).expect("a founding node").excuses += 1;
+        lock(&self.slots).get_mut(&node).expect("a known node").excuses += 1;
     }
 
     /// Ends an excuse. The node is started if it ended over it, as whoever runs its process does.
@@ -250,14 +261,14 @@ impl SimCluster {
         if !runs {
             self.cut_power(node);
         }
-        lock(&self.slots).get_mut(&node).expect("a founding node").excuses -= 1;
+        lock(&self.slots).get_mut(&node).expect("a known node").excuses -= 1;
         self.start(node).await;
     }
 
     /// Puts an empty disk in the place of a node's own, whose machine is off.
     pub fn replace_disk(&self, node: NodeId) {
         let mut slots = lock(&self.slots);
-        let slot = slots.get_mut(&node).expect("a founding node");
+        let slot = slots.get_mut(&node).expect("a known node");
         if slot.disk.used_bytes() > 0 {
             self.landed.note(FaultKind::Wipe);
         }
@@ -268,13 +279,13 @@ impl SimCluster {
     /// Says that a node, whose machine is off, has lost its Raft log and with it its vote.
     pub fn note_lost_log(&self, node: NodeId) {
         self.landed.note(FaultKind::LostLog);
-        lock(&self.slots).get_mut(&node).expect("a founding node").begins_anew = true;
+        lock(&self.slots).get_mut(&node).expect("a known node").begins_anew = true;
     }
 
     /// Takes what is left of a life without power off the network, and lets its tasks end.
     fn bury(&self, node: NodeId) {
         let mut slots = lock(&self.slots);
-        let slot = slots.get_mut(&node).expect("a founding node");
+        let slot = slots.get_mut(&node).expect("a known node");
         slot.disk.crash();
         self.network.detach(node);
         if let Some(handle) = slot.handle.take() {
@@ -292,12 +303,15 @@ impl SimCluster {
             let Some(handle) = self.handle(node) else { continue };
             let status = handle.status();
             self.observe_status(node, &status);
+            if lock(&self.slots)[&node].tenure == Tenure::Left {
+                self.cut_power(node);
+            }
         }
     }
 
     fn observe_status(&self, node: NodeId, status: &Status) {
         let mut slots = lock(&self.slots);
-        let slot = slots.get_mut(&node).expect("a founding node");
+        let slot = slots.get_mut(&node).expect("a known node");
         // Without its vote, a node must wait for all others. It still has to run again once the run heals.
         let awaits_peers = slot.begins_anew && matches!(status.state, NodeState::RolledBack(_));
         if let NodeState::Failed(reason) | NodeState::Halted(reason) | NodeState::RolledBack(reason) =
@@ -393,21 +407,26 @@ impl SimCluster {
 }
 
 impl Slot {
-    /// That the node ended by itself, which is a fault of its own unless it is excused.
-    fn ended(&self, node: NodeId, reason: String) -> Event {
-        if self.excuses > 0 {
+    /// That the node ended by itself, which is a fault of its own unless it is excused or was removed.
+    fn ended(&mut self, node: NodeId, reason: String) -> Event {
+        if self.tenure == Tenure::MayLeave && reason.contains(AlarmCode::MemberRemoved.to_string().as_str()) {
+            self.tenure = Tenure::Left;
+            Event::Left { node }
+        } else if self.excuses > 0 {
             Event::Fault(format!("{node} ended over it: {reason}"))
         } else {
             Event::Stopped { node, reason }
         }
     }
 
-    fn off(node: NodeId) -> Self {
+    fn off(node: NodeId, roster: Roster) -> Self {
         let machine = Machine::new(node, Duration::ZERO, Landed::default());
         machine.switch_off();
         let disk = SimDisk::new();
         Self {
             disk,
+            roster,
+            tenure: Tenure::Stays,
             begins_anew: false,
             excuses: 0,
             machine,

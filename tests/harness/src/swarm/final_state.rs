@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::founding::Founding;
+use muniment_core::roster::Roster;
 use muniment_core::tree::MemoryTree;
 use muniment_core::{Blind, Hash, NodeId, Stub, Suite, Tree, digest};
 
@@ -45,6 +46,8 @@ pub struct MemberState {
 pub struct FinalState {
     /// The ledger.
     pub founding: Founding,
+    /// The member lists, with the handovers that prove them.
+    pub roster: Roster,
     /// The members' disks.
     pub members: BTreeMap<NodeId, MemberState>,
     /// The evidence files made anew from the log alone, by path; none if the log could not be applied anew.

@@ -7,6 +7,8 @@ use muniment_core::{
     Blind, BureauNumber, Hash, LeafIndex, NodeId, RequestId, Suite, TreeSize, UnixMillis, Verdict, digest,
 };
 
+use crate::swarm::governor::Change;
+
 /// Position of a submission in [`History::submissions`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SubmissionId(pub usize);
@@ -173,6 +175,13 @@ pub enum Event {
     },
     /// A fault was armed; whether anything met it is noted apart.
     Fault(String),
+    /// A change of the members is complete.
+    Changed(Change),
+    /// A node exited because it was removed, or was destroyed.
+    Left {
+        /// Who.
+        node: NodeId,
+    },
     /// All faults ended.
     Healed,
     /// All members had applied the same.
@@ -231,6 +240,13 @@ impl History {
     #[must_use]
     pub fn catch_up_count(&self) -> usize {
         self.events.iter().filter(|(_, event)| matches!(event, Event::CatchesUp { .. })).count()
+    }
+
+    /// The changes of the members that are complete, in order.
+    pub fn changes(&self) -> impl Iterator<Item = Change> {
+        self.events
+            .iter()
+            .filter_map(|(_, event)| if let Event::Changed(it) = event { Some(*it) } else { None })
     }
 
     /// Acknowledgements so far, retries included.

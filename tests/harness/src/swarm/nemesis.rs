@@ -177,7 +177,7 @@ impl Nemesis {
         let turns = Arc::clone(&self.turns);
         let _alone = turns.write().await;
         self.wait(800..1_200).await;
-        if !self.cluster.nodes().into_iter().all(|node| self.runs(node)) {
+        if !self.all_run_with(victim) {
             return;
         }
         self.note(format!("{victim} has an empty disk"));
@@ -191,10 +191,11 @@ impl Nemesis {
             self.cluster.start(victim).await;
         }
         let deadline = now() + FILLED_WITHIN;
-        while !self.runs(victim) && now() < deadline {
+        let is_missed = |nemesis: &Self| nemesis.cluster.nodes().contains(&victim) && !nemesis.runs(victim);
+        while is_missed(self) && now() < deadline {
             self.wait(50..100).await;
         }
-        if !self.runs(victim) {
+        if is_missed(self) {
             let reason = "with an empty disk it does not come back".to_owned();
             self.cluster.note(Event::Stopped { node: victim, reason });
         }
@@ -207,7 +208,7 @@ impl Nemesis {
         let turns = Arc::clone(&self.turns);
         let mut has_lost_log = turns.write().await;
         self.wait(800..1_200).await;
-        if *has_lost_log || !self.cluster.nodes().into_iter().all(|node| self.runs(node)) {
+        if *has_lost_log || !self.all_run_with(victim) {
             return;
         }
         self.cluster.cut_power(victim);
@@ -229,6 +230,11 @@ impl Nemesis {
         }
         self.note(format!("the Raft log of {victim} is lost: {lost:?}"));
         self.cluster.start(victim).await;
+    }
+
+    /// The victim may have left while the fault waited for its turn.
+    fn all_run_with(&self, victim: NodeId) -> bool {
+        self.runs(victim) && self.cluster.nodes().into_iter().all(|node| self.runs(node))
     }
 
     fn runs(&self, node: NodeId) -> bool {

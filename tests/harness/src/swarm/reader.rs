@@ -32,11 +32,10 @@ pub struct Reader {
 impl Reader {
     /// Reads until told to stop.
     pub async fn run(mut self, stop: Arc<AtomicBool>) {
-        let nodes = self.cluster.nodes();
         while !stop.load(Ordering::Relaxed) {
             let pause = self.random.within(5..80);
             sleep(Duration::from_millis(pause)).await;
-            let Some(node) = self.random.pick(&nodes).copied() else { return };
+            let Some(node) = self.random.pick(&self.cluster.nodes()).copied() else { return };
             if self.random.chance(RECEIPTS_PERCENT) {
                 self.ask_for_receipt(node).await;
             } else {

@@ -17,6 +17,7 @@ use crate::swarm::bare_majority::BareMajority;
 use crate::swarm::bounded::{Ended, bounded};
 use crate::swarm::checker;
 use crate::swarm::cluster::SimCluster;
+use crate::swarm::governor::Governor;
 use crate::swarm::history::{Event, History};
 use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
@@ -41,6 +42,8 @@ const READERS: u64 = 3;
 pub enum Harm {
     /// A nemesis of every sort of fault.
     Nemesis,
+    /// The same, while a [`Governor`] changes the members.
+    NemesisAndGovernor,
     /// [`Ambush::cut_all_after_acknowledging`].
     CutAllAfterAcknowledging,
     /// [`Ambush::cut_voters_after_election`].
@@ -190,14 +193,20 @@ async fn load(scenario: &Scenario, sender: &Sender, random: &Random) {
 fn harm(harm: Harm, cluster: &Arc<SimCluster>, random: &Random, end: Duration) -> Vec<SimJoinHandle<()>> {
     let ambush = || Ambush { cluster: Arc::clone(cluster), random: random.fork(60), end };
     match harm {
-        Harm::Nemesis => {
+        Harm::Nemesis | Harm::NemesisAndGovernor => {
             let turns = Arc::default();
             let nemesis = |number: u64| Nemesis {
                 cluster: Arc::clone(cluster),
                 random: random.fork(50 + number),
                 turns: Arc::clone(&turns),
             };
-            (0..2).map(|number| SimRuntime::spawn(nemesis(number).run(end))).collect()
+            let mut tasks: Vec<_> =
+                (0..2).map(|number| SimRuntime::spawn(nemesis(number).run(end))).collect();
+            if harm == Harm::NemesisAndGovernor {
+                let sender = Sender { cluster: Arc::clone(cluster) };
+                tasks.push(SimRuntime::spawn(Governor { sender, random: random.fork(62), turns, end }.run()));
+            }
+            tasks
         }
         Harm::CutAllAfterAcknowledging => vec![SimRuntime::spawn(ambush().cut_all_after_acknowledging())],
         Harm::CutVotersAfterElection => vec![SimRuntime::spawn(ambush().cut_voters_after_election())],

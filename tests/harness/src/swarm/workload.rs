@@ -231,7 +231,7 @@ async fn submit_all(
 }
 
 /// Makes a submission of records: blinds and request id are the client's.
-fn make(
+pub(crate) fn make(
     sender: &Sender,
     random: &mut Random,
     bureau: BureauNumber,

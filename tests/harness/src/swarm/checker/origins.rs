@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use muniment_core::Hash;
+use muniment_core::invitation::MembershipDocument;
+use muniment_core::v1::record::Body;
+use muniment_core::{Hash, record};
 
-use crate::swarm::final_state::FinalState;
+use crate::swarm::final_state::{FinalLeaf, FinalState};
 use crate::swarm::history::{Event, History, SubmissionId};
 
 /// Stub kinds from here on are written by the ledger itself.
@@ -41,12 +43,13 @@ impl Origins {
                 first_sent.entry(*submission).or_insert(position);
             }
         }
-        let origin = |stub: &[u8], digest: Hash| match made.get(&digest) {
-            _ if stub[1] >= LEDGER_KINDS => Origin::Ledger,
+        let origin = |leaf: &FinalLeaf, digest: Hash| match made.get(&digest) {
+            _ if leaf.stub[1] >= LEDGER_KINDS => Origin::Ledger,
             Some(submission) => Origin::Submission(*submission, digest),
+            None if is_leaders_step(&leaf.record) => Origin::Ledger,
             None => Origin::Nobody(digest),
         };
-        let of_leaf = end.longest().iter().map(|leaf| origin(&leaf.stub, leaf.record_digest(suite)));
+        let of_leaf = end.longest().iter().map(|leaf| origin(leaf, leaf.record_digest(suite)));
         Self { of_leaf: of_leaf.collect(), first_sent }
     }
 
@@ -54,4 +57,12 @@ impl Origins {
     pub(super) fn first_sent(&self, submission: SubmissionId) -> Option<usize> {
         self.first_sent.get(&submission).copied()
     }
+}
+
+/// Whether a record is an admission or a completion, which the leader submits by itself.
+fn is_leaders_step(bytes: &[u8]) -> bool {
+    record::decode(bytes, None).ok().and_then(|record| record.body).is_some_and(|body| {
+        matches!(body, Body::MemberAdmitted(_))
+            || matches!(MembershipDocument::of(&body), Some(MembershipDocument::Completion(_)))
+    })
 }

@@ -64,7 +64,6 @@ fn receipt_holds(
 /// For each checkpoint that a client was given: q bureaus signed it, it covers what was acknowledged, and each leaf's path
 /// in the final tree leads to it.
 fn checkpoints_hold(findings: &mut Findings, history: &History, end: &FinalState, tree: &MemoryTree) {
-    let members = end.founding.members();
     let mut leaves_of: BTreeMap<SubmissionId, Vec<LeafIndex>> = BTreeMap::new();
     for (_, event) in &history.events {
         if let Event::Acknowledged { submission, told, .. } = event {
@@ -77,7 +76,9 @@ fn checkpoints_hold(findings: &mut Findings, history: &History, end: &FinalState
     }
     for (_, event) in &history.events {
         let Event::Cosigned { submission, checkpoint, .. } = event else { continue };
-        if let Err(error) = checkpoint.verify(&members) {
+        let lists = end.roster.lists();
+        let members = lists.iter().rfind(|list| list.from <= checkpoint.body.size).unwrap_or(&lists[0]);
+        if let Err(error) = checkpoint.verify(members) {
             let expected = format!("q bureaus signed the checkpoint given for submission {}", submission.0);
             findings.report(Invariant::I6, expected, error.to_string());
         }

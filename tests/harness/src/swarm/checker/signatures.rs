@@ -14,7 +14,6 @@ use crate::swarm::history::{Event, History};
 use crate::swarm::violation::Invariant;
 
 pub(super) fn check(findings: &mut Findings, history: &History, end: &FinalState) {
-    let members = end.founding.members();
     let tree = end.tree();
     let mut bodies: BTreeMap<TreeSize, Vec<CheckpointBody>> = BTreeMap::new();
     let kept = end.members.values().flat_map(|member| &member.checkpoints);
@@ -23,8 +22,19 @@ pub(super) fn check(findings: &mut Findings, history: &History, end: &FinalState
         _ => None,
     });
     for checkpoint in kept.chain(given) {
-        lines_hold(findings, checkpoint, &members);
         let body = &checkpoint.body;
+        let lists = end.roster.lists();
+        // A handover is signed by the list that ends at its size too.
+        for (list, next) in lists.iter().zip(lists[1..].iter().map(Some).chain([None])) {
+            if list.from <= body.size && next.is_none_or(|next| body.size <= next.from) {
+                lines_hold(findings, checkpoint, list);
+            }
+        }
+        let epoch = lists.iter().rfind(|list| list.from <= body.size).map(|list| list.epoch);
+        if epoch != Some(body.members_epoch) {
+            let expected = format!("size {} is signed in epoch {epoch:?}", body.size);
+            findings.report(Invariant::I4, expected, format!("epoch {}", body.members_epoch));
+        }
         let signed = bodies.entry(body.size).or_default();
         if signed.contains(body) {
             continue;

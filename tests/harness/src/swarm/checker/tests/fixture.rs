@@ -55,7 +55,12 @@ impl Run {
         };
         let derived_anew = Some(member.evidence.clone());
         let members = bureaus.nodes().map(|node| (node, member.clone())).collect();
-        let end = FinalState { founding: bureaus.founding.clone(), members, derived_anew };
+        let end = FinalState {
+            founding: bureaus.founding.clone(),
+            roster: bureaus.founding.clone().into(),
+            members,
+            derived_anew,
+        };
         let mut run = Self { bureaus, history, end };
         let checkpoint = run.checkpoint(3);
         run.member(1).checkpoints.push(checkpoint.clone());
