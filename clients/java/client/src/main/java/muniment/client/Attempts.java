@@ -53,6 +53,9 @@ final class Attempts {
   private MunimentException last;
   private boolean mayHaveWritten;
 
+  /** A member's invalid proof. The round then asks all other members, and is the last one. */
+  private VerificationException refuted;
+
   private Attempts(
       Cluster cluster, MethodDescriptor<?, ?> method, Deadline deadline, boolean isWrite) {
     this.cluster = cluster;
@@ -96,6 +99,20 @@ final class Attempts {
         return new Cluster.Response<>(connection.endpoint(), attempt.apply(connection));
       } catch (StatusRuntimeException e) {
         failed(connection, e);
+      }
+    }
+  }
+
+  /** As {@link #run}, but asks the other members before it reports an invalid response. */
+  <T> Cluster.Response<T> runUntilVerified(Function<Connection, T> attempt) {
+    while (true) {
+      try {
+        return run(attempt);
+      } catch (MunimentException e) {
+        if (e == refuted || !(e instanceof VerificationException invalid)) {
+          throw refuted == null ? e : refuted;
+        }
+        refuted = invalid;
       }
     }
   }
@@ -187,7 +204,7 @@ final class Attempts {
     } else if (reason.retry == Reason.Retry.LATER) {
       askedPauseMs = refusal.retryDelay().toMillis();
       // A member without a quorum may be the only one that is cut off.
-      if (reason != Reason.NO_QUORUM) {
+      if (reason != Reason.NO_QUORUM && refuted == null) {
         untried.clear();
       }
     }
@@ -233,6 +250,9 @@ final class Attempts {
   }
 
   private void startRound() throws InterruptedException {
+    if (refuted != null) {
+      throw refuted;
+    }
     if (certificateRefused != null && !reachedInRound) {
       throw certificateRefused;
     }

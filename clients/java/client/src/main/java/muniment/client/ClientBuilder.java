@@ -192,15 +192,16 @@ public final class ClientBuilder {
     Reloading<AdmissionKey> key =
         keyFile == null ? null : new Reloading<>(() -> AdmissionKey.read(keyFile));
     Cluster cluster = new Cluster(endpoints, new Dialer(identity, authorities), trusted);
-    Pin pin = new Pin(cluster, trusted, stateDirectory);
-    Reads reads = new Reads(cluster, trusted, pin);
+    KnownEpochs epochs = new KnownEpochs(cluster, trusted);
+    Pin pin = new Pin(cluster, epochs, stateDirectory);
+    Reads reads = new Reads(cluster, epochs, pin);
     Receipts receipts = new Receipts(reads, pool("muniment-receipts", RECEIPT_THREADS));
     Writes writes =
         new Writes(
             cluster, trusted, reads, receipts, new Encoder(trusted, bureau, streamKey.get()), key);
     Executor async = executor != null ? executor : pool("muniment-async", ASYNC_THREADS);
     return new MunimentClient(
-        new Session(trusted, cluster, pin, reads, receipts, writes, async), deadline);
+        new Session(epochs, cluster, pin, reads, receipts, writes, async), deadline);
   }
 
   private ClientBuilder load(Path file, String name) {

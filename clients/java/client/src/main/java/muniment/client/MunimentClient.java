@@ -48,9 +48,9 @@ public final class MunimentClient implements AutoCloseable {
     return new MunimentClient(session, checkDeadline(deadline));
   }
 
-  /** Returns the trust file in use. */
+  /** Returns the trust file in use, with the later epochs that were verified so far. */
   public TrustFile trustFile() {
-    return session.trust();
+    return session.epochs().trust();
   }
 
   /**

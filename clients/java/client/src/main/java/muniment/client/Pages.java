@@ -55,7 +55,7 @@ final class Pages extends Spliterators.AbstractSpliterator<Entry> {
             .setPageSize(PAGE_SIZE)
             .setPageToken(token)
             .build();
-    Checkpoint pinned = session.pin().newest().orElse(null);
+    Checkpoint pinned = session.pin().newest(deadline).orElse(null);
     var method = LedgerServiceGrpc.getListRecordsMethod();
     var response =
         session.cluster().read(method, request, ListRecordsResponse::getHeader, deadline);

@@ -3,6 +3,7 @@ package muniment.client;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -14,7 +15,6 @@ import muniment.v1.Proof.GetConsistencyProofRequest;
 import muniment.v1.Proof.GetConsistencyProofResponse;
 import muniment.verifier.Checkpoint;
 import muniment.verifier.InvalidEvidenceException;
-import muniment.verifier.TrustFile;
 
 /**
  * The newest verified checkpoint. Every other checkpoint must be consistent with it. Thread-safe.
@@ -23,7 +23,7 @@ final class Pin {
   private static final int KNOWN_MAX = 64;
 
   private final Cluster cluster;
-  private final TrustFile trust;
+  private final KnownEpochs epochs;
 
   /** Null without a state directory. */
   private final PinFile file;
@@ -34,16 +34,34 @@ final class Pin {
   /** Recent checkpoints that are verified and consistent. */
   private final Queue<Checkpoint> known = new ConcurrentLinkedQueue<>();
 
+  /** What the file held at the start. It is not verified if the trust file lacks its epoch. */
+  private final Checkpoint inherited;
+
   private volatile Checkpoint newest;
 
-  Pin(Cluster cluster, TrustFile trust, Path stateDirectory) {
+  Pin(Cluster cluster, KnownEpochs epochs, Path stateDirectory) {
     this.cluster = cluster;
-    this.trust = trust;
-    file = stateDirectory == null ? null : new PinFile(stateDirectory, trust);
-    newest = file == null ? null : file.read();
+    this.epochs = epochs;
+    file = stateDirectory == null ? null : new PinFile(stateDirectory, epochs);
+    inherited = file == null ? null : file.parse();
+    if (inherited != null && !epochs.trust().endsBefore(inherited)) {
+      file.verify(inherited);
+      newest = inherited;
+    }
   }
 
-  Optional<Checkpoint> newest() {
+  /** Returns the pin. The first call verifies one that an earlier process left in a later epoch. */
+  Optional<Checkpoint> newest(Deadline deadline) {
+    if (newest == null && inherited != null) {
+      epochs.reach(inherited, deadline);
+      file.verify(inherited);
+      lock(deadline);
+      try {
+        newest = Objects.requireNonNullElse(newest, inherited);
+      } finally {
+        lock.unlock();
+      }
+    }
     return Optional.ofNullable(newest);
   }
 
@@ -54,7 +72,8 @@ final class Pin {
     try {
       Checkpoint offered = Checkpoint.parse(note);
       if (known.stream().noneMatch(each -> each.note().equals(note))) {
-        trust.verify(offered);
+        epochs.reach(offered, deadline);
+        epochs.trust().verify(offered);
         acceptVerified(endpoint, offered, deadline);
       }
       return offered;
@@ -68,11 +87,12 @@ final class Pin {
     if (known.contains(offered)) {
       return;
     }
+    newest(deadline); // An inherited pin comes first.
     lock(deadline);
     try {
       merge(endpoint, offered, deadline);
       while (file != null) {
-        Checkpoint stored = file.read();
+        Checkpoint stored = file.read(deadline);
         if (stored != null) {
           merge(endpoint, stored, deadline);
         }
@@ -90,7 +110,7 @@ final class Pin {
 
   /** Throws if the ledger no longer has as many leaves as the pin. */
   void checkNotRolledBack(Deadline deadline) {
-    newest().ifPresent(pinned -> proveConsistent(pinned, pinned, deadline));
+    newest(deadline).ifPresent(pinned -> proveConsistent(pinned, pinned, deadline));
   }
 
   /** Reads about a cosigned size. A ledger that does not reach that size was rolled back. */

@@ -1,6 +1,7 @@
 package muniment.client;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Deadline;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -12,7 +13,6 @@ import java.util.HexFormat;
 import java.util.Objects;
 import muniment.verifier.Checkpoint;
 import muniment.verifier.InvalidEvidenceException;
-import muniment.verifier.TrustFile;
 
 /** The last verified checkpoint on disk, in the same file as the Rust client's. */
 final class PinFile {
@@ -21,36 +21,59 @@ final class PinFile {
 
   private final Path file;
   private final Path lockFile;
-  private final TrustFile trust;
-  private Checkpoint verified;
+  private final KnownEpochs epochs;
 
-  PinFile(Path directory, TrustFile trust) {
-    String ledger = HexFormat.of().formatHex(trust.ledgerId().toByteArray());
+  /** The last note whose signatures were verified. */
+  private volatile ByteString verified;
+
+  PinFile(Path directory, KnownEpochs epochs) {
+    String ledger = HexFormat.of().formatHex(epochs.trust().ledgerId().toByteArray());
     this.file = directory.toAbsolutePath().resolve(ledger + ".checkpoint");
     this.lockFile = file.resolveSibling(ledger + ".lock");
-    this.trust = trust;
+    this.epochs = epochs;
   }
 
-  /** Returns the stored checkpoint, verified, or null if there is none. */
-  Checkpoint read() {
+  /** Returns the stored checkpoint, not verified, or null if there is none. */
+  Checkpoint parse() {
     try {
-      Checkpoint stored = Checkpoint.parse(ByteString.copyFrom(Files.readAllBytes(file)));
-      if (!stored.equals(verified)) {
-        trust.verify(stored);
-        verified = stored;
-      }
-      return stored;
+      return Checkpoint.parse(ByteString.copyFrom(Files.readAllBytes(file)));
     } catch (NoSuchFileException e) {
       return null;
     } catch (IOException e) {
       throw new ConfigurationException("cannot read " + file, e);
     } catch (InvalidEvidenceException e) {
-      throw new ConfigurationException(
-          file,
-          "not a valid checkpoint of this ledger ("
-              + e.getMessage()
-              + "): remove it only if you know the cause");
+      throw invalid(e);
     }
+  }
+
+  /** Returns the stored checkpoint, verified, or null if there is none. */
+  Checkpoint read(Deadline deadline) {
+    Checkpoint stored = parse();
+    if (stored != null) {
+      epochs.reach(stored, deadline);
+      verify(stored);
+    }
+    return stored;
+  }
+
+  /** Verifies a stored checkpoint against the known epochs. */
+  void verify(Checkpoint stored) {
+    try {
+      if (!stored.note().equals(verified)) {
+        epochs.trust().verify(stored);
+        verified = stored.note();
+      }
+    } catch (InvalidEvidenceException e) {
+      throw invalid(e);
+    }
+  }
+
+  private ConfigurationException invalid(InvalidEvidenceException e) {
+    return new ConfigurationException(
+        file,
+        "not a valid checkpoint of this ledger ("
+            + e.getMessage()
+            + "): remove it only if you know the cause");
   }
 
   /**
@@ -64,7 +87,7 @@ final class PinFile {
         try (FileChannel lock =
             FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
           lock.lock();
-          if (!Objects.equals(read(), expected)) {
+          if (!Objects.equals(parse(), expected)) {
             return false;
           }
           write(next);
@@ -85,7 +108,7 @@ final class PinFile {
     } finally {
       Files.deleteIfExists(draft);
     }
-    verified = next;
+    verified = next.note();
     // The rename is durable once its directory is. Windows cannot open a directory.
     if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       try (FileChannel directory = FileChannel.open(file.getParent())) {

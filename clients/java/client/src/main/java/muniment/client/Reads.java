@@ -27,22 +27,19 @@ import muniment.verifier.Checkpoint;
 import muniment.verifier.InvalidEvidenceException;
 import muniment.verifier.Leaf;
 import muniment.verifier.Receipt;
-import muniment.verifier.ReceiptVerifier;
 import muniment.verifier.TrustFile;
 import muniment.verifier.Verdict;
 
 /** Reads records and receipts, and verifies them. Thread-safe. */
 final class Reads {
   private final Cluster cluster;
-  private final TrustFile trust;
+  private final KnownEpochs epochs;
   private final Pin pin;
-  private final ReceiptVerifier receipts;
 
-  Reads(Cluster cluster, TrustFile trust, Pin pin) {
+  Reads(Cluster cluster, KnownEpochs epochs, Pin pin) {
     this.cluster = cluster;
-    this.trust = trust;
+    this.epochs = epochs;
     this.pin = pin;
-    this.receipts = ReceiptVerifier.caching(trust);
   }
 
   Entry get(long leaf, Deadline deadline) {
@@ -80,7 +77,7 @@ final class Reads {
     }
     InclusionProof proof = response.message().getProof();
     Checkpoint checkpoint =
-        pin.newest()
+        pin.newest(deadline)
             .filter(pinned -> pinned.size() > leaf.index())
             .orElseGet(() -> covering(leaf, deadline));
     return proof.getTreeSize() == checkpoint.size()
@@ -98,7 +95,13 @@ final class Reads {
 
   Receipt verify(String endpoint, long leaf, ByteString text, Deadline deadline) {
     try {
-      Receipt receipt = receipts.verify(text.toByteArray());
+      TrustFile known = epochs.trust();
+      Receipt receipt = epochs.receipts().verify(text.toByteArray());
+      if (known.endsBefore(receipt.checkpoint())) {
+        epochs.reach(receipt.checkpoint(), deadline);
+        // The handovers may show that the receipt's epoch had ended before its checkpoint.
+        receipt = epochs.receipts().verify(text.toByteArray());
+      }
       if (receipt.leaf().index() != leaf) {
         throw new VerificationException(
             endpoint, "the receipt is of leaf " + receipt.leaf().index() + ", not " + leaf);
@@ -179,7 +182,7 @@ final class Reads {
    * Proves a leaf if the pin covers it: the member that sent it may not have known that checkpoint.
    */
   private Entry proveUnderPin(Leaf leaf, Deadline deadline) {
-    Checkpoint pinned = pin.newest().orElse(null);
+    Checkpoint pinned = pin.newest(deadline).orElse(null);
     if (pinned == null || pinned.size() <= leaf.index()) {
       return new Entry(leaf, false);
     }
@@ -221,6 +224,7 @@ final class Reads {
 
   private Leaf leafOf(String endpoint, StoredRecord stored) {
     long index = stored.getLeafIndex();
+    TrustFile trust = epochs.trust();
     NewRecord content = stored.getContent();
     try {
       Leaf leaf =

@@ -1,11 +1,10 @@
 package muniment.client;
 
 import java.util.concurrent.Executor;
-import muniment.verifier.TrustFile;
 
 /** The parts of a client, which its views with other deadlines share. */
 record Session(
-    TrustFile trust,
+    KnownEpochs epochs,
     Cluster cluster,
     Pin pin,
     Reads reads,

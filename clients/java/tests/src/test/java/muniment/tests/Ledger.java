@@ -17,13 +17,13 @@ import muniment.client.ClientBuilder;
 import muniment.client.MunimentClient;
 
 /** A ledger whose members are separate processes that a test can kill. */
-final class Ledger implements AutoCloseable {
+class Ledger implements AutoCloseable {
   private final Path directory;
   private final Map<String, Process> members = new ConcurrentHashMap<>();
 
   /** Creates the files. No member runs yet. */
   Ledger(Path directory, int nodes) throws IOException, InterruptedException {
-    this.directory = directory;
+    this(directory);
     run(
         "munimentd",
         "dev",
@@ -32,6 +32,11 @@ final class Ledger implements AutoCloseable {
         String.valueOf(nodes),
         "--data",
         directory.toString());
+  }
+
+  /** Creates no files. */
+  Ledger(Path directory) {
+    this.directory = directory;
     Runtime.getRuntime().addShutdownHook(new Thread(this::close));
   }
 
@@ -86,7 +91,7 @@ final class Ledger implements AutoCloseable {
   /**
    * The programs read their settings from {@code MUNIMENT_*}, and a member refuses unknown ones.
    */
-  private static ProcessBuilder command(String... words) {
+  static ProcessBuilder command(String... words) {
     ProcessBuilder command = new ProcessBuilder(words).redirectErrorStream(true);
     command.environment().keySet().removeIf(name -> name.startsWith("MUNIMENT_"));
     return command;
@@ -95,6 +100,12 @@ final class Ledger implements AutoCloseable {
   /** Sends SIGKILL. */
   void kill(String bureau) {
     members.remove(bureau).destroyForcibly().onExit().join();
+  }
+
+  /** Waits until a member exits by itself. */
+  void awaitExit(String bureau) throws InterruptedException {
+    await(bureau + " to exit", () -> !members.get(bureau).isAlive());
+    members.remove(bureau);
   }
 
   /** Creates and binds an admission key, and adds it to Hefei's context. */

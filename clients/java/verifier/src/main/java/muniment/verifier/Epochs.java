@@ -64,20 +64,22 @@ record Epochs(List<Epoch> all) {
     return epoch;
   }
 
-  /** Rows 19 to 22. Returns these epochs and those that the receipt's handovers add. */
-  Epochs following(ReceiptFile receipt, SignatureCache cache) throws InvalidEvidenceException {
+  /** Rows 19 to 22. Returns these epochs and those that the handovers add, up to the last one. */
+  Epochs following(
+      List<ReceiptFile.Handover> handovers, long last, Suite suite, SignatureCache cache)
+      throws InvalidEvidenceException {
     Epochs known = this;
     Checkpoint previous = null;
-    for (ReceiptFile.Handover handover : receipt.handovers()) {
+    for (ReceiptFile.Handover handover : handovers) {
       long epoch = handover.checkpoint().epoch();
       boolean ascends = previous == null || Long.compareUnsigned(previous.epoch(), epoch) < 0;
       require(
-          ascends && Long.compareUnsigned(epoch, receipt.checkpoint().epoch()) <= 0,
+          ascends && Long.compareUnsigned(epoch, last) <= 0,
           TAMPERED,
-          "the handovers do not ascend to the receipt's epoch");
+          "a handover is out of order");
       previous = handover.checkpoint();
       if (Long.compareUnsigned(epoch, known.newest().epoch()) > 0) {
-        known = known.after(handover, receipt.suite(), cache);
+        known = known.after(handover, suite, cache);
       }
     }
     return known;

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import muniment.v1.Evidence;
 import muniment.v1.Evidence.KeyBinding;
 import muniment.v1.Evidence.ReceiptExtra;
 
@@ -28,7 +29,16 @@ record ReceiptFile(
           "muniment/proof@v1 sm3", Suite.SM3);
 
   /** The text of the next epoch's member list, and the checkpoint that both epochs signed. */
-  record Handover(ByteString members, Checkpoint checkpoint) {}
+  record Handover(ByteString members, Checkpoint checkpoint) {
+    static List<Handover> parseAll(List<Evidence.Handover> messages)
+        throws InvalidEvidenceException {
+      List<Handover> handovers = new ArrayList<>();
+      for (Evidence.Handover each : messages) {
+        handovers.add(new Handover(each.getMembers(), Checkpoint.parse(each.getCheckpoint())));
+      }
+      return handovers;
+    }
+  }
 
   static ReceiptFile parse(ByteString bytes) throws InvalidEvidenceException {
     String text = Lines.text(bytes, BYTES_MAX);
@@ -52,11 +62,7 @@ record ReceiptFile(
     ReceiptExtra extra =
         Canonical.decode(ReceiptExtra.parser(), ReceiptExtra.getDescriptor(), message, MALFORMED);
     checkFields(extra);
-    List<Handover> handovers = new ArrayList<>();
-    for (var handover : extra.getHandoversList()) {
-      handovers.add(
-          new Handover(handover.getMembers(), Checkpoint.parse(handover.getCheckpoint())));
-    }
+    List<Handover> handovers = Handover.parseAll(extra.getHandoversList());
     return new ReceiptFile(TITLES.get(title), index, path, checkpoint, extra, handovers);
   }
 

@@ -55,7 +55,12 @@ public final class ReceiptVerifier {
     Leaf leaf = leafOf(file);
     Step.INCLUSION.require(
         checkpoint.includes(leaf, file.path()), TAMPERED, "the path leads to another root");
-    Epochs epochs = Step.HANDOVER.run(() -> trust.epochs().following(file, cache));
+    Epochs epochs =
+        Step.HANDOVER.run(
+            () ->
+                trust
+                    .epochs()
+                    .following(file.handovers(), checkpoint.epoch(), file.suite(), cache));
     Epochs.Epoch epoch = Step.MEMBERS.run(() -> epochs.of(checkpoint));
     long existed = Step.COSIGNATURES.run(() -> epoch.members().verifySignatures(checkpoint, cache));
     boolean byClient =

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import muniment.v1.Evidence.Handover;
 
 /**
  * A ledger's identity and its members' keys. Obtain the file from a source that you trust.
@@ -69,6 +70,13 @@ public final class TrustFile {
     epochs = readEpochs(array(file, "epochs"));
   }
 
+  private TrustFile(TrustFile earlier, Epochs epochs) {
+    this.origin = earlier.origin;
+    this.suite = earlier.suite;
+    this.ledgerId = earlier.ledgerId;
+    this.epochs = epochs;
+  }
+
   /** Reads a trust file from disk. */
   public static TrustFile read(Path file) throws IOException, InvalidEvidenceException {
     try (InputStream in = Files.newInputStream(file)) {
@@ -105,6 +113,27 @@ public final class TrustFile {
         checkpoint.isOf(origin, suite), UNDECIDABLE, "the checkpoint is of another ledger");
     MemberList members = Step.MEMBERS.run(() -> epochs.of(checkpoint)).members();
     Step.COSIGNATURES.run(() -> members.verifySignatures(checkpoint, SignatureCache.NONE));
+  }
+
+  /**
+   * Returns whether a checkpoint claims an epoch of this ledger after all that this file has. It
+   * verifies no signature.
+   */
+  public boolean endsBefore(Checkpoint checkpoint) {
+    return checkpoint.isOf(origin, suite)
+        && Long.compareUnsigned(epochs.newest().epoch(), checkpoint.epoch()) < 0;
+  }
+
+  /**
+   * Returns a copy that also has the later epochs that ascending handovers prove. Handovers to
+   * known epochs are skipped.
+   */
+  public TrustFile withHandovers(List<Handover> messages) throws InvalidEvidenceException {
+    var handovers = Step.FORMAT.run(() -> ReceiptFile.Handover.parseAll(messages));
+    Epochs later =
+        Step.HANDOVER.run(
+            () -> epochs.following(handovers, Long.MAX_VALUE, suite, SignatureCache.NONE));
+    return new TrustFile(this, later);
   }
 
   Epochs epochs() {

@@ -1,0 +1,234 @@
+package muniment.tests;
+
+import static muniment.tests.Support.PATIENCE;
+import static muniment.tests.Support.access;
+import static muniment.tests.Support.assertMentions;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import muniment.client.ClientBuilder;
+import muniment.client.ConfigurationException;
+import muniment.client.Entry;
+import muniment.client.MunimentClient;
+import muniment.client.Query;
+import muniment.client.VerificationException;
+import muniment.client.Watch;
+import muniment.v1.Members.GetMembersResponse;
+import muniment.verifier.Receipt;
+import muniment.verifier.ReceiptVerifier;
+import muniment.verifier.TrustFile;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Clients with the founders' trust file, after Fuyang has joined and Wuhu has left. */
+final class MembersTest {
+  private static final List<Entry> WATCHED = new ArrayList<>();
+
+  private static Bureaus bureaus;
+  private static TrustFile founders;
+
+  /** Open since the founding. */
+  private static MunimentClient client;
+
+  /** Shares the state directory of that client, and has made no call. */
+  private static MunimentClient bystander;
+
+  private static Receipt before;
+  private static Receipt joined;
+  private static Receipt after;
+
+  /** The watch is the first call to meet epoch 1, and a write the first to meet epoch 2. */
+  @BeforeAll
+  static void changeTheMembers(@TempDir Path directory) throws Exception {
+    bureaus = new Bureaus(directory);
+    bureaus.found("hefei", "bozhou", "wuhu");
+    founders = TrustFile.read(bureaus.file("hefei/trust.json"));
+    client = hefei("shared").build();
+    bystander = hefei("shared").build();
+    try (Watch watch = client.watch(Query.all())) {
+      before = submit(client, 0);
+      watchUntil(watch, before);
+
+      bureaus.join("fuyang", "hefei", "bozhou");
+      bureaus.awaitMembers("hefei", "bozhou", "wuhu", "fuyang");
+      try (MunimentClient fuyang = bureaus.client("fuyang").build()) {
+        joined = submit(fuyang, 1);
+      }
+      watchUntil(watch, joined);
+
+      bureaus.remove("wuhu", "hefei", "bozhou", "fuyang");
+      bureaus.awaitMembers("hefei", "bozhou", "fuyang");
+      after = submit(client, 2);
+      watchUntil(watch, after);
+    }
+  }
+
+  @AfterAll
+  static void stop() {
+    bureaus.close();
+    client.close();
+    bystander.close();
+  }
+
+  @Test
+  void theListAndTheWatchHaveEveryRecord() {
+    List<Entry> listed = client.list(Query.all()).limit(WATCHED.size()).toList();
+    assertEquals(digests(WATCHED), digests(listed));
+    assertTrue(listed.stream().allMatch(Entry::isProven));
+    assertEquals(4, listed.get((int) joined.leaf().index()).leaf().submitter());
+    assertTrue(
+        listed.stream()
+            .flatMap(entry -> entry.record().stream())
+            .anyMatch(record -> record.toMessage().getPolicyAdopted().getVersion() == 0xffffffff),
+        "the invitation is listed");
+  }
+
+  @Test
+  void receiptsVerifyWithTheFirstTrustFile() throws Exception {
+    for (Receipt written : List.of(before, joined, after)) {
+      byte[] text = client.receipt(written.leaf().index()).toByteArray();
+      Receipt read = ReceiptVerifier.of(founders).verify(text);
+      assertEquals(written.leaf().recordDigest(), read.leaf().recordDigest());
+    }
+  }
+
+  @Test
+  void everyCallLearnsTheEpochsWithOrWithoutALaterPin() {
+    for (Consumer<MunimentClient> call : calls()) {
+      for (String state : List.of("empty-" + UUID.randomUUID(), "shared")) {
+        try (MunimentClient fresh = hefei(state).build()) {
+          call.accept(fresh);
+          assertFalse(fresh.trustFile().endsBefore(after.checkpoint()));
+        }
+      }
+    }
+  }
+
+  @Test
+  void aRunningClientSharesItsDirectoryWithALaterPin() {
+    assertEquals(before.leaf().index(), bystander.receipt(before.leaf().index()).leaf().index());
+    assertFalse(bystander.trustFile().endsBefore(after.checkpoint()));
+  }
+
+  @Test
+  void anUpdatedTrustFileWorks() throws Exception {
+    bureaus.decide("fuyang", "trust update");
+    try (MunimentClient updated = bureaus.client("fuyang").build()) {
+      assertFalse(updated.trustFile().endsBefore(after.checkpoint()));
+      submit(updated, 2);
+      updated.receipt(before.leaf().index());
+    }
+  }
+
+  @Test
+  void aForgedPinOfALaterEpochIsRefused() throws Exception {
+    String name = HexFormat.of().formatHex(founders.ledgerId().toByteArray()) + ".checkpoint";
+    String note = after.checkpoint().note().toStringUtf8().replaceFirst("\n(\\d+)\n", "\n1$1\n");
+    Files.writeString(Files.createDirectory(bureaus.file("forged")).resolve(name), note);
+    try (MunimentClient fresh = hefei("forged").build()) {
+      assertMentions(
+          "not a valid checkpoint",
+          assertThrows(ConfigurationException.class, () -> fresh.list(Query.all()).toList()));
+    }
+  }
+
+  @Test
+  void invalidHandoversAreRefusedUnlessAnotherMemberHasValidOnes() throws Exception {
+    List<Consumer<GetMembersResponse.Builder>> changes =
+        List.of(
+            GetMembersResponse.Builder::clearHandovers,
+            response -> response.removeHandovers(0),
+            response -> response.removeHandovers(1),
+            response -> {
+              var handover = response.getHandoversBuilder(1);
+              handover.setMembers(replace(handover.getMembers(), " q 2 ", " q 3 "));
+            },
+            response -> {
+              var handover = response.getHandoversBuilder(0);
+              handover.setCheckpoint(replace(handover.getCheckpoint(), "(?s)(\n\n.*?\n).*", "$1"));
+            });
+    try (Proxy proxy = new Proxy(bureaus);
+        MunimentClient deceived = hefei("deceived").endpoints(proxy.endpoints()).build()) {
+      for (var change : changes) {
+        proxy.responses.put("GetMembers", rewrite(change));
+        assertThrows(VerificationException.class, () -> deceived.list(Query.all()).toList());
+        assertThrows(VerificationException.class, () -> deceived.receipt(after.leaf().index()));
+        assertTrue(deceived.trustFile().endsBefore(joined.checkpoint()));
+      }
+
+      // The later pin makes GetMembers the first read, which goes to the first endpoint.
+      long asked = proxy.calls("GetMembers");
+      List<String> endpoints = List.of(proxy.endpoints().get(0), bureaus.address("hefei"));
+      try (MunimentClient fresh = hefei("shared").endpoints(endpoints).build()) {
+        assertTrue(fresh.list(Query.all()).findFirst().orElseThrow().isProven());
+      }
+      assertTrue(proxy.calls("GetMembers") > asked);
+    }
+  }
+
+  private static ClientBuilder hefei(String state) {
+    return bureaus.client("hefei").trustFile(founders).stateDirectory(bureaus.file(state));
+  }
+
+  private static Receipt submit(MunimentClient writer, long epoch) {
+    Receipt receipt = writer.submit(access()).receipt().orElseThrow();
+    assertEquals(epoch, receipt.checkpoint().epoch());
+    assertFalse(receipt.dependsOnOldKeys());
+    return receipt;
+  }
+
+  private static void watchUntil(Watch watch, Receipt last) {
+    while (WATCHED.size() <= last.leaf().index()) {
+      WATCHED.add(watch.poll(PATIENCE).orElseThrow());
+    }
+  }
+
+  private static List<Consumer<MunimentClient>> calls() {
+    long leaf = after.leaf().index();
+    return List.of(
+        fresh -> submit(fresh, 2),
+        fresh -> fresh.get(leaf),
+        fresh -> fresh.receipt(leaf),
+        fresh -> fresh.list(Query.all()).toList(),
+        fresh -> {
+          try (Watch watch = fresh.watch(Query.all().fromLeaf(leaf))) {
+            watch.poll(PATIENCE).orElseThrow();
+          }
+        });
+  }
+
+  private static List<ByteString> digests(List<Entry> entries) {
+    return entries.stream().map(entry -> entry.leaf().recordDigest()).toList();
+  }
+
+  private static ByteString replace(ByteString text, String pattern, String replacement) {
+    return ByteString.copyFromUtf8(text.toStringUtf8().replaceFirst(pattern, replacement));
+  }
+
+  private static UnaryOperator<byte[]> rewrite(Consumer<GetMembersResponse.Builder> change) {
+    return bytes -> {
+      try {
+        GetMembersResponse.Builder response = GetMembersResponse.parseFrom(bytes).toBuilder();
+        change.accept(response);
+        return response.build().toByteArray();
+      } catch (InvalidProtocolBufferException e) {
+        throw new UncheckedIOException(e);
+      }
+    };
+  }
+}
