@@ -111,6 +111,19 @@ class Cluster:
         with (self.home / f"{bureau}.log").open("ab") as log:
             self.members[bureau] = subprocess.Popen(command, cwd=self.home, env=ENVIRONMENT, stdout=log, stderr=log)
 
+    def set_up(self, bureau: str) -> Path:
+        """Creates the files of a bureau that wants to join, and returns its join request."""
+        ports = free_ports(3)
+        self.addresses[bureau] = own = {
+            name: f"127.0.0.1:{port}" for name, port in zip(("client", "peer", "internal"), ports, strict=True)
+        }
+        trust = json.loads((self.home / "ledger/trust.json").read_text())
+        options = ["--origin", trust["origin"], "--suite", trust["suite"], "--code", bureau]
+        options += ["--region", "gbt2260:341200", "--trust-domain", f"{bureau}.example"]
+        options += ["--peer-address", own["peer"], "--client-address", own["client"]]
+        run([self.programs / "munimentd", "setup", "new", f"ledger/{bureau}", *options], self.home)
+        return self.home / "ledger" / bureau / "keys/join-request"
+
     def start_all(self, settings: Sequence[str] = ()) -> None:
         for bureau in BUREAUS:
             self.start(bureau, settings=settings)

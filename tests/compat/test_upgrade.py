@@ -1,11 +1,15 @@
-"""A rolling upgrade from the last release to the current programs, while every bureau writes. On demand."""
+"""A rolling upgrade from the last release to the current programs, and a join, while every bureau writes.
+
+On demand.
+"""
 
 import json
+import shutil
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import BUREAUS, Cluster, directory, event, scratch, wait_until
+from cluster import BUREAUS, Cluster, directory, event, run, scratch, wait_until
 
 PROGRAMS, RELEASED = directory("MUNIMENT_PROGRAMS"), directory("MUNIMENT_RELEASED")
 # Records that each bureau must write in each mix of versions.
@@ -14,7 +18,7 @@ RECORDS_A_STEP = 20
 
 class RollingUpgrade(unittest.TestCase):
     def write(self, bureau):
-        """Submits from an outbox with the released command line, again while the bureau's member is away."""
+        """Submits from an outbox with the cluster's command line, again while the bureau's member is away."""
         written = self.written[bureau]
         while not self.stopping.is_set():
             name = f"{bureau}-{len(written)}"
@@ -39,8 +43,24 @@ class RollingUpgrade(unittest.TestCase):
 
         wait_until("every bureau writes", reached)
 
+    def adopt_rules_2(self):
+        for bureau in 2 * BUREAUS:
+            said = self.cluster.muniment(f"{bureau}-admin", "cluster", "upgrade", programs=PROGRAMS).stdout
+        self.assertIn("rules version 2 is in force", said)
+
+    def admit_fuyang(self):
+        cluster = self.cluster
+        proposal = cluster.json("hefei-admin", "member", "invite", cluster.set_up("fuyang"))
+        cluster.muniment("bozhou-admin", "proposal", "approve", str(proposal["leaf"]))
+        finish = ["setup", "finish", "ledger/fuyang", "--invitation", "fuyang.invitation"]
+        run([PROGRAMS / "munimentd", *finish], cluster.home)
+        cluster.start("fuyang")
+        nodes = cluster.json("hefei-admin", "member", "list", "--wait", "90")
+        self.assertEqual([node["bureau"] for node in nodes], [*BUREAUS, "fuyang"])
+
     def test_no_record_is_lost_or_doubled(self):
         self.cluster = cluster = Cluster.bootstrap(scratch(self), RELEASED)
+        shutil.copy(cluster.home / "ledger/trust.json", cluster.home / "first-trust.json")
         self.addCleanup(cluster.kill_all)
         self.written = {bureau: [] for bureau in BUREAUS}
         self.stopping = threading.Event()
@@ -55,18 +75,43 @@ class RollingUpgrade(unittest.TestCase):
                     cluster.start(bureau, PROGRAMS)
                     cluster.wait_ready()
                     self.wait_for_writes(writers)
+                self.adopt_rules_2()
+                self.wait_for_writes(writers)
+                # The released client cannot follow an epoch by itself. Its calls under way end first.
+                cluster.programs = PROGRAMS
+                self.wait_for_writes(writers)
+                self.admit_fuyang()
+                self.wait_for_writes(writers)
+                cluster.muniment("hefei-admin", "trust", "update")
+                cluster.programs = RELEASED
+                self.wait_for_writes(writers)
             finally:
                 self.stopping.set()
         for writer in writers:
             writer.result()
 
-        cluster.programs = PROGRAMS
         written = [entry for entries in self.written.values() for entry in entries]
         acknowledged = sorted((answer["leaf"], answer["record_digest"]) for _, answer in written)
-        for bureau in BUREAUS:
-            self.assertEqual([(row["leaf"], row["record_digest"]) for row in cluster.records(bureau)], acknowledged)
-        for name, _ in written:
-            cluster.muniment("hefei", "verify", f"{name}.txt", "--trust", "ledger/trust.json")
+        for programs in (RELEASED, PROGRAMS):
+            cluster.programs = programs
+            self.check_reads(acknowledged)
+            for name, _ in written:
+                cluster.muniment("hefei", "verify", f"{name}.txt", "--trust", "first-trust.json")
+        handovers = {(cluster.home / f"{name}.txt").read_text().count("\nhandover ") for name, _ in written}
+        self.assertEqual(handovers, {0, 1})
+        leaves = len(cluster.records("hefei"))
         cluster.stop_all()
+        for bureau in (*BUREAUS, "fuyang"):
+            self.assertEqual(cluster.fsck(bureau)["leaves"], leaves)
+
+    def check_reads(self, acknowledged):
+        """Lists and watches the whole ledger, the records of the upgrade and the join included."""
         for bureau in BUREAUS:
-            self.assertEqual(cluster.fsck(bureau)["leaves"], len(written))
+            rows = self.cluster.records(bureau)
+            accesses = [(row["leaf"], row["record_digest"]) for row in rows if row["kind"] == "access_executed"]
+            self.assertEqual(accesses, acknowledged)
+            others = {row["kind"] for row in rows} - {"access_executed"}
+            self.assertEqual(others, {"member_capabilities", "rule_set_adopted", "policy_adopted", "member_admitted"})
+            watch = ["record", "watch", "--count", str(len(rows)), "--output", "json"]
+            watched = map(json.loads, self.cluster.muniment(bureau, *watch).stdout.splitlines())
+            self.assertEqual([row["record_digest"] for row in watched], [row["record_digest"] for row in rows])

@@ -190,19 +190,17 @@ fn open_closed(
     let Some(found) = found else { return Err(error) };
     let closed =
         muniment_store::ledger::open_closed(data_dir.disk(), &data_dir.ledger_dir(), data_dir.identity())?;
-    let (mut log_id, mut membership) = decode_raft_state(&closed.point.membership)?;
-    if log_id.is_none() && purged.is_some() {
-        membership = possible_voters(roster)?;
-    }
     // Raft goes on from where its log begins, and the entries that are handed over wait for the state. A newer derived point counts as well: openraft would
     // install it first, and wait for it.
-    let derived = data_dir.derived_point()?.map(|point| decode_raft_state(&point.membership)).transpose()?;
-    let known =
-        if matches!(missing, Missing::Log(_)) { derived.and_then(|(log_id, _)| log_id) } else { log_id };
-    log_id = known.max(purged);
-    if log_id.is_none() {
-        membership = RaftStoredMembership::default();
-    }
+    let state = match missing {
+        Missing::Log(_) => data_dir.derived_point()?.map(|point| decode_raft_state(&point.membership)),
+        _ => Some(decode_raft_state(&closed.point.membership)),
+    };
+    // The configuration must be no later than that entry, because the leader sends the later ones again.
+    let (log_id, membership) = match state.transpose()?.unwrap_or_default() {
+        (log_id, _) if log_id < purged => (purged, possible_voters(roster)?),
+        state => state,
+    };
     let opened = Closed { ledger: Ledger::found(roster.founding()), files: closed.view, found, missing };
     Ok((Opened::Damaged(Box::new(opened)), closed.checkpoints, log_id, membership))
 }

@@ -228,7 +228,9 @@ impl<R: Environment> Core<R> {
             let stored = roster.lists().partition_point(|list| list.epoch <= self.membership.stored_epoch());
             // Cloned at once: a watch that is held blocks openraft's core.
             let current = self.raft.server_metrics().borrow_watched().membership_config.clone();
-            let is_later = current.log_id().is_some_and(|log_id| log_id.index < entry.log_id.index);
+            // Index 0 is the founders' configuration, or stands in for one that was lost. Neither rules anything out.
+            let is_later =
+                current.log_id().is_some_and(|log_id| (1..entry.log_id.index).contains(&log_id.index));
             !voters::is_proven(&roster.lists()[..stored], is_later.then(|| current.membership()), proposed)
         };
         let first = request.entries.iter().position(is_unproven)?;

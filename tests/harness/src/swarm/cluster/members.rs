@@ -61,9 +61,9 @@ impl SimCluster {
     /// What a node starts with. Once all other nodes in its file have left, its operator gives it the current
     /// roster (`docs/operate/members.md`, "After a change").
     pub(super) fn configured_roster(&self, node: NodeId) -> Roster {
-        let (mut own, nodes) = (lock(&self.slots)[&node].roster.clone(), self.nodes());
+        let mut own = lock(&self.slots)[&node].roster.clone();
         let is_known = |other: &NodeId| *other != node && own.standing(*other) == Some(Standing::Member);
-        if !nodes.iter().any(is_known) {
+        if !self.nodes().iter().any(is_known) {
             own.merge(&self.roster()).expect("the same ledger");
         }
         own
