@@ -60,7 +60,7 @@ class RollingUpgrade(unittest.TestCase):
 
     def test_no_record_is_lost_or_doubled(self):
         self.cluster = cluster = Cluster.bootstrap(scratch(self), RELEASED)
-        shutil.copy(cluster.home / "ledger/trust.json", cluster.home / "first-trust.json")
+        shutil.copy(cluster.home / "ledger/trust.json", cluster.home / "first.json")
         self.addCleanup(cluster.kill_all)
         self.written = {bureau: [] for bureau in BUREAUS}
         self.stopping = threading.Event()
@@ -95,10 +95,9 @@ class RollingUpgrade(unittest.TestCase):
         for programs in (RELEASED, PROGRAMS):
             cluster.programs = programs
             self.check_reads(acknowledged)
-            for name, _ in written:
-                cluster.muniment("hefei", "verify", f"{name}.txt", "--trust", "first-trust.json")
-        handovers = {(cluster.home / f"{name}.txt").read_text().count("\nhandover ") for name, _ in written}
-        self.assertEqual(handovers, {0, 1})
+            verified = (cluster.json("hefei", "verify", f"{name}.txt", "--trust", "first.json") for name, _ in written)
+            # Three members need two signatures, and four need three.
+            self.assertEqual({found["proven"]["cosigners_needed"] for found in verified}, {2, 3})
         leaves = len(cluster.records("hefei"))
         cluster.stop_all()
         for bureau in (*BUREAUS, "fuyang"):
