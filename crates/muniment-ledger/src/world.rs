@@ -26,7 +26,7 @@ use muniment_core::{BureauNumber, LeafIndex, LogIndex, RaftTerm, RulesVersion, S
 
 use self::entities::{AdmissionKey, Bureau, Head, Node};
 use self::exchanges::ExchangeWindow;
-use self::object::{BureauCode, Entity};
+use self::object::{BureauCode, Entity, Proposals};
 use self::objects::{Located, Objects};
 use self::requests::RequestWindow;
 use self::stream::{Stream, StreamContent};
@@ -100,6 +100,14 @@ impl World {
             self.objects.put(&member.node_id, Node { bureau, rules_max, removed: true });
             self.objects
                 .put(&member.admission_key, AdmissionKey { bureau, certificate: None, retired: true });
+            // Its keys may have been stolen, so its open approvals must not count for the bureau's next node.
+            if let Some(Proposals(mut proposals)) = self.objects.get(&()).cloned() {
+                for open in proposals.iter_mut().filter(|proposal| proposal.adopted.is_none()) {
+                    open.approvals.retain(|approval| approval.bureau != bureau);
+                }
+                proposals.retain(|proposal| !proposal.approvals.is_empty());
+                self.objects.put(&(), Proposals(proposals));
+            }
         }
         // Second, because a replacement may have the keys of the node that left.
         for member in &self.members.members {

@@ -135,7 +135,8 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
     let is_kept = |name: &str, text: &[u8]| fs::read(dir.join(name)).is_ok_and(|found| found == text);
     ensure!(
         !is_kept(TRUST_FILE, trust.as_bytes()) || !is_kept("founding", &text),
-        "{} is already set up for this ledger; to bootstrap from this member, run `munimentd init --first`",
+        "{} is already set up for this ledger. If its data directory is gone, run `munimentd init`; add `--first` \
+         only to bootstrap a ledger that has never run",
         dir.display()
     );
     let is_other_member = |node: &&Founder| {

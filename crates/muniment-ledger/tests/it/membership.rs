@@ -134,6 +134,24 @@ fn a_replacement_retires_the_old_keys_for_good() {
 }
 
 #[test]
+fn the_open_approvals_of_a_node_end_with_it() {
+    for is_removed_first in [false, true] {
+        let mut scene = scene();
+        scene.append(WUHU, removed(HEFEI, 1));
+        if is_removed_first {
+            scene.agree(removed(WUHU, 3));
+            scene.append(HEFEI, completion(&scene, &[1, 2]));
+        }
+        let invitation = draft(&scene, entry("wuhu", 4), 4);
+        scene.agree(invite(&invitation));
+        scene.append(HEFEI, invitation.admission());
+        scene.append(HEFEI, completion(&scene, &[1, 2]));
+        scene.append(BOZHOU, removed(HEFEI, 1));
+        assert_eq!(nodes(&scene), [1, 2, 4], "only Bozhou has approved");
+    }
+}
+
+#[test]
 fn an_invitation_gives_no_bureau_a_second_vote_or_the_identity_of_another() {
     let mut scene = scene();
     let (fuyang, hefei) = (entry("fuyang", 4), scene.founding.founders[0].contact.clone());

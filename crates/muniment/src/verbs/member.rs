@@ -3,7 +3,7 @@
 mod list;
 
 use std::fs::File;
-use std::io::Read as _;
+use std::io::{Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -18,7 +18,7 @@ pub(super) use self::list::answers;
 use super::proposal;
 use crate::cli::OutputFormat;
 use crate::console;
-use crate::draft::write_public;
+use crate::draft::{Draft, Readers, write_public};
 use crate::exit::{Exit, Missing, UsageError};
 
 /// Verbs of members.
@@ -113,11 +113,17 @@ async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> 
         );
     }
     roster.invite(invitation.clone())?;
-    // First, so that a proposal never lacks its file.
     let file = arguments.out.unwrap_or_else(|| format!("{code}.invitation").into());
-    write_public(&file, &roster.encode())?;
+    let writing = || format!("write {}", file.display());
+    // Begun first, so that a proposal never lacks its file. A refused one leaves an earlier file as it is.
+    let mut draft = Draft::create(&file, Readers::All).with_context(writing)?;
+    draft.write_all(&roster.encode()).with_context(writing)?;
     let body = MembershipDocument::Invitation(invitation.to_string().as_bytes()).to_body();
-    proposal::submit(client, body, arguments.output).await?;
+    let proposed = proposal::submit(client, body, arguments.output).await;
+    if !proposed.as_ref().is_err_and(|error| matches!(Exit::of(error), Exit::Conflict | Exit::NotPermitted)) {
+        draft.finish().with_context(writing)?;
+    }
+    proposed?;
     console::note(format_args!(
         "send {} to {code}; it has no secrets\n\
          confirm the join request's fingerprint with {code} over a separate channel: {}",

@@ -75,7 +75,8 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     let mut bureaus = Bureaus::found(&FOUNDERS, "");
     bureaus.run("fuyang", block(MEMBERS, "new")).expect_code(0);
     bureaus.decide("hefei", block(MEMBERS, "invite"));
-    bureaus.admin("hefei", block(MEMBERS, "invite")).expect_code(7);
+    bureaus.admin("hefei", "muniment member invite fuyang/keys/join-request --out again").expect_code(7);
+    assert!(!bureaus.at("again").exists(), "a refused invitation writes no file");
     bureaus.decide("hefei", block(MEMBERS, "remove"));
     bureaus.admin("hefei", "muniment --context hefei member invite fuyang/keys/join-request").expect_code(6);
     bureaus.run("fuyang", block(MEMBERS, "finish")).expect_code(0);
