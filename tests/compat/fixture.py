@@ -8,10 +8,18 @@ import interface
 from cluster import Cluster, Json, event, run
 
 RELEASES = sorted(path for path in (Path(__file__).resolve().parent / "releases").iterdir() if path.is_dir())
+LOGS = Path(__file__).resolve().parent / "logs"
 
 
-def unpack(release: Path, home: Path, programs: Path) -> Cluster:
-    run(["tar", "--no-same-owner", "-xf", release / "ledger.tar.xz"], cwd=home)
+def corrected_imports(mappings: Path) -> list[list[str | Path]]:
+    """Imports of rows that fb80b9a and later programs turn into different records."""
+    tables = [(table, LOGS / "gateway.toml") for table in sorted(LOGS.glob("*.csv"))]
+    logs = [(log, mappings / f"{log.stem}.toml") for log in sorted(LOGS.glob("*.log"))]
+    return [["record", "import", log, "--mapping", mapping, "--cite", "resttest=0"] for log, mapping in tables + logs]
+
+
+def unpack(release: Path, home: Path, programs: Path, name: str = "ledger") -> Cluster:
+    run(["tar", "--no-same-owner", "-xf", release / f"{name}.tar.xz"], cwd=home)
     return Cluster(home, programs)
 
 

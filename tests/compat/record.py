@@ -119,6 +119,21 @@ def questions(leaves: dict[str, int]) -> tuple[list[str], list[str]]:
     return values, fields
 
 
+def record_imports(programs: Path, source: Path, out: Path) -> None:
+    with tempfile.TemporaryDirectory() as scratch:
+        cluster = Cluster.bootstrap(Path(scratch), programs)
+        try:
+            cluster.start_all(SMALL_LOG)
+            for command in fixture.corrected_imports(source / "mappings"):
+                cluster.muniment("hefei", *command)
+            cluster.stop_all()
+        finally:
+            cluster.kill_all()
+        (cluster.home / "ledger/moved.toml").unlink()
+        with tarfile.open(out / "imports.tar.xz", "w:xz", preset=9) as archive:
+            archive.add(cluster.home / "ledger", "ledger")
+
+
 def record_ledger(programs: Path, source: Path, out: Path) -> None:
     with tempfile.TemporaryDirectory() as scratch:
         leaves = write_ledger(Path(scratch), programs, source)
@@ -165,6 +180,7 @@ def main() -> None:
     for suite in SUITES:
         record_receipts(programs, suite, out / "receipts" / suite)
     record_ledger(programs, source, out)
+    record_imports(programs, source, out)
 
 
 if __name__ == "__main__":

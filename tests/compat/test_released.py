@@ -69,6 +69,30 @@ class Released:
             shutil.rmtree(self.home / "ledger/state")
         self.assertEqual(len(self.cluster.records("hefei")), self.size)
 
+    def test_rows_that_now_give_other_records_are_not_written_again(self):
+        cluster = fixture.unpack(self.release, scratch(self), PROGRAMS, "imports")
+        self.addCleanup(cluster.kill_all)
+        cluster.start_all()
+        size = len(cluster.records("hefei"))
+        for case in ("with the release's import state", "with the import key alone"):
+            for command in fixture.corrected_imports(fixture.LOGS.parents[2] / "mappings"):
+                counts = cluster.json("hefei", *command)
+                self.assertEqual((counts["appended"], counts["duplicates"]), (0, counts["rows"]), (case, command))
+            shutil.rmtree(cluster.home / "ledger/state")
+        self.assertEqual(len(cluster.records("hefei")), size)
+
+        # A log that has grown gets its new rows once, as today's records. One equals a row that the release wrote.
+        log, mapping = (fixture.LOGS / "without-ids.csv").read_text(), fixture.LOGS / "gateway.toml"
+        (cluster.home / "grown.csv").write_text(f"{log}{log.splitlines()[-1]}\n2026-12-04 09:33,clinic ,d\n")
+        for appended in (2, 0):
+            counts = cluster.json("hefei", "record", "import", "grown.csv", "--mapping", mapping)
+            self.assertEqual(counts["appended"], appended)
+        consumers = [row["record"]["access_executed"]["consumer"] for row in cluster.records("hefei")[size:]]
+        self.assertEqual(consumers, ["org:clinic"] * 2)
+        (cluster.home / "edited.toml").write_text(mapping.read_text().replace("org:health", "org:edited"))
+        counts = cluster.json("hefei", "record", "import", fixture.LOGS / "with-ids.csv", "--mapping", "edited.toml")
+        self.assertEqual(counts["appended"], counts["rows"])
+
     def test_mappings_and_configuration_files_are_accepted(self):
         (self.home / "empty").touch()
         for mapping in (self.home / "mappings").iterdir():

@@ -254,10 +254,17 @@ pub enum RowFault {
     /// A field that the mapping needs.
     #[error(
         "missing; complete the row in the `--rejects` file, or set `optional = true` in the mapping and add \
-         a fallback source if the record needs one, as in `[{{ field = \"time\", optional = true }}, {{ \
-         field = \"received\" }}]`"
+         a fallback source if the record needs one, as in `[{{ field = \"user\", optional = true }}, {{ \
+         constant = \"org:unknown\" }}]`"
     )]
     Missing,
+    /// A row without the time of its event.
+    #[error(
+        "missing, and a record needs a time; add it in the `--rejects` file, or give `occurred_at` in the \
+         mapping a second source, as in `[{{ field = \"time\", optional = true }}, {{ field = \"data.time\" \
+         }}]`, or a known day: `{{ constant = \"2026-12-16\" }}`"
+    )]
+    MissingTime,
     /// A value of another type.
     #[error("not {expected}")]
     WrongType {
@@ -387,12 +394,14 @@ pub enum FileError {
         line: u64,
     },
     /// A CSV file without a header, or with a header that can't be used.
-    #[error("{file}: header: {what}")]
+    #[error("{file}: header{}: {what}", if found.is_empty() { String::new() } else { format!(" {found:?}") })]
     Header {
         /// The file, as it was named.
         file: String,
         /// What is wrong with it.
         what: RowFault,
+        /// The start of the header that was found; empty if the fault is not in one row.
+        found: String,
     },
     /// The mapping cites an authorisation that the caller did not name.
     #[error("{file}: the mapping cites `{name}`, but no leaf was given for it")]

@@ -15,7 +15,7 @@ use crate::error::RowFault;
 pub(crate) const CUT: &str = "unexpected end of the row";
 
 /// The values of one row that a mapping reads.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Fields(Value);
 
 impl Fields {
@@ -206,7 +206,7 @@ fn field((name, value): (&str, &[u8])) -> Result<(String, Value), RowFault> {
 }
 
 /// A text, if it is one.
-pub(crate) fn text(bytes: &[u8]) -> Result<Value, RowFault> {
+fn text(bytes: &[u8]) -> Result<Value, RowFault> {
     str::from_utf8(bytes).map(Value::from).map_err(|_| RowFault::NotUtf8)
 }
 

@@ -7,7 +7,7 @@
 //! and field; a bad row costs no other row; equal input gives equal records, the generator's included.
 //!
 //! Must never: talk to a network, know the rules by which records are judged, read a clock, or show a field's value in
-//! an error (rows may hold personal data that the ledger would refuse).
+//! an error (rows may hold personal data that the ledger would refuse). Only the row that was taken for a table's header is shown.
 
 mod aligned;
 mod container;
@@ -30,8 +30,9 @@ pub mod specimen;
 mod table;
 mod target;
 mod texts;
+mod tidy;
 
 pub use error::{FileError, IntakeError, Position, RowError, RowFault};
 pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
 pub use mapping::{Mapping, MappingError, MappingFault};
-pub use rows::{Import, PLACE, Row, Rows};
+pub use rows::{Former, Import, PLACE, Row, Rows};

@@ -10,6 +10,8 @@ mod template;
 mod time;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::{self, Read as _};
 use std::path::Path;
 
 use encoding_rs::Encoding;
@@ -19,7 +21,7 @@ use regex::bytes::Regex;
 
 pub use error::{MappingError, MappingFault};
 pub(crate) use source::Fault;
-use source::{Condition, Origin, Rule};
+use source::{Condition, Origin, Rule, Source};
 use template::Template;
 
 use crate::container::Stream;
@@ -29,9 +31,13 @@ use crate::fields::Fields;
 use crate::quotes::Quotes;
 use crate::rows::Import;
 use crate::target::{EXCHANGE, TERMINAL, empty_body};
+use crate::tidy;
 
 /// Bytes of a row unless the mapping says otherwise: more than web servers take of a request, so that nobody stays out of a log by a long one.
 pub(crate) const ROW_BYTES_MAX: usize = 1024 * 1024;
+
+/// The largest mapping file, in bytes.
+const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
 /// How rows stand in a file.
 #[derive(Clone, Debug)]
@@ -75,6 +81,8 @@ pub struct Mapping {
     fields: Vec<String>,
     /// What is said in the place of a text that the ledger refuses, where its source says nothing that it takes.
     refused: Option<Template>,
+    /// The mapping as release 0.1.0 applied it, if that differs.
+    pub(crate) former: Option<Box<Self>>,
 }
 
 impl Mapping {
@@ -92,10 +100,25 @@ impl Mapping {
     /// [`MappingError::Unreadable`] when there is no such text file, else as [`Mapping::parse`].
     pub fn read(path: &Path) -> Result<Self, MappingError> {
         let file = path.display().to_string();
-        match std::fs::read_to_string(path) {
+        let mut bytes = Vec::new();
+        let read =
+            File::open(path).and_then(|opened| opened.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes));
+        let text = read.and_then(|length| match length as u64 {
+            ..=FILE_BYTES_MAX => io::read_to_string(bytes.as_slice()),
+            _ => Err(io::Error::other("it is over 1 MiB, so it is no mapping; is it the log?")),
+        });
+        match text {
             Ok(text) => Self::parse(&file, &text),
             Err(source) => Err(MappingError::Unreadable { file, source }),
         }
+    }
+
+    /// Normalises the texts that cells are compared with, as the cells are. Returns whether any changed.
+    fn tidy(&mut self) -> bool {
+        let of_only = self.only.iter_mut().flat_map(|condition| &mut condition.equals);
+        let sources = self.rules.iter_mut().flat_map(|rule| &mut rule.sources);
+        let tidy = |text: &mut String| std::mem::replace(text, tidy::cell(text).into_owned()) != *text;
+        of_only.chain(sources.flat_map(Source::compared)).map(tidy).filter(|changed| *changed).count() > 0
     }
 
     /// Whether a line is no row.
@@ -114,6 +137,7 @@ impl Mapping {
         self.rules.retain(|rule| rule.target.path != TERMINAL.path);
         self.rules.push(Rule::constant(TERMINAL, name));
         self.needs_terminal = false;
+        self.former = self.former.map(|former| Box::new(former.of_terminal(name)));
         self
     }
 
@@ -147,7 +171,16 @@ impl Mapping {
             .collect()
     }
 
+    /// Those of them without which no file is read.
+    pub(crate) fn required_citations(&self) -> impl Iterator<Item = &str> {
+        let sources = self.rules.iter().flat_map(|rule| &rule.sources).filter(|source| !source.optional);
+        sources.filter_map(
+            |source| if let Origin::Citation(name) = &source.origin { Some(&**name) } else { None },
+        )
+    }
+
     /// What it says of every row by itself, by the record's field: by this the logs of two servers differ that read alike.
+    /// Stored rows depend on it, so it is taken from the former sources.
     #[must_use]
     pub fn constants(&self) -> BTreeMap<&'static str, String> {
         let of_rule = |rule: &Rule| {
@@ -159,7 +192,7 @@ impl Mapping {
             };
             Some((rule.target.path, constant))
         };
-        self.rules.iter().filter_map(of_rule).collect()
+        self.former.as_deref().unwrap_or(self).rules.iter().filter_map(of_rule).collect()
     }
 
     /// The rows' fields that it reads: no other is decoded.
@@ -265,6 +298,9 @@ impl Mapping {
                         if is_sent && refusals < rule.substitutes(default) =>
                     {
                         refused.push(rule.target.path.to_owned());
+                    }
+                    Err((field, RowFault::Missing)) if rule.target.path == "occurred_at" => {
+                        return Err((field, RowFault::MissingTime));
                     }
                     applied => break applied?,
                 }

@@ -1,6 +1,7 @@
 //! One file as a stream of records.
 
 mod doubts;
+mod header;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -14,15 +15,17 @@ use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, UnixMillis, record};
 use serde_json::Value;
 
+use self::header::Header;
 use crate::container::{Share, unwrapped};
 use crate::digests::Digests;
 use crate::error::{FileError, IntakeError, Position, RowError, RowFault};
 use crate::event;
-use crate::fields::{Fields, captures, object, text};
+use crate::fields::{Fields, captures, object};
 use crate::input::{self, Kept, Opened, Writing};
 use crate::lines::without_end;
 use crate::mapping::{Fault, Format, Mapping};
 use crate::texts::Texts;
+use crate::tidy;
 
 /// What an import is told besides the file and the mapping.
 #[derive(Clone, Debug)]
@@ -57,6 +60,18 @@ pub struct Row {
     /// The id that the log gives its exchange, if the ledger refuses it, or if it might pass for one that an importer made. What the record has is not to be
     /// used then.
     pub refused_id: Option<Vec<u8>>,
+    /// What release 0.1.0 made of the row, if that differs.
+    pub former: Option<Box<Former>>,
+}
+
+/// A row as read with untrimmed cells, exactly spelt columns and the mapping's `[former]` sources. A ledger that has
+/// this record has the row.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Former {
+    /// The record.
+    pub record: Record,
+    /// As [`Row::refused_id`].
+    pub refused_id: Option<Vec<u8>>,
 }
 
 /// The records of one file, in its order, with bounded memory.
@@ -69,8 +84,7 @@ pub struct Rows {
     texts: Texts,
     /// Whether nothing told how a table's quotes are written.
     quotes_are_guessed: bool,
-    /// A table's header, as text and as names.
-    header: (Vec<u8>, Vec<String>),
+    header: Header,
     digests: Digests,
     bytes_read: Arc<AtomicU64>,
     /// Whether it was made UTF-8 of UTF-16.
@@ -102,6 +116,7 @@ pub struct Rows {
     withheld: u64,
     /// Of the row read last.
     refused_id: Option<Vec<u8>>,
+    former: Option<Box<Former>>,
     ended: bool,
 }
 
@@ -112,8 +127,7 @@ impl Rows {
     /// [`FileError::Open`], [`FileError::Citation`], and for CSV whatever its header shows.
     pub fn open(path: &Path, mapping: &Mapping, import: Import) -> Result<Self, FileError> {
         let file = path.display().to_string();
-        if let Some(name) = mapping.citations().into_iter().find(|name| !import.citations.contains_key(*name))
-        {
+        if let Some(name) = mapping.required_citations().find(|name| !import.citations.contains_key(*name)) {
             return Err(FileError::Citation { file, name: name.to_owned() });
         }
         let bytes_read = Arc::new(AtomicU64::new(0));
@@ -126,10 +140,10 @@ impl Rows {
         let mut texts = texts.map_err(|source| read_error(file.clone(), 0, source))?;
         let header = match &mapping.format {
             Format::Csv if layout.quotes.is_none() => {
-                return Err(FileError::Header { file, what: RowFault::UnclearQuotes });
+                return Err(unclear_quotes(file));
             }
-            Format::Csv => header(&file, &mut texts, mapping, &import)?,
-            Format::JsonLines | Format::Json | Format::Text(_) => Default::default(),
+            Format::Csv => Header::read(&file, &mut texts, mapping, &import)?,
+            Format::JsonLines | Format::Json | Format::Text(_) => Header::default(),
         };
         let quotes_are_guessed = layout.is_guess && matches!(mapping.format, Format::Csv);
         let mapping = mapping.clone();
@@ -159,6 +173,7 @@ impl Rows {
             strays: 0,
             withheld: 0,
             refused_id: None,
+            former: None,
             ended: false,
         })
     }
@@ -284,7 +299,16 @@ impl Rows {
     /// The text of a CSV file's header, which its rows mean nothing without; empty for others.
     #[must_use]
     pub fn header(&self) -> &[u8] {
-        &self.header.0
+        &self.header.text
+    }
+
+    /// What the user should know about a file that was read to its end, although no row was lost.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<String> {
+        let is_empty = self.number + self.passed_over == 0 && !self.were_kept();
+        let warnings =
+            self.header.warnings.iter().map(String::as_str).chain(is_empty.then_some("it has no rows"));
+        warnings.map(|warning| format!("{}: warning: {warning}", self.file)).collect()
     }
 
     /// The row's values, or why there are none.
@@ -300,7 +324,15 @@ impl Rows {
 
     /// The values of a table's row, or why there are none.
     fn cells<'a>(&self, columns: impl ExactSizeIterator<Item = &'a [u8]>) -> Result<Fields, RowFault> {
-        let names = &self.header.1;
+        self.named_cells(&self.header.names, columns, true)
+    }
+
+    fn named_cells<'a>(
+        &self,
+        names: &[String],
+        columns: impl ExactSizeIterator<Item = &'a [u8]>,
+        tidies: bool,
+    ) -> Result<Fields, RowFault> {
         if columns.len() != names.len() {
             return Err(RowFault::ColumnCount { expected: names.len(), found: columns.len() });
         }
@@ -310,10 +342,15 @@ impl Rows {
             let bare = self.texts.table().map(|table| table.bare_cells(self.texts.text()));
             bare.is_some_and(|bare| bare.get(position) == Some(&true))
         };
-        let value = |position, column: &[u8]| match without_padding(column) {
+        let value = |position, column: &[u8]| {
+            let text = str::from_utf8(without_padding(column)).map_err(|_| RowFault::NotUtf8)?;
+            let text = match tidies {
+                true if text.contains('"') && is_bare(position) => tidy::bare_cell(text),
+                true => tidy::cell(text),
+                false => text.into(),
+            };
             // What databases export for a value that is not there. Between quotes it is a text.
-            br"\N" if is_bare(position) => Ok(Value::Null),
-            column => text(column),
+            Ok(if text == r"\N" && is_bare(position) { Value::Null } else { Value::from(text) })
         };
         named.map(|(position, (name, column))| Ok((name.clone(), value(position, column)?))).collect()
     }
@@ -321,25 +358,20 @@ impl Rows {
     /// Of a table's row that names most columns which the mapping reads, and so says how those behind it are to be read: whether that is as
     /// before. Of an empty one, too.
     fn header_again(&self) -> Option<bool> {
-        if self.is_empty() || !self.header.0.is_empty() && self.header.0 == self.raw() {
+        if self.is_empty() || !self.header.text.is_empty() && self.header.text == self.raw() {
             return Some(true);
         }
         let cells: Vec<&[u8]> = self.texts.columns()?.collect();
-        let names = self.header.1.iter().enumerate().filter(|(_, name)| !name.is_empty());
-        let names: Vec<_> = names.map(|(column, name)| (column, name.as_bytes())).collect();
-        let is_there = |name: &[u8]| cells.iter().any(|cell| cell.trim_ascii().eq_ignore_ascii_case(name));
-        let found = names.iter().filter(|(_, name)| is_there(name)).count();
-        // Some names may be others by now, or stand behind a row without its end. No time that a program writes is a name.
-        let is_row = || {
-            let named = |(column, _): &(usize, &[u8])| {
-                Some((self.header.1[*column].clone(), text(without_padding(cells[*column])).ok()?))
-            };
-            cells.len() == self.header.1.len()
-                && self.mapping.has_time(&names.iter().filter_map(named).collect(), &self.import)
+        let names = self.header.names.iter().enumerate().filter(|(_, name)| !name.is_empty());
+        let is_there = |name: &str| {
+            cells.iter().any(|cell| cell.trim_ascii().eq_ignore_ascii_case(name.as_bytes().trim_ascii()))
         };
-        let is_header = 2 * found > names.len() && !is_row();
-        let has_moved = |(column, name): &(usize, &[u8])| cells.get(*column) != Some(name);
-        is_header.then(|| cells.len() == self.header.1.len() && !names.iter().any(has_moved))
+        let found = names.clone().filter(|(_, name)| is_there(name)).count();
+        // Some names may be others by now, or stand behind a row without its end.
+        let is_header =
+            2 * found > names.clone().count() && !self.header.is_row(&cells, &self.mapping, &self.import);
+        let has_moved = |(column, name): (usize, &String)| tidy::name(cells[column]) != tidy::name(name);
+        is_header.then(|| cells.len() == self.header.names.len() && !names.clone().any(has_moved))
     }
 
     /// Reads no further, because of what stands at this line.
@@ -405,19 +437,44 @@ impl Rows {
             self.untold += u64::from(is_untold);
             return Ok(None);
         }
+        let (record, refused_id, withheld) = self.mapped(&self.mapping, fields, is_garbled)?;
+        let differs = |former: &Former| former.record != record || former.refused_id != refused_id;
+        self.former = self.former(fields, is_garbled).filter(differs).map(Box::new);
+        (self.refused_id, self.withheld) = (refused_id, self.withheld + withheld);
+        Ok(Some(record))
+    }
+
+    /// What release 0.1.0 made of the row, unless it had the same values and sources, or made nothing.
+    fn former(&self, fields: &Fields, is_garbled: bool) -> Option<Former> {
+        let columns = self.texts.columns();
+        let untidied = columns.map(|columns| self.named_cells(&self.header.exact_names, columns, false));
+        let untidied = untidied.transpose().ok()?.filter(|untidied| untidied != fields);
+        let mapping =
+            self.mapping.former.as_deref().or_else(|| untidied.is_some().then_some(&self.mapping))?;
+        let fields = Some(untidied.as_ref().unwrap_or(fields)).filter(|fields| mapping.is_meant(fields))?;
+        let (record, refused_id, _) = self.mapped(mapping, fields, is_garbled).ok()?;
+        Some(Former { record, refused_id })
+    }
+
+    /// The record that a mapping makes of values, its [`Row::refused_id`], and how many values were withheld.
+    fn mapped(
+        &self,
+        mapping: &Mapping,
+        fields: &Fields,
+        is_garbled: bool,
+    ) -> Result<(Record, Option<Vec<u8>>, u64), Fault> {
         let mut refused: Vec<String> = Vec::new();
         loop {
-            let mut record = self.mapping.record(fields, &self.import, &mut refused, is_garbled)?;
+            let mut record = mapping.record(fields, &self.import, &mut refused, is_garbled)?;
             record.ledger_id = self.import.ledger_id.0.to_vec();
             record.submitter = self.import.submitter.0;
             event::name_if_nameless(&mut record);
             let Err(error) = record::check(&record, None) else {
-                self.withheld += self.mapping.withheld(&refused);
-                let id = self.mapping.refused_id(&refused, (fields, &self.import), self.raw());
-                self.refused_id = id.or_else(|| event::imitated(&mut record).map(String::into_bytes));
-                return Ok(Some(record));
+                let id = mapping.refused_id(&refused, (fields, &self.import), self.raw());
+                let id = id.or_else(|| event::imitated(&mut record).map(String::into_bytes));
+                return Ok((record, id, mapping.withheld(&refused)));
             };
-            if !self.mapping.has_substitute(&error.field, &refused, &record, (fields, &self.import)) {
+            if !mapping.has_substitute(&error.field, &refused, &record, (fields, &self.import)) {
                 return Err((Some(error.field), RowFault::Refused(error.detail)));
             }
             refused.push(error.field);
@@ -441,9 +498,7 @@ impl Iterator for Rows {
             };
             // Written since the file was looked at, or behind the beginning of what comes through a pipe.
             if self.quotes_are_guessed && self.texts.text().windows(2).any(|pair| pair == br#"\""#) {
-                return Some(Err(
-                    self.stop(|file, _| FileError::Header { file, what: RowFault::UnclearQuotes })
-                ));
+                return Some(Err(self.stop(|file, _| unclear_quotes(file))));
             }
             // Files of kept rows may have been joined.
             match Kept::of(self.raw()).filter(|_| self.were_kept()) {
@@ -483,8 +538,8 @@ impl Iterator for Rows {
             };
             let row = match found.map_err(|fault| (None, fault)).and_then(|()| self.record()) {
                 Ok(Some(record)) => {
-                    let refused_id = self.refused_id.take();
-                    Ok(Row { number, at, is_unfinished, record, refused_id })
+                    let (refused_id, former) = (self.refused_id.take(), self.former.take());
+                    Ok(Row { number, at, is_unfinished, record, refused_id, former })
                 }
                 Err((field, fault @ RowFault::OpenQuoteAtEnd)) => {
                     Err(RowError { file: self.file.clone(), at, field, fault }.into())
@@ -510,6 +565,10 @@ fn without_padding(text: &[u8]) -> &[u8] {
     &text[..end]
 }
 
+const fn unclear_quotes(file: String) -> FileError {
+    FileError::Header { file, what: RowFault::UnclearQuotes, found: String::new() }
+}
+
 fn is_place(line: &[u8]) -> bool {
     let letters = line.strip_prefix(PLACE.as_bytes()).unwrap_or_default();
     letters.len() == 32 && letters.iter().all(|letter| (b'a'..=b'p').contains(letter))
@@ -524,48 +583,4 @@ fn read_error(file: String, after_row: u64, source: io::Error) -> FileError {
         }
         _ => FileError::Read { file, after_row, source },
     }
-}
-
-/// The text of a CSV file's header, and the names of its columns, each once; those that nobody maps are empty.
-fn header(
-    file: &str,
-    texts: &mut Texts,
-    mapping: &Mapping,
-    import: &Import,
-) -> Result<(Vec<u8>, Vec<String>), FileError> {
-    let wanted = mapping.fields();
-    let faulty = |what| FileError::Header { file: file.to_owned(), what };
-    loop {
-        match texts.advance().map_err(|source| read_error(file.to_owned(), 0, source))? {
-            // A log of which nothing happened yet.
-            None => return Ok(Default::default()),
-            Some(_) if mapping.is_remark(texts.text()) => {}
-            Some(found) => {
-                found.map_err(faulty)?;
-                break;
-            }
-        }
-    }
-    let names: Vec<&[u8]> = texts.columns().ok_or_else(|| faulty(RowFault::Missing))?.collect();
-    let is_wanted = |name: &[u8]| wanted.iter().any(|wanted| wanted.as_bytes() == name);
-    if names.iter().enumerate().any(|(position, name)| is_wanted(name) && names[..position].contains(name)) {
-        return Err(faulty(RowFault::WrongType { expected: "a header with unique column names" }));
-    }
-    // ASCII is the same in almost every encoding, so that only another name may be there unseen.
-    let is_missing = |wanted: &String| !wanted.is_ascii() && !names.contains(&wanted.as_bytes());
-    if wanted.iter().any(is_missing) && texts.is_garbled {
-        return Err(faulty(RowFault::NotUtf8));
-    }
-    if !names.iter().any(|name| is_wanted(name)) {
-        return Err(faulty(RowFault::NoColumn));
-    }
-    let name = |name: &&[u8]| {
-        if is_wanted(name) { String::from_utf8_lossy(name).into_owned() } else { String::new() }
-    };
-    let names: Vec<String> = names.iter().map(name).collect();
-    let filled = names.iter().filter(|name| !name.is_empty()).map(|name| (name.clone(), Value::from("1")));
-    if let Some(name) = mapping.missing(&filled.collect(), import) {
-        return Err(faulty(RowFault::MissingColumn { name }));
-    }
-    Ok((without_end(&texts.raw).to_vec(), names))
 }

@@ -3,6 +3,7 @@
 use csv_core::{ReadRecordResult, Reader, ReaderBuilder, Terminator};
 
 use crate::quotes::{At, Quotes};
+use crate::tidy;
 
 /// What separates columns, the usual one first: a comma, or what spreadsheets write where a comma is in numbers.
 const SEPARATORS: &[u8] = b",;\t|";
@@ -29,6 +30,14 @@ impl Table {
         // Of equal ones the last wins, and the usual one stands first.
         let separator = SEPARATORS.iter().rev().copied().max_by_key(|separator| count(*separator));
         Self::with(separator.unwrap_or(b','), return_ends, Some(quotes))
+    }
+
+    /// Whether a row has one of these names as a cell, whatever the separator is.
+    pub(crate) fn names_any(row: &[u8], names: &[String]) -> bool {
+        let names: Vec<String> = names.iter().map(tidy::name).collect();
+        let mut table = Self::new(row, true, Quotes::default());
+        let is_whole = !row.is_empty() && (table.take(row) || table.take(b"\n"));
+        is_whole && table.columns().any(|cell| names.contains(&tidy::name(cell)))
     }
 
     fn with(separator: u8, return_ends: bool, quotes: Option<Quotes>) -> Self {

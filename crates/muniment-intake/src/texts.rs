@@ -15,6 +15,9 @@ use crate::objects::Objects;
 use crate::quotes::At;
 use crate::table::Table;
 
+/// The most rows above a table's header.
+pub(crate) const TITLE_ROWS_MAX: usize = 20;
+
 /// The parts of a line that goes on.
 #[derive(Default)]
 struct Begun {
@@ -193,19 +196,18 @@ impl Texts {
             }
             Format::Csv => {
                 let mut lines = Lines::new(input, lines_before, true);
-                let mut header = Vec::new();
-                while header.trim_ascii().is_empty() && lines.append(&mut header)? != Line::End {
-                    take_marks_off(&mut header, &mut Holes::default());
-                }
-                if header.starts_with(b"sep=") {
-                    // What Excel says to itself; the header follows.
-                    header.clear();
-                    lines.append(&mut header)?;
-                }
-                // A quoted cell may go on over lines.
-                for _ in 0..HEADER_LINES_MAX {
-                    let is_open = header.iter().filter(|byte| **byte == b'"').count() % 2 == 1;
-                    if !is_open || lines.append(&mut header)? == Line::End {
+                let (mut read, mut header) = (Vec::new(), Vec::new());
+                // The header is the first row that names a column. If none does, the first row is reported.
+                for number in 0..=TITLE_ROWS_MAX {
+                    let row = first_table_row(&mut lines, &mut read)?;
+                    let text = decode(encoding, &row[..row.len().min(mapping.row_bytes_max)]);
+                    let is_header = Table::names_any(&text, mapping.fields());
+                    let is_last =
+                        is_header || row.is_empty() || read.len() > mapping.row_bytes_max.max(PIECE_BYTES);
+                    if number == 0 || is_header {
+                        header = row;
+                    }
+                    if is_last {
                         break;
                     }
                 }
@@ -216,7 +218,7 @@ impl Texts {
                     return_ends,
                     file.quotes.unwrap_or_default(),
                 ));
-                lines.give_back(&header);
+                lines.give_back(&read);
                 (lines.return_ends, lines.in_parts) = (return_ends, mapping.quotes.is_some());
                 Layout::Table { lines, table }
             }
@@ -337,6 +339,29 @@ pub(crate) fn take_marks_off(text: &mut Vec<u8>, holes: &mut Holes) {
         holes.count += u64::from(holes.is_before);
         text.drain(..=last);
     }
+}
+
+/// The next row of a table whose separator is not known yet; empty at the file's end. `read` gets the lines that
+/// are to be read again.
+fn first_table_row(lines: &mut Lines, read: &mut Vec<u8>) -> io::Result<Vec<u8>> {
+    let mut row = Vec::new();
+    while row.trim_ascii().is_empty() && lines.append(&mut row)? != Line::End {
+        take_marks_off(&mut row, &mut Holes::default());
+    }
+    if read.is_empty() && row.starts_with(b"sep=") {
+        // What Excel says to itself; the header follows.
+        row.clear();
+        lines.append(&mut row)?;
+    }
+    // A quoted cell may go on over lines.
+    for _ in 0..HEADER_LINES_MAX {
+        let is_open = row.iter().filter(|byte| **byte == b'"').count() % 2 == 1;
+        if !is_open || lines.append(&mut row)? == Line::End {
+            break;
+        }
+    }
+    read.extend(&row);
+    Ok(row)
 }
 
 /// The next line that is not blank, its number, and how it ended. What a container wrote in parts is joined.

@@ -40,6 +40,7 @@ const KEYS: &[&str] = &[
     "refused",
     "record",
     "body",
+    "former",
 ];
 const TIME_KEYS: &[&str] = &["unit", "pattern", "precision", "offset", "unlikely"];
 const SOURCE_KEYS: &[&str] =
@@ -77,14 +78,16 @@ fn mapping(table: &DeTable<'_>, end: usize) -> Located<Mapping> {
     let needed = |key| table.get(key).ok_or((end, MappingFault::MissingKey { key }));
     let kinds: Vec<_> = target::KINDS.iter().map(|kind| (kind.row().name, *kind)).collect();
     let kind: Kind = name_of("kind", needed("kind")?, &kinds)?;
-    let mut rules = Vec::new();
-    if let Some(record) = table.get("record") {
-        rules_below("record", record, "", target::ENVELOPE, &mut rules)?;
-    }
-    rules_below("body", needed("body")?, "", target::body_targets(kind), &mut rules)?;
+    let rules = rules_of(table, kind)?;
+    needed("body")?;
+    let former = table.get("former").map(|former| {
+        let former = table_of("former", former)?;
+        only_keys(former, &["record", "body"]).and_then(|()| rules_of(former, kind))
+    });
+    let former = former.transpose()?.unwrap_or_default();
     let only = table.get("only").map_or(Ok(Vec::new()), conditions)?;
     let mut fields: Vec<String> =
-        rules.iter().flat_map(|rule| &rule.sources).flat_map(Source::reads).collect();
+        rules.iter().chain(&former).flat_map(|rule| &rule.sources).flat_map(Source::reads).collect();
     fields.extend(only.iter().map(|condition| condition.field.clone()));
     fields.sort_unstable();
     fields.dedup();
@@ -98,7 +101,7 @@ fn mapping(table: &DeTable<'_>, end: usize) -> Located<Mapping> {
                 .to_owned();
         return Err((stream.span().start, MappingFault::Contradiction(what)));
     }
-    Ok(Mapping {
+    let mapping = Mapping {
         name: text_of("name", needed("name")?)?.to_owned(),
         format: format(needed("format")?, table.get("row"))?,
         remark: table.get("remark").map(|remark| whole_lines("remark", remark)).transpose()?,
@@ -120,7 +123,32 @@ fn mapping(table: &DeTable<'_>, end: usize) -> Located<Mapping> {
         only,
         rules,
         fields,
-    })
+        former: None,
+    };
+    Ok(with_former(mapping, former))
+}
+
+/// The rules of the tables `record` and `body` in a table.
+fn rules_of(table: &DeTable<'_>, kind: Kind) -> Located<Vec<Rule>> {
+    let mut rules = Vec::new();
+    for (key, targets) in [("record", target::ENVELOPE), ("body", target::body_targets(kind))] {
+        if let Some(value) = table.get(key) {
+            rules_below(key, value, "", targets, &mut rules)?;
+        }
+    }
+    Ok(rules)
+}
+
+/// Normalises a table's mapping, and keeps what it was before, with the `former` rules in place of its own.
+fn with_former(mut mapping: Mapping, rules: Vec<Rule>) -> Mapping {
+    let mut former = mapping.clone();
+    let is_tidied = matches!(mapping.format, Format::Csv) && mapping.tidy();
+    if is_tidied || !rules.is_empty() {
+        former.rules.retain(|kept| rules.iter().all(|rule| rule.target.path != kept.target.path));
+        former.rules.extend(rules);
+        mapping.former = Some(Box::new(former));
+    }
+    mapping
 }
 
 fn format(value: &Value<'_>, row: Option<&Value<'_>>) -> Located<Format> {

@@ -207,6 +207,13 @@ impl Source {
         }
     }
 
+    /// The texts that it compares a row's values with.
+    pub(super) fn compared(&mut self) -> impl Iterator<Item = &mut String> {
+        let values =
+            if let Conversion::Values(values) = &mut self.conversion { &mut values[..] } else { &mut [] };
+        self.when.iter_mut().flat_map(|when| &mut when.equals).chain(values.iter_mut().map(|(text, _)| text))
+    }
+
     /// The row's fields that it reads.
     pub(super) fn reads(&self) -> Vec<String> {
         let condition = self.when.iter().map(|condition| condition.field.clone());
@@ -282,7 +289,10 @@ fn text(value: &Value) -> Result<Cow<'_, str>, RowFault> {
 
 fn number(value: &Value) -> Result<u64, RowFault> {
     let text = plain(value).ok_or(RowFault::WrongType { expected: "a whole number" })?;
-    let digits = text.strip_prefix('-').unwrap_or(&text);
+    // Data frames write whole numbers as `3.0` once a column has a gap.
+    // `3.000` is not read: in many countries that is three thousand.
+    let text = text.strip_suffix(".0").or_else(|| text.strip_suffix(".00")).unwrap_or(&text);
+    let digits = text.strip_prefix('-').unwrap_or(text);
     if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(RowFault::WrongType { expected: "a whole number" });
     }

@@ -11,6 +11,8 @@ mod generator;
 #[cfg(test)]
 mod mapping;
 #[cfg(test)]
+mod ordinary;
+#[cfg(test)]
 mod rows;
 #[cfg(test)]
 mod senders;

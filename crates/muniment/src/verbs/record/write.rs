@@ -12,6 +12,7 @@ use muniment_core::digest::record_digest;
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
 use muniment_core::{Blind, RequestId, record, v1};
+use muniment_io::draft::{Draft, Readers};
 use muniment_proto::submission::Level;
 use serde_json::{Value, json};
 
@@ -19,7 +20,6 @@ use super::super::view::flags;
 use super::{EncodeArguments, SubmitArguments, hex};
 use crate::cli::OutputFormat;
 use crate::console;
-use crate::draft::{Draft, Readers};
 use crate::exit::{Exit, UsageError};
 use crate::failure::Resend;
 use crate::proto_json;
@@ -136,7 +136,7 @@ pub(in crate::verbs) fn read(path: &Path) -> anyhow::Result<String> {
             UsageError(format!("{name} is too large for a record: over {INPUT_BYTES_MAX} bytes")).into()
         );
     }
-    Ok(text)
+    Ok(text.trim_start_matches('\u{feff}').to_owned())
 }
 
 fn read_record(text: &str) -> anyhow::Result<v1::Record> {

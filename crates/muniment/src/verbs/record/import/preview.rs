@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
+use muniment_import::{Counts, without_row};
 use muniment_intake::event::{self, WITHHELD};
 use muniment_intake::{Import, IntakeError, Mapping, RowError, Rows};
 
-use super::reader::Counts;
 use crate::console;
 use crate::exit::Exit;
 use crate::proto_json;
@@ -59,7 +59,8 @@ pub(super) fn preview(
             }
         }
         counts.add_passed_over(&rows);
-        if let Some(what) = super::without_row(file, &rows) {
+        rows.warnings().iter().try_for_each(console::note)?;
+        if let Some(what) = without_row(file, &rows) {
             bad += 1;
             console::note(what)?;
         }

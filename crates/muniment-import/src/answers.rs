@@ -5,17 +5,17 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, BufReader, BufWriter, Read as _, Write as _};
 use std::path::Path;
 
-use super::key::Name;
-use super::tally::Tally;
+use crate::key::Name;
+use crate::tally::Tally;
 
 /// What was answered: in a file that only grows, one name after another, and in a table.
-pub(super) struct Answers {
+pub(crate) struct Answers {
     file: BufWriter<File>,
     same: Tally<1>,
 }
 
 impl Answers {
-    pub(super) fn open(dir: &Path) -> io::Result<Self> {
+    pub(crate) fn open(dir: &Path) -> io::Result<Self> {
         let file =
             OpenOptions::new().read(true).append(true).create(true).open(dir.join("import.answers"))?;
         let mut same = Tally::temporary(dir)?;
@@ -32,11 +32,11 @@ impl Answers {
     }
 
     /// Whether the row of this name is the same as another one.
-    pub(super) fn has(&self, name: &Name) -> io::Result<bool> {
+    pub(crate) fn has(&self, name: &Name) -> io::Result<bool> {
         Ok(self.same.get(name)? != [0])
     }
 
-    pub(super) fn add(&mut self, name: &Name) -> io::Result<()> {
+    pub(crate) fn add(&mut self, name: &Name) -> io::Result<()> {
         if self.has(name)? {
             return Ok(());
         }
@@ -45,7 +45,7 @@ impl Answers {
     }
 
     /// Returns once all answers are on disk.
-    pub(super) fn finish(&mut self) -> io::Result<()> {
+    pub(crate) fn finish(&mut self) -> io::Result<()> {
         self.file.flush()?;
         self.file.get_ref().sync_data()
     }

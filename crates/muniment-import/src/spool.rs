@@ -18,7 +18,7 @@ const FILE_TEXTS: u64 = 1_024;
 const COPY_BYTES: usize = 64 * 1024;
 
 /// Where texts wait.
-pub(super) struct Spool {
+pub(crate) struct Spool {
     dir: PathBuf,
     /// The file that takes the next long text, and its length.
     open: Option<(Arc<File>, u64)>,
@@ -26,21 +26,21 @@ pub(super) struct Spool {
 }
 
 /// A row's text.
-pub(super) enum Text {
+pub(crate) enum Text {
     Short(Vec<u8>),
     Long(Arc<File>, Range<u64>),
 }
 
 impl Spool {
-    pub(super) fn new(dir: &Path) -> Self {
+    pub(crate) fn new(dir: &Path) -> Self {
         Self { dir: dir.to_owned(), open: None, long_texts: 0 }
     }
 
-    pub(super) fn dir(&self) -> &Path {
+    pub(crate) fn dir(&self) -> &Path {
         &self.dir
     }
 
-    pub(super) fn put(&mut self, text: &[u8]) -> io::Result<Text> {
+    pub(crate) fn put(&mut self, text: &[u8]) -> io::Result<Text> {
         if text.len() <= SHORT_BYTES_MAX {
             return Ok(Text::Short(text.to_vec()));
         }
@@ -57,7 +57,7 @@ impl Spool {
 }
 
 impl Text {
-    pub(super) fn write_to(&self, out: &mut impl Write) -> io::Result<()> {
+    pub(crate) fn write_to(&self, out: &mut impl Write) -> io::Result<()> {
         match self {
             Self::Short(text) => out.write_all(text),
             Self::Long(file, range) => range.clone().step_by(COPY_BYTES).try_for_each(|at| {

@@ -6,7 +6,7 @@
 
 use muniment_core::v1::Time;
 
-use super::recognise::Found;
+use crate::recognise::Found;
 
 /// Rows that are held back at most until the moment after them is known.
 const ROWS_MAX: usize = 1_024;
@@ -15,9 +15,9 @@ const SECOND_MS: u64 = 1_000;
 /// Milliseconds of an hour.
 const HOUR_MS: u64 = 3_600 * SECOND_MS;
 
-/// Whether the ledger has a row.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Presence {
+/// Whether the ledger has a row, from least to most certain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Presence {
     /// No.
     Absent,
     /// No, but it has an equal one, as where a log was rotated within a second or two exports overlap.
@@ -32,7 +32,7 @@ pub(super) enum Presence {
 
 /// What the rows beside a row say of it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Beside {
+pub(crate) enum Beside {
     /// All that they can.
     #[default]
     Log,
@@ -44,7 +44,7 @@ pub(super) enum Beside {
 
 /// The rows of a file that are held back.
 #[derive(Default)]
-pub(super) struct Moments {
+pub(crate) struct Moments {
     beside: Beside,
     /// Rows still to come with which another file begins, too, before they part.
     shared: usize,
@@ -88,12 +88,12 @@ impl Moment {
 }
 
 impl Moments {
-    pub(super) fn new(beside: Beside, shared: usize) -> Self {
+    pub(crate) fn new(beside: Beside, shared: usize) -> Self {
         Self { beside, shared, ..Self::default() }
     }
 
     /// Takes the next row, and hands on those about which it is certain now.
-    pub(super) fn take(&mut self, found: Found) -> Vec<Found> {
+    pub(crate) fn take(&mut self, found: Found) -> Vec<Found> {
         let goes_on = self.current.at == found.record.occurred_at && self.current.rows.len() < ROWS_MAX;
         let certain = if goes_on { Vec::new() } else { self.turn(false) };
         self.current.at = found.record.occurred_at;
@@ -104,7 +104,7 @@ impl Moments {
     }
 
     /// Hands on the file's last rows.
-    pub(super) fn end(&mut self) -> Vec<Found> {
+    pub(crate) fn end(&mut self) -> Vec<Found> {
         self.is_short = !self.has_begun;
         let mut rows = self.turn(false);
         rows.extend(self.turn(true));

@@ -14,21 +14,21 @@ use muniment_core::{Hash, Suite};
 const BEGINNING_BYTES: u64 = 16 * 1024;
 
 /// A file that the user named.
-pub(super) struct Named {
-    pub(super) path: PathBuf,
+pub(crate) struct Named {
+    pub(crate) path: PathBuf,
     /// 0 of a pipe, and of what is not there.
-    pub(super) bytes: u64,
+    pub(crate) bytes: u64,
     beginning: Option<Hash>,
 }
 
 impl Named {
-    pub(super) fn new(path: &Path) -> Self {
+    pub(crate) fn new(path: &Path) -> Self {
         let bytes = size(path);
         Self { path: path.to_owned(), bytes, beginning: beginning(path, bytes) }
     }
 
     /// Whether the name no longer leads to the rows that it had.
-    pub(super) fn was_replaced(&self) -> bool {
+    pub(crate) fn was_replaced(&self) -> bool {
         size(&self.path) < self.bytes || beginning(&self.path, self.bytes) != self.beginning
     }
 }

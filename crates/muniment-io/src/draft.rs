@@ -1,4 +1,4 @@
-//! Files that this program writes for somebody else.
+//! Files that a program writes for somebody else.
 //!
 //! Who finds a file under its name must find all of it, so it is written beside that name and renamed. A rename replaces whatever
 //! had the name, though: a symbolic link, and for root `/dev/null` itself. So links are followed, and what is no regular file is
@@ -9,12 +9,11 @@ use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
 use tempfile::{Builder, NamedTempFile};
 
 /// Who may read a new file, before the umask takes its part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Readers {
+pub enum Readers {
     /// This user: it may name persons, or lead to keys.
     Owner = 0o600,
     /// Anybody.
@@ -22,7 +21,7 @@ pub(crate) enum Readers {
 }
 
 /// A file that is being written. Dropped before [`Draft::finish`] it leaves what stood in its place.
-pub(crate) enum Draft {
+pub enum Draft {
     /// A new file, and where it will be.
     Beside(NamedTempFile, PathBuf),
     /// A device or a pipe.
@@ -34,7 +33,7 @@ impl Draft {
     ///
     /// # Errors
     /// When nothing can be written there.
-    pub(crate) fn create(path: &Path, readers: Readers) -> io::Result<Self> {
+    pub fn create(path: &Path, readers: Readers) -> io::Result<Self> {
         let place = match fs::metadata(path) {
             Ok(found) if found.is_file() => fs::canonicalize(path)?,
             Ok(_) => return Ok(Self::Direct(OpenOptions::new().write(true).open(path)?)),
@@ -54,7 +53,7 @@ impl Draft {
     ///
     /// # Errors
     /// What stood there stands there still.
-    pub(crate) fn finish(self) -> io::Result<()> {
+    pub fn finish(self) -> io::Result<()> {
         if let Self::Beside(draft, place) = self {
             draft.as_file().sync_all()?;
             draft.persist(place)?;
@@ -64,12 +63,15 @@ impl Draft {
 }
 
 /// Writes a file that has no secrets, whole or not at all.
-pub(crate) fn write_public(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+///
+/// # Errors
+/// The system's, with the file's name.
+pub fn write_public(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let written = Draft::create(path, Readers::All).and_then(|mut draft| {
         draft.write_all(bytes)?;
         draft.finish()
     });
-    written.with_context(|| format!("write {}", path.display()))
+    written.map_err(|error| io::Error::new(error.kind(), format!("write {}: {error}", path.display())))
 }
 
 impl Write for Draft {

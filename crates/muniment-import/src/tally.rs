@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use foldhash::{HashMap, HashMapExt as _};
 use muniment_core::Suite;
 
-use super::key::Name;
+use crate::key::Name;
 
 /// First bytes of the file; the last is the format's version.
 const MAGIC: &[u8; 8] = b"munimp\0\x03";
@@ -30,7 +30,7 @@ const NAME_BYTES: usize = size_of::<Name>();
 type Page = [u8; PAGE_BYTES];
 
 /// `N` numbers for each name; a name whose numbers are all 0 is not there.
-pub(super) struct Tally<const N: usize> {
+pub(crate) struct Tally<const N: usize> {
     file: File,
     /// Where it is kept; none = gone with the process.
     path: Option<PathBuf>,
@@ -54,12 +54,12 @@ impl<const N: usize> Tally<N> {
     const PAGE_SLOTS: u64 = (PAGE_BYTES / Self::SLOT_BYTES) as u64;
 
     /// An empty table for this process alone.
-    pub(super) fn temporary(dir: &Path) -> io::Result<Self> {
+    pub(crate) fn temporary(dir: &Path) -> io::Result<Self> {
         Self::with_pages(None, dir, PAGES)
     }
 
     /// An empty table in a file, which replaces what was there.
-    pub(super) fn create(path: &Path, dir: &Path) -> io::Result<Self> {
+    pub(crate) fn create(path: &Path, dir: &Path) -> io::Result<Self> {
         Self::with_pages(Some(path.to_owned()), dir, PAGES)
     }
 
@@ -90,7 +90,7 @@ impl<const N: usize> Tally<N> {
 
     /// Opens a table that [`Self::finish`] left with this mark, and takes the mark away until it is finished again. Answers the
     /// number it was left with, too; none where there is no such table, or it is damaged.
-    pub(super) fn open(path: &Path, dir: &Path, mark: &Name) -> io::Result<Option<(Self, u64)>> {
+    pub(crate) fn open(path: &Path, dir: &Path, mark: &Name) -> io::Result<Option<(Self, u64)>> {
         let file = match OpenOptions::new().read(true).write(true).open(path) {
             Ok(file) => file,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -123,7 +123,7 @@ impl<const N: usize> Tally<N> {
     }
 
     /// Marks the table as whole, once it is on disk. What a crash leaves has no mark and is not opened again.
-    pub(super) fn finish(&mut self, mark: &Name, with: u64) -> io::Result<()> {
+    pub(crate) fn finish(&mut self, mark: &Name, with: u64) -> io::Result<()> {
         self.write()?;
         self.waiting = HashMap::new();
         self.file.sync_data()?;
@@ -139,7 +139,7 @@ impl<const N: usize> Tally<N> {
     }
 
     /// The numbers of a name.
-    pub(super) fn get(&self, name: &Name) -> io::Result<[u32; N]> {
+    pub(crate) fn get(&self, name: &Name) -> io::Result<[u32; N]> {
         if let Some(numbers) = self.waiting.get(name) {
             return Ok(*numbers);
         }
@@ -162,13 +162,13 @@ impl<const N: usize> Tally<N> {
     }
 
     /// Sets the numbers of a name.
-    pub(super) fn set(&mut self, name: &Name, numbers: [u32; N]) -> io::Result<()> {
+    pub(crate) fn set(&mut self, name: &Name, numbers: [u32; N]) -> io::Result<()> {
         self.waiting.insert(*name, numbers);
         if self.waiting.len() < WAITING_MAX { Ok(()) } else { self.write() }
     }
 
     /// Sets the numbers of a name that is not there; else answers those that it has.
-    pub(super) fn set_once(&mut self, name: &Name, numbers: [u32; N]) -> io::Result<Option<[u32; N]>> {
+    pub(crate) fn set_once(&mut self, name: &Name, numbers: [u32; N]) -> io::Result<Option<[u32; N]>> {
         match self.get(name)? {
             none if none == [0; N] => self.set(name, numbers).map(|()| None),
             found => Ok(Some(found)),
@@ -176,7 +176,7 @@ impl<const N: usize> Tally<N> {
     }
 
     /// Calls `visit` with each name and its numbers, nearly in the order of the names.
-    pub(super) fn each(
+    pub(crate) fn each(
         &mut self,
         mut visit: impl FnMut(&Name, [u32; N]) -> io::Result<()>,
     ) -> io::Result<()> {

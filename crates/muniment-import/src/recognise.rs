@@ -6,7 +6,7 @@
 //!
 //! So two files are one log where one begins with all of the other. Where two begin alike and then part, the ledger has the rows that
 //! they share from the other one: whether they are the same accesses is as doubtful as with other equal rows of two files
-//! ([`super::moments`]).
+//! ([`crate::moments`]).
 
 use std::collections::{HashMap, VecDeque};
 use std::io;
@@ -17,19 +17,20 @@ use muniment_core::{Blind, Hash};
 use muniment_intake::event::{self, MADE};
 use muniment_intake::{Mapping, Position, Row};
 
-use super::answers::Answers;
-use super::key::{ImportKey, Name};
-use super::known::Events;
-use super::moments::{Beside, Moments, Presence};
-use super::origin::{BEGINNING, Fingerprint, Origin, followed, seen, written};
-use super::problems::RowText;
-use super::tally::Tally;
+use crate::answers::Answers;
+use crate::key::{ImportKey, Name};
+use crate::known::Events;
+use crate::moments::{Beside, Moments, Presence};
+use crate::origin::{BEGINNING, Fingerprint, Origin, followed, seen, written};
+use crate::problems::RowText;
+use crate::server_name;
+use crate::tally::Tally;
 
 /// Rows without ids by which a file is told from others that begin alike: those that have more in common are one log.
 const FIRST_ROWS: usize = 256;
 
 /// What the ledger has, and what this import added.
-pub(super) struct Recogniser {
+pub(crate) struct Recogniser {
     events: Events,
     /// Of each event without an id that was met: how often it is there by now, the last file that had it, and how often that one did.
     met: Tally<3>,
@@ -41,7 +42,7 @@ pub(super) struct Recogniser {
     /// Of each stream that is written to, its next sequence.
     next: HashMap<String, u32>,
     answers: Answers,
-    pub(super) key: ImportKey,
+    pub(crate) key: ImportKey,
     /// Tells this mapping's logs from those of other servers, which may read alike.
     server: Name,
     file: u32,
@@ -69,37 +70,39 @@ pub(super) struct Recogniser {
 }
 
 /// A row, and what was found of it.
-pub(super) struct Found {
+pub(crate) struct Found {
     /// The row's record. It is large, and the row passes through many queues.
-    pub(super) record: Box<Record>,
+    pub(crate) record: Box<Record>,
     /// Where it begins in its file.
-    pub(super) at: Position,
+    pub(crate) at: Position,
     /// Its text, if rejected rows are kept.
-    pub(super) text: Option<RowText>,
+    pub(crate) text: Option<RowText>,
     /// Whether the rest of it may still be to come.
-    pub(super) is_unfinished: bool,
+    pub(crate) is_unfinished: bool,
     /// Whether the ledger has it.
-    pub(super) presence: Presence,
+    pub(crate) presence: Presence,
     /// Whether it has it without an id from another file of this import.
-    pub(super) is_of_another: bool,
+    pub(crate) is_of_another: bool,
     event: Name,
+    /// The event without an ID that release 0.1.0 made of the row, if the ledger has such an event.
+    former: Option<Name>,
     /// Digest of the file up to it.
     digest: Hash,
     /// Where it stands; not known before it is judged, unless it was kept.
-    pub(super) origin: Option<Origin>,
+    pub(crate) origin: Option<Origin>,
 }
 
 /// What became of the rows that an import wrote.
 #[derive(Default)]
-pub(super) struct ReadBack {
+pub(crate) struct ReadBack {
     /// Those that the ledger does not have.
-    pub(super) missing: u64,
+    pub(crate) missing: u64,
     /// Those that it has once more than this import knows of: another one wrote them at the same time.
-    pub(super) doubled: u64,
+    pub(crate) doubled: u64,
 }
 
 impl Recogniser {
-    pub(super) fn new(events: Events, key: ImportKey, mapping: &Mapping, dir: &Path) -> io::Result<Self> {
+    pub(crate) fn new(events: Events, key: ImportKey, mapping: &Mapping, dir: &Path) -> io::Result<Self> {
         Ok(Self {
             events,
             met: Tally::temporary(dir)?,
@@ -107,7 +110,7 @@ impl Recogniser {
             firsts: Tally::temporary(dir)?,
             next: HashMap::new(),
             answers: Answers::open(dir)?,
-            server: key.name(b"server", format!("{:?}", mapping.constants()).as_bytes()),
+            server: key.name(b"server", &server_name::encode(&mapping.constants())),
             key,
             file: 0,
             kept: Tally::temporary(dir)?,
@@ -126,7 +129,7 @@ impl Recogniser {
     }
 
     /// Begins with another file; `is_kept` says that its rows were kept because the ledger did not have them.
-    pub(super) fn begin(&mut self, is_kept: bool) {
+    pub(crate) fn begin(&mut self, is_kept: bool) {
         self.file += 1;
         self.stream.clear();
         self.branch = self.key.name(b"branch", &[&self.server[..], &[u8::from(is_kept)]].concat());
@@ -135,29 +138,29 @@ impl Recogniser {
     }
 
     /// The file begins within a row: the one behind that is not the first of its log.
-    pub(super) fn begins_within_row(&mut self) {
+    pub(crate) fn begins_within_row(&mut self) {
         self.beside = self.beside.max(Beside::Branch);
     }
 
     /// Whether it is certain where the file's rows stand, or of no matter.
-    pub(super) const fn knows_places(&self) -> bool {
+    pub(crate) const fn knows_places(&self) -> bool {
         self.has_ids || self.first.is_none()
     }
 
     /// What a file of kept rows says of one that is no record yet, with the digest of its own file up to it: what it becomes is known when
     /// its log comes again.
-    pub(super) fn remark(&self, digest: &Hash) -> Vec<u8> {
+    pub(crate) fn remark(&self, digest: &Hash) -> Vec<u8> {
         let origin = self.knows_places().then(|| self.mended(digest, self.first_record));
         self.remark_of(origin)
     }
 
     /// What a file of kept rows says of one that stood there.
-    pub(super) fn remark_of(&self, origin: Option<Origin>) -> Vec<u8> {
+    pub(crate) fn remark_of(&self, origin: Option<Origin>) -> Vec<u8> {
         origin.map(|origin| origin.remark(&self.server)).unwrap_or_default()
     }
 
     /// Whether the ledger has a row that is no record, because somebody corrected it.
-    pub(super) fn was_mended(&self, digest: &Hash) -> io::Result<bool> {
+    pub(crate) fn was_mended(&self, digest: &Hash) -> io::Result<bool> {
         // It may have been named when the file had no record yet.
         for first in [self.first_record, None] {
             let place = self.mended(digest, first).of_mended();
@@ -178,12 +181,15 @@ impl Recogniser {
     }
 
     /// Whether the ledger has a row without an id from a file that has this digest up to it.
-    pub(super) fn has_at(&self, digest: &Hash, row: &Row) -> io::Result<bool> {
-        self.has(&written(self.fingerprint(digest), &self.key.event(&mut row.record.clone())))
+    pub(crate) fn has_at(&self, digest: &Hash, row: &Row) -> io::Result<bool> {
+        let has = |record: &Record| {
+            self.has(&written(self.fingerprint(digest), &self.key.event(&mut record.clone())))
+        };
+        Ok(has(&row.record)? || row.former.as_ref().map_or(Ok(false), |former| has(&former.record))?)
     }
 
     /// Takes a row with the digest of its file up to it and, if it was kept, what its file says of it.
-    pub(super) fn take(
+    pub(crate) fn take(
         &mut self,
         row: Row,
         digest: Hash,
@@ -191,7 +197,7 @@ impl Recogniser {
         remark: &[u8],
     ) -> io::Result<()> {
         let origin = Origin::of_remark(remark, &self.server);
-        let Row { record, at, is_unfinished, .. } = row;
+        let Row { record, at, is_unfinished, former, .. } = row;
         let mut record = Box::new(record);
         let event = self.key.event(&mut record);
         if self.stream.is_empty() {
@@ -202,10 +208,18 @@ impl Recogniser {
         self.has_ids |= has_id;
         let presence = Presence::Absent;
         let is_of_another = false;
+        let former = former.map(|mut it| (event::has_id(&mut it.record), self.key.event(&mut it.record)));
+        let (is_known_by_id, former) = match former {
+            Some((has_id, former)) if self.events.get(&former)? != [0] => {
+                (has_id, (!has_id).then_some(former))
+            }
+            _ => (false, None),
+        };
         let mut found =
-            Found { record, at, text, is_unfinished, presence, is_of_another, event, digest, origin };
-        if has_id {
-            found.presence = if self.has(&event)? { Presence::Known } else { Presence::Absent };
+            Found { record, at, text, is_unfinished, presence, is_of_another, event, former, digest, origin };
+        let is_known_by_id = is_known_by_id || has_id && self.has(&event)?;
+        if former.is_none() && (has_id || is_known_by_id) {
+            found.presence = if is_known_by_id { Presence::Known } else { Presence::Absent };
             self.certain.push_back(found);
         } else if let Some(first) = &mut self.first {
             first.push(found);
@@ -219,14 +233,14 @@ impl Recogniser {
     }
 
     /// Ends a file: no row is held back any longer.
-    pub(super) fn end(&mut self) -> io::Result<()> {
+    pub(crate) fn end(&mut self) -> io::Result<()> {
         self.is_at_end = true;
         self.settle()
     }
 
     /// The next row about which it is certain, in their order among those with ids and those without. None is judged sooner than it has to
     /// be: it counts whether the equal ones before it were written.
-    pub(super) fn next_certain(&mut self) -> io::Result<Option<Found>> {
+    pub(crate) fn next_certain(&mut self) -> io::Result<Option<Found>> {
         while self.certain.is_empty() {
             let certain = match self.unjudged.pop_front() {
                 Some((found, before)) => self.judge(found, before)?,
@@ -305,7 +319,7 @@ impl Recogniser {
         let is_known = count > 0;
         // Of a file of rejects that has it twice the ledger may have both.
         let was_asked = was_kept && !origin.was_mended();
-        found.presence = if is_repeated || is_known && is_there {
+        let presence = if is_repeated || is_known && (is_there || event::has_id(&mut found.record)) {
             Presence::Known
         } else if is_known && self.answers.has(&name)? {
             Presence::Copied
@@ -314,11 +328,32 @@ impl Recogniser {
         } else {
             Presence::Absent
         };
+        let former = found.former.map(|former| self.former_presence(&former, origin)).transpose()?;
+        found.presence = former.map_or(presence, |former| former.max(presence));
         Ok(self.moments.take(found))
     }
 
+    /// Whether the ledger has a row as the event that release 0.1.0 made of it.
+    fn former_presence(&mut self, event: &Name, origin: Origin) -> io::Result<Presence> {
+        // Counted under a name of its own, because other rows of the file may be that event now.
+        let counted = self.key.name(b"former", event);
+        let [_, file, nth] = self.met.get(&counted)?;
+        let nth = if file == self.file { nth + 1 } else { 1 };
+        self.met.set(&counted, [0, self.file, nth])?;
+        let name = written(origin.row, event);
+        Ok(if self.has(&name)? {
+            Presence::Known
+        } else if self.answers.has(&name)? {
+            Presence::Copied
+        } else if nth <= self.events.get(event)?[0] {
+            Presence::Doubtful
+        } else {
+            Presence::Absent
+        })
+    }
+
     /// Gives an event that the ledger does not have its place in a stream, an id if its exchange has none, and a blind.
-    pub(super) fn place(&mut self, found: &mut Found) -> io::Result<Blind> {
+    pub(crate) fn place(&mut self, found: &mut Found) -> io::Result<Blind> {
         let (id, origin) = (self.stream.clone(), found.origin.unwrap_or_default());
         let sequence = match self.next.get(&id) {
             Some(next) => *next,
@@ -342,7 +377,7 @@ impl Recogniser {
     }
 
     /// Remembers that a row is the same as another one that the ledger has.
-    pub(super) fn is_same(&mut self, found: &Found) -> io::Result<()> {
+    pub(crate) fn is_same(&mut self, found: &Found) -> io::Result<()> {
         let origin = found.origin.unwrap_or_default();
         if origin.was_mended() {
             self.answers.add(&origin.of_mended())?;
@@ -373,7 +408,7 @@ impl Recogniser {
     }
 
     /// Ends the import: what became of its rows by what the ledger has now.
-    pub(super) fn end_import(&mut self, events: &Events) -> io::Result<ReadBack> {
+    pub(crate) fn end_import(&mut self, events: &Events) -> io::Result<ReadBack> {
         self.answers.finish()?;
         let mut found = ReadBack::default();
         self.written.each(|name, _| {

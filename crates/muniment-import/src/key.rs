@@ -3,38 +3,30 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::Context as _;
 use muniment_core::v1::Record;
 use muniment_core::{Hash, Suite};
 use muniment_intake::event::{self, MADE, WITHHELD};
 use prost::Message as _;
 
-use super::origin::Fingerprint;
-use crate::exit::UsageError;
-use crate::secret;
+use crate::Unusable;
+use crate::origin::Fingerprint;
 
 /// How many streams all imports of a key share: a ledger knows some 50,000 at a time, for all its bureaus.
 const STREAMS: u16 = 4_096;
 
 /// What a row, a file or a stream is known by here.
-pub(super) type Name = [u8; 16];
+pub(crate) type Name = [u8; 16];
 
 /// A credential of the bureau, to be kept like the key of its certificate. Whoever has it can guess what withheld records say.
 #[derive(Clone)]
-pub(super) struct ImportKey([u8; 32]);
+pub(crate) struct ImportKey(pub(crate) [u8; 32]);
 
 impl ImportKey {
-    /// Reads the key, or draws it where there is none yet.
-    pub(super) fn open(file: &Path) -> anyhow::Result<Self> {
-        if !file.exists() {
-            secret::create(file, "import key", &secret::random()?).map_err(|error| {
-                let advice = "choose another path with `muniment context set NAME --import-key FILE`";
-                anyhow!("cannot create the import key {}: {error:#}; {advice}", file.display())
-            })?;
-        }
+    pub(crate) fn read(file: &Path) -> anyhow::Result<Self> {
         let key = fs::read(file).with_context(|| format!("read the import key {}", file.display()))?;
         let key = key.try_into().map_err(|_| {
-            UsageError(format!("{} is not an import key: it must have 32 bytes", file.display()))
+            Unusable(format!("{} is not an import key: it must have 32 bytes", file.display()))
         })?;
         Ok(Self(key))
     }
@@ -42,7 +34,7 @@ impl ImportKey {
     /// Names the event that a record reports, whatever its place and whoever made its id: equal rows have equal names.
     ///
     /// It changes `record`: its place in a stream is taken out, and an id that an importer made is cut back to [`MADE`].
-    pub(super) fn event(&self, record: &mut Record) -> Name {
+    pub(crate) fn event(&self, record: &mut Record) -> Name {
         record.stream = None;
         if let Some(exchange) = event::exchange(record).filter(|exchange| exchange.starts_with(MADE)) {
             exchange.truncate(MADE.len());
@@ -51,27 +43,27 @@ impl ImportKey {
     }
 
     /// Gives an exchange whose id the ledger refuses one that is made of it: rows are as equal by that as by their own.
-    pub(super) fn name_exchange(&self, record: &mut Record, refused_id: &[u8]) {
+    pub(crate) fn name_exchange(&self, record: &mut Record, refused_id: &[u8]) {
         if let Some(exchange) = event::exchange(record) {
             *exchange = format!("{WITHHELD}{}", letters(&self.name(b"exchange", refused_id)));
         }
     }
 
     /// The stream for the rows of a file that begins with this event.
-    pub(super) fn stream(&self, first: &Name) -> String {
+    pub(crate) fn stream(&self, first: &Name) -> String {
         let [high, low, ..] = self.name(b"file", first);
         let number = u16::from_be_bytes([high, low]) % STREAMS;
         format!("import-{}", letters(&self.name(b"stream", &number.to_be_bytes())[..8]))
     }
 
     /// Names a row by the digest of its file up to it; `branch` tells files that begin alike.
-    pub(super) fn fingerprint(&self, branch: &Name, digest: &Hash) -> Fingerprint {
+    pub(crate) fn fingerprint(&self, branch: &Name, digest: &Hash) -> Fingerprint {
         let name = self.name(b"row", &[&branch[..], &digest.0].concat());
         std::array::from_fn(|at| name[at])
     }
 
     /// A keyed hash.
-    pub(super) fn name(&self, label: &[u8], input: &[u8]) -> Name {
+    pub(crate) fn name(&self, label: &[u8], input: &[u8]) -> Name {
         let digest = Suite::Blake3.hash(&[b"muniment/v1/import ", label, b"\0", &self.0, input]);
         let mut name = [0; 16];
         name.copy_from_slice(&digest.0[..16]);
@@ -80,6 +72,6 @@ impl ImportKey {
 }
 
 /// Half bytes as letters from a to p: digits might look like somebody's telephone number.
-pub(super) fn letters(bytes: &[u8]) -> String {
+pub(crate) fn letters(bytes: &[u8]) -> String {
     bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]).map(|half| char::from(b'a' + half)).collect()
 }

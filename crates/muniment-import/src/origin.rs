@@ -6,30 +6,30 @@ use std::io;
 use muniment_core::Blind;
 use muniment_intake::PLACE;
 
-use super::key::{ImportKey, Name, letters};
-use super::tally::Tally;
+use crate::key::{ImportKey, Name, letters};
+use crate::tally::Tally;
 
 /// A keyed hash of a file up to a row.
-pub(super) type Fingerprint = [u8; 8];
+pub(crate) type Fingerprint = [u8; 8];
 
 /// A row, and the one before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Origin {
+pub(crate) struct Origin {
     /// Zeros but for a file's first rows: only of these it matters what follows them. Before the very first one stands [`BEGINNING`].
-    pub(super) before: Fingerprint,
+    pub(crate) before: Fingerprint,
     /// The row itself.
-    pub(super) row: Fingerprint,
+    pub(crate) row: Fingerprint,
 }
 
 impl Origin {
     /// The blind of the row's record: as hard to guess as a random one, and the same in every import of the file.
-    pub(super) fn blind(self, key: &ImportKey, event: &Name) -> Blind {
+    pub(crate) fn blind(self, key: &ImportKey, event: &Name) -> Blind {
         let (plain, pad) = (join(self.before, self.row), key.name(b"blind", event));
         Blind(from_fn(|at| plain[at] ^ pad[at]))
     }
 
     /// What the blind of a record says; noise where no import drew it.
-    pub(super) fn read(blind: &Blind, key: &ImportKey, event: &Name) -> Self {
+    pub(crate) fn read(blind: &Blind, key: &ImportKey, event: &Name) -> Self {
         let pad = key.name(b"blind", event);
         let byte = |at: usize| blind.0[at] ^ pad[at];
         Self { before: from_fn(byte), row: from_fn(|at| byte(8 + at)) }
@@ -37,14 +37,14 @@ impl Origin {
 
     /// What a file of kept rows says of one: whatever is written of it is known when its log comes again. Only the mapping of the same
     /// `server` can read it.
-    pub(super) fn remark(self, server: &Name) -> Vec<u8> {
+    pub(crate) fn remark(self, server: &Name) -> Vec<u8> {
         let plain = join(self.before, self.row);
         let name: Name = from_fn(|at| plain[at] ^ server[at]);
         format!("{PLACE}{}", letters(&name)).into_bytes()
     }
 
     /// What such a remark says; nothing where it is another one.
-    pub(super) fn of_remark(remark: &[u8], server: &Name) -> Option<Self> {
+    pub(crate) fn of_remark(remark: &[u8], server: &Name) -> Option<Self> {
         let halves = remark.strip_prefix(PLACE.as_bytes())?.as_chunks::<2>().0;
         let halves: &[[u8; 2]; 16] = halves.try_into().ok()?;
         let half = |letter: u8| letter.wrapping_sub(b'a') & 15;
@@ -54,22 +54,22 @@ impl Origin {
 
     /// A row that was no record before somebody corrected it, of a file whose first record tells it from others that have the same text up
     /// to there.
-    pub(super) const fn mended(row: Fingerprint, [a, b, c, d, ..]: Name) -> Self {
+    pub(crate) const fn mended(row: Fingerprint, [a, b, c, d, ..]: Name) -> Self {
         Self { before: [MENDED, MENDED, MENDED, MENDED, a, b, c, d], row }
     }
 
     /// Whether it was no record before somebody corrected it. Only of such rows with ids it matters where they stood.
-    pub(super) fn was_mended(self) -> bool {
+    pub(crate) fn was_mended(self) -> bool {
         self.before.starts_with(&[MENDED; 4])
     }
 
     /// Names a row that was no record, and is one since somebody corrected it.
-    pub(super) fn of_mended(self) -> Name {
+    pub(crate) fn of_mended(self) -> Name {
         join(self.row, self.before)
     }
 
     /// Notes what the place tells besides the row.
-    pub(super) fn note(self, names: &mut Tally<1>) -> io::Result<()> {
+    pub(crate) fn note(self, names: &mut Tally<1>) -> io::Result<()> {
         self.names().try_for_each(|name| names.set(&name, [1]))
     }
 
@@ -85,22 +85,22 @@ impl Origin {
 }
 
 /// Stands before a file's very first row.
-pub(super) const BEGINNING: Fingerprint = [1; 8];
+pub(crate) const BEGINNING: Fingerprint = [1; 8];
 /// Stands four times before what tells the file of a row that was corrected.
 const MENDED: u8 = u8::MAX;
 
 /// Names a row that is in the ledger as this event.
-pub(super) fn written(row: Fingerprint, event: &Name) -> Name {
+pub(crate) fn written(row: Fingerprint, event: &Name) -> Name {
     join(row, from_fn(|at| event[at]))
 }
 
 /// Names one of a file's first rows, whatever event it became by whatever mapping.
-pub(super) fn seen(row: Fingerprint) -> Name {
+pub(crate) fn seen(row: Fingerprint) -> Name {
     join(row, [0; 8])
 }
 
 /// Names what follows one of a file's first rows.
-pub(super) fn followed(row: Fingerprint) -> Name {
+pub(crate) fn followed(row: Fingerprint) -> Name {
     join(row, [1; 8])
 }
 
@@ -114,8 +114,7 @@ mod tests {
 
     #[test]
     fn a_blind_tells_where_a_row_stood_to_whoever_has_the_key() {
-        let dir = tempfile::tempdir().unwrap();
-        let [key, other] = ["key", "other"].map(|name| ImportKey::open(&dir.path().join(name)).unwrap());
+        let [key, other] = [1, 2].map(|byte| ImportKey([byte; 32]));
         let origin = Origin { before: [1; 8], row: [2; 8] };
         assert_eq!(Origin::of_remark(&origin.remark(&[4; 16]), &[4; 16]), Some(origin));
         assert_ne!(Origin::of_remark(&origin.remark(&[4; 16]), &[5; 16]), Some(origin), "another server's");

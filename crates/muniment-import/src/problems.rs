@@ -5,29 +5,28 @@ use std::fs::File;
 use std::io::{self, BufReader, Read as _, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use anyhow::Context as _;
-use indicatif::ProgressBar;
 use muniment_core::Suite;
 use muniment_intake::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
+use muniment_io::draft::{Draft, Readers};
 use tempfile::NamedTempFile;
 
-use super::reader::Source;
-use super::spool::Text;
-use super::tally::Tally;
-use crate::console;
-use crate::draft::{Draft, Readers};
-use crate::exit::UsageError;
+use crate::reader::Source;
+use crate::spool::Text;
+use crate::tally::Tally;
+use crate::{Observer, Unusable};
 
 /// A row as a file of rejects would have it.
-pub(super) struct RowText {
-    pub(super) writing: Writing,
-    pub(super) text: Text,
+pub(crate) struct RowText {
+    pub(crate) writing: Writing,
+    pub(crate) text: Text,
 }
 
 /// What went wrong up to now.
-pub(super) struct Problems {
-    bar: ProgressBar,
+pub(crate) struct Problems {
+    observer: Arc<dyn Observer>,
     /// Where rows are kept, if anywhere.
     rejects: Option<PathBuf>,
     /// The rows in each writing and under each [`beginning`] that there was: a file has but one of both.
@@ -37,19 +36,19 @@ pub(super) struct Problems {
     /// Files of kept rows that were read to their end.
     tried: Vec<(u64, u64)>,
     /// Rows that could not be read.
-    pub(super) unreadable: u64,
+    pub(crate) unreadable: u64,
     /// Rows that the ledger did not take.
-    pub(super) refused: u64,
+    pub(crate) refused: u64,
     /// Rows of which nobody could tell whether the ledger has them.
-    pub(super) doubtful: u64,
+    pub(crate) doubtful: u64,
     /// Files that could not be read, or not to their end.
-    pub(super) files: u64,
+    pub(crate) files: u64,
 }
 
 impl Problems {
-    pub(super) fn new(bar: ProgressBar, rejects: Option<PathBuf>, dir: &Path) -> io::Result<Self> {
+    pub(crate) fn new(observer: Arc<dyn Observer>, rejects: Option<PathBuf>, dir: &Path) -> io::Result<Self> {
         Ok(Self {
-            bar,
+            observer,
             rejects,
             kept: Vec::new(),
             places: Tally::temporary(dir)?,
@@ -61,14 +60,14 @@ impl Problems {
         })
     }
 
-    /// Says what is wrong, where the bar does not write over it.
-    pub(super) fn say(&self, what: impl Display) -> anyhow::Result<()> {
-        Ok(self.bar.suspend(|| console::note(what))?)
+    /// Says what is wrong.
+    pub(crate) fn say(&self, what: impl Display) -> anyhow::Result<()> {
+        Ok(self.observer.note(&what.to_string())?)
     }
 
     /// Keeps a row for another try, if that is wanted, after a remark about it if there is one. It is kept as its file has it: the next
     /// mapping may name another encoding.
-    pub(super) fn keep(
+    pub(crate) fn keep(
         &mut self,
         source: &Source,
         remark: &[u8],
@@ -98,13 +97,13 @@ impl Problems {
     }
 
     /// Notes that all rows of a file were tried again.
-    pub(super) fn tried(&mut self, path: &Path) {
+    pub(crate) fn tried(&mut self, path: &Path) {
         self.tried.extend(identity(path));
     }
 
     /// Gives the kept rows their file; each further header its own. A file that still has others stays as it is, and so does one that
     /// was tried again where it is not certain that what it had `is_written`.
-    pub(super) fn finish(&mut self, is_written: bool) -> anyhow::Result<()> {
+    pub(crate) fn finish(&mut self, is_written: bool) -> anyhow::Result<()> {
         if !is_written {
             self.tried.clear();
         }
@@ -126,7 +125,7 @@ impl Problems {
                 }
                 if *place != wanted {
                     let (place, wanted) = (place.display(), wanted.display());
-                    console::note(format_args!(
+                    self.say(format_args!(
                         "rejected rows were saved to {place}, because {wanted} contains other rows"
                     ))?;
                 }
@@ -149,22 +148,25 @@ impl Problems {
 }
 
 /// Refuses a file for rejects that can't be made, before anything is written.
-pub(super) fn check_place(rejects: &Path) -> Result<(), UsageError> {
+///
+/// # Errors
+/// If it is a directory, or in none.
+pub fn check_rejects(rejects: &Path) -> Result<(), Unusable> {
     if rejects.is_dir() {
-        return Err(UsageError(format!("--rejects {}: it is a directory; choose a file", rejects.display())));
+        return Err(Unusable(format!("--rejects {}: it is a directory; choose a file", rejects.display())));
     }
     let dir = rejects.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if dir.is_dir() {
         return Ok(());
     }
     let (rejects, dir) = (rejects.display(), dir.display());
-    Err(UsageError(format!(
+    Err(Unusable(format!(
         "--rejects {rejects}: the directory {dir} does not exist; create it, or choose another file"
     )))
 }
 
 /// Which file a path leads to, if any.
-pub(super) fn identity(path: &Path) -> Option<(u64, u64)> {
+pub(crate) fn identity(path: &Path) -> Option<(u64, u64)> {
     path.metadata().map(|found| (found.dev(), found.ino())).ok()
 }
 

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
-use indicatif::ProgressBar;
 use muniment_client::{Client, ListOptions};
 use muniment_core::leaf::Content;
 use muniment_core::v1::Stream;
@@ -15,11 +14,10 @@ use muniment_core::{BureauNumber, LeafIndex, Stub};
 use muniment_intake::event;
 use muniment_proto::v1::RecordFilter;
 
-use super::key::{ImportKey, Name};
-use super::origin::{Origin, written};
-use super::tally::Tally;
-use crate::console;
-use crate::exit::UsageError;
+use crate::key::{ImportKey, Name};
+use crate::origin::{Origin, written};
+use crate::tally::Tally;
+use crate::{Observer, Unusable};
 
 /// Name of the file in the state directory.
 const CACHE: &str = "import.cache";
@@ -28,10 +26,10 @@ const PAGE_SIZE: u32 = 1_000;
 
 /// How often each event is in the ledger; which rows without ids are there, by where they stood in which file; and of each stream its
 /// next sequence.
-pub(super) type Events = Tally<1>;
+pub(crate) type Events = Tally<1>;
 
 /// Where the importer keeps what the ledger told it. One import at a time uses it.
-pub(super) struct Known {
+pub(crate) struct Known {
     dir: PathBuf,
     mark: Name,
     bureau: BureauNumber,
@@ -39,14 +37,17 @@ pub(super) struct Known {
     _turn: File,
 }
 
-/// Refuses to go on without the key of earlier imports: under a new one some of their rows would be written again.
-pub(super) fn insist_on_key(dir: &Path, key_file: &Path) -> Result<(), UsageError> {
+/// Refuses to go on without the key of earlier imports: under a new one some of their rows would be written again. `dir` is the client's state directory.
+///
+/// # Errors
+/// If an import has run there, and the key is missing.
+pub fn insist_on_key(dir: &Path, key_file: &Path) -> Result<(), Unusable> {
     let cache = dir.join(CACHE);
     // The cache first: an import that runs beside this one makes it after the key.
     if !cache.exists() || key_file.exists() {
         return Ok(());
     }
-    Err(UsageError(format!(
+    Err(Unusable(format!(
         "the import key {} is missing, but earlier imports used one: restore it. If it is lost, delete {} \
          to create a new key, and do not import old logs again",
         key_file.display(),
@@ -56,11 +57,12 @@ pub(super) fn insist_on_key(dir: &Path, key_file: &Path) -> Result<(), UsageErro
 
 impl Known {
     /// Waits for its turn.
-    pub(super) async fn open(
+    pub(crate) async fn open(
         dir: &Path,
         client: &Client,
         bureau: BureauNumber,
         key: ImportKey,
+        observer: &dyn Observer,
     ) -> anyhow::Result<Self> {
         fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
         let path = dir.join("import.lock");
@@ -69,7 +71,7 @@ impl Known {
         match turn.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
-                console::note("waiting for another import in this context to finish")?;
+                observer.note("waiting for another import in this context to finish")?;
                 let waiting = turn.try_clone().with_context(locking)?;
                 tokio::task::spawn_blocking(move || waiting.lock()).await?.with_context(locking)?;
             }
@@ -79,8 +81,8 @@ impl Known {
         Ok(Self { dir: dir.to_owned(), mark, bureau, key, _turn: turn })
     }
 
-    /// Reads what the ledger has that was not read before.
-    pub(super) async fn read(&self, client: &Client, bar: &ProgressBar) -> anyhow::Result<Events> {
+    /// Reads what the ledger has that was not read before, and reports how many records that is so far.
+    pub(crate) async fn read(&self, client: &Client, progress: impl Fn(u64)) -> anyhow::Result<Events> {
         let path = self.dir.join(CACHE);
         let using = || format!("use {}", path.display());
         let mut cached = Events::open(&path, &self.dir, &self.mark).with_context(using)?;
@@ -109,7 +111,7 @@ impl Known {
         let mut records = std::pin::pin!(client.list(options));
         // Most records follow another one of their stream: only the last of such a run is noted.
         let mut last: Option<Stream> = None;
-        let mut newest = None;
+        let (mut newest, mut count) = (None, 0);
         let ended = loop {
             let found = match records.try_next().await {
                 Ok(Some(found)) => found,
@@ -140,7 +142,8 @@ impl Known {
                 let [count] = events.get(&event).with_context(using)?;
                 events.set(&event, [count.saturating_add(1)]).with_context(using)?;
             }
-            bar.inc(1);
+            count += 1;
+            progress(count);
         };
         self.note_end(last, &mut events).with_context(using)?;
         if let Some((leaf, stub)) = newest {

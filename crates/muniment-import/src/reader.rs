@@ -4,55 +4,45 @@ use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Instant;
 
 use anyhow::Context as _;
 use futures::SinkExt as _;
 use futures::channel::mpsc;
 use futures::executor::block_on;
-use indicatif::ProgressBar;
 use muniment_client::{Client, Prepared};
 use muniment_core::Hash;
-use muniment_intake::{FileError, Import, IntakeError, Mapping, Position, RowError, RowFault, Rows};
+use muniment_intake::{FileError, Former, IntakeError, Position, RowError, RowFault, Rows};
 
-use super::super::EqualRows;
-use super::moments::Presence;
-use super::named::Named;
-use super::origin::Origin;
-use super::problems::{Problems, RowText, identity};
-use super::recognise::{Found, Recogniser};
-use super::spool::Spool;
-use crate::exit::UsageError;
+use crate::moments::Presence;
+use crate::named::Named;
+use crate::origin::Origin;
+use crate::problems::{Problems, RowText, identity};
+use crate::recognise::{Found, Recogniser};
+use crate::spool::Spool;
+use crate::{EqualRows, Job, Observer, Progress, Unusable};
 
 /// Reads rows on a thread of its own.
-pub(super) struct Reader {
-    pub(super) client: Client,
-    pub(super) mapping: Mapping,
-    pub(super) import: Import,
-    pub(super) recogniser: Recogniser,
+pub(crate) struct Reader {
+    pub(crate) client: Client,
+    pub(crate) job: Job,
+    pub(crate) recogniser: Recogniser,
     /// Rows that are no records, until it is certain where they stand.
-    pub(super) held: Vec<Held>,
-    /// Whether nobody writes the files any more.
-    pub(super) complete: bool,
-    /// What rows are of which the ledger has equal ones that may be others.
-    pub(super) equal_rows: Option<EqualRows>,
-    /// Whether the first bad row ends the import.
-    pub(super) strict: bool,
-    /// Where the texts of rows go that the ledger does not take, if anywhere.
-    pub(super) rejects: Option<PathBuf>,
-    pub(super) bar: ProgressBar,
-    pub(super) problems: Arc<Mutex<Problems>>,
+    pub(crate) held: Vec<Held>,
+    pub(crate) observer: Arc<dyn Observer>,
+    /// Bytes of the files that were read, and of all files.
+    pub(crate) bytes: (u64, u64),
+    pub(crate) problems: Arc<Mutex<Problems>>,
     /// Where records go, and what is to be said of each where the ledger does not take it.
-    pub(super) records: mpsc::Sender<Vec<Prepared>>,
+    pub(crate) records: mpsc::Sender<Vec<Prepared>>,
     /// Records that go there next.
-    pub(super) together: Vec<Prepared>,
-    pub(super) sent: Sender<Sent>,
-    pub(super) spool: Spool,
-    pub(super) counts: Counts,
+    pub(crate) together: Vec<Prepared>,
+    pub(crate) sent: Sender<Sent>,
+    pub(crate) spool: Spool,
+    pub(crate) counts: Counts,
 }
 
 /// A row that is no record.
-pub(super) struct Held {
+pub(crate) struct Held {
     error: RowError,
     /// The digest of the file up to it.
     digest: Hash,
@@ -61,56 +51,76 @@ pub(super) struct Held {
 }
 
 /// A file that rows come from.
-pub(super) struct Source {
-    pub(super) file: PathBuf,
+pub(crate) struct Source {
+    pub(crate) file: PathBuf,
     /// What its rows mean nothing without.
-    pub(super) header: Vec<u8>,
+    pub(crate) header: Vec<u8>,
     /// Whether their log is a container's.
-    pub(super) is_container_s: bool,
+    pub(crate) is_container_s: bool,
 }
 
 /// Where a record comes from.
-pub(super) struct Sent {
-    pub(super) source: Arc<Source>,
-    pub(super) at: Position,
-    pub(super) text: Option<RowText>,
+pub(crate) struct Sent {
+    pub(crate) source: Arc<Source>,
+    pub(crate) at: Position,
+    pub(crate) text: Option<RowText>,
     /// What a file of kept rows says of where it stood.
-    pub(super) remark: Vec<u8>,
+    pub(crate) remark: Vec<u8>,
 }
 
 /// Rows that were read.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Counts {
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Counts {
     /// All of them.
-    pub(super) rows: u64,
+    pub rows: u64,
     /// Those that the ledger had.
-    pub(super) known: u64,
+    pub known: u64,
     /// Among these: those that came from other files, and were taken for copies.
-    pub(super) copied: u64,
+    pub copied: u64,
     /// Those that were written though the ledger has equal ones: rotated logs look so, or the user said it.
-    pub(super) repeated: u64,
+    pub repeated: u64,
     /// Further ones that the mapping passed over.
-    pub(super) passed_over: u64,
+    pub passed_over: u64,
     /// Values that the ledger refuses, and in whose place the mapping says something else.
-    pub(super) withheld: u64,
+    pub withheld: u64,
     /// Stretches of zeros in place of rows.
-    pub(super) holes: u64,
+    pub holes: u64,
 }
 
 impl Counts {
     /// Adds what the mapping passed over in a file, and what it withheld.
-    pub(super) fn add_passed_over(&mut self, rows: &Rows) {
+    pub fn add_passed_over(&mut self, rows: &Rows) {
         self.passed_over += rows.passed_over();
         self.withheld += rows.withheld();
         self.holes += rows.holes();
     }
 }
 
+/// What is wrong with a file that has lines and no row as the mapping describes them, most likely a mistake in it.
+#[must_use]
+pub fn without_row(file: &Path, rows: &Rows) -> Option<String> {
+    let (file, untold, remarks) = (file.display(), rows.untold(), rows.remarks());
+    if !rows.lacks_rows() {
+        return None;
+    }
+    if untold > 0 {
+        return Some(format!(
+            "{file}: every row was skipped, {untold} of them because no row has the field that the \
+             mapping's `only` names: correct `only`, or set `remark` to match lines that are not rows"
+        ));
+    }
+    Some(format!(
+        "{file}: no rows found; {remarks} container log lines are on another stream, or on stderr and do \
+         not match the mapping: check that this is the right log, and the mapping's `format`, `row` and \
+         `stream`"
+    ))
+}
+
 /// Rows that are held back at most until it is certain where they stood.
 const HELD_MAX: usize = 256;
 
 /// Records that are handed on at once: one by one they would wake the sender for each.
-pub(super) const TOGETHER: usize = 256;
+pub(crate) const TOGETHER: usize = 256;
 
 /// Why a row was not written, and what to do.
 const DOUBT: &str = "the row has no ID and matches a record in the ledger: pass `--equal-rows same` if it is the same \
@@ -121,7 +131,7 @@ struct Stopped;
 
 impl Reader {
     /// Reads all files, or up to where the ledger takes no more.
-    pub(super) fn read(mut self, files: &[Named]) -> anyhow::Result<(Counts, Recogniser)> {
+    pub(crate) fn read(mut self, files: &[Named]) -> anyhow::Result<(Counts, Recogniser)> {
         let read = self.files(files);
         // What came before an error is good. Where nobody takes it, whoever did says why.
         drop(self.hand_on());
@@ -130,69 +140,72 @@ impl Reader {
     }
 
     fn files(&mut self, files: &[Named]) -> anyhow::Result<()> {
-        let begun = Instant::now();
         for file in files {
-            let before = self.bar.position();
-            match self.file(file, begun) {
+            self.report_progress(0);
+            match self.file(file) {
                 Ok(Ok(())) => {}
                 Ok(Err(Stopped)) => break,
                 Err(error) => {
                     // What is wrong with the mapping or the call is wrong for every file.
                     let ends_all = matches!(error.downcast_ref(), Some(FileError::Citation { .. }));
-                    if self.strict || ends_all || !error.is::<FileError>() {
+                    if self.job.strict || ends_all || !error.is::<FileError>() {
                         return Err(error);
                     }
                     self.bad_file(&error)?;
                 }
             }
-            self.bar.set_position(before + file.bytes);
+            self.bytes.0 += file.bytes;
         }
         Ok(())
     }
 
-    fn file(&mut self, file: &Named, begun: Instant) -> anyhow::Result<Result<(), Stopped>> {
+    fn file(&mut self, file: &Named) -> anyhow::Result<Result<(), Stopped>> {
         let path = file.path.as_path();
-        let mut rows = Rows::open(path, &self.mapping, self.import.clone())?.growing(!self.complete);
+        let mut rows =
+            Rows::open(path, &self.job.mapping, self.job.import.clone())?.growing(!self.job.complete);
         let is_rejects = |rejects: &PathBuf| identity(rejects) == identity(path);
-        if !rows.were_kept() && self.rejects.as_ref().is_some_and(is_rejects) {
+        if !rows.were_kept() && self.job.rejects.as_ref().is_some_and(is_rejects) {
             let what = "--rejects would overwrite this log: choose another file";
-            return Err(UsageError(format!("{}: {what}", path.display())).into());
+            return Err(Unusable(format!("{}: {what}", path.display())).into());
         }
         if file.was_replaced() {
             let what = "the file was rotated or rewritten after the import began; import it again, together with \
                  the rotated file";
             self.bad_file(format_args!("{}: {what}", path.display()))?;
         }
-        let read = self.rows(&mut rows, path, begun);
+        let read = self.rows(&mut rows, path);
         if rows.were_kept() && matches!(read, Ok(Ok(()))) {
             self.problems.lock().unwrap_or_else(PoisonError::into_inner).tried(path);
         }
         self.counts.add_passed_over(&rows);
-        if let Some(what) = super::without_row(path, &rows).filter(|_| matches!(read, Ok(Ok(())))) {
+        if let Some(what) = without_row(path, &rows).filter(|_| matches!(read, Ok(Ok(())))) {
             self.bad_file(what)?;
+        }
+        if matches!(read, Ok(Ok(()))) {
+            rows.warnings().iter().try_for_each(|warning| self.observer.note(warning))?;
         }
         read
     }
 
-    fn rows(&mut self, rows: &mut Rows, path: &Path, begun: Instant) -> anyhow::Result<Result<(), Stopped>> {
+    fn rows(&mut self, rows: &mut Rows, path: &Path) -> anyhow::Result<Result<(), Stopped>> {
         let (header, is_kept) = (rows.header().to_vec(), rows.were_kept());
         let is_container_s = rows.is_container_s();
         let source = Arc::new(Source { file: path.to_owned(), header, is_container_s });
-        let before = self.bar.position();
         // The next row of a pipe may be written in hours.
         let is_live = !std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file());
         self.recogniser.begin(is_kept);
         while let Some(row) = rows.next() {
             self.counts.rows += 1;
             if self.counts.rows.is_multiple_of(1_000) {
-                self.bar.set_position(before + rows.bytes_read());
-                let per_second = u128::from(self.counts.rows) * 1_000 / begun.elapsed().as_millis().max(1);
-                self.bar.set_message(format!("{per_second} rows/s"));
+                self.report_progress(rows.bytes_read());
             }
             match row {
                 Ok(mut row) => {
                     if let Some(id) = row.refused_id.take() {
                         self.recogniser.key.name_exchange(&mut row.record, &id);
+                    }
+                    if let Some(Former { record, refused_id: Some(id) }) = row.former.as_deref_mut() {
+                        self.recogniser.key.name_exchange(record, id);
                     }
                     // The files of a container's log that were joined, because it was rotated within a row.
                     for digest in rows.digests_if_rotated().collect::<Vec<_>>() {
@@ -229,9 +242,15 @@ impl Reader {
         self.last(&source)
     }
 
+    /// `read` is how many bytes of the current file were read.
+    fn report_progress(&self, read: u64) {
+        let (before, total) = self.bytes;
+        self.observer.progress(Progress::Importing { bytes: before + read, total, rows: self.counts.rows });
+    }
+
     /// The text of the row read last, if rejected rows are kept.
     fn text(&mut self, rows: &Rows) -> anyhow::Result<Option<RowText>> {
-        if self.rejects.is_none() {
+        if self.job.rejects.is_none() {
             return Ok(None);
         }
         let row = rows.to_keep();
@@ -266,10 +285,10 @@ impl Reader {
                 | RowFault::FarTooLarge
         );
         let text = if is_whole { self.text(rows)? } else { None };
-        if self.strict || rows.were_kept() {
+        if self.job.strict || rows.were_kept() {
             if let RowFault::LongRow { .. } = error.fault {
                 // The file stays as it is: nothing else has the rows within.
-                return Err(UsageError(error.to_string()).into());
+                return Err(Unusable(error.to_string()).into());
             }
             self.unreadable(&error)?;
             let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
@@ -304,8 +323,8 @@ impl Reader {
 
     /// Names a row that is no record.
     fn unreadable(&self, error: &RowError) -> anyhow::Result<()> {
-        if self.strict {
-            return Err(UsageError(error.to_string()).into());
+        if self.job.strict {
+            return Err(Unusable(error.to_string()).into());
         }
         let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
         problems.unreadable += 1;
@@ -323,7 +342,7 @@ impl Reader {
     /// Sends the records that the ledger does not have.
     fn send(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
         while let Some(mut found) = self.recogniser.next_certain()? {
-            match (found.presence, self.equal_rows) {
+            match (found.presence, self.job.equal_rows) {
                 (Presence::Known, _) => {
                     self.counts.known += 1;
                     self.counts.copied += u64::from(found.is_of_another);

@@ -1,0 +1,130 @@
+//! The import engine: reads logs through a mapping, and writes the rows that the ledger does not have yet.
+//!
+//! A row is written once, whatever its file is called and however often it is imported. A row that is not written
+//! is reported. `docs/import.md` describes how rows are recognised.
+//!
+//! The engine prints nothing, and `muniment-intake` does all parsing.
+
+mod answers;
+mod key;
+mod known;
+mod moments;
+mod named;
+mod origin;
+mod problems;
+mod reader;
+mod recognise;
+mod run;
+mod server_name;
+mod spool;
+mod tally;
+
+use std::io;
+use std::path::PathBuf;
+
+use muniment_intake::{Import, Mapping};
+use thiserror::Error;
+
+pub use self::known::insist_on_key;
+pub use self::problems::check_rejects;
+pub use self::reader::{Counts, without_row};
+pub use self::run::run;
+
+/// What to import, and how.
+pub struct Job {
+    /// The logs, in order.
+    pub files: Vec<PathBuf>,
+    /// How rows become records.
+    pub mapping: Mapping,
+    /// The ledger, the bureau and the citations.
+    pub import: Import,
+    /// The bureau's import key: 32 random bytes, the same for all its imports.
+    pub key_file: PathBuf,
+    /// Whether nobody writes the files any more.
+    pub complete: bool,
+    /// Whether the first bad or refused row ends the import.
+    pub strict: bool,
+    /// The user's answer about rows without IDs that equal rows of other files.
+    pub equal_rows: Option<EqualRows>,
+    /// Where rows that are not written are saved.
+    pub rejects: Option<PathBuf>,
+}
+
+/// What a row without an ID is that equals one in the ledger.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EqualRows {
+    /// The same event.
+    Same,
+    /// A different event.
+    Other,
+}
+
+/// Is told what happens during an import.
+pub trait Observer: Send + Sync {
+    /// Takes a line for the user, such as a row that cannot be read.
+    ///
+    /// # Errors
+    /// If nobody can be told. That ends the import.
+    fn note(&self, line: &str) -> io::Result<()>;
+
+    /// Takes the progress so far.
+    fn progress(&self, progress: Progress);
+}
+
+/// How far an import is. It goes through these phases in order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// It has read so many of the bureau's existing records.
+    Reading(u64),
+    /// It reads the files and writes their rows.
+    Importing {
+        /// Bytes read.
+        bytes: u64,
+        /// Bytes of all files.
+        total: u64,
+        /// Rows read.
+        rows: u64,
+    },
+    /// It has read so many records back.
+    Verifying(u64),
+}
+
+/// What became of the rows.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Report {
+    /// What was read.
+    pub counts: Counts,
+    /// Rows that were written.
+    pub appended: u64,
+    /// Rows that a concurrent import wrote instead.
+    pub duplicates: u64,
+    /// Rows that a concurrent import wrote too.
+    pub doubled: u64,
+    /// Written rows that have a flag.
+    pub flagged: u64,
+    /// The first leaf that was written.
+    pub first_leaf: Option<u64>,
+    /// The last one.
+    pub last_leaf: Option<u64>,
+    /// Rows that could not be read.
+    pub unreadable: u64,
+    /// Rows that the ledger refused.
+    pub refused: u64,
+    /// Rows that the ledger may or may not have.
+    pub doubtful: u64,
+    /// Files that could not be read to their end.
+    pub bad_files: u64,
+}
+
+impl Report {
+    /// Whether every row is in the ledger.
+    #[must_use]
+    pub const fn is_whole(&self) -> bool {
+        self.unreadable + self.refused + self.doubtful + self.bad_files == 0
+    }
+}
+
+/// An option or a file that cannot be used, with the remedy.
+#[derive(Debug, Error)]
+#[error("{0}")]
+pub struct Unusable(String);

@@ -1,0 +1,188 @@
+//! One import from start to end: read what the ledger has, write the other rows, and read them back.
+
+use std::sync::mpsc::Receiver;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use anyhow::{Context as _, anyhow};
+use futures::channel::mpsc;
+use futures::{StreamExt as _, stream};
+use muniment_client::{Answered, Class, Client, Prepared, StreamOptions, Submitted};
+use muniment_proto::submission::Level;
+
+use crate::key::ImportKey;
+use crate::known::Known;
+use crate::named::Named;
+use crate::problems::Problems;
+use crate::reader::{Counts, Reader, Sent, TOGETHER};
+use crate::recognise::{ReadBack, Recogniser};
+use crate::spool::Spool;
+use crate::{Job, Observer, Progress, Report};
+
+/// Rows that are read ahead of what is sent.
+const AHEAD: usize = 1_024;
+
+/// What the ledger answered.
+#[derive(Default)]
+struct Written {
+    appended: u64,
+    /// Rows that another import wrote meanwhile.
+    duplicates: u64,
+    /// Among these: those to whose places it may have written other rows.
+    unplaced: u64,
+    flagged: u64,
+    first_leaf: Option<u64>,
+    last_leaf: Option<u64>,
+}
+
+/// Imports files one after another. The client needs a state directory.
+///
+/// # Errors
+/// What ended the import early: [`crate::Unusable`], a [`muniment_intake::FileError`], a
+/// [`muniment_client::Error`], or a failure of the state directory. Running the same import again is safe.
+pub async fn run(client: &Client, job: Job, observer: Arc<dyn Observer>) -> anyhow::Result<Report> {
+    let dir = client.state_dir().context("the client has no state directory")?;
+    let files: Vec<Named> = job.files.iter().map(|file| Named::new(file)).collect();
+    let key = ImportKey::read(&job.key_file)?;
+    let known = Known::open(dir, client, job.import.submitter, key.clone(), &*observer).await?;
+    observer.progress(Progress::Reading(0));
+    let events = known.read(client, |records| observer.progress(Progress::Reading(records))).await?;
+
+    let making = || format!("create files in {}", dir.display());
+    let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).with_context(making)?;
+    let (problems, strict) = (Arc::new(Mutex::new(problems)), job.strict);
+    let (records, prepared) = mpsc::channel(AHEAD / TOGETHER);
+    let (sent, sent_rows) = std::sync::mpsc::channel();
+    let reader = Reader {
+        client: client.clone(),
+        recogniser: Recogniser::new(events, key, &job.mapping, dir).with_context(making)?,
+        job,
+        held: Vec::new(),
+        observer: Arc::clone(&observer),
+        bytes: (0, files.iter().map(|file| file.bytes).sum()),
+        problems: Arc::clone(&problems),
+        records,
+        together: Vec::new(),
+        sent,
+        spool: Spool::new(dir),
+        counts: Counts::default(),
+    };
+    let reading = tokio::task::spawn_blocking(move || reader.read(&files));
+    let written = write(client, prepared, sent_rows, strict, &problems).await;
+    let (counts, mut recogniser) = reading.await.context("the row reader stopped early")??;
+    let problems = Arc::into_inner(problems).context("the row reader is still running")?;
+    let mut problems = problems.into_inner().unwrap_or_else(PoisonError::into_inner);
+    // Where the import ended early, the file for rejects stays as it was: it may be what was imported.
+    let mut written = written?;
+    let found = read_back(client, &*observer, &known, &mut recogniser, &problems).await;
+    // What was imported may be in no other file.
+    let finished = problems.finish(matches!(found, Ok(ReadBack { missing: 0, .. })));
+    let ReadBack { missing, doubled } = found?;
+    written.lose(missing, &mut problems)?;
+    finished?;
+    let Written { appended, duplicates, flagged, first_leaf, last_leaf, .. } = written;
+    let Problems { unreadable, refused, doubtful, files: bad_files, .. } = problems;
+    Ok(Report {
+        counts,
+        appended,
+        duplicates,
+        doubled,
+        flagged,
+        first_leaf,
+        last_leaf,
+        unreadable,
+        refused,
+        doubtful,
+        bad_files,
+    })
+}
+
+/// Writes records as they come, and names those that the ledger does not take.
+async fn write(
+    client: &Client,
+    prepared: mpsc::Receiver<Vec<Prepared>>,
+    sent: Receiver<Sent>,
+    strict: bool,
+    problems: &Mutex<Problems>,
+) -> anyhow::Result<Written> {
+    // Another import may write the same rows: what they became is read back at the end, all at once.
+    let options = StreamOptions { wait_for: Level::Committed, skip_refused: !strict, leave_unplaced: true };
+    let mut answers = std::pin::pin!(client.submit_stream(prepared.flat_map(stream::iter), options));
+    let mut written = Written::default();
+    while let Some(answer) = answers.next().await {
+        let Answered { result, .. } = answer.context(STOPPED)?;
+        let Sent { source, at, text, remark } =
+            sent.try_recv().context("received a result without a matching row")?;
+        let why = match result {
+            Ok(submitted) => {
+                written.take(&submitted);
+                continue;
+            }
+            // Whether it is there is not known, and nothing after it was written.
+            Err(error) if error.class() == Class::Unavailable => return Err(error).context(STOPPED),
+            // It would be the same with each further row.
+            Err(error) if error.class() == Class::NotPermitted => {
+                return Err(error).context("the import stopped early");
+            }
+            Err(error) => format!("{error}; {}", error.advice()),
+        };
+        let mut problems = problems.lock().unwrap_or_else(PoisonError::into_inner);
+        problems.refused += 1;
+        problems.say(format_args!("{}: {at}: {why}", source.file.display()))?;
+        problems.keep(&source, &remark, text.as_ref())?;
+    }
+    Ok(written)
+}
+
+/// The context of an error that stops an import.
+const STOPPED: &str = "the import stopped early, without saving rejected rows";
+
+/// Reads back what was written: that every row is in the ledger is for the ledger to say. Missing are those that are not, though it
+/// acknowledged them.
+async fn read_back(
+    client: &Client,
+    observer: &dyn Observer,
+    known: &Known,
+    recogniser: &mut Recogniser,
+    problems: &Problems,
+) -> anyhow::Result<ReadBack> {
+    let events = known.read(client, |records| observer.progress(Progress::Verifying(records))).await?;
+    let mut found = recogniser.end_import(&events).context("verify the imported rows")?;
+    // Those that it refused are not there, and were named.
+    found.missing = found.missing.saturating_sub(problems.refused);
+    Ok(found)
+}
+
+impl Written {
+    /// Counts a row. Of one that another import wrote, its leaf and flags are that one's.
+    fn take(&mut self, submitted: &Submitted) {
+        if submitted.duplicate {
+            self.duplicates += 1;
+        } else {
+            self.appended += 1;
+        }
+        self.unplaced += u64::from(submitted.place.is_none());
+        if let Some(place) = submitted.place.filter(|_| !submitted.duplicate) {
+            self.flagged += u64::from(place.verdict.0 != 0);
+            self.first_leaf = Some(self.first_leaf.map_or(place.leaf.0, |leaf| leaf.min(place.leaf.0)));
+            self.last_leaf = self.last_leaf.max(Some(place.leaf.0));
+        }
+    }
+
+    /// Takes rows back that the ledger does not list.
+    fn lose(&mut self, lost: u64, problems: &mut Problems) -> anyhow::Result<()> {
+        if lost > self.unplaced {
+            return Err(anyhow!(
+                "the ledger acknowledged {lost} rows that it does not list: notify the operators"
+            ));
+        }
+        if lost > 0 {
+            self.duplicates -= lost;
+            problems.refused += lost;
+            problems.say(format_args!(
+                "{lost} rows are not in the ledger because a concurrent import took their stream positions: \
+                 import the same files again"
+            ))?;
+        }
+        Ok(())
+    }
+}

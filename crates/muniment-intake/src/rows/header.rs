@@ -1,0 +1,118 @@
+//! Finds a table's header, and the mapping's columns in it.
+
+use serde_json::Value;
+
+use super::{Import, read_error};
+use crate::error::{FileError, RowFault};
+use crate::fields::Fields;
+use crate::lines::without_end;
+use crate::mapping::Mapping;
+use crate::texts::{TITLE_ROWS_MAX, Texts};
+use crate::tidy;
+
+/// The most characters of a header that an error shows.
+const SHOWN_MAX: usize = 200;
+
+/// A table's header. Other formats, and empty files, have the default.
+#[derive(Default)]
+pub(super) struct Header {
+    /// As the file has it.
+    pub(super) text: Vec<u8>,
+    /// Each column's name in the mapping; empty if it is not mapped.
+    pub(super) names: Vec<String>,
+    /// The same, of only the columns that the file spells as the mapping does.
+    pub(super) exact_names: Vec<String>,
+    pub(super) warnings: Vec<String>,
+}
+
+impl Header {
+    /// Reads up to the first row that has all required columns. Rows above it are titles.
+    pub(super) fn read(
+        file: &str,
+        texts: &mut Texts,
+        mapping: &Mapping,
+        import: &Import,
+    ) -> Result<Self, FileError> {
+        let mut titles: Vec<(Vec<Vec<u8>>, RowFault)> = Vec::new();
+        while titles.len() <= TITLE_ROWS_MAX {
+            let Some(found) = texts.advance().map_err(|source| read_error(file.to_owned(), 0, source))?
+            else {
+                break;
+            };
+            if mapping.is_remark(texts.text()) {
+                continue;
+            }
+            let cells: Vec<Vec<u8>> = texts.columns().into_iter().flatten().map(<[u8]>::to_vec).collect();
+            match found.and_then(|()| Self::of(&cells, texts, mapping, import)) {
+                // A row of data above the header is no title: skipping it would lose it.
+                Ok(header) if titles.iter().any(|(title, _)| header.is_row(title, mapping, import)) => break,
+                Ok(header) => return Ok(header.below(titles.len())),
+                Err(what @ (RowFault::NoColumn | RowFault::MissingColumn { .. })) => {
+                    titles.push((cells, what))
+                }
+                Err(_) if titles.iter().any(|(_, what)| *what != RowFault::NoColumn) => break,
+                Err(what) if titles.is_empty() || texts.columns().is_some() => {
+                    return Err(faulty(file, &cells, what));
+                }
+                Err(_) => break,
+            }
+        }
+        let closest = titles.iter().find(|(_, what)| *what != RowFault::NoColumn).or(titles.first());
+        closest.map_or(Ok(Self::default()), |(cells, what)| Err(faulty(file, cells, what.clone())))
+    }
+
+    fn of(cells: &[Vec<u8>], texts: &Texts, mapping: &Mapping, import: &Import) -> Result<Self, RowFault> {
+        let wanted = mapping.fields();
+        let exact = |cell: &Vec<u8>| wanted.iter().find(|name| name.as_bytes() == cell).cloned();
+        let exact_names: Vec<String> = cells.iter().map(|cell| exact(cell).unwrap_or_default()).collect();
+        let mut names = exact_names.clone();
+        for name in wanted.iter().filter(|name| !exact_names.contains(name)) {
+            for (unnamed, cell) in names.iter_mut().zip(cells).filter(|(found, _)| found.is_empty()) {
+                if tidy::name(cell) == tidy::name(name) {
+                    unnamed.clone_from(name);
+                }
+            }
+        }
+        if wanted.iter().any(|name| names.iter().filter(|found| *found == name).count() > 1) {
+            return Err(RowFault::WrongType { expected: "a header with unique column names" });
+        }
+        let lacking: Vec<&String> = wanted.iter().filter(|name| !names.contains(name)).collect();
+        // ASCII is the same in almost every encoding, so that only another name may be there unseen.
+        if texts.is_garbled && lacking.iter().any(|name| !name.is_ascii()) {
+            return Err(RowFault::NotUtf8);
+        }
+        if lacking.len() == wanted.len() {
+            return Err(RowFault::NoColumn);
+        }
+        let filled =
+            names.iter().filter(|name| !name.is_empty()).map(|name| (name.clone(), Value::from("1")));
+        if let Some(name) = mapping.missing(&filled.collect(), import) {
+            return Err(RowFault::MissingColumn { name });
+        }
+        let warn =
+            |name: &String| format!("the header has no column `{name}`, so that is absent from every row");
+        let warnings = lacking.into_iter().map(warn).collect();
+        Ok(Self { text: without_end(&texts.raw).to_vec(), names, exact_names, warnings })
+    }
+
+    fn below(mut self, titles: usize) -> Self {
+        self.warnings.extend((titles > 0).then(|| format!("skipped {titles} title rows above the header")));
+        self
+    }
+
+    /// Whether cells have a time where this header says. No time that a program writes is a title or a name.
+    pub(super) fn is_row(&self, cells: &[impl AsRef<[u8]>], mapping: &Mapping, import: &Import) -> bool {
+        let value = |(name, cell): (&String, &[u8])| {
+            let text = str::from_utf8(super::without_padding(cell)).ok()?;
+            Some((name.clone(), Value::from(tidy::bare_cell(text))))
+        };
+        let fields: Fields =
+            self.names.iter().zip(cells.iter().map(AsRef::as_ref)).filter_map(value).collect();
+        cells.len() == self.names.len() && mapping.has_time(&fields, import)
+    }
+}
+
+fn faulty(file: &str, cells: &[Vec<u8>], what: RowFault) -> FileError {
+    let found: String = String::from_utf8_lossy(&cells.join(&b", "[..])).chars().take(SHOWN_MAX).collect();
+    FileError::Header { file: file.to_owned(), what, found }
+}

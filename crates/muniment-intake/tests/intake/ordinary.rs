@@ -1,0 +1,142 @@
+//! Ordinary variants of a file give the clean file's records, and the shipped mappings read today's logs.
+
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{AccessExecuted, Outcome, Record};
+use muniment_intake::{Import, Mapping, Row, Rows};
+
+use crate::rows::{XROAD, file, import, read, xroad_line};
+
+const GATEWAY: &str = include_str!("../../../../tests/compat/logs/gateway.toml");
+const KUBERNETES: &str = include_str!("../../../../mappings/kubernetes-audit.toml");
+const FHIR: &str = include_str!("../../../../mappings/fhir-audit-event.toml");
+const CLOUDEVENTS: &str = include_str!("../../../../mappings/cloudevents.toml");
+const CLEAN: &str = "id,time,consumer,dataset,purpose,rows\na,2026-12-03 09:30,Café,d,marketing,3\n";
+
+/// The rows of a file and the warnings about it, or the first error.
+fn imported(mapping: &str, text: &str) -> Result<(Vec<Row>, Vec<String>), String> {
+    let folder = tempfile::tempdir().unwrap();
+    let (path, mapping) = (file(&folder, "log", text.as_bytes()), Mapping::parse("m", mapping).unwrap());
+    let without_citations = Import { citations: Default::default(), ..import() };
+    let mut rows = Rows::open(&path, &mapping, without_citations).map_err(|error| error.to_string())?;
+    let read = rows.by_ref().collect::<Result<_, _>>().map_err(|error| error.to_string())?;
+    Ok((read, rows.warnings()))
+}
+
+fn body(record: &Record) -> AccessExecuted {
+    let Some(Body::AccessExecuted(access)) = &record.body else { panic!("{record:?}") };
+    access.clone()
+}
+
+fn access(mapping: &str, text: &str) -> AccessExecuted {
+    let (rows, _) = imported(mapping, text).unwrap();
+    assert_eq!(rows.len(), 1, "{text}");
+    body(&rows[0].record)
+}
+
+#[test]
+fn variants_of_a_table_give_the_same_record() {
+    let (clean, warnings) = imported(GATEWAY, CLEAN).unwrap();
+    let expected = body(&clean[0].record);
+    assert_eq!((&*expected.consumer, &*expected.purpose, expected.rows), ("org:Café", "marketing", 3));
+    assert_eq!((&clean[0].former, warnings), (&None, Vec::new()));
+    for text in [
+        CLEAN.replace("purpose", "Purpose"),
+        CLEAN.replace("id,time,consumer,dataset", "ID,Time , Consumer,Dataset"),
+        CLEAN.replace("Café", "Café "),
+        CLEAN.replace("Café", "\"\u{a0}Cafe\u{301}\u{200b}\""),
+        CLEAN.replace(",3", ",3.0"),
+        CLEAN.replace(',', ", "),
+        CLEAN.replace(",Café,d,", ", \"Café\", \"d\",").replace(",consumer", ", \"consumer\""),
+        format!("Gateway accesses\nExported,2026-12-04\n,,,,,\n\n{CLEAN}"),
+        format!(
+            "\u{feff}Accesses, all of them, of December\r\n{}",
+            CLEAN.replace(',', ";").replace('\n', "\r\n")
+        ),
+        format!("time,2026-12-04\n{CLEAN}"),
+        format!("{CLEAN}ID,Time,Consumer,Dataset,Purpose,Rows\n"),
+    ] {
+        assert_eq!(access(GATEWAY, &text), expected, "{text}");
+    }
+}
+
+#[test]
+fn what_may_be_a_mistake_is_warned_of_or_refused_with_the_header_that_was_found() {
+    let warning = |text: &str| imported(GATEWAY, text).unwrap().1.join("\n");
+    assert!(warning(&CLEAN.replace("purpose", "why")).contains("no column `purpose`"));
+    assert!(warning(&format!("Accesses\n{CLEAN}")).contains("skipped 1 title rows"));
+    assert!(warning("").contains("warning: it has no rows"));
+    let row = CLEAN.lines().last().unwrap();
+    for (text, told) in [
+        (
+            CLEAN.replace("consumer", "who"),
+            "header \"id, time, who, dataset, purpose, rows\": has no column `consumer`",
+        ),
+        (CLEAN.replace("purpose,rows", "Purpose,PURPOSE"), "unique column names"),
+        (format!("{row}\n{CLEAN}"), "none of the mapping's columns"),
+        (CLEAN.replace(",3", ",3.000"), "not a whole number"),
+        (CLEAN.replace(",3", ",3.5"), "not a whole number"),
+    ] {
+        let error = imported(GATEWAY, &text).unwrap_err();
+        assert!(error.contains(told), "{text}: {error}");
+    }
+}
+
+#[test]
+fn a_mapping_that_compares_with_padded_cells_still_matches() {
+    let padded = GATEWAY.replace("[record]", "only = { field = \"dataset\", equals = \"d  \" }\n[record]");
+    let (rows, _) = imported(&padded, &CLEAN.replace(",d,", ",d  ,")).unwrap();
+    let former = body(&rows[0].former.as_ref().unwrap().record);
+    assert_eq!((&*body(&rows[0].record).data_set, &*former.data_set), ("dataset:d", "dataset:d%20%20"));
+}
+
+#[test]
+fn a_log_is_refused_as_a_mapping_without_being_read_whole() {
+    let error = Mapping::read("/dev/zero".as_ref()).unwrap_err().to_string();
+    assert!(error.contains("over 1 MiB"), "{error}");
+}
+
+#[test]
+fn only_an_empty_api_group_is_core() {
+    let log = include_str!("../../../../tests/compat/logs/kubernetes-audit.log");
+    let (rows, _) = imported(KUBERNETES, log).unwrap();
+    let data_sets: Vec<String> = rows.iter().map(|row| body(&row.record).data_set).collect();
+    assert_eq!(data_sets, ["k8s:list/apps/deployments", "k8s:list/core/pods"]);
+}
+
+#[test]
+fn xroad_rows_have_sizes_by_either_name_and_denials_and_need_no_citation() {
+    let found = access(XROAD, &xroad_line("Producer", "RestTest", r#","requestSize":7,"responseSize":9"#));
+    assert_eq!((found.request_bytes, found.response_bytes, found.authorisation), (7, 9, None));
+    for (fault, outcome) in [
+        (r#","faultCode":"Server.ServerProxy.AccessDenied""#, Outcome::Refused),
+        (r#","faultCode":"server.serverproxy.access_denied""#, Outcome::Refused),
+        (r#","soapFaultCode":"Server.ServerProxy.AccessDenied""#, Outcome::Refused),
+        (r#","faultCode":"Server.ClientProxy.NetworkError""#, Outcome::Failed),
+    ] {
+        let line = xroad_line("Client", "get", fault).replace("true", "false");
+        assert_eq!(access(XROAD, &line).outcome(), outcome, "{fault}");
+    }
+}
+
+#[test]
+fn only_the_requestor_is_a_fhir_event_s_consumer() {
+    let log = include_str!("../../../../tests/compat/logs/fhir-audit-event.log");
+    let (rows, _) = imported(FHIR, log).unwrap();
+    let parties =
+        rows.iter().map(|row| (body(&row.record).consumer, row.record.actor.clone().unwrap().terminal));
+    let expected =
+        [("fhir:unknown", ""), ("fhir:portal", "")].map(|(who, place)| (who.to_owned(), place.to_owned()));
+    assert_eq!(parties.collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn a_cloud_event_without_a_time_is_told_how_to_get_one_and_that_works() {
+    let event = r#"{"specversion":"1.0","id":"1","source":"a","type":"read"}"#;
+    let folder = tempfile::tempdir().unwrap();
+    let told =
+        read(&file(&folder, "events", event.as_bytes()), CLOUDEVENTS).remove(0).unwrap_err().to_string();
+    let source = r#"{ constant = "2026-12-16" }"#;
+    assert!(told.contains("`occurred_at`") && told.contains(source), "{told}");
+    let sources = format!(r#"[{{ field = "time", optional = true }}, {source}]"#);
+    assert_eq!(access(&CLOUDEVENTS.replace(r#"{ field = "time" }"#, &sources), event).data_set, "ce:read");
+}

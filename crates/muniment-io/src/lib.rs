@@ -1,0 +1,7 @@
+//! What the node, the client and the command line share for files and connections.
+//!
+//! It knows nothing of ledgers, TLS sessions or gRPC.
+
+pub mod dial;
+pub mod draft;
+pub mod pem;
