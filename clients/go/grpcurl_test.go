@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,10 +20,9 @@ func TestGrpcurlListsEncodesSubmitsAndReadsByReflection(t *testing.T) {
 	program, config := testenv.Variable(t, "MUNIMENT_GRPCURL"), configOf(t, sharedDir(t), "hefei")
 	type object = map[string]any
 	grpcurl := func(request object, verb string) []byte {
-		// grpcurl cannot check SPIFFE names. The member still checks the client's certificate.
 		command := exec.CommandContext(within(t, patience), program,
-			"-insecure", "-cert", config.Certificate, "-key", config.Key, "-connect-timeout", "60", "-d", "@",
-			config.Endpoints[0], verb)
+			"-cacert", filepath.Join(sharedDir(t), "hefei", "ca.pem"), "-cert", config.Certificate, "-key", config.Key,
+			"-connect-timeout", "60", "-d", "@", config.Endpoints[0], verb)
 		var stderr bytes.Buffer
 		command.Stdin, command.Stderr = bytes.NewReader(must(json.Marshal(request))(t)), &stderr
 		output, err := command.Output()

@@ -37,6 +37,12 @@ render() { # DIRECTORY: into a file of its name. A warning is an error.
   "$LAB/bin/kubernetes" kubectl kustomize "$root/deploy/$1" 2>&1 >"$work/$(basename "$1").yaml" | tee "$work/warnings" && [ ! -s "$work/warnings" ]
 }
 
+# A service mesh takes `grpc` for HTTP/2 without TLS, and stock gRPC clients verify a DNS name.
+suits_other_software() {
+  grep --quiet 'appProtocol: tls' "$work/bureau-example.yaml" && ! grep 'appProtocol: grpc' "$work"/*.yaml &&
+    grep --after-context 1 dnsNames: "$work/bureau-example.yaml" | grep --quiet -- '- muniment'
+}
+
 valid() {
   "$python" - "$work"/*.yaml <<'PYTHON'
 import sys, yaml
@@ -103,6 +109,7 @@ check "a bureau's own cluster renders" render kustomize/overlays/bureau-example
 check "alerts and dashboard render" render monitoring
 check "the three newest versions of Kubernetes know every field" valid
 check "a member gets no variables of Services, calls no strangers, and its node can be emptied" settled
+check "a service mesh and stock gRPC clients are told the truth about the client port" suits_other_software
 # Alerts and dashboard are in the bureau's cluster, too, and in its namespace.
 check "checkov finds nothing" secure "$work"/{three-bureaus,bureau-example}.yaml
 

@@ -356,5 +356,6 @@ fn read_trust(options: &Options) -> Result<TrustFile, OptionsError> {
         return Err(fault(format!("too large for a trust file: {length} bytes")));
     }
     let bytes = std::fs::read(file).map_err(|error| fault(error.to_string()))?;
-    TrustFile::from_json(&bytes).map_err(|source| OptionsError::Trust { file: file.clone(), source })
+    TrustFile::from_json(&muniment_core::mailed::cleaned(&bytes))
+        .map_err(|source| OptionsError::Trust { file: file.clone(), source })
 }

@@ -2,13 +2,12 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use muniment_core::pem;
+use muniment_io::pem;
 use rustls::client::ResolvesClientCert;
 use rustls::crypto::CryptoProvider;
 use rustls::sign::CertifiedKey;
 use rustls::{InconsistentKeys, SignatureScheme};
-use rustls_pki_types::pem::PemObject as _;
-use rustls_pki_types::{CertificateDer, PrivateKeyDer};
+use rustls_pki_types::CertificateDer;
 
 use crate::options::{IdentityFiles, OptionsError};
 use crate::tls::{certificates, fault, trust_domain, uri_of};
@@ -58,9 +57,7 @@ impl Identity {
 fn read(files: &IdentityFiles, provider: &CryptoProvider) -> Result<(CertifiedKey, String), OptionsError> {
     let IdentityFiles { certificate, key: key_file } = files;
     let chain = certificates(certificate)?;
-    let bytes = std::fs::read(key_file).map_err(|error| fault(key_file, &error))?;
-    let key = PrivateKeyDer::from_pem_slice(&bytes)
-        .map_err(|_| fault(key_file, &pem::fault(&bytes, pem::Wanted::PrivateKey)))?;
+    let key = pem::private_key(key_file).map_err(|reason| fault(key_file, &reason))?;
     let key = provider.key_provider.load_private_key(key).map_err(|error| fault(key_file, &error))?;
     let belongs = |certificate: &CertificateDer<'static>| {
         let pair = CertifiedKey::new(vec![certificate.clone()], Arc::clone(&key)).keys_match();

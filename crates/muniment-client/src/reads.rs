@@ -248,8 +248,30 @@ impl Client {
         leaf: LeafIndex,
         freshness: Freshness,
     ) -> Result<v1::AuthorisationState, Error> {
+        let (mut versions, mut first) = (Vec::new(), 0);
+        loop {
+            let (mut state, next) = self.authorisation_page(leaf, freshness, first).await?;
+            versions.append(&mut state.versions);
+            if next == 0 {
+                return Ok(v1::AuthorisationState { versions, ..state });
+            }
+            first = next;
+        }
+    }
+
+    /// The state with its versions from `first_version` on, and the position of the next page or 0.
+    async fn authorisation_page(
+        &self,
+        leaf: LeafIndex,
+        freshness: Freshness,
+        first_version: u32,
+    ) -> Result<(v1::AuthorisationState, u32), Error> {
         const CALL: &str = "GetAuthorisation";
-        let request = v1::GetAuthorisationRequest { leaf_index: leaf.0, stale_ok: freshness.into() };
+        const PAGE_SIZE: u32 = 32;
+        /// Far more than the rules allow: a member cannot keep the client paging.
+        const VERSIONS_MAX: u32 = 16_384;
+        let (stale_ok, page_size) = (freshness.into(), PAGE_SIZE);
+        let request = v1::GetAuthorisationRequest { leaf_index: leaf.0, stale_ok, page_size, first_version };
         let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_authorisation(request).await
         });
@@ -263,7 +285,16 @@ impl Client {
             let fault = EvidenceError::OtherRecord { leaf: LeafIndex(state.leaf_index), what };
             return Err(refuted(CALL, endpoint, fault));
         }
-        Ok(state)
+        if ![0, first_version + PAGE_SIZE].contains(&answer.next_version)
+            || answer.next_version > VERSIONS_MAX
+        {
+            return Err(broken(
+                CALL,
+                endpoint,
+                FieldError::invalid("next_version", "does not follow the page"),
+            ));
+        }
+        Ok((state, answer.next_version))
     }
 
     /// Asks which flags an access would get if it were recorded now: one member's word, and no promise.

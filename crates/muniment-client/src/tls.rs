@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
-use muniment_core::pem;
+use muniment_io::{dial, pem};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor};
 use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, verify_tls13_signature};
@@ -19,7 +19,6 @@ use rustls::{
     AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, Error, OtherError,
     PeerMisbehaved, RootCertStore, SignatureScheme,
 };
-use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use thiserror::Error as ThisError;
 use tokio::net::TcpStream;
@@ -127,7 +126,7 @@ impl Dialler {
 
     async fn connect(&self, address: &str) -> Result<Dialled, DialError> {
         self.identity.refresh();
-        let stream = TcpStream::connect(address).await?;
+        let stream = dial::connect(address).await?;
         stream.set_nodelay(true)?;
         // A name must be given; the verifier looks at none.
         let name = ServerName::try_from("member.invalid").map_err(io::Error::other)?;
@@ -191,10 +190,7 @@ pub(crate) fn fault(file: &std::path::Path, reason: &dyn std::fmt::Display) -> O
 
 /// The certificates of a PEM file, at least one.
 pub(crate) fn certificates(file: &std::path::Path) -> Result<Vec<CertificateDer<'static>>, OptionsError> {
-    let bytes = std::fs::read(file).map_err(|error| fault(file, &error))?;
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
-    let found = found.ok().filter(|found| !found.is_empty());
-    found.ok_or_else(|| fault(file, &pem::fault(&bytes, pem::Wanted::Certificate)))
+    pem::certificates(file).map_err(|reason| fault(file, &reason))
 }
 
 /// The one URI among a certificate's names.

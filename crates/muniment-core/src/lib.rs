@@ -29,6 +29,7 @@ mod kind;
 pub mod leaf;
 pub mod limits;
 mod lines;
+pub mod mailed;
 pub mod members;
 pub mod note;
 mod numbers;

@@ -4,6 +4,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use thiserror::Error;
 
+use crate::mailed::cleaned;
+
 /// A text is not what its format says.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LineError {
@@ -19,6 +21,9 @@ pub enum LineError {
         /// Line, from 1.
         line: usize,
     },
+    /// A carriage return before a newline.
+    #[error("it has Windows line ends (CR LF); get an unchanged copy, or convert it with dos2unix")]
+    CrLf,
     /// The last line has no newline.
     #[error("the text does not end in a newline")]
     NoNewline,
@@ -49,6 +54,9 @@ impl<'a> Lines<'a> {
         // Without an early end the compiler looks at many bytes at once; there is no such byte in nearly every text.
         let has_control = text.bytes().fold(false, |found, byte| found | is_control(byte));
         if has_control && let Some(at) = text.bytes().position(is_control) {
+            if text[at..].starts_with("\r\n") {
+                return Err(LineError::CrLf);
+            }
             return Err(LineError::Control { line: 1 + text[..at].matches('\n').count() });
         }
         if !text.ends_with('\n') {
@@ -123,12 +131,11 @@ impl<'a> Lines<'a> {
     }
 }
 
-/// A text without what mail and editors add: a byte order mark, carriage returns, blank lines, and spaces around
-/// lines. Its last line ends in 0a.
+/// A [`cleaned`] text of a format that has no blank lines, without any that mail has added.
 pub(crate) fn unmailed(bytes: &[u8]) -> Vec<u8> {
-    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    let lines = bytes.split(|byte| b"\r\n".contains(byte)).map(<[u8]>::trim_ascii);
-    lines.filter(|line| !line.is_empty()).flat_map(|line| line.iter().chain(b"\n")).copied().collect()
+    let mut text = cleaned(bytes);
+    text.dedup_by(|one, before| (*one, *before) == (b'\n', b'\n'));
+    text
 }
 
 /// Reads a decimal without sign or leading zero.

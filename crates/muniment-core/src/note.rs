@@ -36,7 +36,7 @@ pub fn is_code(text: &str) -> bool {
 }
 
 /// Whether a text can be a key's name: an origin, or an origin, `/` and a code.
-fn is_key_name(text: &str) -> bool {
+pub(crate) fn is_key_name(text: &str) -> bool {
     let length_max = ORIGIN_BYTES_MAX + 1 + CODE_BYTES_MAX;
     (1..=length_max).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'+')
 }
@@ -231,7 +231,7 @@ pub enum NoteError {
 
 impl Line {
     /// Reads one line without its newline.
-    fn parse(text: &str) -> Option<Self> {
+    pub(crate) fn parse(text: &str) -> Option<Self> {
         let (name, encoded) = text.strip_prefix(LINE_START)?.split_once(' ')?;
         let bytes = from_base64(encoded)?;
         let (key_id, signature) = bytes.split_first_chunk::<4>()?;

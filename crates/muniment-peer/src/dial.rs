@@ -113,7 +113,7 @@ impl Dialler {
     }
 
     async fn connect(&self) -> Result<Dialled, DialError> {
-        let stream = TcpStream::connect(&self.address).await?;
+        let stream = muniment_io::dial::connect(&self.address).await?;
         tcp::send_promptly(&stream)?;
         tcp::notice_dead(&stream)?;
         let connector = TlsConnector::from(Arc::clone(&self.config));

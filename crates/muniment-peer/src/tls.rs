@@ -23,10 +23,11 @@ pub use accept::{AcceptOptions, Incoming, Port, accept};
 pub use config::{ServerPolicy, client_config, server_config};
 pub use connection::{Connection, ConnectionInfo, Guarded};
 pub use connections::{Closed, ClosedCounts};
-pub use credentials::{Credentials, CredentialsError, Holder, certificates};
+pub use credentials::{Credentials, CredentialsError, Holder};
 pub use file_watch::FileWatch;
 pub use guard::{Cutter, Guard};
 pub use identity::{Identity, IdentityError, Role, SpiffeId};
+pub use muniment_io::pem::certificates;
 pub use revocation::{ListTerm, RevocationError, RevocationErrors};
 pub use trust::{KINDS_OF_KEYS, Purpose, Refusal, Trust, TrustError, has_usable_key, out_of_date};
 

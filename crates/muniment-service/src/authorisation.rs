@@ -24,17 +24,21 @@ pub(crate) async fn get_authorisation(
     if !may_read_authorisation(authorisation, call.caller.bureau, &view.world) {
         return Err(not_a_party());
     }
+    // Versions are only ever appended, so a position stays valid between calls.
+    let (all, first) = (&authorisation.versions, request.first_version as usize);
+    let count = if request.page_size == 0 { all.len() } else { request.page_size as usize };
+    let next_version = if first + count < all.len() { request.first_version + request.page_size } else { 0 };
     let state = v1::AuthorisationState {
         leaf_index: leaf.0,
         submitter: authorisation.submitter.0,
         grantor: authorisation.grantor.clone(),
         grantee: authorisation.grantee.clone(),
-        versions: authorisation.versions.iter().map(|known| version(known)).collect(),
+        versions: all.iter().skip(first).take(count).map(|known| version(known)).collect(),
         suspensions: authorisation.suspensions.iter().map(suspension).collect(),
         revoked_from_ms: authorisation.revoked_from.map(|from| from.0),
     };
     let header = Some(service.header_at(view.size));
-    Ok(v1::GetAuthorisationResponse { header, authorisation: Some(state) })
+    Ok(v1::GetAuthorisationResponse { header, authorisation: Some(state), next_version })
 }
 
 /// The caller may not know what an authorisation allows.

@@ -10,7 +10,7 @@ use http::StatusCode;
 use http::header::CONTENT_TYPE;
 use tokio::sync::watch;
 
-use crate::options::ObservedPort;
+use crate::options::{LinesDropped, ObservedPort};
 use crate::readiness::{Check, holds, liveness, readiness};
 use crate::service::Service;
 
@@ -24,6 +24,7 @@ pub(crate) struct Internal {
     pub(crate) draining: watch::Receiver<bool>,
     pub(crate) public: ObservedPort,
     pub(crate) peer: ObservedPort,
+    pub(crate) log_lines_dropped: LinesDropped,
 }
 
 /// The routes of the internal port, without health.
@@ -50,6 +51,7 @@ async fn readyz(State(internal): State<Internal>, request: Request) -> Response 
 async fn metrics(State(internal): State<Internal>) -> Response {
     let service = &internal.service;
     let status = service.pulse.beat().status;
+    service.metrics.log_lines_dropped((internal.log_lines_dropped)());
     service.metrics.revocations(&service.restart.trust);
     match service.metrics.text(&status, service.lookups.size().0, &internal.public, &internal.peer) {
         Ok(text) => ([(CONTENT_TYPE, OPEN_METRICS)], text).into_response(),

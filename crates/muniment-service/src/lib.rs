@@ -10,6 +10,7 @@
 //! Must never: write to the store, decide what apply decides, or put record content into a log, a metric or a span.
 
 mod admit;
+mod ageing;
 mod authorisation;
 mod bureau;
 mod caller;
@@ -43,5 +44,5 @@ mod submit;
 mod submit_stream;
 mod watch_records;
 
-pub use options::{ObservedPort, ServerOptions, ServerTls, ServiceLimits, StartCheck};
+pub use options::{LinesDropped, ObservedPort, ServerOptions, ServerTls, ServiceLimits, StartCheck};
 pub use server::{RunningServer, Server, StartError};

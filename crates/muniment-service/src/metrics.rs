@@ -68,6 +68,7 @@ pub(crate) struct Metrics {
     pub(crate) slow_readers: Counter,
     /// Watches that run.
     pub(crate) watches: Gauge,
+    log_lines_dropped: Counter,
     tree_size: Gauge,
     sealed_size: Gauge,
     signed_size: Gauge,
@@ -112,6 +113,7 @@ impl Metrics {
             resume_points_beyond: Counter::default(),
             slow_readers: Counter::default(),
             watches: Gauge::default(),
+            log_lines_dropped: Counter::default(),
             tree_size: Gauge::default(),
             sealed_size: Gauge::default(),
             signed_size: Gauge::default(),
@@ -194,6 +196,8 @@ impl Metrics {
         let help =
             "1 while the port's certificate or key on disk is unusable and the previous one stays in use";
         registry.register("muniment_certificate_refused", help, self.certificate_refused.clone());
+        let help = "Log lines dropped because standard error was not read in time";
+        registry.register("muniment_log_lines_dropped", help, self.log_lines_dropped.clone());
         self.register_gauges(&mut registry);
     }
 
@@ -258,8 +262,15 @@ impl Metrics {
         let (grpc_service, grpc_method) = (service.to_owned(), method.to_owned());
         let handling = Handling { grpc_service: grpc_service.clone(), grpc_method: grpc_method.clone() };
         self.handling.get_or_create(&handling).observe(took.as_secs_f64());
-        let handled = Handled { grpc_service, grpc_method, grpc_code: format!("{code:?}") };
+        // As gRPC's own dashboards spell it.
+        let grpc_code = if code == Code::Ok { "OK".to_owned() } else { format!("{code:?}") };
+        let handled = Handled { grpc_service, grpc_method, grpc_code };
         self.handled.get_or_create(&handled).inc();
+    }
+
+    /// Notes how many lines the log has dropped so far.
+    pub(crate) fn log_lines_dropped(&self, count: u64) {
+        self.log_lines_dropped.inner().fetch_max(count, std::sync::atomic::Ordering::Relaxed);
     }
 
     /// Counts a receipt that was made.

@@ -26,6 +26,8 @@ pub struct ServerOptions {
     pub introductions: Introductions,
     /// Looks at what a start would read.
     pub start_check: StartCheck,
+    /// How many lines the log has dropped.
+    pub log_lines_dropped: LinesDropped,
     /// Where services and operators connect (port 7443 by convention; 0 = any free one).
     pub public_address: SocketAddr,
     /// Where probes and metrics are answered, without TLS: reachable from inside the machine or cluster only (port 7445 by
@@ -35,6 +37,9 @@ pub struct ServerOptions {
 
 /// Answers the way to the other members that a start would take now, or why there would be none. May block.
 pub type StartCheck = Arc<dyn Fn() -> Result<Introductions, String> + Send + Sync>;
+
+/// Answers a count that never falls.
+pub type LinesDropped = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 /// What metrics tell of a port.
 #[derive(Clone, Debug)]
@@ -73,11 +78,14 @@ pub struct ServiceLimits {
     /// How long a call may take where the client states no deadline; also the longest that it may state. Streams are
     /// exempt.
     pub call: Duration,
-    /// Streams of one connection at once.
+    /// Streams of one connection at once: room for all watches and submit streams of a bureau, and for calls beside
+    /// them. Clients queue further calls.
     pub streams_per_connection: u32,
     /// How long a connection lives before it is asked to end (GOAWAY: calls that run are finished, new ones go over another),
-    /// so that clients spread over the members again. What still runs [`Self::drain`] later is cut.
+    /// so that clients spread over the members again. Each connection gets up to a fifth more.
     pub connection_age: Duration,
+    /// How long calls may go on after that, at least. What still runs then is cut.
+    pub connection_grace: Duration,
     /// Between two signs of life on a connection; one that does not answer in [`Self::keepalive_timeout`] ends.
     pub keepalive: Duration,
     /// How long such a sign waits for its answer.
@@ -105,8 +113,9 @@ impl Default for ServiceLimits {
             submit_streams_bytes_max: 256 * 1024 * 1024,
             reads_per_second: 20_000,
             call: Duration::from_secs(30),
-            streams_per_connection: 64,
+            streams_per_connection: 2_560,
             connection_age: Duration::from_secs(30 * 60),
+            connection_grace: Duration::from_secs(60),
             keepalive: Duration::from_secs(20),
             keepalive_timeout: Duration::from_secs(10),
             slow_reader: Duration::from_secs(30),

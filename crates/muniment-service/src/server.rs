@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use axum::middleware;
 use muniment_core::NodeId;
-use muniment_peer::tls::{AcceptOptions, ConnectionInfo, ServerPolicy, accept, server_config};
+use muniment_peer::tls::{AcceptOptions, ConnectionInfo, Incoming, ServerPolicy, accept, server_config};
 use muniment_proto::admin::v1::cluster_service_server::ClusterServiceServer;
 use muniment_proto::v1::ledger_service_server::LedgerServiceServer;
 use muniment_raft::{Handle, SystemEnvironment};
@@ -20,6 +20,7 @@ use tonic_health::ServingStatus;
 use tonic_health::pb::health_server::{Health, HealthServer};
 use tonic_health::server::HealthReporter;
 
+use crate::ageing;
 use crate::cluster_service::ClusterApi;
 use crate::gate::{self, Gate, MESSAGE_BYTES_MAX};
 use crate::internal::{self, Internal};
@@ -118,20 +119,19 @@ impl Server {
         let (reporter, health) = tonic_health::server::health_reporter();
         let gate = Gate::of::<ConnectionInfo>(limits.clone(), metrics);
         let routes = public_routes(&service, health.clone(), gate)?;
-        let age_max = Some(limits.connection_age.saturating_add(limits.drain));
-        let (credentials, shown) = (Arc::clone(&tls.credentials), tls.credentials);
+        let age_max = Some(ageing::oldest(limits.connection_age).saturating_add(limits.connection_grace));
         let incoming =
             accept(public_listener, config, tls.trust, AcceptOptions { age_max, ..tls.accept }, &node);
         let closed = incoming.closed();
-        let end = ended(stopping_seen.clone());
-        let serving = transport(&limits).add_routes(routes).serve_with_incoming_shutdown(incoming, end);
-        let public = spawn(&node, "the client port", logged("public", serving));
+        let serving = serve_public(incoming, routes, limits.clone(), stopping_seen.clone());
+        let public = spawn(&node, "the client port", serving);
 
         let inside = Internal {
             service: Arc::clone(&service),
             draining: draining_seen.clone(),
-            public: ObservedPort { closed, credentials },
+            public: ObservedPort { closed, credentials: Arc::clone(&tls.credentials) },
             peer,
+            log_lines_dropped: options.log_lines_dropped,
         };
         let plain = Routes::from(internal::routes(inside)).add_service(health);
         let incoming = TcpIncoming::from(internal_listener).with_nodelay(Some(true));
@@ -142,7 +142,7 @@ impl Server {
         let (ready, ready_seen) = watch::channel(false);
         let watched = service.lookups.clone();
         let look = move |beat: &crate::pulse::Beat| {
-            ready.send_replace(holds(&readiness(beat, &limits, &shown, *draining_seen.borrow())));
+            ready.send_replace(holds(&readiness(beat, &limits, &tls.credentials, *draining_seen.borrow())));
             watched.watch_over();
         };
         let tasks = vec![
@@ -200,6 +200,19 @@ fn spawn(
     task: impl Future<Output = ()> + Send + 'static,
 ) -> JoinHandle<()> {
     tokio::spawn(node.guard(name, task))
+}
+
+async fn serve_public(
+    incoming: Incoming,
+    routes: Routes,
+    limits: ServiceLimits,
+    stopping: watch::Receiver<bool>,
+) {
+    let serve = |age, connections| {
+        let server = transport(&limits).max_connection_age(age).add_routes(routes.clone());
+        logged("public", server.serve_with_incoming_shutdown(connections, ended(stopping.clone())))
+    };
+    ageing::deal(incoming, limits.connection_age, serve).await;
 }
 
 /// All that the public port serves, behind its gate.

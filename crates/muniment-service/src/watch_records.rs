@@ -8,6 +8,7 @@ use muniment_core::{LeafIndex, Reason};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordFilter;
 use muniment_proto::{metadata, v1};
+use tokio::time::{Instant, sleep_until};
 use tonic::Status;
 use tracing::instrument;
 
@@ -70,29 +71,50 @@ impl Watch {
     /// Delivers until the watch ends; why it ends, unless its reader has gone.
     async fn deliver(&mut self, outbox: &Outbox<v1::WatchRecordsResponse>) -> Option<Refused> {
         let (mut sealed, mut stopping) = (self.service.sealed.clone(), self.service.stopping.clone());
-        let mut is_first = true;
+        let mut progress_at = Instant::now();
         loop {
-            let newest = sealed.borrow_and_update().clone();
-            if let Some(newest) = newest {
-                match self.deliver_up_to(&newest, is_first, outbox).await {
-                    Ok(true) => {}
-                    Ok(false) => return None,
-                    Err(refused) => return Some(refused),
-                }
-                is_first = false;
+            let is_due = progress_at <= Instant::now();
+            if is_due {
+                progress_at = Instant::now() + self.service.limits.watch_progress;
             }
-            let progress = tokio::time::sleep(self.service.limits.watch_progress);
+            let (newest, cut_off) = (sealed.borrow_and_update().clone(), self.cut_off());
+            // Progress would claim that nothing has happened.
+            let progress = is_due && cut_off.is_none();
+            let delivered = match newest {
+                Some(newest) => self.deliver_up_to(&newest, progress, outbox).await,
+                None if progress => self.say_nothing_is_sealed(outbox).await,
+                None => Ok(true),
+            };
+            match delivered {
+                Ok(true) if cut_off.is_none() => {}
+                Ok(true) => return cut_off,
+                Ok(false) => return None,
+                Err(refused) => return Some(refused),
+            }
             tokio::select! {
                 changed = sealed.changed() => {
                     if changed.is_err() {
                         return Some(Service::stopped());
                     }
                 }
-                () = progress => is_first = true,
+                () = sleep_until(progress_at) => {}
                 () = outbox.gone() => return None,
                 _ = stopping.wait_for(|stopping| *stopping) => return Some(Service::stopped()),
             }
         }
+    }
+
+    /// Why this node would not learn of new records. The reason sends clients to another member.
+    fn cut_off(&self) -> Option<Refused> {
+        let lost = self.service.pulse.beat().status.quorum_lost.as_ref()?.to_string();
+        let message = format!("{lost}; resume the watch at another member");
+        Some(Refused::new(Reason::MemberNotCaughtUp, message).with(metadata::NEXT_LEAF, self.next))
+    }
+
+    async fn say_nothing_is_sealed(&self, outbox: &Outbox<v1::WatchRecordsResponse>) -> Answer<bool> {
+        let header = Some(self.service.header_at(self.service.node.view()?.size));
+        self.send(v1::WatchRecordsResponse { header, next_leaf: self.next.0, ..Default::default() }, outbox)
+            .await
     }
 
     /// Delivers what is sealed; false when the reader has gone. A progress message if nothing else was said and `progress`
@@ -142,6 +164,14 @@ impl Watch {
             next_leaf: self.next.0,
             sealed_size: sealed.checkpoint.body.size.0,
         };
+        self.send(message, outbox).await
+    }
+
+    async fn send(
+        &self,
+        message: v1::WatchRecordsResponse,
+        outbox: &Outbox<v1::WatchRecordsResponse>,
+    ) -> Answer<bool> {
         match outbox.say(message, self.service.limits.slow_reader).await {
             Said::Taken => Ok(true),
             Said::Gone => Ok(false),

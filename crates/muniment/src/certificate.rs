@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
-use muniment_core::{Hash, Suite, pem, v1};
-use rustls_pki_types::CertificateDer;
-use rustls_pki_types::pem::PemObject as _;
+use muniment_core::{Hash, Suite, v1};
+use muniment_io::pem;
 use x509_parser::extensions::GeneralName;
 use x509_parser::time::ASN1Time;
 
@@ -23,9 +22,7 @@ pub(crate) struct Certificate {
 impl Certificate {
     pub(crate) fn read(file: &Path) -> Result<Self, UsageError> {
         let wrong = |reason: String| UsageError(format!("{}: {reason}", file.display()));
-        let bytes = std::fs::read(file).map_err(|error| wrong(error.to_string()))?;
-        let der = CertificateDer::from_pem_slice(&bytes)
-            .map_err(|_| wrong(pem::fault(&bytes, pem::Wanted::Certificate)))?;
+        let der = pem::certificates(file).map_err(wrong)?.swap_remove(0);
         let (_, parsed) = x509_parser::parse_x509_certificate(&der)
             .map_err(|error| wrong(format!("cannot parse the certificate: {error}")))?;
         let names = parsed.subject_alternative_name().ok().flatten();

@@ -9,10 +9,10 @@ use std::{fs, io};
 use anyhow::{Context as _, anyhow};
 use muniment_client::{Authority, Client, IdentityFiles, Options};
 use muniment_core::BureauNumber;
+use muniment_io::draft::{Draft, Readers};
 use serde::{Deserialize, Serialize};
 
 use crate::cli::Connection;
-use crate::draft::{Draft, Readers};
 use crate::exit::UsageError;
 
 /// The file of contexts.

@@ -116,6 +116,7 @@ impl Exit {
         if error.is::<UsageError>()
             || error.is::<muniment_client::OptionsError>()
             || error.is::<MappingError>()
+            || error.is::<muniment_import::Unusable>()
             || error.downcast_ref().is_some_and(unusable_file)
         {
             Self::Malformed

@@ -1,5 +1,7 @@
 //! Messages as JSON (ProtoJSON, with the field names of the schema and numbers as numbers), and back.
 
+mod typed;
+
 use std::sync::OnceLock;
 
 use anyhow::{Context as _, anyhow};
@@ -29,12 +31,14 @@ pub(crate) fn to_json(name: &str, message: &impl Message) -> anyhow::Result<Valu
     message.serialize_with_options(serde_json::value::Serializer, &options).context("write a message as JSON")
 }
 
-/// A message from JSON; a field that the schema does not have is an error.
+/// A message from JSON; a field that the schema does not have is an error. Times may be RFC 3339.
 ///
 /// # Errors
 /// [`UsageError`] with line and column.
 pub(crate) fn from_json<M: Message + Default>(name: &str, text: &str) -> anyhow::Result<M> {
-    let mut reader = serde_json::Deserializer::from_str(text);
+    let text =
+        typed::normalised(text).map_err(|why| UsageError(format!("invalid JSON for {name}: {why}")))?;
+    let mut reader = serde_json::Deserializer::from_str(&text);
     let wrong = |error: serde_json::Error| UsageError(format!("invalid JSON for {name}: {error}"));
     let message = DynamicMessage::deserialize(descriptor(name)?, &mut reader).map_err(wrong)?;
     reader.end().map_err(wrong)?;
@@ -59,6 +63,30 @@ mod tests {
         assert_eq!(json["occurred_at"]["from_ms"], 1_700_000_000_000_u64);
         assert_eq!(json["access_executed"]["side"], "SIDE_PROVIDER");
         assert_eq!(from_json::<Record>(NAME, &json.to_string()).expect("again"), record);
+    }
+
+    #[test]
+    fn times_may_be_rfc_3339_and_likely_mistakes_are_named() {
+        let read = |text: &str| from_json::<Record>(NAME, text).map_err(|error| error.to_string());
+        let expected = read(r#"{"occurred_at": {"from_ms": 1797384600000}}"#).expect("it is one");
+        for time in [r#""2026-12-16T09:30:00+08:00""#, r#""1797384600000""#, "1.7973846e12"] {
+            assert_eq!(read(&format!(r#"{{"occurredAt": {{"fromMs": {time}}}}}"#)).as_ref(), Ok(&expected));
+        }
+        for (text, told) in [
+            (
+                r#"{"occurred_at": {"from_ms": 1798265658}}"#,
+                "occurred_at.from_ms: 1798265658 looks like seconds",
+            ),
+            (r#"{"occurred_at": {"from_ms": null}}"#, "occurred_at.from_ms is missing, null or 0"),
+            (
+                r#"{"authorisation_granted": {"valid": {"to_ms": 1798265658}}}"#,
+                "valid.to_ms: 1798265658 looks",
+            ),
+            (r#"{"access_executed": {"rows": 3, "rows": 4}}"#, r#"the key "rows" is there twice"#),
+            (r#"{"access_executed": {"data_set": "a:b", "dataSet": "a:c"}}"#, r#""dataSet" is there twice"#),
+        ] {
+            assert!(read(text).is_err_and(|error| error.contains(told)), "{text}: {:?}", read(text));
+        }
     }
 
     #[test]

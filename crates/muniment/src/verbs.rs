@@ -19,7 +19,7 @@ mod sheet;
 pub(crate) mod shell;
 pub(crate) mod trust;
 mod view;
-mod zone;
+pub(crate) mod zone;
 
 pub(crate) use view::{cited, flags, flags_in_words, is_proposal, judged, what};
 

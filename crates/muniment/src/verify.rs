@@ -5,6 +5,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use anyhow::Context as _;
+use muniment_core::mailed;
 use muniment_core::members::MemberList;
 use muniment_core::receipt::RECEIPT_BYTES_MAX;
 use muniment_core::terms::{Field, terms_of};
@@ -58,35 +59,22 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
 /// # Errors
 /// When one of them can't be read, or the trust file is none.
 pub(crate) fn verify_files(receipt: &Path, trust: &Path) -> anyhow::Result<Verification> {
-    let bytes = read_bounded(trust, TRUST_BYTES_MAX)?;
+    let bytes = read_cleaned(trust, TRUST_BYTES_MAX)?;
     let trust = TrustFile::from_json(&bytes).with_context(|| format!("read {}", trust.display()))?;
-    let bytes = read_bounded(receipt, RECEIPT_BYTES_MAX)?;
-    let mut verification = verify(&bytes, &trust);
-    if let Some(failure) =
-        verification.failure.as_mut().filter(|failure| failure.outcome == Outcome::Malformed)
-    {
-        if bytes.contains(&b'\r') {
-            failure.reason.push_str(
-                "; the file has Windows line endings: fetch the receipt again, or run dos2unix on it",
-            );
-        } else if bytes.starts_with("\u{feff}".as_bytes()) {
-            failure.reason.push_str(
-                "; the file starts with a byte order mark: fetch the receipt again, or run dos2unix on it",
-            );
-        }
-    }
-    Ok(verification)
+    let bytes = read_cleaned(receipt, RECEIPT_BYTES_MAX)?;
+    Ok(verify(&mailed::without_foreign_signatures(&bytes, &trust).unwrap_or(bytes), &trust))
 }
 
-/// Reads a file, of a longer one a byte more than `bytes_max`: enough for whoever decodes it to refuse it.
-fn read_bounded(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
+/// Reads a file without what mail and editors add. Of a longer one it returns a byte more than `bytes_max`, as they
+/// are: enough for whoever decodes it to refuse it.
+fn read_cleaned(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     let limit = u64::try_from(bytes_max).unwrap_or(u64::MAX);
     let file = File::open(path).with_context(|| format!("open {}", path.display()))?;
     let mut bytes = Vec::new();
     file.take(limit.saturating_add(1))
         .read_to_end(&mut bytes)
         .with_context(|| format!("read {}", path.display()))?;
-    Ok(bytes)
+    Ok(if bytes.len() > bytes_max { bytes } else { mailed::cleaned(&bytes) })
 }
 
 fn print_json(json: &Value) -> anyhow::Result<()> {

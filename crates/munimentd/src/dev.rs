@@ -47,7 +47,7 @@ pub(crate) struct Arguments {
 /// # Errors
 /// What keeps a member from starting.
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    logging::start_quietly();
+    let _log = logging::start_quietly();
     // All members are one process; who tries things out has few connections.
     descriptors::raise();
     // Only where it is needed: a container may have no other writable place than `--data`.
@@ -118,15 +118,14 @@ fn introduce(root: &Path, bureaus: &[Bureau], members: &[Running]) -> io::Result
     }
     let (Some(first), Some(member)) = (bureaus.first(), members.first()) else { return Ok(()) };
     let (dir, address) = (first.dir.display(), member.public_address());
-    // A node's certificate names a node, not a host: grpcurl is told to ask for nothing else.
-    let call = format!("grpcurl -insecure -cert {dir}/client.pem -key {dir}/client.key {address}");
+    let call = format!("grpcurl -cacert {dir}/ca.pem -cert {dir}/client.pem -key {dir}/client.key {address}");
     writeln!(out, "\nTry (every bureau has a context, and one named <bureau>-admin):\n")?;
     let contexts = contexts::file(root);
     let muniment = format!("muniment --config {}", contexts.display());
     writeln!(out, "  {muniment} record list")?;
     writeln!(out, "  {muniment} --context {}-admin cluster status", first.about.code)?;
     writeln!(out, "  {muniment} --context {}-admin proposal --help", first.about.code)?;
-    writeln!(out, "\nOr (grpcurl does not check SPIFFE names; Muniment's own clients do):\n")?;
+    writeln!(out, "\nOr, with grpcurl:\n")?;
     writeln!(out, "  {call} list")?;
     writeln!(out, "  {call} muniment.v1.LedgerService/GetStatistics")?;
     writeln!(out, "  {call} muniment.v1.LedgerService/GetCheckpoint")?;

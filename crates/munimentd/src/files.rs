@@ -1,6 +1,7 @@
 //! A member's files, checked before a port is opened or a byte written: as strictly as the other members will look at them.
 
 use std::fs;
+use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{self, Path};
 use std::sync::Arc;
@@ -82,8 +83,32 @@ impl Files {
             )
         });
         let members = self.roster.members().node_ids().filter_map(|node| self.roster.node(node));
-        members.filter_map(remark).chain(ended).chain(little_room(config)).collect()
+        let unreachable = self.roster.node(config.node).into_iter().flat_map(|own| {
+            let (advertised, contact) = (&config.advertised, &own.contact);
+            let peer = other_family("peer", config.peer.listen, [&advertised.peer, &contact.peer_address]);
+            let client =
+                other_family("client", config.client.listen, [&advertised.client, &contact.client_address]);
+            peer.into_iter().chain(client)
+        });
+        members.filter_map(remark).chain(ended).chain(unreachable).chain(little_room(config)).collect()
     }
+}
+
+/// That a port listens for another IP version than its address has. Only a proxy can make that work.
+fn other_family(port: &str, listen: SocketAddr, [advertised, first]: [&str; 2]) -> Option<String> {
+    let address = if advertised.is_empty() { first } else { advertised };
+    let reached: SocketAddr = address.parse().ok()?;
+    let takes_both = listen.is_ipv6() && listen.ip().is_unspecified();
+    (reached.is_ipv6() != listen.is_ipv6() && !takes_both).then(|| {
+        let version = |address: SocketAddr| if address.is_ipv6() { "IPv6" } else { "IPv4" };
+        format!(
+            "{port}.listen = {listen} accepts only {}, but this member is called at the {} address {address}; \
+             set {port}.listen = \"[::]:{}\", unless a proxy translates",
+            version(listen),
+            version(reached),
+            listen.port()
+        )
+    })
 }
 
 /// Insists that `peer.addresses` names members, and gives none the address of another that has it still, or has been given this one's.

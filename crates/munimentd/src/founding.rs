@@ -17,11 +17,9 @@ use muniment_core::note::VerifierKey;
 use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::{BureauNumber, NodeId, RulesVersion, Suite};
-use muniment_peer::tls::{KINDS_OF_KEYS, certificates, has_usable_key, out_of_date};
 use serde::{Deserialize, Serialize};
-use x509_parser::parse_x509_certificate;
 
-use crate::{secrets, setup};
+use crate::{own_ca, secrets, setup};
 
 /// Name of a founder's file beside its keys.
 pub(crate) const FOUNDER_FILE: &str = "founder.toml";
@@ -29,8 +27,6 @@ pub(crate) const FOUNDER_FILE: &str = "founder.toml";
 pub(crate) const JOIN_REQUEST: &str = "join-request";
 /// Name of the trust file beside the founding file.
 pub(crate) const TRUST_FILE: &str = "trust.json";
-/// Days that a CA must have left. OpenSSL gives it 30 unless it is told otherwise.
-const CA_DAYS_MIN: i64 = 360;
 
 /// What a bureau states about itself and the ledger.
 #[derive(Clone, Debug, Args)]
@@ -68,9 +64,12 @@ pub(crate) struct BureauArguments {
 pub(crate) struct KeysArguments {
     #[command(flatten)]
     pub(crate) bureau: BureauArguments,
-    /// The bureau's CA certificate (PEM).
+    /// The bureau's root CA certificate (PEM). Of a chain, the root is kept.
     #[arg(long)]
     pub(crate) ca: PathBuf,
+    /// The member's certificate (PEM), to check now that the other members will accept it.
+    #[arg(long)]
+    pub(crate) certificate: Option<PathBuf>,
     /// Output directory for the keys, founder.toml and join-request. Created if missing.
     #[arg(long)]
     pub(crate) out: PathBuf,
@@ -134,16 +133,7 @@ pub(crate) fn suite(name: &str) -> Result<Suite, String> {
 pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest> {
     let bureau = &arguments.bureau;
     let BureauArguments { origin, suite, code, .. } = bureau;
-    let ca = arguments.ca.display();
-    let ca_certificate = certificates(&arguments.ca)
-        .map_err(|reason| anyhow!("CA certificate {ca}: {reason}"))?
-        .swap_remove(0);
-    // Others believe no certificate that is issued under one that is no CA's, and the founding file never changes.
-    let is_ca = parse_x509_certificate(&ca_certificate).is_ok_and(|(_, certificate)| certificate.is_ca());
-    if !is_ca {
-        bail!("{ca} is not a CA certificate: its basic constraints must have CA:TRUE");
-    }
-    insist_on_authority(&ca_certificate).with_context(|| format!("CA certificate {ca}"))?;
+    let (ca_certificate, remark) = own_ca::root(&arguments.ca)?;
     let (keys, mut files) = if arguments.reuse {
         (secrets::load(&arguments.out, origin, code, *suite)?, secrets::Files::new())
     } else {
@@ -169,6 +159,9 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest
         founders: vec![founder(&file, 1)?],
     };
     founding.validate()?;
+    if let Some(certificate) = &arguments.certificate {
+        own_ca::insist_on_member_certificate(certificate, founding)?;
+    }
     files.push((FOUNDER_FILE, toml::to_string(&file).context("cannot write the founder file")?));
     let request = JoinRequest::sign(origin, *suite, founder(&file, 1)?, &keys.admission)?;
     files.push((JOIN_REQUEST, request.to_string()));
@@ -177,6 +170,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest
     } else {
         secrets::keep(&arguments.out, &files)?;
     }
+    remark.map_or(Ok(()), |remark| crate::say(&remark))?;
     Ok(request)
 }
 
@@ -191,7 +185,7 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
         .zip(1..)
         .map(|(path, number)| {
             let founder = read_founder(path, number)?;
-            insist_on_authority(&founder.contact.ca_certificate)
+            own_ca::insist_on_usable(&founder.contact.ca_certificate)
                 .with_context(|| format!("CA certificate in {}", path.display()))?;
             Ok(founder)
         })
@@ -225,23 +219,6 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
         [&trust, &arguments.out].iter().for_each(|path| drop(fs::remove_file(path)));
     }
     written.map(|()| founding.ledger_id().to_string())
-}
-
-/// Insists that a CA's certificate is in date, and its key of a kind that members can use.
-fn insist_on_authority(ca_certificate: &[u8]) -> anyhow::Result<()> {
-    if !has_usable_key(ca_certificate) {
-        bail!("its key type is not supported; create a CA with one of {KINDS_OF_KEYS}");
-    }
-    let ends_soon = || {
-        let days =
-            parse_x509_certificate(ca_certificate).ok()?.1.validity().time_to_expiration()?.whole_days();
-        (days < CA_DAYS_MIN).then(|| format!("it expires in {days} days"))
-    };
-    let Some(what) = out_of_date(ca_certificate).or_else(ends_soon) else { return Ok(()) };
-    bail!(
-        "{what}; changing a CA certificate needs a new node and a majority, so create one that is valid for many \
-         years"
-    )
 }
 
 /// Reads a founder file, for the founder at a position from 1.
@@ -319,7 +296,7 @@ mod tests {
             let mut params = CertificateParams::default();
             params.not_after = ASN1Time::now().to_datetime() + std::time::Duration::from_secs(days * 86_400);
             let certificate = params.self_signed(&KeyPair::generate().unwrap()).unwrap();
-            assert_eq!(insist_on_authority(certificate.der()).is_ok(), holds, "{days} days");
+            assert_eq!(own_ca::insist_on_usable(certificate.der()).is_ok(), holds, "{days} days");
         }
     }
 }

@@ -12,6 +12,7 @@ mod founding;
 mod fsck;
 mod init;
 mod own;
+mod own_ca;
 #[cfg(test)]
 mod reference;
 mod secrets;

@@ -31,7 +31,7 @@ const LOOK: Duration = Duration::from_millis(200);
 /// # Errors
 /// What kept it from starting, or what ended it.
 pub(crate) fn run(config: &Config, given: Given) -> anyhow::Result<()> {
-    logging::start(config.log);
+    let _log = logging::start(config.log);
     descriptors::raise();
     descriptors::insist_on(&config.accept)?;
     let runtime =

@@ -96,7 +96,13 @@ fn new(dir: &Path, bureau: &BureauArguments) -> anyhow::Result<String> {
     let (authority, certificate) = Authority::create(&authority_name(&bureau.code))?;
     write(&at("ca.pem"), certificate)?;
     write(&at("ca.key"), authority.key_pem())?;
-    let keys = KeysArguments { bureau: bureau.clone(), ca: at("ca.pem"), out: at("keys"), reuse: false };
+    let keys = KeysArguments {
+        bureau: bureau.clone(),
+        ca: at("ca.pem"),
+        certificate: None,
+        out: at("keys"),
+        reuse: false,
+    };
     let fingerprint = founding::make_keys(&keys)?.fingerprint();
     write(&at("stream.key"), secrets::random()?)?;
     issue(draft.path(), None, DAYS)?;

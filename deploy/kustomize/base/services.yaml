@@ -8,7 +8,7 @@ spec:
   publishNotReadyAddresses: true
   selector: {}
   ports:
-    - { name: client, port: 7443, targetPort: client, appProtocol: grpc }
+    - { name: client, port: 7443, targetPort: client, appProtocol: tls }
 ---
 # For the other members: always. A ledger that was wholly down comes back only if members reach each other before they are
 # ready. Plain TCP from end to end: whatever ends TLS in between breaks it.

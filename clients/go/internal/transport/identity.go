@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -49,7 +50,7 @@ func (i *Identity) reload() error {
 }
 
 func (i *Identity) readPair() error {
-	pair, err := tls.LoadX509KeyPair(i.files.Certificate, i.files.Key)
+	pair, err := loadPair(i.files.Certificate, i.files.Key)
 	if err != nil {
 		return fmt.Errorf("certificate %s with key %s: %w", i.files.Certificate, i.files.Key, err)
 	}
@@ -59,6 +60,21 @@ func (i *Identity) readPair() error {
 	}
 	i.certificate, i.domain = &pair, domain
 	return nil
+}
+
+func loadPair(certificateFile, keyFile string) (tls.Certificate, error) {
+	certificate, certificateErr := readPEM(certificateFile)
+	key, keyErr := readPEM(keyFile)
+	if err := errors.Join(certificateErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(certificate, key)
+}
+
+// readPEM drops byte order marks, which would hide the section after them.
+func readPEM(file string) ([]byte, error) {
+	text, err := os.ReadFile(file)
+	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), err
 }
 
 func (i *Identity) readAuthorities() error {
@@ -71,7 +87,7 @@ func (i *Identity) readAuthorities() error {
 		if roots[domain] != nil {
 			return fmt.Errorf("trust domain %q has two authorities: put its certificates in one file", domain)
 		}
-		pem, err := os.ReadFile(authority.CA)
+		pem, err := readPEM(authority.CA)
 		if err != nil {
 			return fmt.Errorf("CA: %w", err)
 		}

@@ -145,6 +145,7 @@ impl Ledger {
         let (trusted, shown) = (Arc::clone(&trust), Arc::clone(&credentials));
         let tls = ServerTls { trust: trusted, credentials: shown, anonymous: false, accept };
         let server = Server::start(ServerOptions {
+            log_lines_dropped: Arc::new(|| 0),
             node: node.clone(),
             lookup_dir: None,
             limits: ServiceLimits::default(),

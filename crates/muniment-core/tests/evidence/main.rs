@@ -6,6 +6,7 @@ mod conflict;
 mod fixture;
 mod hostile;
 mod ledger;
+mod mailed;
 mod receipt;
 mod roster;
 mod tampering;

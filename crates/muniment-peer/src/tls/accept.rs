@@ -95,6 +95,11 @@ enum HandshakeError {
     Io(#[from] io::Error),
     #[error("no handshake within {} ms", .0.as_millis())]
     TimedOut(Duration),
+    /// As a load balancer's TCP check does.
+    #[error("it closed the connection without sending anything")]
+    Probe,
+    #[error("{0}")]
+    NoTls(&'static str),
     #[error(transparent)]
     Refused(#[from] Refusal),
     #[error(transparent)]
@@ -229,7 +234,8 @@ impl Loop {
             Ok(Err(failed)) => failed,
             Err(_) => HandshakeError::TimedOut(limit).into(),
         };
-        self.open.counts().count(error.reason());
+        let Some(reason) = error.reason() else { return };
+        self.open.counts().count(reason);
         // They come in crowds, from anybody: a metric counts them, and the log has one a second.
         if matches!(error, HandshakeError::Full(_)) || !self.is_to_log() {
             tracing::debug!(%remote_address, %error, "refused a connection");
@@ -251,6 +257,14 @@ impl Loop {
     }
 
     async fn shake_hands(&self, stream: TcpStream, remote_address: SocketAddr) -> Result<Connection, Failed> {
+        let mut start = [0; 4];
+        match stream.peek(&mut start).await {
+            Ok(0) | Err(_) => return Err(HandshakeError::Probe.into()),
+            Ok(_) => {}
+        }
+        if let Some(what) = not_tls(start) {
+            return Err(Failed { error: HandshakeError::NoTls(what), stream: Some(stream) });
+        }
         tcp::send_promptly(&stream)?;
         let mut stream = match self.acceptor.accept(stream).into_fallible().await {
             Ok(stream) => stream,
@@ -279,6 +293,18 @@ impl Loop {
     }
 }
 
+/// What a misconfigured load balancer does, if a connection starts with these bytes.
+const fn not_tls(start: [u8; 4]) -> Option<&'static str> {
+    match &start {
+        b"PROX" | b"\r\n\r\n" => Some("it sent a PROXY protocol header; turn that off in the load balancer"),
+        b"GET " | b"HEAD" | b"POST" | b"OPTI" | b"PRI " => Some(
+            "it sent HTTP without TLS; a load balancer must pass TCP through, and check this port by TCP or \
+             /readyz on the internal port",
+        ),
+        _ => None,
+    }
+}
+
 /// Lets the other side read why the connection ends: closing a socket with unread bytes in it would take back the last bytes
 /// that were sent (RFC 9293 3.10.7.4: a reset).
 async fn linger(mut stream: TcpStream) {
@@ -297,11 +323,13 @@ async fn linger(mut stream: TcpStream) {
 }
 
 impl HandshakeError {
-    const fn reason(&self) -> Closed {
+    /// How it is counted; a probe is no fault.
+    const fn reason(&self) -> Option<Closed> {
         match self {
-            Self::Io(_) | Self::Refused(_) => Closed::Handshake,
-            Self::TimedOut(_) => Closed::HandshakeTimeout,
-            Self::Full(full) => full.reason(),
+            Self::Probe => None,
+            Self::Io(_) | Self::Refused(_) | Self::NoTls(_) => Some(Closed::Handshake),
+            Self::TimedOut(_) => Some(Closed::HandshakeTimeout),
+            Self::Full(full) => Some(full.reason()),
         }
     }
 }

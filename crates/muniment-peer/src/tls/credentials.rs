@@ -1,18 +1,16 @@
 //! This process's own certificate and key, replaced without a restart.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
-use muniment_core::pem;
+use muniment_io::pem::{certificates, private_key};
 use rustls::SignatureScheme;
 use rustls::client::ResolvesClientCert;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
-use rustls_pki_types::pem::PemObject as _;
-use rustls_pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
+use rustls_pki_types::{CertificateDer, UnixTime};
 use thiserror::Error;
 use x509_parser::parse_x509_certificate;
 
@@ -207,17 +205,6 @@ impl Holder {
     }
 }
 
-/// The certificates of a PEM file, at least one.
-///
-/// # Errors
-/// What stands there instead, and what must.
-pub fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
-    let bytes = fs::read(file).map_err(|error| error.to_string())?;
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&bytes).collect();
-    let found = found.ok().filter(|found| !found.is_empty());
-    found.ok_or_else(|| pem::fault(&bytes, pem::Wanted::Certificate))
-}
-
 /// Which certificate of a chain the key belongs to, from 1, if it is not the first.
 fn place_of_key(certified: &CertifiedKey) -> Option<usize> {
     let belongs = |certificate: &CertificateDer<'static>| {
@@ -234,9 +221,7 @@ fn read(
     let fault = |file: &Path, reason: String| CredentialsError { file: file.to_owned(), reason };
     let of_certificate = |reason: String| fault(certificate_file, reason);
     let chain = certificates(certificate_file).map_err(of_certificate)?;
-    let key = fs::read(key_file).map_err(|error| fault(key_file, error.to_string()))?;
-    let key = PrivateKeyDer::from_pem_slice(&key)
-        .map_err(|_| fault(key_file, pem::fault(&key, pem::Wanted::PrivateKey)))?;
+    let key = private_key(key_file).map_err(|reason| fault(key_file, reason))?;
     let signing = provider().key_provider.load_private_key(key);
     let signing = signing.map_err(|_| {
         let reason =

@@ -605,8 +605,26 @@ fn why(error: &webpki::Error) -> String {
         (webpki::Error::CertExpired { time, not_after }, _) => {
             format!("expired on {}, and this machine's clock says {}", at(not_after), at(time))
         }
-        _ => format!("is not valid under its bureau's CA: {error}"),
+        _ => format!("is not valid under its bureau's CA: {}", cause(error)),
     }
+}
+
+fn cause(error: &webpki::Error) -> String {
+    let cause = match error {
+        webpki::Error::UnknownIssuer => {
+            "another CA issued it, or an intermediate CA's certificate is missing after it in its file (UnknownIssuer)"
+        }
+        webpki::Error::UnsupportedSignatureAlgorithmContext(_)
+        | webpki::Error::UnsupportedSignatureAlgorithmForPublicKeyContext(_) => {
+            "it or an intermediate CA is signed in an unsupported way; sign with Ed25519, with ECDSA and SHA-256 \
+             or SHA-384, or with RSA and SHA-2, where a PSS salt must be as long as the hash"
+        }
+        webpki::Error::NameConstraintViolation => {
+            "a CA's name constraints forbid one of its names, or are on URIs, which members cannot check"
+        }
+        _ => return error.to_string(),
+    };
+    cause.to_owned()
 }
 
 fn is_about_revocation(error: &webpki::Error) -> bool {

@@ -174,6 +174,7 @@ impl Cluster {
         let credentials = authority.issue(Role::Node, &format!("{number}"));
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let server = Server::start(ServerOptions {
+            log_lines_dropped: Arc::new(|| 0),
             node: node.clone(),
             lookup_dir: Some(self.data_dir(number).join("lookup")),
             limits: self.limits.clone(),

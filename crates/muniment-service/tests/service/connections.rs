@@ -41,8 +41,11 @@ async fn a_bureau_that_has_all_its_connections_gets_no_more_and_the_others_do() 
     let accept = AcceptOptions { connections_per_bureau_max: 2, ..AcceptOptions::default() };
     let cluster = Cluster::with_accept(ServiceLimits::default(), accept).await;
     let ledger_id = cluster.ledger_id();
-    let (mut first, _second) = (raw(&cluster).await, raw(&cluster).await);
-    assert!(timeout(PATIENCE, first.next()).await.expect("its settings come").is_some());
+    let (mut first, mut second) = (raw(&cluster).await, raw(&cluster).await);
+    // Until then the third could take the second's place.
+    for admitted in [&mut first, &mut second] {
+        assert!(timeout(PATIENCE, admitted.next()).await.expect("its settings come").is_some());
+    }
     let mut third = raw(&cluster).await;
     let rest = timeout(PATIENCE, third.rest()).await.expect("it is closed");
     assert!(rest.is_empty(), "not a frame: nothing of it can have been read: {rest:?}");
@@ -168,7 +171,7 @@ async fn a_connection_that_does_not_answer_pings_is_ended() {
 async fn an_old_connection_is_asked_to_end_and_cut_when_it_does_not() {
     let limits = ServiceLimits {
         connection_age: Duration::from_secs(1),
-        drain: Duration::from_secs(2),
+        connection_grace: Duration::from_secs(2),
         ..ServiceLimits::default()
     };
     let cluster = Cluster::with(limits).await;
@@ -217,5 +220,26 @@ async fn a_certificate_that_expires_ends_its_open_watch_within_5_s_and_opens_no_
     assert!(closed(&cluster, "handshake").await >= 1);
     let mut renewed = cluster.client(1, 1).await;
     renewed.submit(submit(&access(&ledger_id, 1))).await.expect("a new certificate is good");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn all_watches_of_a_bureau_fit_on_one_connection_and_each_hears_of_an_empty_ledger_at_once() {
+    let cluster = Cluster::start().await;
+    let (mut client, mut watches) = (cluster.client(1, 1).await, Vec::new());
+    let open = async {
+        for _ in 0..cluster.limits.watches_per_bureau_max {
+            let watch = client.watch_records(v1::WatchRecordsRequest::default()).await;
+            let mut watch = watch.expect("it begins").into_inner();
+            let first = watch.message().await.expect("it goes on").expect("a message");
+            assert!(first.records.is_empty() && first.next_leaf == 0 && first.header.is_some(), "{first:?}");
+            watches.push(watch);
+        }
+        client.submit(submit(&access(&cluster.ledger_id(), 1))).await.expect("a call beside them");
+    };
+    timeout(PATIENCE, open).await.expect("no call waits for a free stream");
+    let (_, metrics) = cluster.get("/metrics").await;
+    assert!(metrics.contains("grpc_method=\"Submit\",grpc_code=\"OK\"} 1"), "{metrics}");
+    drop(watches);
     cluster.stop().await;
 }

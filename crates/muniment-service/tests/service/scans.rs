@@ -240,10 +240,13 @@ async fn the_rules_say_before_an_access_what_they_say_after_it() {
     }
     assert_eq!(reason(consumer.check_access(v1::CheckAccessRequest::default()).await), "INVALID_REQUEST");
 
-    let ask = |leaf_index| v1::GetAuthorisationRequest { leaf_index, stale_ok: None };
+    let ask = |leaf_index| v1::GetAuthorisationRequest { leaf_index, ..Default::default() };
     let state = consumer.get_authorisation(ask(1)).await.expect("a party").into_inner();
     let state = state.authorisation.expect("it is there");
     assert_eq!((state.grantee.as_str(), state.versions.len()), ("bureau:bozhou", 1));
+    let beyond = v1::GetAuthorisationRequest { page_size: 1, first_version: 1, ..ask(1) };
+    let beyond = consumer.get_authorisation(beyond).await.expect("a party").into_inner();
+    assert!(beyond.authorisation.is_some_and(|state| state.versions.is_empty()) && beyond.next_version == 0);
     assert_eq!(reason(consumer.get_authorisation(ask(0)).await), "NOT_FOUND");
     let mut stranger = cluster.client(3, 3).await;
     assert_eq!(reason(stranger.get_authorisation(ask(1)).await), "NOT_PERMITTED");

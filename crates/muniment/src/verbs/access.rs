@@ -4,7 +4,7 @@ use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Leaf, Record, Side, Time};
-use muniment_core::{Flag, Judged, RulesVersion, Verdict};
+use muniment_core::{Flag, Judged, RulesVersion, UnixMillis, Verdict};
 use muniment_proto::v1::CheckAccessRequest;
 use muniment_proto::v1::check_access_request::Access;
 use serde_json::json;
@@ -14,6 +14,7 @@ use super::view;
 use crate::cli::OutputFormat;
 use crate::exit::Exit;
 use crate::rows::print_one;
+use crate::typed_time::exact_time;
 use crate::utc::utc;
 
 /// What follows from the ids of a record, which there is not yet.
@@ -25,7 +26,7 @@ pub(crate) enum AccessVerb {
     /// Print the flags that an access would get if it were recorded now.
     ///
     /// Nothing is written, and the result does not guarantee a later verdict. Exits with code 0 whether or
-    /// not the access is covered.
+    /// not the access is covered, unless --exit-code is given.
     Check(CheckArguments),
 }
 
@@ -47,7 +48,7 @@ pub(crate) struct CheckArguments {
     /// Requested data item. May be repeated, in ascending order.
     #[arg(long = "item", value_name = "CODE")]
     items: Vec<String>,
-    /// Purpose of the access.
+    /// Purpose of the access. Without it, a grant that is limited to certain purposes covers the access.
     #[arg(long, value_name = "CODE", default_value = "")]
     purpose: String,
     /// Number of rows that would be read.
@@ -56,9 +57,12 @@ pub(crate) struct CheckArguments {
     /// System that would make the access, as SCHEME:VALUE. Used by the certificate rules.
     #[arg(long, value_name = "CODE")]
     system: Option<String>,
-    /// Time of the access, in milliseconds since 1970 UTC. Default: the ledger's current time.
-    #[arg(long, value_name = "MS")]
-    at: Option<u64>,
+    /// Time of the access, in RFC 3339 or in milliseconds since 1970 UTC. Default: the ledger's current time.
+    #[arg(long, value_name = "MS", value_parser = exact_time)]
+    at: Option<UnixMillis>,
+    /// Exit with code 7 if the access is not covered.
+    #[arg(long)]
+    exit_code: bool,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
@@ -67,6 +71,7 @@ pub(crate) struct CheckArguments {
 /// Runs a verb.
 pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exit> {
     let AccessVerb::Check(arguments) = verb;
+    let has_purpose = !arguments.purpose.is_empty();
     let access = AccessExecuted {
         side: Side::Provider.into(),
         authorisation: arguments.authorisation.map(|index| Leaf { index }),
@@ -81,13 +86,13 @@ pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exi
     let record = Record { body: Some(Body::AccessExecuted(access.clone())), ..Record::default() };
     let request = CheckAccessRequest {
         access: Some(Access::AccessExecuted(access)),
-        occurred_at: arguments.at.map(|at| Time::at(muniment_core::UnixMillis(at))),
+        occurred_at: arguments.at.map(Time::at),
         actor: arguments.system.map(|system| Actor { system, ..Actor::default() }),
         stale_ok: None,
     };
     let answer = client.check_access(request).await?;
     let verdict = Verdict(answer.verdict.as_ref().map_or(0, |verdict| verdict.bits));
-    let judged_at = utc(muniment_core::UnixMillis(answer.judged_at_ms));
+    let judged_at = utc(UnixMillis(answer.judged_at_ms));
     let flags = view::flags(verdict);
     let rules = u8::try_from(answer.rules).map_or(RulesVersion(0), RulesVersion);
     let judged = Judged::of_record(rules, verdict, &record);
@@ -101,9 +106,13 @@ pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exi
         ("rules", format!("version {}, {judged_by}", answer.rules)),
         ("judged at", judged_at.clone()),
     ];
+    if !has_purpose {
+        lines.insert(1, ("purpose", "not checked; give it with --purpose".to_owned()));
+    }
     lines.extend(verdict.flags().map(|flag| ("flag", format!("{}: {}", flag.code(), meaning(flag)))));
     let json = json!({
         "covered": flags.is_empty(),
+        "purpose_checked": has_purpose,
         "flags": flags,
         "flags_judged": judged.map(view::flags),
         "rules": answer.rules,
@@ -111,5 +120,5 @@ pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exi
         "judged_at_ms": answer.judged_at_ms,
     });
     print_one(arguments.output, &lines, &json)?;
-    Ok(Exit::Ok)
+    Ok(if arguments.exit_code && !flags.is_empty() { Exit::Conflict } else { Exit::Ok })
 }

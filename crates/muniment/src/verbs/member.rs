@@ -13,12 +13,12 @@ use muniment_core::invitation::{JoinRequest, MembershipDocument, NodeEntry, TEXT
 use muniment_core::roster::{Roster, Standing};
 use muniment_core::v1::MemberRemoved;
 use muniment_core::v1::record::Body;
+use muniment_io::draft::{Draft, Readers, write_public};
 
 pub(super) use self::list::answers;
 use super::proposal;
 use crate::cli::OutputFormat;
 use crate::console;
-use crate::draft::{Draft, Readers, write_public};
 use crate::exit::{Exit, Missing, UsageError};
 
 /// Verbs of members.

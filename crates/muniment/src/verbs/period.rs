@@ -1,30 +1,26 @@
 //! When things happened, as people ask and as they read it: in this machine's local time, whose zone is always named.
 
-use std::vec::IntoIter;
-
-use chrono::{DateTime, Local, NaiveDate, NaiveDateTime, NaiveTime};
+use chrono::{DateTime, Local};
 use clap::Args;
 use muniment_client::LedgerRecord;
 use muniment_core::{Flag, UnixMillis};
 use muniment_proto::v1::RecordFilter;
 
-use super::zone;
 use crate::exit::UsageError;
+use crate::typed_time::{first_time, last_time};
 
 /// How far a record's time may be ahead of the ledger's without a flag: twice what any rules version allows.
 const AHEAD_MS: u64 = 10 * 60 * 1000;
 /// The flags of which a record has one whose time is further ahead. With X01 no rule has judged it.
 const AHEAD: u64 = 1 << Flag::T02.bit() | 1 << Flag::X01.bit();
-/// Times without a zone that may be typed.
-const LOCAL: &[&str] = &["%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M"];
 
 /// Of which time records are wanted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct Period {
     /// Select records whose event occurred at or after TIME, and sort them by that time.
     ///
-    /// TIME is local (2026-12-16 or "2026-12-16 09:30") or has an offset (2026-12-16T09:30:00+08:00). A local
-    /// time that occurs twice selects the longer period.
+    /// TIME is local (2026-12, 2026-12-16 or "2026-12-16 09:30") or has an offset (2026-12-16T09:30:00+08:00).
+    /// A month or a day means its start. A local time that occurs twice selects the longer period.
     ///
     /// The time of the event is the one that the submitter stated, even if it is in the future. A record that
     /// states a time range matches if any part of the range does, up to ten minutes after the ledger accepted
@@ -101,38 +97,6 @@ pub(super) const fn is_open_ended(record: &LedgerRecord) -> bool {
     record.stub.imprecise && record.is_withheld()
 }
 
-/// Reads when a period begins. Of a time that the clocks showed twice the first is meant: nothing that happened then is left out.
-fn first_time(text: &str) -> Result<UnixMillis, String> {
-    time(text, Iterator::min)
-}
-
-/// Reads when a period ends: the second time that the clocks showed it.
-fn last_time(text: &str) -> Result<UnixMillis, String> {
-    time(text, Iterator::max)
-}
-
-/// Reads a time that was typed, and chooses where the clocks showed it twice.
-fn time(text: &str, choose: fn(IntoIter<i64>) -> Option<i64>) -> Result<UnixMillis, String> {
-    let zoned = ["%Y-%m-%dT%H:%M%:z", "%Y-%m-%d %H:%M%:z", "%Y-%m-%d %H:%M:%S%:z"];
-    let zoned = zoned.iter().find_map(|pattern| DateTime::parse_from_str(text, pattern).ok());
-    let time = DateTime::parse_from_rfc3339(text).ok().or(zoned).map(|time| time.timestamp_millis());
-    if time.is_none() {
-        zone::insist_on_known()?;
-    }
-    let local = || {
-        let day = || Some(NaiveDate::parse_from_str(text, "%Y-%m-%d").ok()?.and_time(NaiveTime::MIN));
-        let time = LOCAL.iter().find_map(|pattern| NaiveDateTime::parse_from_str(text, pattern).ok());
-        let local = time.or_else(day)?.and_local_timezone(Local);
-        let both =
-            [local.earliest(), local.latest()].into_iter().flatten().map(|time| time.timestamp_millis());
-        choose(both.collect::<Vec<i64>>().into_iter())
-    };
-    let found = time.or_else(local).and_then(|ms| u64::try_from(ms).ok()).map(UnixMillis);
-    found.ok_or_else(|| {
-        "expected a time such as 2026-12-16, \"2026-12-16 09:30\" or 2026-12-16T09:30:00+08:00".to_owned()
-    })
-}
-
 /// From when until when a record says that it happened, by this machine's clocks. There is no end where the second is known, nor for
 /// records that are withheld.
 pub(super) fn span(record: &LedgerRecord) -> (Option<DateTime<Local>>, Option<DateTime<Local>>) {
@@ -146,30 +110,4 @@ pub(super) fn span(record: &LedgerRecord) -> (Option<DateTime<Local>>, Option<Da
 pub(super) fn local(time: UnixMillis) -> Option<DateTime<Local>> {
     let time = DateTime::from_timestamp_millis(i64::try_from(time.0).ok()?)?;
     Some(time.with_timezone(&Local))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn times_are_read_with_their_zone_or_in_local_time() {
-        let at = UnixMillis(1_797_384_600_000);
-        for text in [
-            "2026-12-16T01:30:00Z",
-            "2026-12-16T09:30:00+08:00",
-            "2026-12-16 09:30+08:00",
-            "2026-12-16T09:30+08:00",
-        ] {
-            assert_eq!(first_time(text), Ok(at), "{text}");
-        }
-        let here = local(at).unwrap();
-        for pattern in ["%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M"] {
-            assert_eq!(last_time(&here.format(pattern).to_string()), Ok(at), "{pattern}");
-        }
-        assert!(first_time("2026-12-16").is_ok());
-        for text in ["", "yesterday", "16.12.2026", "2026-13-01", "1969-01-01T00:00:00Z"] {
-            assert!(first_time(text).is_err(), "{text}");
-        }
-    }
 }

@@ -7,11 +7,11 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_core::LeafIndex;
+use muniment_io::draft::{Draft, Readers};
 use serde_json::json;
 
 use crate::cli::OutputFormat;
 use crate::console;
-use crate::draft::{Draft, Readers};
 use crate::exit::Exit;
 
 /// Verbs of receipts.

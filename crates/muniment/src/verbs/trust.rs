@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use muniment_client::Client;
+use muniment_io::draft::write_public;
 
 use crate::cli::Connection;
 use crate::console;
 use crate::contexts::{self, Contexts};
-use crate::draft::write_public;
 use crate::exit::Exit;
 
 /// Verbs of trust files.

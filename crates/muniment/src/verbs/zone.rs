@@ -10,7 +10,7 @@ const ZONE_DIRS: [&str; 4] =
 ///
 /// # Errors
 /// What it says, and what to do.
-pub(super) fn insist_on_known() -> Result<(), String> {
+pub(crate) fn insist_on_known() -> Result<(), String> {
     let zone = std::env::var_os("TZ").unwrap_or_default();
     if zone.to_str().is_some_and(is_known) {
         return Ok(());

@@ -91,6 +91,13 @@ fn an_access_is_checked_before_and_explained_after() {
     assert_eq!((covered["covered"].clone(), covered["flags"].clone()), (true.into(), json!([])));
     let uncited = json(&ledger.run("hefei", &check).expect_code(0));
     assert_eq!((uncited["covered"].clone(), uncited["flags"].clone()), (false.into(), json!(["A01"])));
+    assert_eq!(uncited["purpose_checked"], true);
+    ledger.run("hefei", &[&check[..], &["--exit-code"]].concat()).expect_code(7);
+    let rest = ["--authorisation", &leaf, "--exit-code", "--at", "2026-01-01T00:00:00+08:00"];
+    let unstated = ledger.run("hefei", &[&check[..8], &rest[..3]].concat()).expect_code(0);
+    assert!(unstated.stdout.contains("not checked; give it with --purpose"), "{}", unstated.stdout);
+    let earlier = ledger.run("hefei", &[&check[..], &rest].concat()).expect_code(7);
+    assert_eq!(json(&earlier)["flags"], json!(["A04"]), "before the grant was valid");
 
     let fine = ledger.submit("hefei", &access("dataset:vaccinations", "fine", grant));
     assert_eq!(fine["flags"], json!([]));
@@ -211,4 +218,20 @@ fn a_licence_is_shown_by_its_records() {
         (issued["leaf"].clone(), "licence_issued".into())
     );
     assert_eq!(shown.as_array().unwrap().len(), 1);
+}
+
+#[test]
+fn an_authorisation_with_more_versions_than_a_page_is_read_whole() {
+    let ledger = ledger();
+    let grant = granted(ledger, "dataset:amended").to_string();
+    let terms = json(&ledger.run("hefei", &["record", "get", &grant, "-o", "json"]))["record"].take();
+    let amended = json!({
+        "authorisation": {"index": grant}, "effective_ms": now_ms(), "terms": terms["authorisation_granted"],
+    });
+    let amendments =
+        (0..40).map(|_| ledger.submit("hefei", &record("authorisation_amended", amended.clone())));
+    let leaves: Vec<Value> = amendments.map(|submitted| submitted["leaf"].clone()).collect();
+    let shown = json(&ledger.run("hefei", &["authorisation", "show", &grant, "-o", "json"]).expect_code(0));
+    let versions = shown["authorisation"]["versions"].as_array().unwrap().iter().skip(1);
+    assert_eq!(versions.map(|version| version["leaf_index"].clone()).collect::<Vec<_>>(), leaves);
 }

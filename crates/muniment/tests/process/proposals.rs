@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::bureaus::wait_until;
 use crate::ledger::{Ledger, json, ledger, now_ms};
 use crate::muniment::muniment;
 
@@ -56,9 +57,12 @@ fn one_bureau_s_certificates_do_not_take_over_the_ledger() {
         let refused = ledger.run_with("wuhu", SUBMIT, taken).expect_code(6);
         assert!(refused.stderr.contains("administrator's certificate"), "{}", refused.stderr);
     }
-    let refused = ledger.run_with("wuhu-admin", SUBMIT, &removed).expect_code(7);
-    assert!(refused.stderr.contains("member_removed"), "{}", refused.stderr);
-    for alone in [&suspended, &auditor] {
+    // A removal is refused until the members have heard that the others are healthy.
+    wait_until("all are healthy", || {
+        let nodes = json(&ledger.run("wuhu-admin", &["member", "list", "-o", "json"]).expect_code(0));
+        nodes.as_array().expect("rows").iter().all(|node| node["health"] == "healthy")
+    });
+    for alone in [&removed, &suspended, &auditor] {
         let leaf = json(&ledger.run_with("wuhu-admin", SUBMIT, alone).expect_code(0))["leaf"].to_string();
         let shown = ledger.run("wuhu", &["proposal", "show", &leaf]).expect_code(0);
         assert!(shown.stdout.contains("waits: 1 of 2"), "{}", shown.stdout);

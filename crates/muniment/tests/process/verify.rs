@@ -116,11 +116,14 @@ fn the_exit_code_tells_tampered_from_malformed_from_undecidable() {
     let tampered = run(&changed("size.txt", &other_size), &trust, &[]).expect_code(3);
     assert!(tampered.last_line().starts_with("tampered at step "), "{}", tampered.stdout);
 
-    run(&changed("trailing.txt", &format!("{text}\n")), &trust, &[]).expect_code(2);
-    let edited = run(&changed("windows.txt", &text.replace('\n', "\r\n")), &trust, &[]).expect_code(2);
-    assert!(edited.stdout.contains("Windows line endings"), "{}", edited.stdout);
-    let marked = run(&changed("marked.txt", &format!("\u{feff}{text}")), &trust, &[]).expect_code(2);
-    assert!(marked.stdout.contains("byte order mark"), "{}", marked.stdout);
+    let mailed = |text: &str| format!("\u{feff}{}\r\n", text.replace('\n', " \r\n"));
+    let mailed_trust = changed("mailed.json", &mailed(&fs::read_to_string(&trust).unwrap()));
+    let countersigned = format!("{text}\u{2014} 见证 AAAAAAAA\n\u{2014} a.example AAAAAAAA\n");
+    for harmless in [text.trim_end(), &mailed(&text), &mailed(&countersigned)] {
+        run(&changed("mailed.txt", harmless), &mailed_trust, &[]).expect_code(0);
+    }
+    run(&changed("mailed.txt", &mailed(&other_size)), &mailed_trust, &[]).expect_code(3);
+    run(&changed("trailing.txt", &format!("{text}Regards\n")), &trust, &[]).expect_code(2);
     let json = run(&changed("view.json", "{\"leaf\": 1}"), &trust, &[]).expect_code(2);
     assert_eq!(json.last_line(), "malformed at step format");
     let gone = run(&folder.path().join("none.txt"), &trust, &["-o", "json"]).expect_code(2);

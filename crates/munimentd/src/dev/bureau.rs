@@ -124,6 +124,7 @@ pub(super) fn found(root: &Path, bureaus: &[Bureau], suite: Suite) -> anyhow::Re
         make_keys(&KeysArguments {
             bureau: about,
             ca: bureau.dir.join("ca.pem"),
+            certificate: None,
             out: keys.clone(),
             reuse: false,
         })?;

@@ -1,7 +1,11 @@
 //! The node's log on stderr: text for people, JSON for machines; never record content.
+//!
+//! A thread of its own writes the lines, so a blocked reader of the log never blocks the node.
 
 use std::io::IsTerminal as _;
+use std::sync::OnceLock;
 
+use tracing_appender::non_blocking::{ErrorCounter, NonBlockingBuilder, WorkerGuard};
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
@@ -20,17 +24,28 @@ const REPETITIVE: [&str; 4] = [
     "openraft::engine::handler::replication_handler",
 ];
 
+/// Lines that wait for the log's reader. Further ones are dropped.
+const WAITING_MAX: usize = 4_096;
+
+static DROPPED: OnceLock<ErrorCounter> = OnceLock::new();
+
+/// How many lines were dropped.
+pub(crate) fn lines_dropped() -> u64 {
+    DROPPED.get().map_or(0, |counter| counter.dropped_lines() as u64)
+}
+
 /// Starts logging what is wrong: somebody reads along on a terminal, and members that look for each other are no news.
-pub(crate) fn start_quietly() {
-    start_with(LogFormat::Text, LevelFilter::ERROR);
+pub(crate) fn start_quietly() -> WorkerGuard {
+    start_with(LogFormat::Text, LevelFilter::ERROR)
 }
 
-/// Starts logging; `RUST_LOG` says what, else everything from INFO on that does not repeat itself.
-pub(crate) fn start(format: LogFormat) {
-    start_with(format, LevelFilter::INFO);
+/// Starts logging; `RUST_LOG` says what, else everything from INFO on that does not repeat itself. Dropping the result writes
+/// the lines that wait, and ends the log.
+pub(crate) fn start(format: LogFormat) -> WorkerGuard {
+    start_with(format, LevelFilter::INFO)
 }
 
-fn start_with(format: LogFormat, level: LevelFilter) {
+fn start_with(format: LogFormat, level: LevelFilter) -> WorkerGuard {
     let asked = std::env::var("RUST_LOG").ok().map(|text| text.parse::<Targets>());
     let usual = Targets::new()
         .with_default(level)
@@ -41,8 +56,11 @@ fn start_with(format: LogFormat, level: LevelFilter) {
         Some(Ok(targets)) => (targets, None),
         Some(Err(error)) => (usual, Some(error)),
     };
+    let (writer, guard) =
+        NonBlockingBuilder::default().buffered_lines_limit(WAITING_MAX).finish(std::io::stderr());
+    DROPPED.get_or_init(|| writer.error_counter());
     // Colours are for a terminal; in a file they are noise.
-    let lines = fmt::layer().with_ansi(std::io::stderr().is_terminal()).with_writer(std::io::stderr);
+    let lines = fmt::layer().with_ansi(std::io::stderr().is_terminal()).with_writer(writer);
     let lines = match format {
         LogFormat::Text => lines.boxed(),
         LogFormat::Json => lines.json().boxed(),
@@ -53,4 +71,5 @@ fn start_with(format: LogFormat, level: LevelFilter) {
     if let Some(error) = misspelt {
         tracing::warn!(%error, "ignoring RUST_LOG: expected a list such as info,muniment_raft=debug");
     }
+    guard
 }

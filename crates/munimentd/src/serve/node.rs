@@ -140,6 +140,7 @@ impl Running {
             peer: ObservedPort { closed: server.closed().clone(), credentials: Arc::clone(&peer) },
             introductions: transport.introductions(),
             start_check,
+            log_lines_dropped: Arc::new(super::logging::lines_dropped),
             public_address: config.client.listen,
             internal_address: config.internal,
         })

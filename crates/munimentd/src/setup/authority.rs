@@ -68,6 +68,8 @@ impl Authority {
         params.subject_alt_names.push(SanType::URI(id.try_into().context("invalid SPIFFE ID")?));
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
+        // X509-SVID 4.3 requires it.
+        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.use_authority_key_identifier_extension = true;
         if let Some(days) = days {
             let now = ASN1Time::now().to_datetime();

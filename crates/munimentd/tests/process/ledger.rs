@@ -129,6 +129,11 @@ impl Ledger {
         self.members[member] = Some(command.spawn().expect("munimentd runs"));
     }
 
+    /// Takes over a member that the test started itself.
+    pub(crate) fn adopt(&mut self, member: usize, child: Child) {
+        self.members[member] = Some(child);
+    }
+
     pub(crate) fn kill(&mut self, member: usize) {
         let mut child = self.members[member].take().expect("it runs");
         child.kill().expect("it is ours");

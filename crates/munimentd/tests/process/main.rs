@@ -60,6 +60,8 @@ mod slow_disks;
 #[cfg(test)]
 mod slow_readers;
 #[cfg(test)]
+mod surroundings;
+#[cfg(test)]
 mod volume;
 #[cfg(test)]
 mod watchers;

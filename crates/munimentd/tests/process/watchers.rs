@@ -12,7 +12,7 @@ use crate::ledger::{Ledger, PATIENCE, until};
 
 /// Connections to each member; each carries a share of the watchers.
 const CLIENTS: u64 = 20;
-/// Watchers of one client. All of them fit onto one connection (64 streams), should only one member be left.
+/// Watchers of one client. All of them fit onto one connection, should only one member be left.
 const WATCHERS: u64 = 50;
 /// Leaves before the watchers come.
 const BEFORE: u64 = 100;

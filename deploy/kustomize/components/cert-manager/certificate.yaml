@@ -18,6 +18,8 @@ spec:
     kind: Issuer
   # spiffe://<trust domain>/node/<bureau's code>, and no other URI: members know each other by it.
   uris: []
+  # The host of the client address: stock gRPC clients verify that name.
+  dnsNames: []
   usages: [digital signature, server auth, client auth]
   privateKey:
     algorithm: ECDSA

@@ -34,6 +34,9 @@ patches:
       - op: replace
         path: /spec/uris
         value: ["spiffe://bozhou.example/node/bozhou"] # your trust domain and code
+      - op: replace
+        path: /spec/dnsNames
+        value: ["muniment.bozhou.example"] # the host of your client address
   - target: { kind: StatefulSet, name: muniment }
     patch: |
       - op: replace

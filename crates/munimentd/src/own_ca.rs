@@ -1,0 +1,91 @@
+//! Checks a bureau's own CA before its certificate is pinned, after which only a new node can change it.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::{Context as _, anyhow, bail, ensure};
+use muniment_core::founding::Founding;
+use muniment_peer::tls::{KINDS_OF_KEYS, Purpose, Trust, certificates, has_usable_key, out_of_date};
+use rustls_pki_types::{CertificateDer, UnixTime};
+use x509_parser::certificate::X509Certificate;
+use x509_parser::extensions::GeneralName;
+use x509_parser::parse_x509_certificate;
+
+/// Days that a CA must have left. OpenSSL gives it 30 unless it is told otherwise.
+const DAYS_MIN: i64 = 360;
+
+/// The root CA of a file that may have a whole chain, and what to tell the user about that choice.
+///
+/// # Errors
+/// If the file has no root or several, or members could not use it.
+pub(crate) fn root(file: &Path) -> anyhow::Result<(CertificateDer<'static>, Option<String>)> {
+    let name = file.display();
+    let mut all = certificates(file).map_err(|reason| anyhow!("CA certificate {name}: {reason}"))?;
+    all.dedup();
+    let parsed: Result<Vec<_>, _> =
+        all.iter().map(|der| parse_x509_certificate(der).map(|it| it.1)).collect();
+    let parsed = parsed.map_err(|error| anyhow!("CA certificate {name}: cannot parse it: {error}"))?;
+    let is_top = |(position, one): &(usize, &X509Certificate<'_>)| {
+        let mut others = parsed.iter().enumerate().filter(|(other, _)| other != position);
+        !others.any(|(_, other)| other.subject().as_raw() == one.issuer().as_raw())
+    };
+    let tops: Vec<_> = parsed.iter().enumerate().filter(is_top).collect();
+    let [(position, top)] = tops[..] else {
+        bail!("the certificates in {name} are not one chain; give a file with only your bureau's root CA");
+    };
+    // Others believe no certificate that is issued under one that is no CA's.
+    ensure!(top.is_ca(), "{name} is not a CA certificate: its basic constraints must have CA:TRUE");
+    insist_on_usable(&all[position]).with_context(|| format!("CA certificate {name}"))?;
+    let remark = format!(
+        "{name} has {} certificates; kept the root, {}. Put the intermediate CAs after the leaf in each \
+         certificate file",
+        all.len(),
+        top.subject()
+    );
+    Ok((all[position].clone(), (all.len() > 1).then_some(remark)))
+}
+
+/// Insists that a CA's certificate is in date, and of a kind that members can use.
+///
+/// # Errors
+/// Names the cause.
+pub(crate) fn insist_on_usable(der: &[u8]) -> anyhow::Result<()> {
+    ensure!(has_usable_key(der), "its key type is not supported; create a CA with one of {KINDS_OF_KEYS}");
+    let (_, certificate) = parse_x509_certificate(der)?;
+    let constraints = certificate.name_constraints()?.map(|extension| extension.value);
+    let subtrees =
+        constraints.iter().flat_map(|it| it.permitted_subtrees.iter().chain(&it.excluded_subtrees));
+    ensure!(
+        !subtrees.flatten().any(|subtree| matches!(subtree.base, GeneralName::URI(_))),
+        "it has name constraints on URIs, which members cannot check; use a CA without them"
+    );
+    let days = certificate.validity().time_to_expiration().map(|left| left.whole_days());
+    let ends_soon = days.filter(|days| *days < DAYS_MIN).map(|days| format!("it expires in {days} days"));
+    let Some(what) = out_of_date(der).or(ends_soon) else { return Ok(()) };
+    bail!(
+        "{what}; changing a CA certificate needs a new node and a majority, so create one that is valid for many \
+         years"
+    )
+}
+
+/// Insists that members would accept a certificate for the only founder of `alone`.
+///
+/// # Errors
+/// Their reason to refuse it.
+pub(crate) fn insist_on_member_certificate(file: &Path, alone: Founding) -> anyhow::Result<()> {
+    let wanted =
+        alone.founders.first().map(|it| format!("spiffe://{}/node/{}", it.contact.trust_domain, it.code));
+    let trust = Trust::new(&alone.into(), &BTreeMap::new())?;
+    let chain = certificates(file).map_err(|reason| anyhow!("{}: {reason}", file.display()))?;
+    for purpose in [Purpose::Server, Purpose::Client] {
+        let found =
+            trust.verify(&chain, purpose, UnixTime::now()).with_context(|| file.display().to_string())?;
+        let (found, wanted) = (found.spiffe_id().to_string(), wanted.as_deref().unwrap_or_default());
+        ensure!(
+            found == wanted,
+            "{} identifies {found}; a member's certificate must have {wanted}",
+            file.display()
+        );
+    }
+    Ok(())
+}
