@@ -182,7 +182,8 @@ mod tests {
 
     #[test]
     fn carriage_returns_and_missing_newlines_are_refused() {
-        assert_eq!(Lines::new(b"a\r\n").err(), Some(LineError::Control { line: 1 }));
+        assert_eq!(Lines::new(b"a\r\n").err(), Some(LineError::CrLf));
+        assert_eq!(Lines::new(b"a\rb\n").err(), Some(LineError::Control { line: 1 }));
         assert_eq!(Lines::new(b"a\nb").err(), Some(LineError::NoNewline));
         assert_eq!(Lines::new(b"a\n\xff\n").err(), Some(LineError::NotUtf8 { at: 2 }));
     }

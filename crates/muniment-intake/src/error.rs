@@ -261,8 +261,8 @@ pub enum RowFault {
     /// A row without the time of its event.
     #[error(
         "missing, and a record needs a time; add it in the `--rejects` file, or give `occurred_at` in the \
-         mapping a second source, as in `[{{ field = \"time\", optional = true }}, {{ field = \"data.time\" \
-         }}]`, or a known day: `{{ constant = \"2026-12-16\" }}`"
+         mapping a second source, as in `[{{ field = \"time\", optional = true }}, {{ field = \"received\" \
+         }}]`, which may be a known day: `{{ constant = \"2026-12-16\", offset = \"+08:00\" }}`"
     )]
     MissingTime,
     /// A value of another type.

@@ -135,7 +135,7 @@ fn a_cloud_event_without_a_time_is_told_how_to_get_one_and_that_works() {
     let folder = tempfile::tempdir().unwrap();
     let told =
         read(&file(&folder, "events", event.as_bytes()), CLOUDEVENTS).remove(0).unwrap_err().to_string();
-    let source = r#"{ constant = "2026-12-16" }"#;
+    let source = r#"{ constant = "2026-12-16", offset = "+08:00" }"#;
     assert!(told.contains("`occurred_at`") && told.contains(source), "{told}");
     let sources = format!(r#"[{{ field = "time", optional = true }}, {source}]"#);
     assert_eq!(access(&CLOUDEVENTS.replace(r#"{ field = "time" }"#, &sources), event).data_set, "ce:read");

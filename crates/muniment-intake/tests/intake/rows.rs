@@ -255,7 +255,7 @@ fn a_bad_row_is_a_typed_error_and_costs_no_other_row() {
         ),
         (b"{\"messageId\":\"\xff\"}".to_vec(), None, RowFault::NotUtf8),
         (long.into_bytes(), None, RowFault::TooLarge { bytes_max: 1_048_576 }),
-        (good.replace("1603802102192", "null").into_bytes(), Some("requestInTs"), RowFault::Missing),
+        (good.replace("1603802102192", "null").into_bytes(), Some("requestInTs"), RowFault::MissingTime),
         (good.replace("1603802102192", "\"noon\"").into_bytes(), Some("requestInTs"), RowFault::NoTime),
         (
             good.replace("1603802102192", "-5").into_bytes(),
@@ -393,7 +393,9 @@ fn a_file_that_can_not_be_imported_is_refused_before_any_row() {
     let directory = open(folder.path(), import());
     assert!(matches!(directory, Some(FileError::Open { .. })), "{directory:?}");
     let path = file(&folder, "empty.jsonl", b"");
-    let uncited = open(&path, Import { citations: BTreeMap::new(), ..import() });
+    let citing =
+        Mapping::parse("m", &XROAD.replace(r#""resttest", optional = true"#, r#""resttest""#)).unwrap();
+    let uncited = Rows::open(&path, &citing, Import { citations: BTreeMap::new(), ..import() }).err();
     assert!(matches!(&uncited, Some(FileError::Citation { name, .. }) if name == "resttest"), "{uncited:?}");
     assert!(read(&path, XROAD).is_empty());
 }

@@ -175,8 +175,8 @@ async fn an_old_connection_is_asked_to_end_and_cut_when_it_does_not() {
         ..ServiceLimits::default()
     };
     let cluster = Cluster::with(limits).await;
-    let mut old = raw(&cluster).await;
     let since = Instant::now();
+    let mut old = raw(&cluster).await;
     old.send(&[Frame::call(1)]).await;
     let asked = async {
         while let Some(frame) = old.next().await {

@@ -97,7 +97,7 @@ fn an_access_is_checked_before_and_explained_after() {
     let unstated = ledger.run("hefei", &[&check[..8], &rest[..3]].concat()).expect_code(0);
     assert!(unstated.stdout.contains("not checked; give it with --purpose"), "{}", unstated.stdout);
     let earlier = ledger.run("hefei", &[&check[..], &rest].concat()).expect_code(7);
-    assert_eq!(json(&earlier)["flags"], json!(["A04"]), "before the grant was valid");
+    assert_eq!(json(&earlier)["flags"], json!(["A03", "T01"]), "long ago, before the grant was valid");
 
     let fine = ledger.submit("hefei", &access("dataset:vaccinations", "fine", grant));
     assert_eq!(fine["flags"], json!([]));

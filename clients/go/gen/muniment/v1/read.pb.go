@@ -1159,7 +1159,11 @@ type GetAuthorisationRequest struct {
 	// supervisor: NOT_PERMITTED.
 	LeafIndex uint64 `protobuf:"varint,1,opt,name=leaf_index,json=leafIndex,proto3" json:"leaf_index,omitempty"`
 	// Absent = linearizable.
-	StaleOk       *StaleOk `protobuf:"bytes,2,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
+	StaleOk *StaleOk `protobuf:"bytes,2,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
+	// The most versions to return. 0 = all, which can exceed a client's 4 MiB limit; 32 always fit.
+	PageSize uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// Position of the first version to return, from 0: the `next_version` of the previous page.
+	FirstVersion  uint32 `protobuf:"varint,4,opt,name=first_version,json=firstVersion,proto3" json:"first_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1208,6 +1212,20 @@ func (x *GetAuthorisationRequest) GetStaleOk() *StaleOk {
 	return nil
 }
 
+func (x *GetAuthorisationRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *GetAuthorisationRequest) GetFirstVersion() uint32 {
+	if x != nil {
+		return x.FirstVersion
+	}
+	return 0
+}
+
 // An authorisation as the rules see it at the header's tree size.
 type GetAuthorisationResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1215,6 +1233,8 @@ type GetAuthorisationResponse struct {
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	// Its state.
 	Authorisation *AuthorisationState `protobuf:"bytes,2,opt,name=authorisation,proto3" json:"authorisation,omitempty"`
+	// The `first_version` of the next page; 0 on the last one. Take all fields but `versions` from the last page.
+	NextVersion   uint32 `protobuf:"varint,3,opt,name=next_version,json=nextVersion,proto3" json:"next_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1261,6 +1281,13 @@ func (x *GetAuthorisationResponse) GetAuthorisation() *AuthorisationState {
 		return x.Authorisation
 	}
 	return nil
+}
+
+func (x *GetAuthorisationResponse) GetNextVersion() uint32 {
+	if x != nil {
+		return x.NextVersion
+	}
+	return 0
 }
 
 // An authorisation: granted once, amended, suspended, resumed, revoked. *Expired* follows from time alone.
@@ -2013,14 +2040,17 @@ const file_muniment_v1_read_proto_rawDesc = "" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\"D\n" +
 	"\x0eSubmitterCount\x12\x1c\n" +
 	"\tsubmitter\x18\x01 \x01(\rR\tsubmitter\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\x04R\x05count\"i\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\"\xab\x01\n" +
 	"\x17GetAuthorisationRequest\x12\x1d\n" +
 	"\n" +
 	"leaf_index\x18\x01 \x01(\x04R\tleafIndex\x12/\n" +
-	"\bstale_ok\x18\x02 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\"\x96\x01\n" +
+	"\bstale_ok\x18\x02 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\x12\x1b\n" +
+	"\tpage_size\x18\x03 \x01(\rR\bpageSize\x12#\n" +
+	"\rfirst_version\x18\x04 \x01(\rR\ffirstVersion\"\xb9\x01\n" +
 	"\x18GetAuthorisationResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12E\n" +
-	"\rauthorisation\x18\x02 \x01(\v2\x1f.muniment.v1.AuthorisationStateR\rauthorisation\"\xc0\x02\n" +
+	"\rauthorisation\x18\x02 \x01(\v2\x1f.muniment.v1.AuthorisationStateR\rauthorisation\x12!\n" +
+	"\fnext_version\x18\x03 \x01(\rR\vnextVersion\"\xc0\x02\n" +
 	"\x12AuthorisationState\x12\x1d\n" +
 	"\n" +
 	"leaf_index\x18\x01 \x01(\x04R\tleafIndex\x12\x1c\n" +
