@@ -89,6 +89,14 @@ class Released:
             self.assertEqual(counts["appended"], appended)
         consumers = [row["record"]["access_executed"]["consumer"] for row in cluster.records("hefei")[size:]]
         self.assertEqual(consumers, ["org:clinic"] * 2)
+        # A record stands for one row, and only if the release wrote it. `Purpose` is a column that it did not see.
+        log = (fixture.LOGS / "with-ids.csv").read_text()
+        header, row = log.splitlines()[0], "2026-12-03 09:30,clinic,d"
+        for text in (f"{log}a,{row},care\n", f"{header}\nnew,{row},\n", f"{header}\nnew,{row},marketing\n"):
+            (cluster.home / "more.csv").write_text(text)
+            for appended in (1, 0):
+                counts = cluster.json("hefei", "record", "import", "more.csv", "--mapping", mapping)
+                self.assertEqual(counts["appended"], appended, text)
         (cluster.home / "edited.toml").write_text(mapping.read_text().replace("org:health", "org:edited"))
         counts = cluster.json("hefei", "record", "import", fixture.LOGS / "with-ids.csv", "--mapping", "edited.toml")
         self.assertEqual(counts["appended"], counts["rows"])

@@ -56,6 +56,11 @@ impl ImportKey {
         format!("import-{}", letters(&self.name(b"stream", &number.to_be_bytes())[..8]))
     }
 
+    /// Names the fact that a later build than 0.1.0 wrote an event.
+    pub(crate) fn current(&self, event: &Name) -> Name {
+        self.name(b"current", event)
+    }
+
     /// Names a row by the digest of its file up to it; `branch` tells files that begin alike.
     pub(crate) fn fingerprint(&self, branch: &Name, digest: &Hash) -> Fingerprint {
         let name = self.name(b"row", &[&branch[..], &digest.0].concat());

@@ -134,7 +134,9 @@ impl Known {
                 let event = self.key.event(&mut record);
                 if let Content::Open { blind, .. } = found.content {
                     let origin = Origin::read(&blind, &self.key, &event);
-                    if !has_id || origin.was_mended() {
+                    if origin == Origin::WITH_ID {
+                        events.set(&self.key.current(&event), [1]).with_context(using)?;
+                    } else if !has_id || origin.was_mended() {
                         origin.note(&mut events).with_context(using)?;
                         events.set(&written(origin.row, &event), [1]).with_context(using)?;
                     }

@@ -22,6 +22,9 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
+    /// Of a row with an ID, whose place does not matter. Release 0.1.0 used zeros, so its records can be told apart.
+    pub(crate) const WITH_ID: Self = Self { before: [0; 8], row: [2; 8] };
+
     /// The blind of the row's record: as hard to guess as a random one, and the same in every import of the file.
     pub(crate) fn blind(self, key: &ImportKey, event: &Name) -> Blind {
         let (plain, pad) = (join(self.before, self.row), key.name(b"blind", event));

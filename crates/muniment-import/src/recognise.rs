@@ -50,6 +50,8 @@ pub(crate) struct Recogniser {
     kept: Tally<1>,
     /// Of each event that somebody corrected, which file it came from first.
     corrected: Tally<2>,
+    /// Of events with IDs that release 0.1.0 wrote, the row that each stands for.
+    taken: Tally<2>,
     /// Where the file's rows go.
     stream: String,
     /// Tells the file from others that begin alike.
@@ -115,6 +117,7 @@ impl Recogniser {
             file: 0,
             kept: Tally::temporary(dir)?,
             corrected: Tally::temporary(dir)?,
+            taken: Tally::temporary(dir)?,
             stream: String::new(),
             branch: Name::default(),
             beside: Beside::Log,
@@ -209,15 +212,17 @@ impl Recogniser {
         let presence = Presence::Absent;
         let is_of_another = false;
         let former = former.map(|mut it| (event::has_id(&mut it.record), self.key.event(&mut it.record)));
+        let is_known = has_id && self.has(&event)?;
+        if is_known {
+            self.stands_for(&event, &event)?;
+        }
         let (is_known_by_id, former) = match former {
-            Some((has_id, former)) if self.events.get(&former)? != [0] => {
-                (has_id, (!has_id).then_some(former))
-            }
-            _ => (false, None),
+            Some((true, former)) => (is_known || self.stands_for(&former, &event)?, None),
+            Some((false, former)) if self.events.get(&former)? != [0] => (is_known, Some(former)),
+            _ => (is_known, None),
         };
         let mut found =
             Found { record, at, text, is_unfinished, presence, is_of_another, event, former, digest, origin };
-        let is_known_by_id = is_known_by_id || has_id && self.has(&event)?;
         if former.is_none() && (has_id || is_known_by_id) {
             found.presence = if is_known_by_id { Presence::Known } else { Presence::Absent };
             self.certain.push_back(found);
@@ -230,6 +235,16 @@ impl Recogniser {
             self.unjudged.push_back((found, Fingerprint::default()));
         }
         Ok(())
+    }
+
+    /// Whether release 0.1.0 wrote the event `former`, and it stands for the row that is `event` now. It stands for
+    /// one row only, the first that asks: rows that differ now are different accesses.
+    fn stands_for(&mut self, former: &Name, event: &Name) -> io::Result<bool> {
+        if self.events.get(former)? == [0] || self.events.get(&self.key.current(former))? != [0] {
+            return Ok(false);
+        }
+        let row = std::array::from_fn(|half| u32::from_be_bytes(event.as_chunks().0[half]));
+        Ok(self.taken.set_once(former, row)?.is_none_or(|first| first == row))
     }
 
     /// Ends a file: no row is held back any longer.
@@ -354,7 +369,7 @@ impl Recogniser {
 
     /// Gives an event that the ledger does not have its place in a stream, an id if its exchange has none, and a blind.
     pub(crate) fn place(&mut self, found: &mut Found) -> io::Result<Blind> {
-        let (id, origin) = (self.stream.clone(), found.origin.unwrap_or_default());
+        let (id, origin) = (self.stream.clone(), found.origin.unwrap_or(Origin::WITH_ID));
         let sequence = match self.next.get(&id) {
             Some(next) => *next,
             None => self.events.get(&self.key.name(b"next", id.as_bytes()))?[0],

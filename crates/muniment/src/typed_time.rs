@@ -31,6 +31,7 @@ pub(crate) fn exact_time(text: &str) -> Result<UnixMillis, String> {
     };
     // As milliseconds, these are in the first years after 1970, or over 30,000 years ahead.
     let unit = match number {
+        19_000_000..30_000_000 => "a date",
         100_000_000..10_000_000_000 => "seconds",
         1_000_000_000_000_000..4_000_000_000_000_000 => "microseconds",
         1_000_000_000_000_000_000..4_000_000_000_000_000_000 => "nanoseconds",
@@ -100,6 +101,7 @@ mod tests {
         for (zeros, unit) in [("", " seconds"), ("000000", " microseconds"), ("000000000", " nanoseconds")] {
             assert!(exact_time(&format!("1798265658{zeros}")).unwrap_err().contains(unit), "{unit}");
         }
+        assert!(exact_time("20261226").unwrap_err().contains("a date"));
         for number in [0, 1, 1_798_265_658_000, 253_402_300_799_999, u64::MAX] {
             assert_eq!(exact_time(&number.to_string()), Ok(UnixMillis(number)));
         }
