@@ -259,19 +259,27 @@ impl Three {
 
     /// As [`Three::try_submit`], until it is written.
     async fn submit(&self, id: u64) -> SubmissionOutcome {
-        for _ in 0..200 {
-            if let Ok(outcome) = self.try_submit(id).await {
-                return outcome;
-            }
+        let deadline = Instant::now() + Duration::from_secs(30);
+        loop {
+            let error = match self.try_submit(id).await {
+                Ok(outcome) => return outcome,
+                Err(error) => error,
+            };
+            let statuses = || self.nodes.values().map(Handle::status).collect::<Vec<_>>();
+            assert!(
+                Instant::now() < deadline,
+                "nothing is written at member {id}: {error}\n{:#?}",
+                statuses()
+            );
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        panic!("nothing is written at member {id}");
     }
 
     /// Every member has applied as much as any, and the ledger's time is the time that it is.
     async fn at_the_right_time(&self, outcome: &SubmissionOutcome) {
         for node in self.nodes.values() {
             until("all apply it", || node.status().size >= outcome.size).await;
+            node.wait_running().await.expect("it runs");
             let accepted_at = node.view().expect("it runs").world.head().accepted_at;
             let off = accepted_at.0.abs_diff(SystemEnvironment.now().0);
             assert!(off < 60_000, "the ledger's time is {off} ms off");

@@ -37,6 +37,9 @@ const PROMPT_ANSWER_MAX: Duration = Duration::from_secs(1);
 
 /// How long a leader may commit nothing before it looks whether that is for want of the right time.
 const HELD_UP: Duration = Duration::from_secs(5);
+/// How many election timeouts a held-up leader stays silent at most. A candidate that has seen its longer log waits
+/// three timeouts per attempt, and an attempt can end in a split vote.
+const SILENT_ELECTIONS: u32 = 20;
 
 /// A node that did not look for so long was paused itself, by a debugger or with its machine.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -112,8 +115,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     }
 }
 
-/// Lets another member lead if this one, which leads, commits nothing because others refuse an entry of its log for its time. It is silent for as long as an
-/// election takes. If no majority has the entry, one without it may lead, and it was never written; else it is committed with the next leader's first one.
+/// Lets another member lead if this one, which leads, commits nothing because others refuse an entry of its log for its time. It is silent until
+/// another leads. If no majority has the entry, one without it may lead, and it was never written; else it is committed with the next leader's first one.
 async fn make_way<R: Environment>(core: Arc<Core<R>>) {
     let Some(index) = core.refused_for_its_time(core.positions().1) else { return };
     // Without this one they must be a majority.
@@ -134,7 +137,13 @@ async fn make_way<R: Environment>(core: Arc<Core<R>>) {
         core.raft.runtime_config().heartbeat(!is_silent);
     };
     be_silent(true);
-    R::Runtime::sleep(3 * core.timings.election_max).await;
+    let another_leads = async {
+        while core.router.leader().is_none_or(|leader| leader == core.me) {
+            R::Runtime::sleep(core.timings.heartbeat).await;
+        }
+    };
+    // After a timeout this node leads on, and tries again later.
+    let _ = R::Runtime::timeout(SILENT_ELECTIONS * core.timings.election_max, another_leads).await;
     be_silent(false);
 }
 
