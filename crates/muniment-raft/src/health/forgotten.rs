@@ -33,7 +33,11 @@ pub(crate) async fn recovery_end<R: Environment>(core: Arc<Core<R>>) {
         if let Some(committed) = metrics.last_applied {
             core.published.wait_applied(muniment_core::LogIndex(committed.index)).await;
         }
-        if core.lifecycle.is_recovering() && !lacked_entries {
+        // A log that is being refilled is confirmed piece by piece. If it was lost and no peer remembers this node's
+        // signatures, all peers have restarted since, so an entry of the current term follows all that it signed.
+        let is_current = core.tail.last_intent().is_some()
+            || metrics.last_applied.is_some_and(|applied| applied.leader_id.term == metrics.current_term);
+        if core.lifecycle.is_recovering() && !lacked_entries && is_current {
             // After a loss of the log what was signed is held against the tree when that has grown to it.
             if core.tail.loss().is_none() {
                 core.insist_on_signed_size();
