@@ -151,7 +151,7 @@ fn a_table_that_lacks_a_column_is_named_once() {
     let logs = Logs::new(CSV);
     let file = logs.write("log.csv", "at,id\n1600000001,lack-1\n1600000002,lack-2\n");
     let said = logs.run(&[&file], &[]).expect_code(2);
-    assert!(said.stderr.contains("log.csv: header: has no column `consumer`"), "{}", said.stderr);
+    assert!(said.stderr.contains("log.csv: header \"at, id\": has no column `consumer`"), "{}", said.stderr);
     assert_eq!((&json(&said)["bad_files"], &json(&said)["bad_rows"]), (&1.into(), &0.into()));
 }
 
