@@ -10,7 +10,7 @@ use futures::future::BoxFuture;
 use muniment_core::signatures::HeldSignatures;
 use muniment_store::SideFile;
 use muniment_store::ledger::Checkpoints;
-use openraft::{AsyncRuntime, Config, SnapshotPolicy};
+use openraft::{Config, SnapshotPolicy};
 use tokio::sync::{Notify, mpsc};
 
 use crate::apply::apply_worker::{ApplyOutputs, ApplyWorker, BUILD};
@@ -41,7 +41,6 @@ use crate::log::log_queue::{LogQueue, LogWorker, log_queue};
 use crate::log::log_reads::{LogReads, log_reads};
 use crate::log::log_storage::LogStorage;
 use crate::log::snapshot::{CurrentSnapshot, RaftSnapshotMeta, SnapshotPoints};
-use crate::messages::SealTask;
 use crate::options::{Options, Timings};
 use crate::peers::lags::Lags;
 use crate::peers::membership::Membership;
@@ -242,17 +241,9 @@ impl<R: Environment> Parts<R> {
             postponed: None,
             signed: None,
             intent_unproven: last_intent.is_some(),
-            may_lack_intents: last_intent.is_none() || self.reads.tail.loss().is_some(),
+            may_lack_intents: self.reads.tail.may_lack_intents(),
         };
         workers.start("seal", worker.run());
-        let (mut marks, seals) = (queues.marks.take_receiver(), queues.seals.sender());
-        let lifecycle = self.lifecycle.clone();
-        let marked = lifecycle.clone();
-        drop(R::Runtime::spawn(lifecycle.guard("seal marks", async move {
-            while let Some(mark) = marked.next(&mut marks).await {
-                drop(seals.send(SealTask::Mark(mark)));
-            }
-        })));
         Ok(())
     }
 
@@ -264,7 +255,7 @@ impl<R: Environment> Parts<R> {
         verify_stage: VerifyStage,
     ) -> Result<(), StartError> {
         let outputs = ApplyOutputs {
-            seals: queues.marks.sender(),
+            seals: queues.seals.sender(),
             syncs: queues.syncs.sender(),
             divergences: queues.divergences.sender(),
             derive: queues.views.sender(),

@@ -5,7 +5,7 @@ use tokio::sync::mpsc;
 
 use crate::environment::Environment;
 use crate::messages::{
-    ApplyCommand, DeriveTask, Divergence, Order, Proposal, RepairOrder, SealMark, SealTask, SyncTask, Waiting,
+    ApplyCommand, DeriveTask, Divergence, Order, Proposal, RepairOrder, SealTask, SyncTask, Waiting,
 };
 use crate::peers::peer_messages::SignedBody;
 
@@ -22,8 +22,6 @@ pub(crate) struct Queues<R: Environment> {
     pub(crate) apply: Queue<ApplyCommand<R::Runtime>>,
     /// To the seal worker.
     pub(crate) seals: Queue<SealTask>,
-    /// Sizes to sign, from the apply worker: a task of their own takes them to the seal worker.
-    pub(crate) marks: Queue<SealMark>,
     /// To the sync worker.
     pub(crate) syncs: Queue<SyncTask>,
     /// From the apply worker, when a leader has another tree.
@@ -65,7 +63,6 @@ impl<R: Environment> Queues<R> {
         Self {
             apply: Queue::new(),
             seals: Queue::new(),
-            marks: Queue::new(),
             syncs: Queue::new(),
             divergences: Queue::new(),
             gossip: Queue::new(),

@@ -41,7 +41,7 @@ pub(crate) const BUILD: &str = env!("CARGO_PKG_VERSION");
 
 /// Where the apply worker sends what others do with its results.
 pub(crate) struct ApplyOutputs {
-    pub(crate) seals: mpsc::UnboundedSender<SealMark>,
+    pub(crate) seals: mpsc::UnboundedSender<SealTask>,
     pub(crate) syncs: mpsc::UnboundedSender<SyncTask>,
     pub(crate) divergences: mpsc::UnboundedSender<Divergence>,
     /// Views to derive values of.
@@ -228,7 +228,8 @@ impl<R: Environment> ApplyWorker<R> {
         }
         if self.notary.seals(applied.seal, applied.size) {
             self.gauges.mark_unsigned(self.clock.now_ms());
-            self.outputs.seals.send(SealMark { size: applied.size, at: self.clock.elapsed() }).ok();
+            let mark = SealMark { size: applied.size, at: self.clock.elapsed() };
+            drop(self.outputs.seals.send(SealTask::Mark(mark)));
         }
         if applied.derive {
             self.derive()?;

@@ -27,15 +27,16 @@ const PUT_BACK: &str = "if the data directory that this member last ran with sti
 
 /// The node runs when a leader has confirmed everything that its log held or had lost, and all of it is applied. One that forgot something recovers again.
 pub(crate) async fn recovery_end<R: Environment>(core: Arc<Core<R>>) {
+    let may_lack_intents = core.tail.may_lack_intents();
     loop {
         let lacked_entries = core.tail.lacks_entries();
         let Ok(metrics) = core.raft.wait_for_recovery(None).await else { return };
         if let Some(committed) = metrics.last_applied {
             core.published.wait_applied(muniment_core::LogIndex(committed.index)).await;
         }
-        // A log that is being refilled is confirmed piece by piece. If it was lost and no peer remembers this node's
-        // signatures, all peers have restarted since, so an entry of the current term follows all that it signed.
-        let is_current = core.tail.last_intent().is_some()
+        // A log that is being refilled is confirmed piece by piece. If no peer remembers this node's latest
+        // signature, all peers have restarted since, so an entry of the current term follows all that it signed.
+        let is_current = !may_lack_intents
             || metrics.last_applied.is_some_and(|applied| applied.leader_id.term == metrics.current_term);
         if core.lifecycle.is_recovering() && !lacked_entries && is_current {
             // After a loss of the log what was signed is held against the tree when that has grown to it.

@@ -165,6 +165,12 @@ impl LogTail {
         self.lock().loss
     }
 
+    /// Whether this node may have signed a larger size than its log says. An intent in a log without entries was taken
+    /// over from a peer, which may not remember the latest.
+    pub(crate) fn may_lack_intents(&self) -> bool {
+        self.last_intent().is_none() || self.last().is_none() || self.loss().is_some()
+    }
+
     /// Whether the log may lack entries that this node acknowledged before the last loss.
     pub(crate) fn lacks_entries(&self) -> bool {
         let state = self.lock();

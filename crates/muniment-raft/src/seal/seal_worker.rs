@@ -47,7 +47,7 @@ pub(crate) struct SealWorker<R: Environment> {
     pub(crate) signed: Option<SealMark>,
     /// The last intent is from before this start and not yet held against the tree.
     pub(crate) intent_unproven: bool,
-    /// Whether the log held no intent when this node was started, or had been lost.
+    /// Whether this node, when it started, may have signed more than its log says.
     pub(crate) may_lack_intents: bool,
 }
 
