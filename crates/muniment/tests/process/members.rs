@@ -90,7 +90,8 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     assert!(bureaus.decide("bozhou", block(MEMBERS, "invite")).stdout.contains("in effect"));
     bureaus.kill("bozhou");
     assert_eq!(bureaus.write("hefei"), ["hefei", "wuhu"]);
-    wait_until("Bozhou is missed", || bureaus.nodes("hefei")[1]["health"] == "unreachable");
+    // The member that receives the request judges it by what it sees itself.
+    wait_until("Bozhou is missed", || bureaus.nodes("wuhu")[1]["health"] == "unreachable");
     let refused = bureaus.admin("wuhu", block(MEMBERS, "remove")).expect_code(7);
     assert!(refused.stderr.contains("after the change have no Raft majority"), "{}", refused.stderr);
     assert!(refused.stderr.contains("bozhou"), "{}", refused.stderr);
