@@ -143,7 +143,7 @@ async fn make_way<R: Environment>(core: Arc<Core<R>>) {
         }
     };
     // After a timeout this node leads on, and tries again later.
-    let _ = R::Runtime::timeout(SILENT_ELECTIONS * core.timings.election_max, another_leads).await;
+    R::Runtime::timeout(SILENT_ELECTIONS * core.timings.election_max, another_leads).await.ok();
     be_silent(false);
 }
 
