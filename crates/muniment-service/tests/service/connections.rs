@@ -217,7 +217,13 @@ async fn a_certificate_that_expires_ends_its_open_watch_within_5_s_and_opens_no_
     for _ in 0..2 {
         client.submit(submit(&access(&ledger_id, 1))).await.expect_err("its certificate has expired");
     }
-    assert!(closed(&cluster, "handshake").await >= 1);
+    // The client can learn of the refusal before the member has counted it.
+    let counted = async {
+        while closed(&cluster, "handshake").await == 0 {
+            client.submit(submit(&access(&ledger_id, 1))).await.expect_err("its certificate has expired");
+        }
+    };
+    timeout(PATIENCE, counted).await.expect("a handshake is refused");
     let mut renewed = cluster.client(1, 1).await;
     renewed.submit(submit(&access(&ledger_id, 1))).await.expect("a new certificate is good");
     cluster.stop().await;
