@@ -33,8 +33,11 @@ install_tools() {
   DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends -o DPkg::Lock::Timeout=120 systemd
 }
 
-render() { # DIRECTORY: into a file of its name. A warning is an error.
-  "$LAB/bin/kubernetes" kubectl kustomize "$root/deploy/$1" 2>&1 >"$work/$(basename "$1").yaml" | tee "$work/warnings" && [ ! -s "$work/warnings" ]
+render() { # DIRECTORY [NAME]: into a file of that name, or of the directory's. A warning is an error.
+  "$LAB/bin/kubernetes" kubectl kustomize "$1" 2>&1 >"$work/${2:-$(basename "$1")}.yaml" | tee "$work/warnings" && [ ! -s "$work/warnings" ]
+}
+render_full_example() {
+  "$root/tests/kubernetes/full-example.sh" "$work/deploy" && render "$work/deploy/kustomize/overlays/bureau-example" full-example
 }
 
 # A service mesh takes `grpc` for HTTP/2 without TLS, and stock gRPC clients verify a DNS name.
@@ -73,20 +76,63 @@ import sys, yaml
 
 things = list(yaml.safe_load_all(open(sys.argv[1])))
 
-def each(kind):
+def each(kind, count=3):
     found = [thing["spec"] for thing in things if thing["kind"] == kind]
-    assert len(found) == 3, f"{len(found)} of kind {kind}"
+    assert len(found) == count, f"{len(found)} of kind {kind}"
     return found
 
 for member in each("StatefulSet"):
     assert member["template"]["spec"]["enableServiceLinks"] is False, "variables of other Services reach the member"
 for budget in each("PodDisruptionBudget"):
     assert budget["unhealthyPodEvictionPolicy"] == "AlwaysAllow", "a member that is ill keeps its node from being emptied"
-for policy in each("NetworkPolicy"):
+for policy in each("NetworkPolicy", 6):
     assert set(policy["policyTypes"]) == {"Ingress", "Egress"}, "a member may call anybody"
     for rule in policy["ingress"]:
         if {"port": "internal"} in rule["ports"]:
             assert rule["from"] == [{"namespaceSelector": {"matchLabels": {"muniment-monitoring": "allowed"}}}], "anybody reads its metrics"
+PYTHON
+}
+
+# The optional components, as far as the lab's cluster has no controller that would show it.
+kept_apart() {
+  "$python" - "$work/full-example.yaml" <<'PYTHON'
+import sys, yaml
+
+specs = {(thing["kind"], thing["metadata"]["name"]): thing.get("spec") for thing in yaml.safe_load_all(open(sys.argv[1]))}
+pods = {
+    "member": specs["StatefulSet", "muniment"]["template"],
+    "replica": specs["StatefulSet", "muniment-replica"]["template"],
+    "backup": specs["CronJob", "muniment-backup"]["jobTemplate"]["spec"]["template"],
+}
+
+def selected(selector):
+    wanted = [(key, [value]) for key, value in selector.get("matchLabels", {}).items()]
+    wanted += [(term["key"], term["values"]) for term in selector.get("matchExpressions", [])]
+    return {name for name, pod in pods.items() if all(pod["metadata"]["labels"].get(key) in values for key, values in wanted)}
+
+(anti_affinity,) = pods["member"]["spec"]["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+for selector, expected in [
+    (anti_affinity["labelSelector"], {"member"}),
+    ({"matchLabels": specs["Service", "muniment"]["selector"]}, {"member"}),
+    ({"matchLabels": specs["Service", "muniment-peer"]["selector"]}, {"member"}),
+    ({"matchLabels": specs["Service", "muniment-read"]["selector"]}, {"replica"}),
+    (specs["PodDisruptionBudget", "muniment"]["selector"], {"member"}),
+    (specs["PodDisruptionBudget", "muniment-replica"]["selector"], {"replica"}),
+    (specs["NetworkPolicy", "muniment"]["podSelector"], {"member"}),
+    (specs["NetworkPolicy", "muniment-replica"]["podSelector"], {"replica", "backup"}),
+    (specs["PodMonitor", "muniment"]["selector"], {"member", "replica"}),
+]:
+    assert selected(selector) == expected, f"{selector} selects {selected(selector)}, not {expected}"
+
+certificate = specs["Certificate", "muniment-replica"]
+assert certificate["uris"] == [specs["Certificate", "muniment-node"]["uris"][0] + "-replica"], certificate["uris"]
+assert certificate["dnsNames"][0].startswith("muniment-read."), certificate["dnsNames"]
+for name in "replica", "backup":
+    secrets = [volume["secret"]["secretName"] for volume in pods[name]["spec"]["volumes"] if "secret" in volume]
+    assert secrets == [certificate["secretName"]], f"the {name} mounts {secrets}"
+
+target = specs["HorizontalPodAutoscaler", "muniment-replica"]["scaleTargetRef"]
+assert "replicas" not in specs[target["kind"], target["name"]], "applying the overlay resets the autoscaler's count"
 PYTHON
 }
 
@@ -104,14 +150,17 @@ exposed() { systemd-analyze security --offline=true --threshold=12 --no-pager "$
 
 install_tools >/dev/null
 [ "${1:-}" != --prepare ] || exit 0
-check "three bureaus in one cluster render" render kustomize/overlays/three-bureaus
-check "a bureau's own cluster renders" render kustomize/overlays/bureau-example
-check "alerts and dashboard render" render monitoring
+check "three bureaus in one cluster render" render "$root"/deploy/kustomize/overlays/three-bureaus
+check "a bureau's own cluster renders" render "$root"/deploy/kustomize/overlays/bureau-example
+check "  also with every optional component" render_full_example
+check "a joining bureau renders" render "$root"/deploy/kustomize/overlays/fourth-bureau
+check "alerts and dashboard render" render "$root"/deploy/monitoring
 check "the three newest versions of Kubernetes know every field" valid
 check "a member gets no variables of Services, calls no strangers, and its node can be emptied" settled
+check "replicas and backups are not mistaken for the member, and get none of its keys" kept_apart
 check "a service mesh and stock gRPC clients are told the truth about the client port" suits_other_software
 # Alerts and dashboard are in the bureau's cluster, too, and in its namespace.
-check "checkov finds nothing" secure "$work"/{three-bureaus,bureau-example}.yaml
+check "checkov finds nothing" secure "$work"/{three-bureaus,fourth-bureau,bureau-example,full-example}.yaml
 
 # systemd looks whether the programs are there; the member's need not be.
 sed 's|/usr/local/bin/munimentd|/bin/true|' "$root/deploy/systemd/muniment.service" >"$work/muniment.service"

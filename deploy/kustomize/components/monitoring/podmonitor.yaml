@@ -4,9 +4,9 @@ metadata:
   name: muniment
 spec:
   selector:
-    matchLabels:
-      app.kubernetes.io/name: muniment
-  # The alert about a member that is down looks for the job `muniment`.
+    matchExpressions:
+      - { key: app.kubernetes.io/name, operator: In, values: [muniment, muniment-replica] }
+  # The alerts tell members from replicas by the jobs `muniment` and `muniment-replica`.
   jobLabel: app.kubernetes.io/name
   podMetricsEndpoints:
     # Plain HTTP: `internal.listen` must be 0.0.0.0:7445, by default it is loopback.

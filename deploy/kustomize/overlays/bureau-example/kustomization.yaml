@@ -9,6 +9,12 @@ components:
   - ../../components/networkpolicy # lets the member dial port 7444 only: add those of other founders' peer addresses
   - ../../components/cert-manager # without it: a Secret `muniment-tls` of your own
   - ../../components/monitoring # needs prometheus-operator
+  # Optional; see docs/operate/kubernetes.md.
+  # - ../../components/replicas
+  # - ../../components/autoscaler # needs `replicas` and a metrics server
+  # - ../../components/backup
+  # - ../../components/replica-certificate # for `replicas` or `backup`, with cert-manager
+  # - ../../components/restore # only during a restore
 images:
   - name: muniment
     newName: registry.example/muniment # your registry
@@ -17,7 +23,7 @@ configMapGenerator:
   - name: muniment-settings
     behavior: merge
     literals:
-      - MUNIMENT_NODE=2 # your founder's number in the founding file
+      - MUNIMENT_NODE=2 # your position in the founding file, or the node ID in your invitation
       - MUNIMENT_NETWORK=wan # timings for members in different cities
 patches:
   # The other bureaus reach the member at the address in the founding file: point its DNS name at this balancer.
@@ -42,3 +48,22 @@ patches:
       - op: replace
         path: /spec/volumeClaimTemplates/0/spec/resources/requests/storage
         value: 200Gi # about 1 KB a record, for as long as the ledger lives
+  # The remaining patches apply only with the optional components.
+  - target: { kind: Certificate, name: muniment-replica }
+    patch: |
+      - op: replace
+        path: /spec/uris
+        value: ["spiffe://bozhou.example/node/bozhou-replica"] # your trust domain and code
+      - op: replace
+        path: /spec/dnsNames
+        value: ["muniment-read.muniment.svc.cluster.local"] # the name by which clients call the read Service
+  - target: { kind: StatefulSet, name: muniment-replica }
+    patch: |
+      - op: replace
+        path: /spec/volumeClaimTemplates/0/spec/resources/requests/storage
+        value: 200Gi # as for the member
+  - target: { kind: PersistentVolumeClaim, name: muniment-backup }
+    patch: |
+      - op: replace
+        path: /spec/resources/requests/storage
+        value: 200Gi # as for the member

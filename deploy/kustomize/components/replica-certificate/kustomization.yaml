@@ -1,0 +1,6 @@
+# The certificate of ../replicas and ../backup, from the Issuer of ../cert-manager. The overlay sets its URI
+# and DNS names.
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+resources:
+  - certificate.yaml
