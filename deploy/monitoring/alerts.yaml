@@ -1,6 +1,8 @@
-# Alerts for a member. Severity `page` needs a response now; `ticket` can wait for the next working day.
+# Alerts for a member and its read replicas. Severity `page` needs a response now; `ticket` can wait for the next
+# working day.
 #
-# This is the only copy of the rules. Without the Prometheus operator, name the job `muniment` and extract `spec`:
+# This is the only copy of the rules. Without the Prometheus operator, name the members' job `muniment` and the
+# replicas' job `muniment-replica`, and extract `spec`:
 #     sed -e '1,/^spec:/d' -e 's/^  //' alerts.yaml > rules.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -23,7 +25,7 @@ spec:
 
         # A start takes seconds. Fetching a snapshot after a long outage can take hours; the runbook tells the two apart.
         - alert: MunimentNotRunning
-          expr: muniment_runs == 0
+          expr: muniment_runs{job!="muniment-replica"} == 0
           for: 10m
           labels:
             severity: page
@@ -57,6 +59,17 @@ spec:
           annotations:
             summary: Node {{ $labels.node_id }} has not responded to {{ $labels.instance }} for over 10 minutes. The ledger tolerates one failure fewer.
             runbook_url: docs/operate/runbooks/MunimentOtherMemberSilent.md
+
+        # Counts the silent samples of the last day, of 288, because a restart of this member resets the metric.
+        - alert: MunimentOtherMemberAbsent
+          expr: |-
+            count_over_time((muniment_peer_silence_seconds > 60)[1d:5m]) > 276
+            and muniment_peer_silence_seconds > 60
+          labels:
+            severity: ticket
+          annotations:
+            summary: Node {{ $labels.node_id }} has not responded to {{ $labels.instance }} for a day. Until it returns or is removed, a member that loses its disk cannot rejoin.
+            runbook_url: docs/operate/runbooks/MunimentOtherMemberAbsent.md
 
         # Members repair themselves, which MunimentAlarmRaised reports. This alert is for repairs that do not finish.
         - alert: MunimentEvidenceDamaged
@@ -98,7 +111,7 @@ spec:
           labels:
             severity: ticket
           annotations:
-            summary: The member {{ $labels.instance }} raised an alarm within the last hour.
+            summary: The node {{ $labels.instance }} raised an alarm within the last hour.
             runbook_url: docs/operate/runbooks/MunimentAlarmRaised.md
 
         # A caller has seen a larger tree than the ledger has. This is how a rollback of a majority shows.
@@ -123,7 +136,7 @@ spec:
 
         # 268435456 is the default of `disk.reserve_bytes`, below which submissions are refused. Four days cover a long weekend.
         - alert: MunimentDiskFilling
-          expr: predict_linear(muniment_disk_available_bytes[1d], 4 * 86400) < 268435456
+          expr: predict_linear(muniment_disk_available_bytes{job!="muniment-replica"}[1d], 4 * 86400) < 268435456
           for: 1h
           labels:
             severity: ticket
@@ -132,7 +145,7 @@ spec:
             runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
         # With the default `rate.bytes_per_second`, one bureau can write 57 GiB an hour to every member's disk.
         - alert: MunimentDiskFilling
-          expr: predict_linear(muniment_disk_available_bytes[30m], 4 * 3600) < 268435456
+          expr: predict_linear(muniment_disk_available_bytes{job!="muniment-replica"}[30m], 4 * 3600) < 268435456
           for: 10m
           labels:
             severity: page
@@ -141,12 +154,21 @@ spec:
             runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
         # Four times the reserve: a busy ledger writes the difference within minutes.
         - alert: MunimentDiskFilling
-          expr: muniment_disk_available_bytes < 1073741824
+          expr: muniment_disk_available_bytes{job!="muniment-replica"} < 1073741824
           for: 1m
           labels:
             severity: page
           annotations:
             summary: The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free. The member is about to stop accepting records.
+            runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
+        # No prediction for a replica: its disk fills quickly while it copies the ledger.
+        - alert: MunimentDiskFilling
+          expr: muniment_disk_available_bytes{job="muniment-replica"} < 1073741824
+          for: 5m
+          labels:
+            severity: ticket
+          annotations:
+            summary: The disk of the replica {{ $labels.instance }} has {{ $value | humanize1024 }}B free. The replica cannot follow its member without space.
             runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
 
         # A time service needs a few minutes after boot.
@@ -235,3 +257,36 @@ spec:
           annotations:
             summary: The member {{ $labels.instance }} keeps refusing connections on its peer port ({{ $labels.reason }}).
             runbook_url: docs/operate/runbooks/MunimentPeerConnectionsRefused.md
+
+        # A replica that is scaled away is no target, and raises nothing. The first copy of a ledger can take long.
+        - alert: MunimentReplicaDown
+          expr: up{job="muniment-replica"} == 0 or muniment_runs{job="muniment-replica"} == 0
+          for: 30m
+          labels:
+            severity: ticket
+          annotations:
+            summary: The replica {{ $labels.instance }} has been down, halted or catching up for 30 minutes.
+            runbook_url: docs/operate/runbooks/MunimentReplicaDown.md
+
+        # Longer than a restart of the member. Not a page: a member that is down or lacks a majority has its own.
+        - alert: MunimentReplicaLags
+          expr: muniment_replica_lag_seconds > 60 and muniment_runs == 1
+          for: 5m
+          labels:
+            severity: ticket
+          annotations:
+            summary: The replica {{ $labels.instance }} last had its member's latest checkpoint {{ $value | humanizeDuration }} ago. Its stale reads miss newer records.
+            runbook_url: docs/operate/runbooks/MunimentReplicaLags.md
+
+        # One daily backup is missing. The metric is 0 after a restart, hence the maximum. The last two lines spare a
+        # member that is newly monitored, and one that is gone.
+        - alert: MunimentBackupOld
+          expr: |-
+            time() - max_over_time(muniment_backup_timestamp_seconds[36h]) > 36 * 3600
+            and count_over_time(muniment_backup_timestamp_seconds[1d] offset 36h)
+            and muniment_backup_timestamp_seconds
+          labels:
+            severity: ticket
+          annotations:
+            summary: No backup from {{ $labels.instance }} has completed for 36 hours.
+            runbook_url: docs/operate/runbooks/MunimentBackupOld.md

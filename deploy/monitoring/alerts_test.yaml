@@ -181,3 +181,73 @@ tests:
             exp_annotations:
               summary: The member (no target is left) is down. Its bureau cannot submit through it, and the ledger tolerates one failure fewer.
               runbook_url: docs/operate/runbooks/MunimentMemberDown.md
+
+  - name: a replica raises the alerts for replicas, and none that is meant for a member
+    interval: 1m
+    input_series:
+      - series: up{job="muniment", instance="member"}
+        values: 1x120
+      - series: muniment_runs{job="muniment-replica", instance="new"}
+        values: 0x20 1x99
+      - series: muniment_replica_lag_seconds{job="muniment-replica", instance="new"}
+        values: 0+60x20 0x99
+      - series: muniment_disk_available_bytes{job="muniment-replica", instance="new"}
+        values: 200000000000-5000000000x20 100000000000x99
+      - series: up{job="muniment-replica", instance="scaled away"}
+        values: 1x30 0 stale
+      - series: muniment_runs{job="muniment-replica", instance="member restarts"}
+        values: 1x120
+      - series: muniment_replica_lag_seconds{job="muniment-replica", instance="member restarts"}
+        values: 0x60 30+60x3 0x55
+      - series: up{job="muniment-replica", instance="down"}
+        values: 1x60 0x60
+      - series: muniment_runs{job="muniment-replica", instance="halted"}
+        values: 1x60 0x60
+      - series: muniment_replica_lag_seconds{job="muniment-replica", instance="halted"}
+        values: 0x60 0+60x60
+      - series: muniment_runs{job="muniment-replica", instance="cut off"}
+        values: 1x120
+      - series: muniment_replica_lag_seconds{job="muniment-replica", instance="cut off"}
+        values: 0x60 0+60x60
+      - series: muniment_disk_available_bytes{job="muniment-replica", instance="full"}
+        values: 900000000x120
+    promql_expr_test:
+      - expr: group by (alertname, severity, instance) (count_over_time(ALERTS{alertstate="firing"}[2h]))
+        eval_time: 2h
+        exp_samples:
+          - {labels: '{alertname="MunimentReplicaDown", severity="ticket", instance="down"}', value: 1}
+          - {labels: '{alertname="MunimentReplicaDown", severity="ticket", instance="halted"}', value: 1}
+          - {labels: '{alertname="MunimentReplicaLags", severity="ticket", instance="cut off"}', value: 1}
+          - {labels: '{alertname="MunimentDiskFilling", severity="ticket", instance="full"}', value: 1}
+
+  - name: a missing backup and a long absence are reported, also across a restart
+    interval: 5m
+    input_series:
+      - series: up{job="muniment", instance="member"}
+        values: 1x600
+      # Backups after 2 and 26 hours, and a restart after 30.
+      - series: muniment_backup_timestamp_seconds{instance="daily"}
+        values: 0x23 7200x287 93600x47 0x240
+      - series: muniment_backup_timestamp_seconds{instance="only once"}
+        values: 0x23 7200x335 0x240
+      - series: muniment_backup_timestamp_seconds{instance="never"}
+        values: 0x600
+      - series: muniment_backup_timestamp_seconds{instance="new"}
+        values: _x400 0x200
+      - series: muniment_backup_timestamp_seconds{instance="removed"}
+        values: 0x23 7200x100
+      # The member that observes the silence restarts after 40 hours.
+      - series: muniment_peer_silence_seconds{instance="left alone", node_id="2"}
+        values: 0x200 0+300x279 0+300x120
+      - series: muniment_peer_silence_seconds{instance="alone overnight", node_id="2"}
+        values: 0x200 0+300x200 0x200
+    promql_expr_test:
+      - expr: group by (alertname, instance) (count_over_time(ALERTS{alertname!="MunimentOtherMemberSilent"}[48h]))
+        eval_time: 48h
+        exp_samples: &overdue
+          - {labels: '{alertname="MunimentBackupOld", instance="only once"}', value: 1}
+          - {labels: '{alertname="MunimentBackupOld", instance="never"}', value: 1}
+          - {labels: '{alertname="MunimentOtherMemberAbsent", instance="left alone"}', value: 1}
+      - expr: group by (alertname, instance) (ALERTS{alertname!="MunimentOtherMemberSilent", alertstate="firing"})
+        eval_time: 48h
+        exp_samples: *overdue

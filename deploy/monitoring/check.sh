@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks alerts and dashboard, against the text of a member's /metrics: check.sh METRICS_FILE
+# Checks alerts and dashboard, against a member's and a replica's /metrics in one file: check.sh METRICS_FILE
 set -uo pipefail
 
 metrics=$(realpath -e "${1:?the text of a /metrics}") || exit 2
@@ -49,9 +49,9 @@ metrics_exist() {
 
 runbooks_exist() {
     local missing=0 page
-    for page in $(sed -n 's/^ *runbook_url: //p' alerts.yaml | sort -u); do
+    while read -r page; do
         [ -f "$root/$page" ] || { echo "$page is missing"; missing=1; }
-    done
+    done < <(sed -n 's/^ *runbook_url: //p' alerts.yaml | sort -u)
     return $missing
 }
 
