@@ -6,10 +6,11 @@ use std::path::PathBuf;
 use prost::Message as _;
 
 /// Files with services; protox reads what they import.
-const SERVICES: [&str; 3] = [
+const SERVICES: [&str; 4] = [
     "muniment/v1/ledger_service.proto",
     "muniment/admin/v1/cluster_service.proto",
     "muniment/peer/v1/peer_service.proto",
+    "muniment/peer/v1/feed_service.proto",
 ];
 /// Files whose messages are muniment-core's.
 const OF_CORE: [&str; 2] = ["muniment/v1/record.proto", "muniment/v1/evidence.proto"];

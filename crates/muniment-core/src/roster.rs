@@ -6,13 +6,13 @@ use std::fmt;
 
 use thiserror::Error;
 
-use crate::NodeId;
 use crate::founding::{Founding, FoundingError};
 use crate::handover::{Handover, HandoverError};
 use crate::invitation::{Invitation, InvitationError, NodeEntry};
 use crate::lines::{LineError, Lines, decimal, to_base64, unmailed};
 use crate::members::MemberList;
 use crate::trust::TrustFile;
+use crate::{NodeId, TreeSize};
 
 /// The largest roster, in bytes. The rules refuse invitations long before a roster reaches it.
 pub const ROSTER_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -182,6 +182,12 @@ impl Roster {
         }
         self.complete(other.completed);
         Ok(())
+    }
+
+    /// The member list that signs a tree size, as far as this roster reaches.
+    #[must_use]
+    pub fn members_at(&self, size: TreeSize) -> &MemberList {
+        self.lists.iter().rfind(|list| list.from <= size).unwrap_or(&self.lists[0])
     }
 
     /// The founding file.

@@ -10,12 +10,13 @@ use hyper_util::rt::TokioIo;
 use rustls::ClientConfig;
 use rustls_pki_types::ServerName;
 use thiserror::Error;
-use tokio::io::AsyncBufReadExt as _;
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
+use crate::preface::{AfterPreface, PREFACE};
 use crate::tcp;
 use crate::tls::{Guarded, Purpose, Refusal, Trust, handshake_fault};
 
@@ -25,7 +26,7 @@ const PAUSE_MIN: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// A connection to a node.
-pub(crate) type Dialled = TokioIo<Guarded<TlsStream<TcpStream>>>;
+pub(crate) type Dialled = TokioIo<AfterPreface<Guarded<TlsStream<TcpStream>>>>;
 
 /// Why a dial failed.
 #[derive(Clone, Debug, Error)]
@@ -56,6 +57,8 @@ pub(crate) struct Dialler {
     config: Arc<ClientConfig>,
     trust: Arc<Trust>,
     limit: Duration,
+    /// What is sent before the server's first frame is awaited.
+    greeting: &'static [u8],
     failures: Mutex<Failures>,
 }
 
@@ -92,7 +95,12 @@ impl Dialler {
         trust: Arc<Trust>,
         limit: Duration,
     ) -> Self {
-        Self { address, server_name, config, trust, limit, failures: Mutex::default() }
+        Self { address, server_name, config, trust, limit, greeting: &[], failures: Mutex::default() }
+    }
+
+    /// The same for a node's client port.
+    pub(crate) fn for_client_port(self) -> Self {
+        Self { greeting: PREFACE, ..self }
     }
 
     /// Dials, unless a dial failed a moment ago: then it fails at once, because the caller has its own way to wait.
@@ -118,6 +126,11 @@ impl Dialler {
         tcp::notice_dead(&stream)?;
         let connector = TlsConnector::from(Arc::clone(&self.config));
         let mut stream = connector.connect(self.server_name.clone(), stream).await?;
+        if !self.greeting.is_empty() {
+            // If the server has closed the connection, the read below says why.
+            stream.write_all(self.greeting).await.ok();
+            stream.flush().await.ok();
+        }
         // In TLS 1.3 the caller's handshake is over before the server has seen its certificate. The server's first frame,
         // which comes unasked (RFC 9113 3.4), says that it is welcome; an alert here is a failed dial, with its reason and
         // its pause, not a connection that breaks later.
@@ -127,7 +140,10 @@ impl Dialler {
         let (_, session) = stream.get_ref();
         let chain = session.peer_certificates().unwrap_or_default();
         let (_, guard) = self.trust.enter(chain, Purpose::Server)?;
-        Ok(TokioIo::new(Guarded::new(stream, Some(guard))))
+        Ok(TokioIo::new(AfterPreface {
+            stream: Guarded::new(stream, Some(guard)),
+            sent: self.greeting.len(),
+        }))
     }
 
     /// Logs a change between reachable and not, once.

@@ -11,7 +11,9 @@
 mod dial;
 mod introductions;
 mod lanes;
+mod member_link;
 mod peers;
+mod preface;
 mod refused;
 mod request_gate;
 mod runtime;
@@ -23,6 +25,7 @@ mod transport;
 
 pub use introductions::{Introduced, Introductions};
 pub use lanes::LaneLimits;
+pub use member_link::{ForwardError, MemberLink, MemberLinkOptions};
 pub use peers::{Advertised, Peer, Peers};
 pub use runtime::PeerRuntime;
 pub use server::{PeerServer, PeerServerError, PeerServerOptions};

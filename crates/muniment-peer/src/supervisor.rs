@@ -1,7 +1,7 @@
 //! Who answers for the tasks that run as long as a node.
 
 use futures::future::BoxFuture;
-use muniment_raft::{Environment, Handle};
+use muniment_raft::{Environment, Handle, Replica};
 use tokio::task::JoinHandle;
 
 /// Starts the tasks that a node can't do without. A task that serves one connection is none of them.
@@ -12,6 +12,13 @@ pub trait Supervisor: Send + Sync {
 
 /// A panic in the task fails the node, which names it.
 impl<R: Environment> Supervisor for Handle<R> {
+    fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) -> JoinHandle<()> {
+        tokio::spawn(self.guard(name, task))
+    }
+}
+
+/// A panic in the task fails the replica.
+impl Supervisor for Replica {
     fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) -> JoinHandle<()> {
         tokio::spawn(self.guard(name, task))
     }

@@ -24,7 +24,7 @@ use crate::dial::Dialler;
 use crate::introductions::Introductions;
 use crate::peers::{Advertised, Peer, Peers};
 use crate::request_gate::RequestGate;
-use crate::tls::{Credentials, Trust, client_config};
+use crate::tls::{Credentials, SpiffeId, Trust, client_config};
 use crate::{FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
 
 /// Bytes on their way on one bulk stream, so that a link of 100 ms carries 80 MB/s.
@@ -182,14 +182,24 @@ pub(crate) fn dialler(
     peer: &Peer,
 ) -> Result<(Endpoint, Dialler), TransportError> {
     let TransportOptions { trust, credentials, timings, .. } = options;
-    let fault = || TransportError::Address { node: id, address: peer.address.clone() };
-    let endpoint = Endpoint::from_shared(format!("https://{}", peer.address)).map_err(|_| fault())?;
+    dialler_of((id, &peer.id, &peer.address), trust, credentials, timings)
+}
+
+/// What dials a node, given its ID, the name in its certificate and its address.
+pub(crate) fn dialler_of(
+    (node, name, address): (NodeId, &SpiffeId, &str),
+    trust: &Arc<Trust>,
+    credentials: &Arc<Credentials>,
+    timings: &TransportTimings,
+) -> Result<(Endpoint, Dialler), TransportError> {
+    let fault = || TransportError::Address { node, address: address.to_owned() };
+    let endpoint = Endpoint::from_shared(format!("https://{address}")).map_err(|_| fault())?;
     let host = endpoint.uri().host().ok_or_else(fault)?;
     let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
     // Goes out as server name indication; who answers is told by the certificate's SPIFFE id, not by it.
     let server_name = ServerName::try_from(host).map_err(|_| fault())?;
-    let config = client_config(trust, credentials, peer.id.clone())?;
-    Ok((endpoint, Dialler::new(peer.address.clone(), server_name, config, Arc::clone(trust), timings.dial)))
+    let config = client_config(trust, credentials, name.clone())?;
+    Ok((endpoint, Dialler::new(address.to_owned(), server_name, config, Arc::clone(trust), timings.dial)))
 }
 
 fn connection(
@@ -198,14 +208,22 @@ fn connection(
     peer: &Peer,
     lane: Lane,
 ) -> Result<Client, TransportError> {
-    let timings = &options.timings;
-    let (endpoint, dialler) = dialler(options, id, peer)?;
+    let client = PeerServiceClient::new(channel(dialler(options, id, peer)?, &options.timings, lane));
+    Ok(client.max_decoding_message_size(FRAME_BYTES_MAX).max_encoding_message_size(FRAME_BYTES_MAX))
+}
+
+/// A connection that is dialled when it is needed. Its worker runs on the current tokio runtime.
+pub(crate) fn channel(
+    (endpoint, dialler): (Endpoint, Dialler),
+    timings: &TransportTimings,
+    lane: Lane,
+) -> Channel {
     let dials = Arc::new(dialler);
     let (stream_window, connection_window, keep_alive_timeout) = match lane {
         Lane::Urgent => (URGENT_WINDOW, URGENT_WINDOW, timings.keep_alive_timeout),
         Lane::Bulk => (BULK_STREAM_WINDOW, BULK_CONNECTION_WINDOW, timings.bulk_keep_alive_timeout),
     };
-    let channel = endpoint
+    endpoint
         .initial_stream_window_size(stream_window)
         .initial_connection_window_size(connection_window)
         .http2_keep_alive_interval(timings.keep_alive)
@@ -214,9 +232,7 @@ fn connection(
         .connect_with_connector_lazy(tower::service_fn(move |_| {
             let dialler = Arc::clone(&dials);
             async move { dialler.dial().await }
-        }));
-    let client = PeerServiceClient::new(channel);
-    Ok(client.max_decoding_message_size(FRAME_BYTES_MAX).max_encoding_message_size(FRAME_BYTES_MAX))
+        }))
 }
 
 impl Transport for GrpcTransport {
@@ -351,14 +367,18 @@ impl Answers {
     }
 }
 
-fn late(limit: Duration) -> String {
+pub(crate) fn late(limit: Duration) -> String {
     format!("no response within {} ms", limit.as_millis())
 }
 
 /// A status with what lies under it: a dial that failed is only in the sources.
-fn told(status: &tonic::Status) -> String {
-    let mut told = status.message().to_owned();
-    let mut source = std::error::Error::source(status);
+pub(crate) fn told(status: &tonic::Status) -> String {
+    with_causes(status.message().to_owned(), status)
+}
+
+/// A message, followed by those of an error's causes that it does not contain yet.
+pub(crate) fn with_causes(mut told: String, error: &dyn std::error::Error) -> String {
+    let mut source = error.source();
     while let Some(error) = source {
         let under = error.to_string();
         if !told.contains(&under) {

@@ -101,6 +101,9 @@ alarm_codes! {
         "Fetching a certified snapshot to catch up failed. The member retries."
         "If it repeats, STATE in `muniment cluster status` gives the reason: free disk space, or start the \
          other members.",
+    ReplicaFeedInvalid "REPLICA_FEED_INVALID"
+        "A read replica refused a snapshot, checkpoint or entry from its member. It keeps what it has, and retries."
+        "If it repeats, check the member's alarms, and that both have the same founding file.",
     StateRestored "STATE_RESTORED"
         "The member had lost evidence files, state dumps or its Raft log, and installed a certified snapshot."
         "Check the disk.",

@@ -14,7 +14,6 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::{AsyncRuntime, Instant as _, ServerState};
 use tokio::sync::oneshot;
 
-use crate::alarm::AlarmCode;
 use crate::apply::published::{LedgerView, ReadError};
 use crate::change::obstacles::NodeReport;
 use crate::environment::Environment;
@@ -25,7 +24,7 @@ use crate::messages::{ApplyCommand, Waiting};
 use crate::peers::carriers::{Accounts, ROUNDS};
 use crate::peers::transport::PeerService;
 use crate::seal::admission_proof::ReceiptError;
-use crate::seal::receipt::{ProvenReceipt, assemble};
+use crate::seal::receipt::{ProvenReceipt, prove};
 use crate::service::Service;
 use crate::shared::core::Core;
 use crate::submission::{PartResult, Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError};
@@ -153,24 +152,8 @@ impl<R: Environment> Handle<R> {
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
         let checkpoint = self.wait_cosigned(muniment_core::TreeSize::after(leaf)).await?;
         let members = self.core.membership.now();
-        let receipt = assemble(&members.roster, &self.core.published.view(), leaf, &checkpoint)?;
-        let text = receipt.encode();
-        let verification = members.verifier.verify(&text);
-        match verification.failure {
-            None => Ok(ProvenReceipt {
-                receipt,
-                text,
-                record: verification.proven.and_then(|proven| proven.record),
-            }),
-            Some(failure) => {
-                let reason = format!("{:?}: {}", failure.step, failure.reason);
-                self.core.lifecycle.alarm(
-                    AlarmCode::ProofInvalid,
-                    format!("this node's proof for leaf {leaf} is invalid: {reason}"),
-                );
-                Err(ReceiptError::DoesNotVerify { leaf, reason })
-            }
-        }
+        let view = self.core.published.view();
+        prove((&members.roster, &members.verifier), &view, leaf, &checkpoint, &self.core.lifecycle)
     }
 
     /// The members over time, with the nodes that are invited now.
@@ -270,6 +253,20 @@ impl<R: Environment> Handle<R> {
         Ok(self.core.published.view())
     }
 
+    /// As [`Self::view`], but a node that cannot finish recovering for lack of a majority shows what it has. That
+    /// includes all that it knows to be cosigned, and may lack later records that it showed before it restarted.
+    ///
+    /// # Errors
+    /// As [`Self::view`].
+    pub fn view_or_last_known(&self) -> Result<Arc<LedgerView>, ReadError> {
+        self.view().or_else(|error| {
+            let (core, view) = (&self.core, self.core.published.view());
+            let is_stranded = core.lifecycle.is_recovering() && core.quorum_lost().is_some();
+            let is_whole = core.damage().is_none() && (1..=view.size.0).contains(&core.cosigned.size().0);
+            if is_stranded && is_whole { Ok(view) } else { Err(error) }
+        })
+    }
+
     /// Waits until the node has applied the entry at `index`.
     ///
     /// # Errors
@@ -334,8 +331,9 @@ impl<R: Environment> Handle<R> {
         let disk_available_bytes = core.space.available_bytes();
         // A leader that no majority answers hears of no new one, and may have been replaced long ago.
         let lease = 2 * core.timings.election_max;
+        let peers = core.membership.peers();
         let is_unheard = metrics.state == ServerState::Leader
-            && !core.membership.peers().is_empty()
+            && !peers.is_empty()
             && metrics.last_quorum_acked.is_none_or(|acked| acked.elapsed() > lease);
         Status {
             node_id: core.me,
@@ -383,17 +381,12 @@ impl<R: Environment> Handle<R> {
             ledger_ahead: core.ledger_ahead(),
             quorum_lost: core.quorum_lost(),
             unbegun: core.unbegun(),
+            awaited: core.awaited_at_start(),
             unreached: core.unreached(),
             silences: core.peers.silences(),
             carriers: core.carriers(others),
             dispensable: core.dispensable(others),
-            silent: core
-                .membership
-                .peers()
-                .iter()
-                .copied()
-                .filter(|peer| !others.contains_key(peer))
-                .collect(),
+            silent: peers.iter().copied().filter(|peer| !others.contains_key(peer)).collect(),
             full: core.space.full().or_else(|| core.crowded_out()),
             stands_still: core.space.stands_still(),
             disk_available_bytes,

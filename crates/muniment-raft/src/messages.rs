@@ -50,6 +50,8 @@ pub(crate) enum ApplyCommand<Rt: AsyncRuntime> {
     Entry(CommittedEntry<Rt>),
     /// The next committed entries, which are to be read from the log.
     Backlog(Backlog),
+    /// No leader can be reached: apply what the node's own log knows to be committed.
+    KnownCommitted,
     /// Time has passed: a sync point may be due.
     Tick,
     /// Make a sync point now, with a world dump.

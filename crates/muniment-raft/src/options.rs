@@ -147,6 +147,8 @@ pub struct Limits {
     pub log_segment_bytes: u64,
     /// What each bureau may have proposed while this node leads, before RATE_LIMITED.
     pub bureau_rates: RateLimits,
+    /// Whether the rollback check at startup needs a response from every other member, instead of a majority.
+    pub waits_for_all: bool,
 }
 
 impl Default for Limits {
@@ -167,6 +169,7 @@ impl Default for Limits {
             log_keep_for_peer_bytes: 8 * 1024 * MIB,
             log_segment_bytes: 64 * MIB,
             bureau_rates: RateLimits::default(),
+            waits_for_all: false,
         }
     }
 }

@@ -69,7 +69,8 @@ pub(crate) fn decode(
             "governs the ledger or a bureau's signing keys, which requires an administrator's certificate";
         return Err(FieldError::new(Reason::NotPermitted, format!("record.{name}"), detail));
     }
-    if let Some(objection) = record.body.as_ref().and_then(|body| service.node.objection(body)) {
+    if let Some(objection) = record.body.as_ref().and_then(|body| service.node.member().ok()?.objection(body))
+    {
         let name = kind.map_or("body", |kind| kind.row().name);
         return Err(FieldError::new(Reason::UnsafeMembershipChange, format!("record.{name}"), objection));
     }
@@ -199,7 +200,7 @@ pub(crate) async fn deliver(
     in_flight: InFlight,
     deadline: Deadline,
 ) -> Answer<SubmissionOutcome> {
-    let node = service.node.clone();
+    let node = service.node.member()?.clone();
     let signed_at = match &admitted {
         Admitted::Own(_) => None,
         Admitted::Signed(part) => Part::signed_at(&part.bytes),

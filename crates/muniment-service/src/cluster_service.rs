@@ -23,7 +23,7 @@ impl ClusterService for ClusterApi {
         request: Request<v1::GetStatusRequest>,
     ) -> Result<Response<v1::GetStatusResponse>, Status> {
         call_of(&request)?;
-        let node = &self.0.node;
+        let node = self.0.node.member()?;
         let (status, introduced) = if request.get_ref().ask_members {
             // In a task of its own: what it reads goes on when the caller hangs up, and so must its turn.
             let service = Arc::clone(&self.0);

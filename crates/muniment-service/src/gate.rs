@@ -19,6 +19,7 @@ use tonic::{Code, Status};
 
 use crate::caller::Caller;
 use crate::deadline::Deadline;
+use crate::forward;
 use crate::metrics::Metrics;
 use crate::options::ServiceLimits;
 use crate::permissions::{self, Access};
@@ -34,7 +35,7 @@ pub(crate) trait Identified: Clone + Send + Sync + 'static {
     fn caller(&self) -> Option<Caller>;
 }
 
-/// What the gate found out about a call of a method that is for [`Access::Clients`] or [`Access::Admins`].
+/// What the gate found out about a call of a method that needs a certificate.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     pub(crate) caller: Caller,
@@ -49,14 +50,20 @@ pub(crate) struct Gate {
     pub(crate) reads: ReadRates,
     /// How a caller is found among a request's extensions.
     pub(crate) identify: fn(&Extensions) -> Option<Caller>,
+    /// A member's replicas, which call in others' names.
+    replicas: Option<Caller>,
 }
 
 impl Gate {
     /// A gate for connections that identify themselves by `I`.
-    pub(crate) fn of<I: Identified>(limits: ServiceLimits, metrics: Metrics) -> Arc<Self> {
+    pub(crate) fn of<I: Identified>(
+        limits: ServiceLimits,
+        metrics: Metrics,
+        replicas: Option<Caller>,
+    ) -> Arc<Self> {
         let identify = |extensions: &Extensions| extensions.get::<I>().and_then(Identified::caller);
         let reads = ReadRates::new(limits.reads_per_second);
-        Arc::new(Self { limits, metrics, reads, identify })
+        Arc::new(Self { limits, metrics, reads, identify, replicas })
     }
 
     fn let_in(&self, request: &mut Request) -> Result<(), Status> {
@@ -65,6 +72,8 @@ impl Gate {
             return Err(Status::unimplemented("there is no such method"));
         };
         let caller = (self.identify)(request.extensions());
+        let is_replica = caller.is_some() && caller == self.replicas;
+        let caller = is_replica.then(|| forward::original_caller(request)).flatten().or(caller);
         if !access.allows(caller.as_ref().map(|caller| caller.role)) {
             return Err(turned_away(access, caller.as_ref()).into());
         }
@@ -98,7 +107,7 @@ fn turned_away(access: Access, caller: Option<&Caller>) -> Refused {
             "this method needs a client certificate that a bureau's CA issued for its trust domain",
         ),
         Some(Caller { role: Role::Node, .. }) => {
-            Refused::new(Reason::NotPermitted, "a node's certificate is for the peer port only")
+            Refused::new(Reason::NotPermitted, "a node's certificate does not allow this method")
         }
         Some(_) if access == Access::Admins => {
             Refused::new(Reason::NotPermitted, "this method needs an administrator's certificate")

@@ -11,6 +11,7 @@ use http::header::CONTENT_TYPE;
 use tokio::sync::watch;
 
 use crate::options::{LinesDropped, ObservedPort};
+use crate::pulse::Beat;
 use crate::readiness::{Check, holds, liveness, readiness};
 use crate::service::Service;
 
@@ -23,7 +24,7 @@ pub(crate) struct Internal {
     pub(crate) service: Arc<Service>,
     pub(crate) draining: watch::Receiver<bool>,
     pub(crate) public: ObservedPort,
-    pub(crate) peer: ObservedPort,
+    pub(crate) peer: Option<ObservedPort>,
     pub(crate) log_lines_dropped: LinesDropped,
 }
 
@@ -50,10 +51,11 @@ async fn readyz(State(internal): State<Internal>, request: Request) -> Response 
 
 async fn metrics(State(internal): State<Internal>) -> Response {
     let service = &internal.service;
-    let status = service.pulse.beat().status;
+    let Beat { status, following, .. } = service.pulse.beat();
+    service.metrics.copies(following.as_ref(), service.feed.as_ref());
     service.metrics.log_lines_dropped((internal.log_lines_dropped)());
     service.metrics.revocations(&service.restart.trust);
-    match service.metrics.text(&status, service.lookups.size().0, &internal.public, &internal.peer) {
+    match service.metrics.text(&status, service.lookups.size().0, &internal.public, internal.peer.as_ref()) {
         Ok(text) => ([(CONTENT_TYPE, OPEN_METRICS)], text).into_response(),
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
     }

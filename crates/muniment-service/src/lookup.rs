@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, Reason, RequestId, Suite, TreeSize};
-use muniment_raft::{Handle, LedgerView, SystemEnvironment};
+use muniment_raft::LedgerView;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -27,6 +27,7 @@ use self::filler::Filler;
 use self::rows::Rows;
 use self::tail::Tail;
 use crate::deadline::Deadline;
+use crate::node::Node;
 use crate::refused::{Answer, Refused};
 
 /// How long a caller waits for the look-ups to come as far as its view.
@@ -99,7 +100,7 @@ impl Lookups {
         block_leaves: u64,
         suite: Suite,
         ledger_id: LedgerId,
-        node: Handle<SystemEnvironment>,
+        node: Node,
     ) -> Self {
         let (doorbell, rings) = sync_channel(1);
         let (running, ended) = sync_channel(0);

@@ -46,7 +46,8 @@ pub(crate) async fn get_members(
 
 /// The nodes as this one sees them. It needs no quorum: operators ask when something is wrong.
 pub(crate) fn list_members(service: &Service) -> Answer<admin::ListMembersResponse> {
-    let (view, reports, roster) = (service.node.view()?, service.node.node_reports(), service.node.roster());
+    let (view, reports, roster) =
+        (service.node.view()?, service.node.member()?.node_reports(), service.node.roster());
     let listed = |report: NodeReport| {
         let NodeReport { node_id, standing, size, is_healthy, waits_for } = report;
         let replaces = roster.invitation(node_id).and_then(Invitation::replaces);

@@ -1,11 +1,11 @@
 //! What this crate counts. Names `muniment_*` and `grpc_server_*`, base units, bounded labels.
 
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use muniment_core::BureauNumber;
 use muniment_peer::tls::{Closed, Trust};
-use muniment_raft::{NodeState, Status};
+use muniment_raft::{FeedServer, Following, NodeState, Status};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::metrics::counter::Counter;
@@ -93,6 +93,8 @@ pub(crate) struct Metrics {
     revocations_expiry: Gauge,
     revocations_issued: Gauge,
     revocations_refused: Gauge,
+    replica_lag: Gauge<f64, AtomicU64>,
+    backed_up: Gauge,
 }
 
 fn histogram() -> Histogram {
@@ -101,7 +103,8 @@ fn histogram() -> Histogram {
 }
 
 impl Metrics {
-    pub(crate) fn new() -> Self {
+    /// Those of a member, or of a read replica.
+    pub(crate) fn new(is_member: bool) -> Self {
         let metrics = Self {
             registry: Arc::new(Mutex::new(Registry::default())),
             handled: Family::default(),
@@ -138,15 +141,23 @@ impl Metrics {
             revocations_expiry: Gauge::default(),
             revocations_issued: Gauge::default(),
             revocations_refused: Gauge::default(),
+            replica_lag: Gauge::default(),
+            backed_up: Gauge::default(),
         };
         let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         metrics.started.set(i64::try_from(since_1970.as_secs()).unwrap_or(i64::MAX));
-        metrics.register();
+        let mut registry = metrics.registry.lock().unwrap_or_else(PoisonError::into_inner);
+        metrics.register(&mut registry);
+        if is_member {
+            metrics.register_member(&mut registry);
+        } else {
+            metrics.register_replica(&mut registry);
+        }
+        drop(registry);
         metrics
     }
 
-    fn register(&self) {
-        let mut registry = self.registry.lock().unwrap_or_else(PoisonError::into_inner);
+    fn register(&self, registry: &mut Registry) {
         let help = "gRPC calls by method and by the status code in the response headers";
         registry.register("grpc_server_handled", help, self.handled.clone());
         let help = "Time from request headers to response headers";
@@ -162,18 +173,11 @@ impl Metrics {
         registry.register("muniment_rate_limited", help, self.rate_limited.clone());
         let help = "Connections that the client port refused or closed, by reason";
         registry.register("muniment_connections_closed", help, self.connections_closed.clone());
-        let help = "Connections that the peer port refused or closed, by reason";
-        registry.register("muniment_peer_connections_closed", help, self.peer_connections_closed.clone());
         let help = "Requests for a tree size or leaf beyond the ledger's end; evidence of a rollback if that size \
              was cosigned";
         registry.register("muniment_resume_points_beyond", help, self.resume_points_beyond.clone());
         let help = "Streams closed because the client read too slowly";
         registry.register("muniment_slow_readers", help, self.slow_readers.clone());
-        let help =
-            "Time since a write through this node could last reach a majority; 0 until that exceeds 10 s";
-        registry.register_with_unit("muniment_quorum_lost", help, Unit::Seconds, self.quorum_lost.clone());
-        let help = "Time since the peer last responded to this node on both connections";
-        registry.register_with_unit("muniment_peer_silence", help, Unit::Seconds, self.peer_silence.clone());
         let help = "Free space on the data directory's file system";
         registry.register_with_unit(
             "muniment_disk_available",
@@ -198,35 +202,61 @@ impl Metrics {
         registry.register("muniment_certificate_refused", help, self.certificate_refused.clone());
         let help = "Log lines dropped because standard error was not read in time";
         registry.register("muniment_log_lines_dropped", help, self.log_lines_dropped.clone());
-        self.register_gauges(&mut registry);
+        self.register_gauges(registry);
     }
 
     fn register_gauges(&self, registry: &mut Registry) {
         let gauges = [
             ("muniment_runs", "1 while the node is running; 0 while it is recovering or halted", &self.runs),
+            ("muniment_watches", "Open watches", &self.watches),
+            ("muniment_tree_size", "Leaves applied by this node", &self.tree_size),
+            (
+                "muniment_cosigned_size",
+                "Latest tree size that a quorum of bureaus cosigned",
+                &self.cosigned_size,
+            ),
+            ("process_start_time_seconds", "Unix time at which the node started", &self.started),
+            ("muniment_alarms", "Alarms raised since the node started", &self.alarms),
+            ("muniment_lookup_size", "Leaves covered by the secondary index", &self.lookup_size),
+        ];
+        for (name, help, gauge) in gauges {
+            registry.register(name, help, gauge.clone());
+        }
+    }
+
+    fn register_replica(&self, registry: &mut Registry) {
+        let help = "Time since the replica last had its member's latest checkpoint; 0 while it has";
+        registry.register_with_unit("muniment_replica_lag", help, Unit::Seconds, self.replica_lag.clone());
+    }
+
+    fn register_member(&self, registry: &mut Registry) {
+        let help = "Connections that the peer port refused or closed, by reason";
+        registry.register("muniment_peer_connections_closed", help, self.peer_connections_closed.clone());
+        let help =
+            "Time since a write through this node could last reach a majority; 0 until that exceeds 10 s";
+        registry.register_with_unit("muniment_quorum_lost", help, Unit::Seconds, self.quorum_lost.clone());
+        let help = "Time since the peer last responded to this node on both connections";
+        registry.register_with_unit("muniment_peer_silence", help, Unit::Seconds, self.peer_silence.clone());
+        let help =
+            "Unix time at which a backup from this member last completed; 0 if none has since it started";
+        registry.register_with_unit("muniment_backup_timestamp", help, Unit::Seconds, self.backed_up.clone());
+        let gauges = [
             (
                 "muniment_clock_unsynced",
                 "1 while the node's clock is too far from the members' median for it to lead",
                 &self.clock_unsynced,
             ),
-            ("muniment_watches", "Open watches", &self.watches),
             (
                 "muniment_unreached",
                 "1 while the other members, or the leader, cannot connect to this node",
                 &self.unreached,
             ),
-            ("muniment_tree_size", "Leaves applied by this node", &self.tree_size),
             (
                 "muniment_sealed_size",
                 "Latest tree size for which the log requests a checkpoint",
                 &self.sealed_size,
             ),
             ("muniment_signed_size", "Latest tree size that this node signed", &self.signed_size),
-            (
-                "muniment_cosigned_size",
-                "Latest tree size that a quorum of bureaus cosigned",
-                &self.cosigned_size,
-            ),
             (
                 "muniment_sync_point_size",
                 "Tree size of the recovery point: leaves that need no replay after a crash",
@@ -240,15 +270,12 @@ impl Metrics {
                  and this node lacks",
                 &self.lag_entries,
             ),
-            ("process_start_time_seconds", "Unix time at which the node started", &self.started),
-            ("muniment_alarms", "Alarms raised since the node started", &self.alarms),
             (
                 "muniment_damaged_places",
                 "Damaged ranges of evidence files that await repair",
                 &self.damaged_places,
             ),
             ("muniment_signs", "1 while this node is able to sign checkpoints", &self.signs),
-            ("muniment_lookup_size", "Leaves covered by the secondary index", &self.lookup_size),
         ];
         for (name, help, gauge) in gauges {
             registry.register(name, help, gauge.clone());
@@ -286,6 +313,13 @@ impl Metrics {
         self.revocations_refused.set(trust.refused_revocations().into());
     }
 
+    /// Notes a replica's lag, or when a member was last backed up.
+    pub(crate) fn copies(&self, following: Option<&Following>, feed: Option<&FeedServer>) {
+        self.replica_lag.set(following.map_or(0.0, |following| following.lag.as_secs_f64()));
+        let backed_up_s = feed.map_or(0, |feed| feed.backed_up_at().0 / 1_000);
+        self.backed_up.set(i64::try_from(backed_up_s).unwrap_or(i64::MAX));
+    }
+
     /// Counts a refusal by rate limit.
     pub(crate) fn rate_limited(&self, bureau: BureauNumber) {
         self.rate_limited.get_or_create(&Bureau { bureau: bureau.0 }).inc();
@@ -300,7 +334,7 @@ impl Metrics {
         status: &Status,
         lookup_size: u64,
         public: &ObservedPort,
-        peer: &ObservedPort,
+        peer: Option<&ObservedPort>,
     ) -> Result<String, std::fmt::Error> {
         let set = |gauge: &Gauge, value: u64| gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
         set(&self.tree_size, status.size.0);
@@ -325,9 +359,12 @@ impl Metrics {
             set(&self.peer_silence.get_or_create(&of_node), silence.lasting.as_secs());
         }
         set(&self.disk_available, status.disk_available_bytes);
-        let ports =
-            [("client", public, &self.connections_closed), ("peer", peer, &self.peer_connections_closed)];
+        let ports = [
+            ("client", Some(public), &self.connections_closed),
+            ("peer", peer, &self.peer_connections_closed),
+        ];
         for (port, observed, family) in ports {
+            let Some(observed) = observed else { continue };
             let credentials = &observed.credentials;
             self.certificate_expiry.get_or_create(&OfPort { port }).set(credentials.expires_at());
             self.certificate_refused.get_or_create(&OfPort { port }).set(credentials.was_refused().into());
@@ -357,17 +394,18 @@ mod tests {
 
 <!-- Generated from crates/muniment-service/src/metrics.rs. To update, run its tests with MUNIMENT_UPDATE_DOCS=1. -->
 
-A member serves these at `/metrics` on `internal.listen`, in the OpenMetrics text format. Series with a
-`bureau` or `grpc_` label appear with their first event. `port` is `client` or `peer`. `deploy/monitoring` has
-alerts and a dashboard for them; each alert has a [runbook](../operate/runbooks/README.md).
+Members and [read replicas](../operate/replicas.md) serve these at `/metrics` on `internal.listen`, in the
+OpenMetrics text format. Series with a `bureau` or `grpc_` label appear with their first event. `port` is `client`
+or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert has a
+[runbook](../operate/runbooks/README.md).
 
-| Metric | Type | Labels | Description |
-|---|---|---|---|
+| Metric | Type | Labels | Only on | Description |
+|---|---|---|---|---|
 ";
 
     /// The exposition text with one series in every family: empty families are not encoded.
-    fn exposition() -> String {
-        let metrics = Metrics::new();
+    fn exposition(is_member: bool) -> String {
+        let metrics = Metrics::new(is_member);
         metrics.handled(None, Code::Ok, Duration::ZERO);
         metrics.rate_limited(BureauNumber(1));
         metrics.peer_silence.get_or_create(&OfNode { node_id: 1 }).set(0);
@@ -383,7 +421,7 @@ alerts and a dashboard for them; each alert has a [runbook](../operate/runbooks/
     }
 
     /// The table row for one metric, from its part of the exposition text.
-    fn row(part: &str) -> Option<String> {
+    fn row(part: &str, kind_of_node: &str, of_other: &str) -> Option<String> {
         let mut lines = part.lines();
         let (name, help) = lines.next()?.split_once(' ')?;
         let (_, kind) = lines.next()?.rsplit_once(' ')?;
@@ -392,15 +430,19 @@ alerts and a dashboard for them; each alert has a [runbook](../operate/runbooks/
             sample.split(['{', ',']).filter_map(|pair| Some(format!("`{}`", pair.split_once('=')?.0)));
         let labels = labels.collect::<Vec<_>>().join(", ");
         let suffix = if kind == "counter" { "_total" } else { "" };
-        Some(format!("| `{name}{suffix}` | {kind} | {labels} | {help} |\n"))
+        let only_on = if of_other.contains(&format!("# HELP {name} ")) { "" } else { kind_of_node };
+        Some(format!("| `{name}{suffix}` | {kind} | {labels} | {only_on} | {help} |\n"))
     }
 
     #[test]
     fn the_reference_page_is_current() {
-        let text = exposition();
-        let mut rows: Vec<String> =
-            text.split("# HELP ").skip(1).map(|part| row(part).expect(part)).collect();
+        let (member, replica) = (exposition(true), exposition(false));
+        let mut rows = Vec::new();
+        for (text, kind, other) in [(&member, "members", &replica), (&replica, "replicas", &member)] {
+            rows.extend(text.split("# HELP ").skip(1).map(|part| row(part, kind, other).expect(part)));
+        }
         rows.sort();
+        rows.dedup();
         let reasons = Closed::ALL.map(|reason| format!("`{}`", reason.label())).join(", ");
         let page = format!("{HEAD}{}\nThe values of `reason` are:\n{reasons}.\n", rows.concat());
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/metrics.md");

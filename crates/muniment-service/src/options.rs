@@ -7,12 +7,14 @@ use std::time::Duration;
 
 use muniment_peer::Introductions;
 use muniment_peer::tls::{AcceptOptions, ClosedCounts, Credentials, Trust};
-use muniment_raft::{Handle, RateLimits, SystemEnvironment};
+use muniment_raft::RateLimits;
+
+use crate::node::Node;
 
 /// Everything that the public edge of a node is made of.
 pub struct ServerOptions {
     /// The node. It may still recover: until it runs, calls are answered HALTED.
-    pub node: Handle<SystemEnvironment>,
+    pub node: Node,
     /// Directory of the look-ups, `<data>/lookup`; made anew whenever there is a doubt about it. None = reads by digest and
     /// by submission are answered UNAVAILABLE.
     pub lookup_dir: Option<PathBuf>,
@@ -20,8 +22,8 @@ pub struct ServerOptions {
     pub limits: ServiceLimits,
     /// Who may connect to the public port, and as whom this node answers there.
     pub tls: ServerTls,
-    /// The port for other members: its metrics stand beside the public port's.
-    pub peer: ObservedPort,
+    /// The port for other members: its metrics stand beside the public port's. A replica has none.
+    pub peer: Option<ObservedPort>,
     /// The way on which this node connects to other members now.
     pub introductions: Introductions,
     /// Looks at what a start would read.

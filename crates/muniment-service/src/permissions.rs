@@ -14,18 +14,18 @@ pub(crate) enum Access {
     Clients,
     /// Administrators of any bureau of the ledger.
     Admins,
+    /// The member's own bureau's replicas and backups. The TLS handshake admits no other node.
+    OwnNodes,
 }
 
 impl Access {
     /// Whether a caller with this role may call; none = no certificate.
     pub(crate) const fn allows(self, role: Option<Role>) -> bool {
-        match (self, role) {
-            (Self::Anybody, _)
-            | (Self::Clients, Some(Role::Client | Role::Admin))
-            | (Self::Admins, Some(Role::Admin)) => true,
-            (Self::Clients | Self::Admins, None | Some(Role::Node)) | (Self::Admins, Some(Role::Client)) => {
-                false
-            }
+        match self {
+            Self::Anybody => true,
+            Self::Clients => matches!(role, Some(Role::Client | Role::Admin)),
+            Self::Admins => matches!(role, Some(Role::Admin)),
+            Self::OwnNodes => matches!(role, Some(Role::Node)),
         }
     }
 }
@@ -52,6 +52,7 @@ const TABLE: &[(&str, Access)] = &[
     ("/muniment.admin.v1.ClusterService/GetStatus", Access::Admins),
     ("/muniment.admin.v1.ClusterService/ListMembers", Access::Admins),
     ("/muniment.admin.v1.ClusterService/DraftInvitation", Access::Admins),
+    ("/muniment.peer.v1.FeedService/Fetch", Access::OwnNodes),
     ("/grpc.health.v1.Health/Check", Access::Anybody),
     ("/grpc.health.v1.Health/Watch", Access::Anybody),
     ("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Access::Anybody),
@@ -67,6 +68,11 @@ pub(crate) fn access_of(path: &str) -> Option<Access> {
 pub(crate) fn is_read(path: &str) -> bool {
     let writes_or_watches = ["/Submit", "/SubmitBatch", "/SubmitStream", "/WatchRecords"];
     access_of(path) == Some(Access::Clients) && !writes_or_watches.iter().any(|method| path.ends_with(method))
+}
+
+/// Whether a replica forwards a method to its member: writes, and what concerns the cluster.
+pub(crate) fn is_forwarded(path: &str) -> bool {
+    path.starts_with("/muniment.v1.LedgerService/Submit") || access_of(path) == Some(Access::Admins)
 }
 
 /// The paths of all methods.
@@ -99,7 +105,7 @@ mod tests {
     #[test]
     fn every_method_of_the_schema_has_a_row_and_every_row_a_method() {
         let ours = paths(muniment_proto::FILE_DESCRIPTOR_SET);
-        let served = ours.into_iter().filter(|path| !path.starts_with("/muniment.peer."));
+        let served = ours.into_iter().filter(|path| !path.starts_with("/muniment.peer.v1.PeerService/"));
         let standard = [
             tonic_health::pb::FILE_DESCRIPTOR_SET,
             tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET,
@@ -120,6 +126,8 @@ mod tests {
                 [false, true, true, false]
             } else if method.starts_with("/muniment.admin.") {
                 [false, false, true, false]
+            } else if method.starts_with("/muniment.peer.") {
+                [false, false, false, true]
             } else {
                 [true; 4]
             };

@@ -6,13 +6,18 @@ use std::time::{Duration, Instant};
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::{LogIndex, TreeSize};
-use muniment_raft::{Handle, LedgerView, NodeState, ReadError, Status, SystemEnvironment};
+use muniment_raft::{Following, LedgerView, NodeState, ReadError, Status};
 use tokio::sync::watch;
+
+use crate::node::Node;
 
 /// Between two looks at the node's status.
 const PERIOD: Duration = Duration::from_millis(100);
 /// Between two looks at its views: a burst of small entries must not wake everybody for each.
 const PAUSE: Duration = Duration::from_millis(5);
+
+/// How long a replica may lag before it says so.
+pub(crate) const LAG_MAX: Duration = Duration::from_secs(10);
 
 /// The node's status, at most a tenth of a second old. Cheap to clone.
 #[derive(Clone)]
@@ -26,14 +31,29 @@ pub(crate) struct Beat {
     pub(crate) status: Arc<Status>,
     /// Since when no leader is known; none while one is.
     pub(crate) leaderless_since: Option<Instant>,
+    /// Set on a replica.
+    pub(crate) following: Option<Following>,
+}
+
+impl Beat {
+    /// Why this node has learnt of no new records for 10 s, if it has not.
+    pub(crate) fn cut_off(&self) -> Option<String> {
+        match &self.following {
+            None => self.status.quorum_lost.as_ref().map(ToString::to_string),
+            Some(Following { lag, fault, .. }) => {
+                let fault = fault.as_ref().filter(|_| *lag > LAG_MAX)?;
+                Some(format!("this replica has not been current for {} s: {fault}", lag.as_secs()))
+            }
+        }
+    }
 }
 
 impl Pulse {
     /// A first look.
-    pub(crate) fn of(node: &Handle<SystemEnvironment>) -> Self {
+    pub(crate) fn of(node: &Node) -> Self {
         let status = Arc::new(node.status());
         let leaderless_since = status.leader.is_none().then(Instant::now);
-        Self { newest: Arc::new(Mutex::new(Beat { status, leaderless_since })) }
+        Self { newest: Arc::new(Mutex::new(Beat { status, leaderless_since, following: node.following() })) }
     }
 
     /// The newest look.
@@ -42,12 +62,7 @@ impl Pulse {
     }
 
     /// Looks until `stop` says so; `each` is called with every look.
-    pub(crate) async fn run(
-        self,
-        node: Handle<SystemEnvironment>,
-        mut stop: watch::Receiver<bool>,
-        each: impl Fn(&Beat),
-    ) {
+    pub(crate) async fn run(self, node: Node, mut stop: watch::Receiver<bool>, each: impl Fn(&Beat)) {
         loop {
             let status = Arc::new(node.status());
             let before = self.beat().leaderless_since;
@@ -55,7 +70,7 @@ impl Pulse {
                 Some(_) => None,
                 None => before.or_else(|| Some(Instant::now())),
             };
-            let beat = Beat { status, leaderless_since };
+            let beat = Beat { status, leaderless_since, following: node.following() };
             each(&beat);
             *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = beat;
             if stopped_within(&mut stop, PERIOD).await {
@@ -79,11 +94,7 @@ pub(crate) struct Sealed {
 }
 
 /// Rings `doorbell` for each view of the node that is new. Ends with the node, or when `stop` says so.
-pub(crate) async fn follow(
-    node: Handle<SystemEnvironment>,
-    doorbell: SyncSender<()>,
-    mut stop: watch::Receiver<bool>,
-) {
+pub(crate) async fn follow(node: Node, doorbell: SyncSender<()>, mut stop: watch::Receiver<bool>) {
     let mut next = LogIndex(0);
     loop {
         let applied = tokio::select! {
@@ -108,7 +119,7 @@ pub(crate) async fn follow(
 
 /// Hands on each checkpoint of the node that is newer, with a view that covers it. Ends as [`follow`] does.
 pub(crate) async fn follow_seals(
-    node: Handle<SystemEnvironment>,
+    node: Node,
     sealed: watch::Sender<Option<Sealed>>,
     mut stop: watch::Receiver<bool>,
 ) {
@@ -139,11 +150,7 @@ pub(crate) async fn follow_seals(
 }
 
 /// Whether a node that did not answer may do so later; waits a moment where it would answer the same at once.
-async fn goes_on(
-    node: &Handle<SystemEnvironment>,
-    error: &ReadError,
-    stop: &mut watch::Receiver<bool>,
-) -> bool {
+async fn goes_on(node: &Node, error: &ReadError, stop: &mut watch::Receiver<bool>) -> bool {
     let is_over = matches!(node.status().state, NodeState::Failed(_) | NodeState::Stopped);
     let answers_at_once = matches!(error, ReadError::NotReadable(_) | ReadError::Damaged(_));
     !(is_over || answers_at_once && stopped_within(stop, PERIOD).await)

@@ -2,9 +2,9 @@
 
 use crate::metrics::lag_entries;
 use crate::options::ServiceLimits;
-use crate::pulse::Beat;
+use crate::pulse::{Beat, LAG_MAX};
 use muniment_peer::tls::Credentials;
-use muniment_raft::{NodeState, Status, off_by};
+use muniment_raft::{CatchUpProgress, Following, NodeState, Status, off_by};
 
 /// One thing that must hold.
 pub(crate) struct Check {
@@ -42,10 +42,41 @@ pub(crate) fn readiness(
     shown: &Credentials,
     draining: bool,
 ) -> Vec<Check> {
+    let mut checks = match &beat.following {
+        Some(following) => of_replica(beat, following),
+        None => of_member(beat, limits),
+    };
+    checks.push(Check { name: "certificate", fault: expiry(shown), remark: remark(shown) });
+    checks.push(Check::new("draining", draining.then(|| "this node is about to stop".to_owned())));
+    checks
+}
+
+/// A replica stays ready without its member: all replicas lose that together, and can still serve receipts and
+/// stale reads.
+fn of_replica(beat: &Beat, Following { lag, has_caught_up, fault }: &Following) -> Vec<Check> {
+    let status = &beat.status;
+    let fetching = status.catching_up.map(|work| {
+        let CatchUpProgress { fetched_bytes, bytes, checked_leaves, leaves, .. } = work;
+        format!("fetched {fetched_bytes} of {bytes} bytes, checked {checked_leaves} of {leaves} leaves")
+    });
+    let behind = || {
+        let why = fault.clone().or(fetching).unwrap_or_else(|| "it is applying its member's log".to_owned());
+        format!("this replica has not been current for {} s: {why}", lag.as_secs())
+    };
+    let is_behind = !has_caught_up || *lag > LAG_MAX && fault.is_none();
+    vec![
+        Check::new("running", (status.state != NodeState::Running).then(|| status.state.to_string())),
+        Check { name: "lag", fault: is_behind.then(behind), remark: beat.cut_off() },
+        Check::new("evidence", status.damaged.first().map(ToString::to_string)),
+    ]
+}
+
+fn of_member(beat: &Beat, limits: &ServiceLimits) -> Vec<Check> {
     let status = &beat.status;
     let running = match &status.state {
         NodeState::Running => None,
         NodeState::Recovering if status.unbegun.is_some() => status.unbegun.clone(),
+        NodeState::Recovering if status.awaited.is_some() => status.awaited.clone(),
         state => Some(state.to_string()),
     };
     let leaderless = beat.leaderless_since.map(|since| since.elapsed());
@@ -75,8 +106,6 @@ pub(crate) fn readiness(
                 .then(|| format!("its clock is {}", off_by(status.clock_ahead_ms.unwrap_or_default()))),
             remark: status.ledger_ahead.clone(),
         },
-        Check { name: "certificate", fault: expiry(shown), remark: remark(shown) },
-        Check::new("draining", draining.then(|| "this node is about to stop".to_owned())),
     ]
 }
 

@@ -155,7 +155,9 @@ impl From<ReadError> for Refused {
             ReadError::NotReadable(_) => Reason::Halted,
             ReadError::Damaged(_) => Reason::Damaged,
             ReadError::NoQuorum(_) => Reason::NoQuorum,
-            ReadError::StandsStill(_) | ReadError::TimedOut { .. } => Reason::MemberNotCaughtUp,
+            ReadError::StandsStill(_) | ReadError::Unconfirmed(_) | ReadError::TimedOut { .. } => {
+                Reason::MemberNotCaughtUp
+            }
         };
         Self::new(reason, error.to_string())
     }

@@ -17,7 +17,7 @@ const BETWEEN: Duration = Duration::from_secs(1);
 pub(crate) struct Restart {
     pub(crate) trust: Arc<Trust>,
     /// Of the ports for clients and for members.
-    credentials: [Arc<Credentials>; 2],
+    credentials: Vec<Arc<Credentials>>,
     pub(crate) introductions: Introductions,
     start_check: StartCheck,
     /// When the last look began, and what it found. Held while somebody looks: there is one look at a time, however many ask.
@@ -27,11 +27,12 @@ pub(crate) struct Restart {
 impl Restart {
     pub(crate) fn new(
         public: &ServerTls,
-        peer: &ObservedPort,
+        peer: Option<&ObservedPort>,
         introductions: Introductions,
         start_check: StartCheck,
     ) -> Self {
-        let credentials = [Arc::clone(&public.credentials), Arc::clone(&peer.credentials)];
+        let credentials =
+            peer.map(|peer| &peer.credentials).into_iter().chain([&public.credentials]).cloned().collect();
         let trust = Arc::clone(&public.trust);
         Self { trust, credentials, introductions, start_check, last: Mutex::default() }
     }

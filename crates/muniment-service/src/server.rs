@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use axum::middleware;
 use muniment_core::NodeId;
-use muniment_peer::tls::{AcceptOptions, ConnectionInfo, Incoming, ServerPolicy, accept, server_config};
+use muniment_peer::tls::{
+    AcceptOptions, ConnectionInfo, Incoming, ServerPolicy, SpiffeId, accept, server_config,
+};
 use muniment_proto::admin::v1::cluster_service_server::ClusterServiceServer;
+use muniment_proto::peer::v1::feed_service_server::FeedServiceServer;
 use muniment_proto::v1::ledger_service_server::LedgerServiceServer;
-use muniment_raft::{Handle, SystemEnvironment};
 use thiserror::Error;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -21,12 +23,16 @@ use tonic_health::pb::health_server::{Health, HealthServer};
 use tonic_health::server::HealthReporter;
 
 use crate::ageing;
+use crate::caller::Caller;
 use crate::cluster_service::ClusterApi;
+use crate::feed_service::FeedApi;
+use crate::forward;
 use crate::gate::{self, Gate, MESSAGE_BYTES_MAX};
 use crate::internal::{self, Internal};
 use crate::ledger_service::LedgerApi;
 use crate::lookup::Lookups;
 use crate::metrics::Metrics;
+use crate::node::Node;
 use crate::options::{ObservedPort, ServerOptions, ServiceLimits};
 use crate::pulse::{Pulse, follow, follow_seals};
 use crate::readiness::{holds, readiness};
@@ -92,24 +98,23 @@ impl Server {
     pub async fn start(options: ServerOptions) -> Result<RunningServer, StartError> {
         let ServerOptions { node, lookup_dir, limits, tls, peer, .. } = options;
         let ServerOptions { introductions, start_check, public_address, internal_address, .. } = options;
-        let config = server_config(&tls.trust, &tls.credentials, ServerPolicy::clients(tls.anonymous))?;
+        let (policy, replicas) = admitted(&node, tls.anonymous);
+        let config = server_config(&tls.trust, &tls.credentials, policy)?;
         let (public_listener, public_address) = listen(public_address).await?;
         let (internal_listener, internal_address) = listen(internal_address).await?;
 
         let (stopping, stopping_seen) = watch::channel(false);
         let (draining, draining_seen) = watch::channel(false);
         let (sealed, sealed_seen) = watch::channel(None);
-        let (pulse, metrics) = (Pulse::of(&node), Metrics::new());
+        let (pulse, metrics) = (Pulse::of(&node), Metrics::new(node.member().is_ok()));
         let founding = node.roster().founding().clone();
-        let block_leaves = limits.lookup_block_leaves.max(1);
-        let lookups =
-            Lookups::start(lookup_dir, block_leaves, founding.suite, founding.ledger_id(), node.clone());
-        let doorbell = lookups.doorbell();
+        let block = limits.lookup_block_leaves.max(1);
+        let lookups = Lookups::start(lookup_dir, block, founding.suite, founding.ledger_id(), node.clone());
         let made = Made {
             lookups: lookups.clone(),
             metrics: metrics.clone(),
             pulse: pulse.clone(),
-            restart: Restart::new(&tls, &peer, introductions, start_check),
+            restart: Restart::new(&tls, peer.as_ref(), introductions, start_check),
             sealed: sealed_seen,
             stopping: stopping_seen.clone(),
         };
@@ -117,7 +122,7 @@ impl Server {
         let service = service.ok_or(StartError::NotAFounder(node.node_id()))?;
 
         let (reporter, health) = tonic_health::server::health_reporter();
-        let gate = Gate::of::<ConnectionInfo>(limits.clone(), metrics);
+        let gate = Gate::of::<ConnectionInfo>(limits.clone(), metrics, replicas);
         let routes = public_routes(&service, health.clone(), gate)?;
         let age_max = Some(ageing::oldest(limits.connection_age).saturating_add(limits.connection_grace));
         let incoming =
@@ -146,7 +151,7 @@ impl Server {
             watched.watch_over();
         };
         let tasks = vec![
-            spawn(&node, "following views", follow(node.clone(), doorbell, stopping_seen.clone())),
+            spawn(&node, "following views", follow(node.clone(), lookups.doorbell(), stopping_seen.clone())),
             spawn(&node, "following seals", follow_seals(node.clone(), sealed, stopping_seen.clone())),
             spawn(&node, "watching the status", pulse.run(node.clone(), stopping_seen, look)),
             spawn(&node, "reporting health", report_health(reporter, ready_seen)),
@@ -194,11 +199,7 @@ impl RunningServer {
 }
 
 /// Starts a task that runs as long as the server. A panic in it fails the node, which names it.
-fn spawn(
-    node: &Handle<SystemEnvironment>,
-    name: &'static str,
-    task: impl Future<Output = ()> + Send + 'static,
-) -> JoinHandle<()> {
+fn spawn(node: &Node, name: &'static str, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
     tokio::spawn(node.guard(name, task))
 }
 
@@ -215,6 +216,19 @@ async fn serve_public(
     ageing::deal(incoming, limits.connection_age, serve).await;
 }
 
+/// Who may connect to the public port, and as whom a member's replicas appear there. A member also admits its own
+/// certificate, which a backup may use.
+fn admitted(node: &Node, anonymous: bool) -> (ServerPolicy, Option<Caller>) {
+    let (policy, roster) = (ServerPolicy::clients(anonymous), node.roster());
+    let Some(own) = roster.node(node.node_id()).filter(|_| node.member().is_ok()) else {
+        return (policy, None);
+    };
+    let domain = &own.contact.trust_domain;
+    let (member, replica) = (SpiffeId::node(domain, &own.code), SpiffeId::replica(domain, &own.code));
+    let caller = Caller { bureau: own.number, role: replica.role, name: replica.name.clone() };
+    (ServerPolicy { names: vec![member, replica], ..policy }, Some(caller))
+}
+
 /// All that the public port serves, behind its gate.
 fn public_routes(
     service: &Arc<Service>,
@@ -227,10 +241,14 @@ fn public_routes(
     routes
         .add_service(ledger.max_decoding_message_size(MESSAGE_BYTES_MAX))
         .add_service(cluster.max_decoding_message_size(MESSAGE_BYTES_MAX))
+        .add_service(FeedServiceServer::new(FeedApi(Arc::clone(service))))
         .add_service(health)
         .add_service(reflection().build_v1()?)
         .add_service(reflection().build_v1alpha()?);
-    let gated = routes.routes().prepare().into_axum_router();
+    let mut gated = routes.routes().prepare().into_axum_router();
+    if let Node::Replica(_, link) = &service.node {
+        gated = gated.layer(middleware::from_fn_with_state(link.clone(), forward::pass));
+    }
     Ok(Routes::from(gated.layer(middleware::from_fn_with_state(gate, gate::pass))))
 }
 

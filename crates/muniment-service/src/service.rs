@@ -7,13 +7,14 @@ use muniment_core::founding::Founding;
 use muniment_core::{BureauNumber, LedgerId, NodeId, Reason, Suite, TreeSize, UnixMillis};
 use muniment_proto::header::{Freshness, Header, Leader};
 use muniment_proto::{metadata, v1};
-use muniment_raft::{Environment as _, Handle, LedgerView, ReadError, SystemEnvironment};
+use muniment_raft::{Environment as _, FeedServer, LedgerView, ReadError, SystemEnvironment};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout_at;
 
 use crate::deadline::Deadline;
 use crate::lookup::Lookups;
 use crate::metrics::Metrics;
+use crate::node::Node;
 use crate::options::ServiceLimits;
 use crate::pulse::{Pulse, Sealed};
 use crate::rate_limit::{DoorRates, Places};
@@ -22,7 +23,9 @@ use crate::restart::Restart;
 
 /// What the methods of one server share.
 pub(crate) struct Service {
-    pub(crate) node: Handle<SystemEnvironment>,
+    pub(crate) node: Node,
+    /// A member's feed for its replicas and backups.
+    pub(crate) feed: Option<FeedServer>,
     pub(crate) founding: Founding,
     pub(crate) ledger_id: LedgerId,
     /// The node's own bureau: for its clients the node signs.
@@ -58,7 +61,7 @@ pub(crate) struct Made {
 impl Service {
     /// `None` if the roster lacks the node.
     pub(crate) fn new(
-        node: Handle<SystemEnvironment>,
+        node: Node,
         founding: Founding,
         limits: ServiceLimits,
         made: Made,
@@ -73,6 +76,7 @@ impl Service {
             submit_streams: Places::new("submit streams", limits.submit_streams_per_bureau_max),
             submit_streams_bytes: Arc::new(Semaphore::new(limits.submit_streams_bytes_max)),
             current_at: Mutex::new(None),
+            feed: node.member().ok().cloned().map(FeedServer::new),
             node,
             founding,
             limits,

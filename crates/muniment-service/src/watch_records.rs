@@ -106,7 +106,7 @@ impl Watch {
 
     /// Why this node would not learn of new records. The reason sends clients to another member.
     fn cut_off(&self) -> Option<Refused> {
-        let lost = self.service.pulse.beat().status.quorum_lost.as_ref()?.to_string();
+        let lost = self.service.pulse.beat().cut_off()?;
         let message = format!("{lost}; resume the watch at another member");
         Some(Refused::new(Reason::MemberNotCaughtUp, message).with(metadata::NEXT_LEAF, self.next))
     }

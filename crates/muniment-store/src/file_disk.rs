@@ -15,7 +15,7 @@ use crate::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
 pub struct FileDisk;
 
 #[derive(Debug)]
-struct OpenFile(File);
+pub(crate) struct OpenFile(pub(crate) File);
 
 /// The lock goes with the descriptor.
 #[derive(Debug)]

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use muniment_core::founding::Founding;
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_core::{BureauNumber, LedgerId, NodeId, Suite, format_8001};
 use thiserror::Error;
@@ -90,6 +91,25 @@ const fn format_remedy(found: u16) -> &'static str {
 }
 
 impl Identity {
+    /// The identity of a read replica's directory. It has node ID 0, which no member has.
+    #[must_use]
+    pub fn of_replica(founding: &Founding) -> Self {
+        Self {
+            ledger_id: founding.ledger_id(),
+            origin: founding.origin.clone(),
+            suite: founding.suite,
+            bureau: BureauNumber(0),
+            node_id: NodeId(0),
+            incarnation: 0,
+        }
+    }
+
+    /// Whether the directory is a read replica's, and so has no Raft log.
+    #[must_use]
+    pub const fn is_replica(&self) -> bool {
+        self.node_id.0 == 0
+    }
+
     /// Reads the identity of a data directory, from its copy if it is damaged or lost; `None` if it has none yet.
     ///
     /// # Errors
@@ -144,6 +164,9 @@ impl Identity {
     }
 
     fn whose(&self) -> String {
+        if self.is_replica() {
+            return "a read replica".to_owned();
+        }
         let Self { bureau, node_id, incarnation, suite, origin, .. } = self;
         format!("node {node_id} of bureau {bureau}, incarnation {incarnation:016x}, {origin}, {suite}")
     }

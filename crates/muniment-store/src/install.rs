@@ -256,6 +256,31 @@ impl IncomingFile {
         Ok(Self { handle, path, start, end: expected.bytes, offset: start + kept })
     }
 
+    /// Continues a file below `dir` in place, after all that it has. Its first `held` bytes must be there.
+    pub(crate) fn extend(
+        disk: &dyn Disk,
+        dir: &Path,
+        expected: &ManifestFile,
+        held: u64,
+    ) -> Result<Self, StorageError> {
+        let path = dir.join(&expected.name);
+        let mut file = match exists(disk, &path)? {
+            true => {
+                let handle = disk.open(&path).at("open", &path)?;
+                Self { handle, path, start: 0, end: expected.bytes, offset: 0 }
+            }
+            false if held > 0 => return Err(StorageError::corrupt(&path, 0, "it is missing")),
+            false => Self::begin(disk, dir, expected, 0)?,
+        };
+        file.offset = file.handle.len().at("measure", &file.path)?.min(file.end);
+        if file.offset < held {
+            let what = format!("it has {} bytes instead of {held}", file.offset);
+            return Err(StorageError::corrupt(&file.path, file.offset, what));
+        }
+        file.handle.set_len(file.offset).at("cut", &file.path)?;
+        Ok(file)
+    }
+
     /// Where in the file the next bytes go.
     #[must_use]
     pub const fn offset(&self) -> u64 {

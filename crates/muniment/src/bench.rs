@@ -2,6 +2,7 @@
 //!
 //! A figure counts as a ratio to another system measured on the same machine in the same hour, never by itself.
 
+mod copies;
 mod disk;
 mod load;
 mod processes_cost;
@@ -54,6 +55,9 @@ pub(crate) struct BenchArguments {
     /// Fill the ledger to this many leaves, then measure proofs, memory and restart time. 0 skips that part.
     #[arg(long, value_name = "NUMBER", default_value_t = 1_000_000)]
     leaves: u64,
+    /// Then also measure backing up and restoring that ledger, and for one window the lag of a read replica.
+    #[arg(long)]
+    copies: bool,
     /// Size of each record, in bytes.
     #[arg(long, value_name = "NUMBER", default_value_t = 512, value_parser = clap::value_parser!(u64).range(400..=2_000))]
     record_bytes: u64,
@@ -131,6 +135,9 @@ async fn measure(
     }
     if arguments.leaves > 0 {
         report.tree = Some(tree::measure(processes, leader, arguments.leaves, record_bytes).await?);
+    }
+    if arguments.copies {
+        report.copies = Some(copies::measure(processes, leader, record_bytes, window).await?);
     }
     Ok(())
 }

@@ -144,6 +144,9 @@ pub(crate) struct Connection {
     /// up on them after about three seconds.
     #[arg(long, global = true, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     pub(crate) deadline: Option<u64>,
+    /// Read a node's own copy, which may lack the latest records. It works without a majority.
+    #[arg(long, global = true)]
+    pub(crate) stale: bool,
 }
 
 /// Arguments of `muniment demo`.

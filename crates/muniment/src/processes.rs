@@ -159,6 +159,37 @@ impl Processes {
         Ok(())
     }
 
+    /// Runs a read replica of a member on `data`, and returns its position. It can only be stopped.
+    ///
+    /// # Errors
+    /// When the program can't be run.
+    pub(crate) fn start_replica(
+        &mut self,
+        member: usize,
+        data: &Path,
+        listen: &str,
+    ) -> anyhow::Result<usize> {
+        let (dir, position) = (self.bureau_dir(member), self.add(&self.codes[member].clone()));
+        let mut replica = self.replica_command(member, data, &["replica"]);
+        replica.args(["--set", &format!("client.listen={listen}"), "--set", "internal.listen=127.0.0.1:0"]);
+        let child = replica.stderr(append(&dir.join("replica.log"))?).spawn();
+        self.members[position] = Some(child.with_context(|| format!("run {}", self.program.display()))?);
+        Ok(position)
+    }
+
+    /// The node's program with some arguments, and the configuration of a member's replica on `data`.
+    pub(crate) fn replica_command(&self, member: usize, data: &Path, arguments: &[&str]) -> Command {
+        let (dir, mut command) = (self.bureau_dir(member), Command::new(&self.program));
+        command.args(arguments).arg("--config").arg(dir.join("munimentd.toml"));
+        let files =
+            [("client.certificate", dir.join("replica.pem")), ("client.key", dir.join("replica.key"))];
+        for (key, path) in files.into_iter().chain([("data", data.to_owned())]) {
+            command.arg("--set").arg(format!("{key}={}", path.display()));
+        }
+        command.stdin(Stdio::null()).stdout(Stdio::null());
+        command
+    }
+
     /// The process of a member that runs.
     pub(crate) fn pid(&self, member: usize) -> Option<u32> {
         self.members[member].as_ref().map(Child::id)

@@ -17,6 +17,7 @@ pub(crate) mod receipt;
 pub(crate) mod record;
 mod sheet;
 pub(crate) mod shell;
+mod stale;
 pub(crate) mod trust;
 mod view;
 pub(crate) mod zone;
@@ -44,6 +45,10 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
         return record::example(arguments);
     }
     let is_import = matches!(command, Command::Record(RecordVerb::Import(_)));
+    let only_reads = stale::applies_to(&command);
+    if connection.stale {
+        stale::allow(&command)?;
+    }
     let (client, import_key) = contexts::client(connection)?;
     let runtime =
         tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
@@ -57,7 +62,11 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
     });
     // A read of standard input can't be cancelled, and is not waited for.
     runtime.shutdown_background();
-    Ok(done.unwrap_or_else(|error| failure::report(&error, &advice(&error, is_import))))
+    Ok(done.unwrap_or_else(|error| {
+        let mut advice = advice(&error, is_import);
+        advice.extend(stale::advice(&error).filter(|_| only_reads));
+        failure::report(&error, &advice)
+    }))
 }
 
 /// The lines that follow the error of a failed call.

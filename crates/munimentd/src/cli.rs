@@ -5,11 +5,11 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
 
-use crate::config::{Config, Layers};
+use crate::config::{Config, Layers, ReplicaConfig};
 use crate::files::{self, Files};
 use crate::founding::{FoundingArguments, KeysArguments};
 use crate::init::{self, Manner};
-use crate::{access, dev, fsck, setup};
+use crate::{access, backup, dev, fsck, recover, setup};
 
 /// The Muniment node: one member of a replicated, tamper-evident audit log.
 #[derive(Debug, Parser)]
@@ -40,6 +40,25 @@ pub(crate) enum Command {
     /// SIGTERM or SIGINT stops it gracefully; a second signal exits immediately. SIGHUP reloads certificates
     /// and revocation lists.
     Serve(Given),
+    /// Run a read replica of this bureau's member.
+    ///
+    /// It serves reads, watches, receipts and access checks from its own verified copy of the ledger, and forwards
+    /// writes to the member. It needs no `init` and no signing keys. Signals work as for `serve`.
+    Replica {
+        #[command(flatten)]
+        given: Given,
+        /// Follow no member, and serve what the data directory has, as after `munimentd recover`.
+        #[arg(long)]
+        offline: bool,
+    },
+    /// Create, verify and restore backups.
+    #[command(subcommand)]
+    Backup(backup::Command),
+    /// Report what survives of a ledger that has lost its majority, and prepare its successor.
+    ///
+    /// Writes each surviving history as a directory that `replica --offline` serves, the anchor records for the
+    /// successor, and each bureau's decisions that are still in force.
+    Recover(recover::Arguments),
     /// Run a development cluster in one process, with generated CAs and certificates.
     Dev(dev::Arguments),
     /// Check or print the configuration.
@@ -64,7 +83,13 @@ pub(crate) enum Command {
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConfigCommand {
     /// Check values, founding file, signing keys and certificates without starting the node.
-    Check(Given),
+    Check {
+        #[command(flatten)]
+        given: Given,
+        /// The configuration is a read replica's.
+        #[arg(long)]
+        replica: bool,
+    },
     /// Print the effective value of every key.
     Show {
         #[command(flatten)]
@@ -105,6 +130,14 @@ impl Given {
     /// As [`Given::layers`], and for a value that is missing.
     pub(crate) fn config(&self) -> anyhow::Result<Config> {
         Config::read(&self.layers()?)
+    }
+
+    /// The same for a read replica.
+    ///
+    /// # Errors
+    /// As [`Given::config`].
+    pub(crate) fn replica_config(&self) -> anyhow::Result<ReplicaConfig> {
+        ReplicaConfig::read(&self.layers()?)
     }
 
     /// Looks at everything that a start with this configuration reads, as this process's user may. Answers what the files say, and what should be looked

@@ -3,6 +3,7 @@
 //! Every key stands once, in [`KEYS`]: its name, its form, its default, what it means. Flags, environment variables, the
 //! check of a file, the printed default file and the reference page all follow from that table.
 
+mod copy;
 mod keys;
 mod layers;
 
@@ -22,6 +23,7 @@ use muniment_raft::{Limits, RateLimits, Timings};
 use muniment_service::ServiceLimits;
 
 use crate::serve::descriptors;
+pub(crate) use copy::{LinkConfig, ReplicaConfig};
 pub(crate) use keys::Form;
 #[cfg(test)]
 pub(crate) use keys::KEYS;
@@ -82,33 +84,26 @@ impl Config {
     /// # Errors
     /// Names key, value and where the value comes from.
     pub(crate) fn read(layers: &Layers) -> anyhow::Result<Self> {
-        let listener = |name: &str| -> anyhow::Result<Listener> {
-            Ok(Listener {
-                listen: layers.parse(&format!("{name}.listen"))?,
-                certificate: layers.require(&format!("{name}.certificate"))?.into(),
-                key: layers.require(&format!("{name}.key"))?.into(),
-            })
-        };
         let wide = layers.require("network")? == "wan";
         let config = Self {
             data: layers.require("data")?.into(),
             founding: layers.require("founding")?.into(),
             node: NodeId(layers.parse("node")?),
             keys: layers.require("keys")?.into(),
-            client: listener("client")?,
+            client: listener(layers, "client")?,
             accept: accept(layers)?,
             service: service(layers)?,
-            peer: listener("peer")?,
+            peer: listener(layers, "peer")?,
             internal: layers.parse("internal.listen")?,
             peer_addresses: addresses(layers)?,
             advertised: Advertised {
-                peer: advertised(layers, "peer")?,
-                client: advertised(layers, "client")?,
+                peer: address(layers, "peer.advertise")?,
+                client: address(layers, "client.advertise")?,
             },
             crls: crls(layers)?,
             timings: timings(layers, wide)?,
             limits: limits(layers)?,
-            log: if layers.require("log.format")? == "json" { LogFormat::Json } else { LogFormat::Text },
+            log: log_format(layers)?,
         };
         config.insist_on_peers()?;
         let ports = config.ports();
@@ -183,12 +178,25 @@ fn collide(one: SocketAddr, other: SocketAddr) -> bool {
     one.port() == other.port() && one.port() != 0 && is_same_host
 }
 
-fn advertised(layers: &Layers, port: &str) -> anyhow::Result<String> {
-    let address = layers.require(&format!("{port}.advertise"))?;
+fn listener(layers: &Layers, name: &str) -> anyhow::Result<Listener> {
+    Ok(Listener {
+        listen: layers.parse(&format!("{name}.listen"))?,
+        certificate: layers.require(&format!("{name}.certificate"))?.into(),
+        key: layers.require(&format!("{name}.key"))?.into(),
+    })
+}
+
+fn log_format(layers: &Layers) -> anyhow::Result<LogFormat> {
+    Ok(if layers.require("log.format")? == "json" { LogFormat::Json } else { LogFormat::Text })
+}
+
+/// An address that can be dialled, or an empty one.
+fn address(layers: &Layers, key: &str) -> anyhow::Result<String> {
+    let address = layers.require(key)?;
     let is_unspecified = address.parse().is_ok_and(|address: SocketAddr| address.ip().is_unspecified());
     anyhow::ensure!(
         address.is_empty() || is_address(address) && !is_unspecified,
-        "{port}.advertise = {address}: {ADDRESS_SHAPE}, to which others can connect"
+        "{key} = {address}: {ADDRESS_SHAPE}, to which others can connect"
     );
     Ok(address.to_owned())
 }
@@ -236,6 +244,7 @@ fn limits(layers: &Layers) -> anyhow::Result<Limits> {
     // The log goes only where both a dump of the state and a derived point stand for what it said.
     let between = log_keep_bytes.max(log_segment_bytes);
     Ok(Limits {
+        waits_for_all: layers.require("rollback_check")? == "all",
         disk_reserve_bytes,
         log_segment_bytes,
         log_keep_bytes,

@@ -19,6 +19,7 @@ use tokio::runtime::Handle;
 use crate::files::Files;
 use crate::founding::suite;
 use crate::init::{self, Manner};
+use crate::serve::Served as _;
 use crate::serve::node::{Running, introductions};
 use crate::serve::signals::{Signal, Signals};
 use crate::serve::{descriptors, logging};

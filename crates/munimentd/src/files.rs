@@ -85,18 +85,29 @@ impl Files {
         let members = self.roster.members().node_ids().filter_map(|node| self.roster.node(node));
         let unreachable = self.roster.node(config.node).into_iter().flat_map(|own| {
             let (advertised, contact) = (&config.advertised, &own.contact);
-            let peer = other_family("peer", config.peer.listen, [&advertised.peer, &contact.peer_address]);
+            let peer = unreached("peer", config.peer.listen, [&advertised.peer, &contact.peer_address]);
             let client =
-                other_family("client", config.client.listen, [&advertised.client, &contact.client_address]);
+                unreached("client", config.client.listen, [&advertised.client, &contact.client_address]);
             peer.into_iter().chain(client)
         });
         members.filter_map(remark).chain(ended).chain(unreachable).chain(little_room(config)).collect()
     }
 }
 
-/// That a port listens for another IP version than its address has. Only a proxy can make that work.
-fn other_family(port: &str, listen: SocketAddr, [advertised, first]: [&str; 2]) -> Option<String> {
+/// That a listener does not fit the address at which it is called. Only a proxy can make that work.
+fn unreached(port: &str, listen: SocketAddr, [advertised, first]: [&str; 2]) -> Option<String> {
     let address = if advertised.is_empty() { first } else { advertised };
+    let is_same_port = listen.port() == 0 || address.ends_with(&format!(":{}", listen.port()));
+    let other_port = (!is_same_port).then(|| {
+        format!(
+            "{port}.listen = {listen}, but this member is called at {address}; use that port or set \
+             {port}.advertise, unless a proxy maps one port to the other"
+        )
+    });
+    other_family(port, listen, address).or(other_port)
+}
+
+fn other_family(port: &str, listen: SocketAddr, address: &str) -> Option<String> {
     let reached: SocketAddr = address.parse().ok()?;
     let takes_both = listen.is_ipv6() && listen.ip().is_unspecified();
     (reached.is_ipv6() != listen.is_ipv6() && !takes_both).then(|| {

@@ -43,7 +43,8 @@ pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     }
 }
 
-fn not_checked(why: &str) -> ExitCode {
+/// Says why nothing was checked, and returns the exit code for that.
+pub(crate) fn not_checked(why: &str) -> ExitCode {
     // Nobody is left to tell if standard error is closed.
     drop(writeln!(io::stderr(), "not checked: {why}"));
     ExitCode::from(NOT_CHECKED)
@@ -69,15 +70,15 @@ fn print_text(report: &Report) -> io::Result<()> {
     )
 }
 
+pub(crate) fn finding_json(Finding { file, offset, length, what }: &Finding) -> serde_json::Value {
+    json!({ "file": file, "offset": offset, "length": length, "what": what })
+}
+
 fn print_json(report: &Report) -> io::Result<()> {
-    let finding = |finding: &Finding| {
-        let Finding { file, offset, length, what } = finding;
-        json!({ "file": file, "offset": offset, "length": length, "what": what })
-    };
     let counts = &report.counts;
     let value = json!({
         "sound": report.is_sound(),
-        "findings": report.findings.iter().map(finding).collect::<Vec<_>>(),
+        "findings": report.findings.iter().map(finding_json).collect::<Vec<_>>(),
         "notes": report.notes,
         "leaves": counts.leaves,
         "admissions": counts.admissions,

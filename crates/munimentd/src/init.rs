@@ -93,14 +93,20 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
             founding.ledger_id()
         ));
     }
-    let mut incarnation = [0; 8];
-    getrandom::fill(&mut incarnation).context("cannot generate an incarnation ID")?;
-    let identity = identity(&roster, config, u64::from_be_bytes(incarnation))?;
+    let identity = identity(&roster, config, new_incarnation()?)?;
     let data = DataDir::open(disk, &config.data, &identity)?;
     if manner.first {
         mark_first(data.path())?;
     }
     Ok(made_anew)
+}
+
+/// The incarnation of a new data directory.
+///
+/// # Errors
+/// If the system gives no random numbers.
+pub(crate) fn new_incarnation() -> anyhow::Result<u64> {
+    getrandom::u64().context("cannot generate an incarnation ID")
 }
 
 /// `--first` for a directory that is initialised already.

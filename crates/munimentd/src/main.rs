@@ -4,6 +4,7 @@
 
 mod access;
 mod addresses;
+mod backup;
 mod cli;
 mod config;
 mod dev;
@@ -11,8 +12,11 @@ mod files;
 mod founding;
 mod fsck;
 mod init;
+mod link;
 mod own;
 mod own_ca;
+mod progress;
+mod recover;
 #[cfg(test)]
 mod reference;
 mod secrets;
@@ -43,6 +47,14 @@ fn main() -> ExitCode {
             .and_then(|config| init::run(&config, manner))
             .and_then(|made_anew| made_anew.map_or(Ok(()), |said| say(&said))),
         Command::Serve(given) => given.config().and_then(|config| serve::run(&config, given)),
+        Command::Replica { given, offline } => {
+            given.replica_config().and_then(|it| serve::replica(&it, offline))
+        }
+        Command::Backup(command) => match backup::run(&command) {
+            Ok(code) => return code,
+            Err(error) => Err(error),
+        },
+        Command::Recover(arguments) => recover::run(&arguments).and_then(|report| say(&report)),
         Command::Dev(arguments) => dev::run(&arguments),
         Command::Config(command) => look(&command),
         Command::Completions { shell } => shell::completions(shell),
@@ -68,7 +80,12 @@ fn describe(error: &anyhow::Error) -> String {
 /// `munimentd config`.
 fn look(command: &ConfigCommand) -> anyhow::Result<()> {
     match command {
-        ConfigCommand::Check(given) => {
+        ConfigCommand::Check { given, replica: true } => {
+            let config = given.replica_config()?;
+            link::LinkFiles::of_replica(&config.link, &config.data)?;
+            say("the configuration is valid")
+        }
+        ConfigCommand::Check { given, replica: false } => {
             let config = given.config()?;
             let owner = access::become_owner(&config.data)?;
             let (_, remarks) = given.check(&config, &[])?;

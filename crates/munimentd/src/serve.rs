@@ -1,22 +1,26 @@
-//! `munimentd serve`: the node's parts in the order in which they start and stop.
+//! `munimentd serve` and `munimentd replica`: a node's life, from its start to a signal or a failure.
 
 pub(crate) mod descriptors;
 pub(crate) mod logging;
 pub(crate) mod node;
+mod replica;
 pub(crate) mod signals;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
+use muniment_peer::tls::{Credentials, Trust};
 use muniment_raft::NodeState;
 use muniment_service::StartCheck;
+use tokio::runtime::Runtime;
 
 use crate::cli::Given;
-use crate::config::Config;
+use crate::config::{Config, ReplicaConfig};
 use crate::init;
 use crate::own::Own;
 use node::Running;
+use replica::RunningReplica;
 use signals::{Signal, Signals};
 
 /// How long the node says that it is not ready before anything of it ends: load balancers and clients turn away.
@@ -26,6 +30,19 @@ const STOP_MAX: Duration = Duration::from_secs(24);
 /// Between two looks at whether the node still runs.
 const LOOK: Duration = Duration::from_millis(200);
 
+/// A member or a replica that has started.
+pub(crate) trait Served {
+    fn state(&self) -> NodeState;
+
+    /// Reads certificates and revocation lists again.
+    async fn reload(&self);
+
+    /// Reports that it is about to stop, while it still serves everything.
+    fn turn_away(&self);
+
+    async fn stop(self);
+}
+
 /// Runs the node until it is told to stop, or fails.
 ///
 /// # Errors
@@ -34,8 +51,7 @@ pub(crate) fn run(config: &Config, given: Given) -> anyhow::Result<()> {
     let _log = logging::start(config.log);
     descriptors::raise();
     descriptors::insist_on(&config.accept)?;
-    let runtime =
-        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start threads")?;
+    let runtime = runtime()?;
     let runtime_handle = runtime.handle().clone();
     // The file may say something else by then.
     init::incarnation(&config.data)?;
@@ -50,29 +66,55 @@ pub(crate) fn run(config: &Config, given: Given) -> anyhow::Result<()> {
         });
         checked.map_err(|error| format!("{error:#}"))
     });
-    let done = runtime.block_on(serve(config, start_check));
+    let start = async {
+        let running = Running::start(config, start_check).await?;
+        tracing::info!(
+            node = running.node().0,
+            client = %running.public_address(),
+            peer = %running.peer_address(),
+            internal = %running.internal_address(),
+            "serving"
+        );
+        Ok(running)
+    };
+    serve_on(runtime, start)
+}
+
+/// Runs a read replica until it is told to stop, or fails.
+///
+/// # Errors
+/// What kept it from starting, or what ended it.
+pub(crate) fn replica(config: &ReplicaConfig, is_offline: bool) -> anyhow::Result<()> {
+    let _log = logging::start(config.log);
+    descriptors::raise();
+    descriptors::insist_on(&config.accept)?;
+    serve_on(runtime()?, RunningReplica::start(config, is_offline))
+}
+
+fn runtime() -> anyhow::Result<Runtime> {
+    tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start threads")
+}
+
+fn serve_on(
+    runtime: Runtime,
+    start: impl Future<Output = anyhow::Result<impl Served>>,
+) -> anyhow::Result<()> {
+    let done = runtime.block_on(serve(Box::pin(start)));
     // What still runs is calls whose time is over.
     runtime.shutdown_timeout(Duration::from_secs(1));
     done
 }
 
-async fn serve(config: &Config, start_check: StartCheck) -> anyhow::Result<()> {
+async fn serve(start: impl Future<Output = anyhow::Result<impl Served>>) -> anyhow::Result<()> {
     let mut signals = Signals::listen()?;
     let running = tokio::select! {
-        running = Running::start(config, start_check) => running?,
+        running = start => running?,
         // Applying the log again may take a while. Whatever the start has done, the next one finds it as after a crash.
         () = signals.stop() => {
             tracing::info!("stop requested during start: exiting immediately");
             return Ok(());
         }
     };
-    tracing::info!(
-        node = running.node().0,
-        client = %running.public_address(),
-        peer = %running.peer_address(),
-        internal = %running.internal_address(),
-        "serving"
-    );
     let failure = loop {
         match tokio::time::timeout(LOOK, signals.next()).await {
             Ok(Signal::Reload) => running.reload().await,
@@ -100,5 +142,25 @@ async fn serve(config: &Config, start_check: StartCheck) -> anyhow::Result<()> {
         (Some(reason), _) => bail!("the node failed: {reason}"),
         (None, Some(why)) => bail!(why),
         (None, None) => Ok(()),
+    }
+}
+
+/// Reads certificates and revocation lists again. What is invalid is logged and not used.
+async fn reload(credentials: &[Arc<Credentials>], trust: &Arc<Trust>) {
+    for credentials in credentials {
+        match credentials.reload() {
+            Ok(()) => tracing::info!(file = %credentials.files().0.display(), "certificate reloaded"),
+            Err(error) => {
+                tracing::error!(%error, "cannot reload the certificate; keeping the current one")
+            }
+        }
+    }
+    let trust = Arc::clone(trust);
+    match tokio::task::spawn_blocking(move || trust.reload_revocations()).await {
+        Ok(Ok(cut)) => {
+            tracing::info!(cut, "revocation lists reloaded from the files that `crls` listed at start")
+        }
+        Ok(Err(error)) => tracing::error!(%error, "some revocation lists were refused"),
+        Err(error) => tracing::error!(%error, "cannot read revocation lists"),
     }
 }

@@ -3,6 +3,7 @@
 pub(crate) mod authority;
 pub(crate) mod contexts;
 pub(crate) mod member_config;
+mod replica;
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -11,9 +12,11 @@ use std::path::{self, Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
+use muniment_core::contact::{ADDRESS_SHAPE, is_address};
 use muniment_core::founding::Founder;
 use muniment_core::roster::Standing;
 use muniment_core::{Suite, pem};
+use muniment_peer::tls::SpiffeId;
 
 use crate::config::{Config, Layers};
 use crate::founding::{self, BureauArguments, FOUNDER_FILE, JOIN_REQUEST, KeysArguments, TRUST_FILE};
@@ -49,6 +52,10 @@ pub(crate) enum Command {
         /// Instead, issue or renew the certificate of another service, as clients/NAME.pem.
         #[arg(long, value_name = "NAME", value_parser = service_name)]
         client: Option<String>,
+        /// Instead, issue or renew the read replicas' certificate for this address, in replica/, with their
+        /// configuration.
+        #[arg(long, value_name = "HOST:PORT", conflicts_with = "client", value_parser = address)]
+        replica: Option<String>,
         /// How long the certificates are valid.
         #[arg(long, default_value_t = DAYS, value_parser = clap::value_parser!(u16).range(1..))]
         days: u16,
@@ -79,7 +86,13 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<String> {
     match command {
         Command::New { dir, bureau } => new(dir, bureau),
         Command::Finish(arguments) => finish(arguments),
-        Command::Issue { dir, client, days } => issue(dir, client.as_deref(), *days),
+        Command::Issue { dir, replica: Some(address), days, .. } => {
+            let next = replica::configure(dir, address)?;
+            Ok(format!("{}\n{next}", issue(dir, Bearer::Replica(address), *days)?))
+        }
+        Command::Issue { dir, client, days, .. } => {
+            issue(dir, client.as_deref().map_or(Bearer::Bureau, Bearer::Service), *days)
+        }
     }
 }
 
@@ -105,7 +118,7 @@ fn new(dir: &Path, bureau: &BureauArguments) -> anyhow::Result<String> {
     };
     let fingerprint = founding::make_keys(&keys)?.fingerprint();
     write(&at("stream.key"), secrets::random()?)?;
-    issue(draft.path(), None, DAYS)?;
+    issue(draft.path(), Bearer::Bureau, DAYS)?;
     fs::rename(draft.path(), &place)
         .and_then(|()| File::open(parent)?.sync_all())
         .with_context(|| format!("cannot create {}", dir.display()))?;
@@ -183,7 +196,18 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
     ))
 }
 
-fn issue(dir: &Path, client: Option<&str>, days: u16) -> anyhow::Result<String> {
+/// Whose certificates are issued.
+#[derive(Clone, Copy)]
+enum Bearer<'a> {
+    /// The member's, the first service's and the administrator's.
+    Bureau,
+    /// That of another service, by its name.
+    Service(&'a str),
+    /// That of the replicas, by their address.
+    Replica(&'a str),
+}
+
+fn issue(dir: &Path, bearer: Bearer<'_>, days: u16) -> anyhow::Result<String> {
     let Founder { code, contact, .. } = own_founder(dir)?;
     let key_file = dir.join("ca.key");
     let authority = fs::read_to_string(&key_file)
@@ -191,12 +215,16 @@ fn issue(dir: &Path, client: Option<&str>, days: u16) -> anyhow::Result<String> 
         .and_then(|key| Authority::open(&authority_name(&code), &key, &contact.ca_certificate))
         .with_context(|| format!("cannot issue certificates with {}", key_file.display()))?;
     let hosts = [host(&contact.client_address), host(&contact.peer_address)];
-    let wanted: Vec<(String, String, &[&str])> = match client {
-        Some(name) => vec![(format!("clients/{name}"), format!("client/{name}"), &[])],
-        None => vec![
-            ("node".to_owned(), format!("node/{code}"), &hosts),
-            ("client".to_owned(), "client/service".to_owned(), &[]),
-            ("admin".to_owned(), "admin/operator".to_owned(), &[]),
+    let wanted: Vec<(String, String, Vec<&str>)> = match bearer {
+        Bearer::Service(name) => vec![(format!("clients/{name}"), format!("client/{name}"), Vec::new())],
+        Bearer::Replica(address) => {
+            let SpiffeId { role, name, .. } = SpiffeId::replica(&contact.trust_domain, &code);
+            vec![(format!("{}/replica", replica::DIR), format!("{role}/{name}"), vec![host(address)])]
+        }
+        Bearer::Bureau => vec![
+            ("node".to_owned(), format!("node/{code}"), hosts.into()),
+            ("client".to_owned(), "client/service".to_owned(), Vec::new()),
+            ("admin".to_owned(), "admin/operator".to_owned(), Vec::new()),
         ],
     };
     let mut lines = Vec::new();
@@ -204,7 +232,7 @@ fn issue(dir: &Path, client: Option<&str>, days: u16) -> anyhow::Result<String> 
         let issued = authority.issue(
             &path,
             &format!("spiffe://{}/{path}", contact.trust_domain),
-            hosts,
+            &hosts,
             Some(days),
         )?;
         let unique = Suite::Sha256.hash(&[issued.certificate.as_bytes()]).to_string();
@@ -224,6 +252,10 @@ fn own_founder(dir: &Path) -> anyhow::Result<Founder> {
 
 fn authority_name(code: &str) -> String {
     format!("Muniment CA of {code}")
+}
+
+fn address(text: &str) -> Result<String, &'static str> {
+    is_address(text).then(|| text.to_owned()).ok_or(ADDRESS_SHAPE)
 }
 
 fn service_name(name: &str) -> Result<String, String> {

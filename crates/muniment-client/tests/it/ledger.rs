@@ -146,11 +146,11 @@ impl Ledger {
         let tls = ServerTls { trust: trusted, credentials: shown, anonymous: false, accept };
         let server = Server::start(ServerOptions {
             log_lines_dropped: Arc::new(|| 0),
-            node: node.clone(),
+            node: node.clone().into(),
             lookup_dir: None,
             limits: ServiceLimits::default(),
             tls,
-            peer: ObservedPort { closed: ClosedCounts::default(), credentials },
+            peer: Some(ObservedPort { closed: ClosedCounts::default(), credentials }),
             introductions: Introductions::default(),
             start_check: Arc::new(|| Ok(Introductions::default())),
             public_address: any,

@@ -18,6 +18,8 @@ use super::verifier::{ClientVerifier, NodeVerifier};
 pub struct ServerPolicy {
     /// Roles that are admitted; a certificate of another role fails the handshake.
     pub roles: Vec<Role>,
+    /// Bearers that are admitted whatever their role, unless their CA has left the ledger.
+    pub names: Vec<SpiffeId>,
     /// Whether one without a certificate is admitted. A bad certificate is refused all the same.
     pub anonymous: bool,
     /// Whether HTTP/1.1 is spoken beside HTTP/2 (ALPN).
@@ -28,13 +30,13 @@ impl ServerPolicy {
     /// Port 7444: nodes, by HTTP/2.
     #[must_use]
     pub fn peers() -> Self {
-        Self { roles: vec![Role::Node], anonymous: false, http1: false }
+        Self { roles: vec![Role::Node], names: Vec::new(), anonymous: false, http1: false }
     }
 
     /// Port 7443: services and operators, by HTTP/2 and HTTP/1.1; browsers without a certificate if `anonymous`.
     #[must_use]
     pub fn clients(anonymous: bool) -> Self {
-        Self { roles: vec![Role::Client, Role::Admin], anonymous, http1: true }
+        Self { roles: vec![Role::Client, Role::Admin], names: Vec::new(), anonymous, http1: true }
     }
 }
 

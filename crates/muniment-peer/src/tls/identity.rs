@@ -102,6 +102,13 @@ impl SpiffeId {
         Self { trust_domain: trust_domain.to_owned(), role: Role::Node, name: name.to_owned() }
     }
 
+    /// The name that a bureau's read replicas share. Clients accept it as a node's, and no peer does: a member's
+    /// name is its bureau's code.
+    #[must_use]
+    pub fn replica(trust_domain: &str, code: &str) -> Self {
+        Self::node(trust_domain, &format!("{code}-replica"))
+    }
+
     /// Reads an id in its one form: no other case, no query, no port, no further segment.
     ///
     /// # Errors

@@ -63,7 +63,9 @@ impl ClientCertVerifier for ClientVerifier {
         let verified = self.trust.verify(&chain, Purpose::Client, now);
         verified.as_ref().err().into_iter().for_each(|refusal| self.trust.undecided.note(refusal));
         let identity = verified.map_err(alert)?;
-        Refusal::unless_role(&identity, &self.policy.roles).map_err(alert)?;
+        if identity.is_former || !self.policy.names.contains(&identity.spiffe_id()) {
+            Refusal::unless_role(&identity, &self.policy.roles).map_err(alert)?;
+        }
         Ok(ClientCertVerified::assertion())
     }
 

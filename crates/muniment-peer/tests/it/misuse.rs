@@ -258,3 +258,14 @@ impl ServerCertVerifier for Gullible {
         vec![SignatureScheme::ECDSA_NISTP256_SHA256]
     }
 }
+
+#[tokio::test]
+async fn a_replica_s_certificate_sends_no_peer_message() {
+    let bench = Bench::new();
+    let served = bench.serve(1).await;
+    let replica = bench.authority(2).issue(&Wanted::named(&format!("{}-replica", bench.uri(2, "node"))));
+    let transport = bench.transport(2, &replica, served.server.address());
+    let refused = transport.call(ONE, Lane::Urgent, Bytes::from_static(b"a vote")).await.unwrap_err();
+    assert!(refused.reason.contains("node/bozhou-replica"), "{refused:?}");
+    assert_eq!(served.echo.seen.load(Ordering::SeqCst), 0);
+}

@@ -79,6 +79,10 @@ impl<R: Environment> ApplyWorker<R> {
             let done = match command {
                 ApplyCommand::Entry(entry) => self.apply_guarded(entry).await,
                 ApplyCommand::Backlog(backlog) => self.work_off(&backlog).await,
+                ApplyCommand::KnownCommitted => match self.known_committed() {
+                    Some(upto) => self.work_off(&Backlog::begin(Left { upto, bytes: 0 })).await,
+                    None => Ok(()),
+                },
                 ApplyCommand::Tick => match self.mend_if_damaged().await {
                     Ok(()) => self.sync_if_due(),
                     failed => failed,
@@ -111,6 +115,15 @@ impl<R: Environment> ApplyWorker<R> {
                 }
             }
         }
+    }
+
+    /// The last entry that the log marks as committed, if the log has it and all before it that are not applied.
+    fn known_committed(&self) -> Option<RaftLogId> {
+        let tail = &self.reopening.tail;
+        let committed = tail.committed().filter(|_| tail.purged() <= self.machine.position)?;
+        // A crash can keep the mark and lose its entry.
+        let entry = tail.read(committed.index..committed.index + 1, 1).ok()?.pop()?;
+        (entry.log_id == committed).then_some(committed)
     }
 
     /// Applies what was left in the log while this worker was far behind.

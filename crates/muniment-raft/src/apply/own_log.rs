@@ -133,15 +133,32 @@ fn begin_anew(
     let raft_dir = data_dir.raft_dir();
     data_dir
         .put_aside(std::slice::from_ref(&raft_dir), format!("{found}; the leader will resend its entries"))?;
+    begin_log(data_dir, options, Some(kept))
+}
+
+/// Starts the log of a directory that was seeded from a backup. A node that may have voted before records that it
+/// has lost its votes, and so waits for all other members.
+pub(crate) fn begin_restored_log(
+    data_dir: &DataDir,
+    segment_bytes: u64,
+    may_have_voted: bool,
+) -> Result<(), StartError> {
+    let kept = may_have_voted.then(|| KeptVote::after_term(0, Lacks::Votes));
+    KeptVote::store(kept, data_dir)?;
+    begin_log(data_dir, Options { segment_bytes, ..Options::default() }, kept)
+}
+
+/// Writes a log that has a vote, and starts after this node's snapshot.
+fn begin_log(data_dir: &DataDir, options: Options, kept: Option<KeptVote>) -> Result<(), StartError> {
     let derived = data_dir.derived_point()?;
     let behind = derived.map(|point| decode_raft_state(&point.membership)).transpose()?;
     let purged = behind.and_then(|(log_id, _)| log_id);
-    let (vote, log_id) = (encode_vote(&kept.vote), purged.as_ref().map(encode_log_id));
-    let mut frames = vec![Frame::Vote(&vote)];
+    let (vote, log_id) = (kept.map(|kept| encode_vote(&kept.vote)), purged.as_ref().map(encode_log_id));
+    let mut frames: Vec<Frame<'_>> = vote.iter().map(|vote| Frame::Vote(vote)).collect();
     if let (Some(purged), Some(log_id)) = (purged, &log_id) {
         frames.push(Frame::Purge { upto: LogIndex(purged.index), log_id });
     }
-    let (mut writer, _, _) = raft_log::open(data_dir.disk(), &raft_dir, options)?;
+    let (mut writer, _, _) = raft_log::open(data_dir.disk(), &data_dir.raft_dir(), options)?;
     writer.write_group(&frames)?;
     Ok(writer.close()?)
 }

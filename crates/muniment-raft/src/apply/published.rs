@@ -43,6 +43,9 @@ pub enum ReadError {
     /// No leader confirmed the read in time.
     #[error("no leader confirmed the read within {} ms; a majority of voters must be reachable", .0.as_millis())]
     NoQuorum(Duration),
+    /// A read replica could not have its member confirm the read.
+    #[error("this replica cannot confirm that it is current: {0}")]
+    Unconfirmed(String),
     /// What was asked for did not happen in time.
     #[error("timed out waiting for {what} after {} ms", .waited.as_millis())]
     TimedOut {

@@ -8,7 +8,7 @@ use muniment_core::reader::Reader;
 use muniment_core::tree::TreeAt;
 use muniment_core::{LeafIndex, LogIndex, NodeId, Tree, TreeSize};
 use muniment_store::fsck::Finding;
-use muniment_store::manifest::{DirectorySource, FileSource as _, RANGE_BYTES};
+use muniment_store::manifest::{DirectorySource, FileSource as _, Manifest, RANGE_BYTES};
 use openraft::AsyncRuntime;
 
 use crate::alarm::AlarmCode;
@@ -38,6 +38,11 @@ impl<R: Environment> Core<R> {
             return None;
         }
         self.points.leases.lease(to, self.clock.now_ms());
+        self.offer_of(&manifest, held).map(|offer| offer.encode().into())
+    }
+
+    /// The proofs for a snapshot, for a receiver that has the first `held` leaves.
+    pub(crate) fn offer_of(&self, manifest: &Manifest, held: TreeSize) -> Option<Offer> {
         let leaf = manifest.leaf()?;
         let view = self.published.view();
         let checkpoint = self.checkpoint_over(leaf, &view)?;
@@ -46,7 +51,7 @@ impl<R: Environment> Core<R> {
         let tree = TreeAt { suite: self.membership.suite(), tree: Tree::Ledger, size: checkpoint.body.size };
         let path = |from| tree.consistency_path(&TreeReader(files), from).ok();
         let (point, held) = (path(manifest.size())?, path(held)?);
-        Some(Offer { manifest: manifest.encode(), receipt: receipt.encode(), point, held }.encode().into())
+        Some(Offer { manifest: manifest.encode(), receipt: receipt.encode(), point, held })
     }
 
     /// A checkpoint that covers a leaf, and that the files reach. After a crash the newest one may be of entries that are not applied again yet.

@@ -61,7 +61,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             let heard = core.confirmation.lock();
             (heard.are_all(&members), members.is_majority(|node| heard.from.contains_key(&node)))
         };
-        let enough = is_majority && !core.has_empty_disk();
+        let enough = is_majority && !core.has_empty_disk() && !core.limits.waits_for_all;
         if all || enough && core.clock.elapsed().saturating_sub(begun) >= patience {
             core.lifecycle.confirm();
         }
@@ -277,6 +277,19 @@ impl<R: Environment> Core<R> {
                 silent.join(", ")
             )),
         }
+    }
+
+    /// Whom a starting node still waits for, if it is set to wait for all.
+    pub(crate) fn awaited_at_start(&self) -> Option<String> {
+        if !self.limits.waits_for_all || !self.lifecycle.is_unconfirmed() {
+            return None;
+        }
+        let (voters, heard) = (self.membership.now().other_voters(), self.confirmation.lock());
+        let silent = voters.iter().filter(|peer| !heard.from.contains_key(peer));
+        let silent: Vec<String> = silent.map(ToString::to_string).collect();
+        (!silent.is_empty()).then(|| {
+            format!("`rollback_check` is `all`, and nodes {} have not responded yet", silent.join(", "))
+        })
     }
 
     /// Writes what others promised, if that is new.

@@ -23,7 +23,7 @@ use crate::shared::core::Core;
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
 /// When another data directory helps. An older copy lacks promises, too, and may lack some that this one has.
 const PUT_BACK: &str = "if the data directory that this member last ran with still exists, stop the member and restore it; \
-     never use a backup or another member's directory";
+     never use an older copy or another member's directory";
 
 /// The node runs when a leader has confirmed everything that its log held or had lost, and all of it is applied. One that forgot something recovers again.
 pub(crate) async fn recovery_end<R: Environment>(core: Arc<Core<R>>) {

@@ -18,6 +18,7 @@ use openraft::{AsyncRuntime, Instant as _};
 
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
+use crate::messages::ApplyCommand;
 use crate::peers::carriers::{Account, Accounts};
 use crate::peers::peer_clocks::Silence;
 use crate::peers::peer_messages::Kind;
@@ -89,7 +90,12 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         core.look(&mut progress);
         let lost = core.quorum_lost();
         match &lost {
-            Some(lost) if !was_lost => core.lifecycle.alarm(AlarmCode::QuorumLost, lost.to_string()),
+            Some(lost) if !was_lost => {
+                core.lifecycle.alarm(AlarmCode::QuorumLost, lost.to_string());
+                if core.lifecycle.is_recovering() {
+                    core.apply.send(ApplyCommand::KnownCommitted).ok();
+                }
+            }
             None if was_lost => tracing::info!("quorum is restored"),
             _ => {}
         }

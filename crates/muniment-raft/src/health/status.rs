@@ -85,6 +85,8 @@ pub struct Status {
     pub quorum_lost: Option<QuorumLost>,
     /// That the ledger has not begun, as far as this member knows, and what it waits for.
     pub unbegun: Option<String>,
+    /// Whom it waits for before it takes part, if it is set to wait for all.
+    pub awaited: Option<String>,
     /// That nobody reaches this member though it reaches others, and what to do.
     pub unreached: Option<String>,
     /// How long ago each of the other members answered this one, ascending by node id.
@@ -109,6 +111,51 @@ pub struct Status {
 }
 
 impl Status {
+    /// The status of a node that has nothing, and knows nothing of others.
+    pub(crate) fn empty(node_id: NodeId, state: NodeState, role: Role) -> Self {
+        Self {
+            node_id,
+            state,
+            role,
+            confirmed: false,
+            signs: false,
+            clock_unsynced: false,
+            stands_still: false,
+            raft_term: RaftTerm(0),
+            size: TreeSize(0),
+            sealed_size: TreeSize(0),
+            signed_size: TreeSize(0),
+            cosigned_size: TreeSize(0),
+            sync_point_size: TreeSize(0),
+            derived_size: TreeSize(0),
+            leader: None,
+            last_log_index: None,
+            committed_index: None,
+            lacks: None,
+            applied_index: None,
+            purged_index: None,
+            offered_size: None,
+            catching_up: None,
+            catch_up_fault: None,
+            repairing: None,
+            clock_ahead_ms: None,
+            ledger_ahead: None,
+            quorum_lost: None,
+            unbegun: None,
+            awaited: None,
+            unreached: None,
+            full: None,
+            damaged: Vec::new(),
+            silences: Vec::new(),
+            carriers: Vec::new(),
+            dispensable: Vec::new(),
+            silent: Vec::new(),
+            alarms: Vec::new(),
+            disk_available_bytes: 0,
+            alarms_raised: 0,
+        }
+    }
+
     /// The texts of the listed alarms that have this code, oldest first.
     pub fn alarm_texts(&self, code: AlarmCode) -> impl Iterator<Item = &str> {
         self.alarms.iter().filter(move |alarm| alarm.code == code).map(|alarm| alarm.text.as_str())
@@ -128,6 +175,7 @@ impl Status {
             format!("its clock is {}; it will not lead until its time source is fixed", off_by(ahead))
         });
         let rest = clock.or_else(|| self.catch_up_fault.clone()).or_else(|| self.ledger_ahead.clone());
-        self.unbegun.clone().or_else(|| self.full.clone()).or_else(|| self.unreached.clone()).or(rest)
+        let start = self.unbegun.clone().or_else(|| self.awaited.clone());
+        start.or_else(|| self.full.clone()).or_else(|| self.unreached.clone()).or(rest)
     }
 }

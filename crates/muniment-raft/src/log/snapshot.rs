@@ -149,6 +149,11 @@ impl CurrentSnapshot {
         matches!(files, Some(SnapshotFiles::Lying { expected: (TreeSize(0), _), .. }))
     }
 
+    /// The disk that the files lie on.
+    pub(crate) fn disk(&self) -> Arc<dyn Disk> {
+        Arc::clone(&self.disk)
+    }
+
     /// What the newest derived point has, for a peer.
     pub(crate) fn manifest(&self) -> Result<Manifest, StorageError> {
         Manifest::describe_derived(&*self.disk, &self.ledger_dir)

@@ -6,11 +6,14 @@ use muniment_core::leaf::{Content, LeafProof};
 use muniment_core::receipt::{AdmissionProof, KeyBinding, Receipt};
 use muniment_core::roster::Roster;
 use muniment_core::tree::TreeAt;
+use muniment_core::verify::ReceiptVerifier;
 use muniment_core::{LeafIndex, Suite, Tree, v1};
 use muniment_ledger::world::entities::{AdmissionKey, Certificate};
 use muniment_store::ledger::View;
 
+use crate::alarm::AlarmCode;
 use crate::apply::published::LedgerView;
+use crate::lifecycle::Lifecycle;
 use crate::notary::TreeReader;
 use crate::seal::admission_proof::{ReceiptError, admission_proof};
 
@@ -23,6 +26,27 @@ pub struct ProvenReceipt {
     pub text: Vec<u8>,
     /// The record, decoded; none for what the ledger writes itself.
     pub record: Option<v1::Record>,
+}
+
+/// Assembles a receipt and verifies it. One that fails raises an alarm.
+pub(crate) fn prove(
+    (roster, verifier): (&Roster, &ReceiptVerifier),
+    view: &LedgerView,
+    leaf: LeafIndex,
+    checkpoint: &Checkpoint,
+    lifecycle: &Lifecycle,
+) -> Result<ProvenReceipt, ReceiptError> {
+    let receipt = assemble(roster, view, leaf, checkpoint)?;
+    let text = receipt.encode();
+    let verification = verifier.verify(&text);
+    let Some(failure) = verification.failure else {
+        let record = verification.proven.and_then(|proven| proven.record);
+        return Ok(ProvenReceipt { receipt, text, record });
+    };
+    let reason = format!("{:?}: {}", failure.step, failure.reason);
+    lifecycle
+        .alarm(AlarmCode::ProofInvalid, format!("this node's proof for leaf {leaf} is invalid: {reason}"));
+    Err(ReceiptError::DoesNotVerify { leaf, reason })
 }
 
 /// The receipt of a leaf, from the files of `view` and under a checkpoint that covers it.

@@ -9,7 +9,7 @@ use std::time::Duration;
 use muniment_core::admission::{KeptAdmission, Submission};
 use muniment_core::tree::TreeAt;
 use muniment_core::{LeafIndex, RequestId, Stub, Tree, TreeSize};
-use muniment_raft::{Handle, LedgerView, SystemEnvironment};
+use muniment_raft::LedgerView;
 use muniment_store::ledger::{AdmissionPlace, AdmissionSeat, LeafPlace, View};
 
 use super::counts::Counts;
@@ -17,6 +17,7 @@ use super::open;
 use super::rows::{Rows, Watermark, request_name};
 use super::tail::REQUEST_NAME;
 use super::{Shared, State, lock};
+use crate::node::Node;
 use crate::proofs::prove_error;
 use crate::refused::{Answer, Refused};
 
@@ -30,7 +31,7 @@ const PROGRESS_LEAVES: u64 = 2_048;
 /// The filler.
 pub(super) struct Filler {
     shared: Arc<Shared>,
-    node: Handle<SystemEnvironment>,
+    node: Node,
     rings: Receiver<()>,
     rows: Option<Arc<Rows>>,
     counts: Counts,
@@ -40,7 +41,7 @@ pub(super) struct Filler {
 }
 
 impl Filler {
-    pub(super) fn new(shared: Arc<Shared>, node: Handle<SystemEnvironment>, rings: Receiver<()>) -> Self {
+    pub(super) fn new(shared: Arc<Shared>, node: Node, rings: Receiver<()>) -> Self {
         Self {
             shared,
             node,

@@ -1,10 +1,14 @@
 //! Who gets in, and what for.
 
+use muniment_core::LedgerId;
 use muniment_peer::tls::Role;
 use muniment_proto::admin::v1::GetStatusRequest;
 use muniment_proto::admin::v1::cluster_service_client::ClusterServiceClient;
+use muniment_proto::peer::v1::FetchRequest;
+use muniment_proto::peer::v1::feed_service_client::FeedServiceClient;
 use muniment_proto::v1;
 use muniment_proto::v1::ledger_service_client::LedgerServiceClient;
+use tonic::Request;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
@@ -60,5 +64,46 @@ async fn nodes_strangers_and_forged_names_do_not_get_in() {
     let request = v1::GetCheckpointRequest { min_size: 0 };
     let none = LedgerServiceClient::new(channel).get_checkpoint(request).await;
     assert_eq!(reason(none), "NOT_FOUND", "nothing is cosigned yet");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_member_s_own_replicas_fetch_its_feed_and_call_in_another_s_name() {
+    let cluster = Cluster::start().await;
+    let connect = async |bureau: usize, role, name| {
+        cluster.channel(cluster.authorities[bureau - 1].issue(role, name), 1).await
+    };
+    let fetch = async |channel, ledger_id: LedgerId| {
+        let request = FetchRequest { ledger_id: ledger_id.0.to_vec().into(), payload: vec![4].into() };
+        FeedServiceClient::new(channel).fetch(request).await
+    };
+    fn as_admin<T>(message: T) -> Request<T> {
+        let mut request = Request::new(message);
+        request.metadata_mut().insert("muniment-forwarded-for", "1/admin/operator".parse().unwrap());
+        request
+    }
+    let status = async |channel| {
+        ClusterServiceClient::new(channel).get_status(as_admin(GetStatusRequest::default())).await
+    };
+
+    let replica = connect(1, Role::Node, "hefei-replica").await.unwrap();
+    fetch(replica.clone(), cluster.ledger_id()).await.expect("its own replica");
+    assert_eq!(reason(fetch(replica.clone(), LedgerId([0; 32])).await), "LEDGER_ID_MISMATCH");
+    status(replica.clone()).await.expect("a forwarded call");
+    let mut ledger = LedgerServiceClient::new(replica);
+    let record = access(&cluster.ledger_id(), 1);
+    assert_eq!(reason(ledger.submit(submit(&record)).await), "NOT_PERMITTED", "not in its own name");
+    assert_eq!(reason(ledger.get_members(as_admin(v1::GetMembersRequest::default())).await), "NOT_PERMITTED");
+    ledger.submit(as_admin(submit(&record))).await.expect("a forwarded write");
+
+    for (role, name) in [(Role::Client, "hefei-replica"), (Role::Node, "hefei")] {
+        assert_eq!(reason(status(connect(1, role, name).await.unwrap()).await), "NOT_PERMITTED", "{name}");
+    }
+    let admin = connect(1, Role::Admin, "operator").await.unwrap();
+    assert_eq!(reason(fetch(admin, cluster.ledger_id()).await), "NOT_PERMITTED");
+    for name in ["bozhou", "bozhou-replica", "hefei-replica"] {
+        let Ok(channel) = connect(2, Role::Node, name).await else { continue };
+        assert!(fetch(channel, cluster.ledger_id()).await.is_err(), "another bureau's {name}");
+    }
     cluster.stop().await;
 }

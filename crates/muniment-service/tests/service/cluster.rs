@@ -175,7 +175,7 @@ impl Cluster {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let server = Server::start(ServerOptions {
             log_lines_dropped: Arc::new(|| 0),
-            node: node.clone(),
+            node: node.clone().into(),
             lookup_dir: Some(self.data_dir(number).join("lookup")),
             limits: self.limits.clone(),
             tls: ServerTls {
@@ -184,7 +184,7 @@ impl Cluster {
                 anonymous: true,
                 accept: self.accept.clone(),
             },
-            peer: ObservedPort { closed: ClosedCounts::default(), credentials },
+            peer: Some(ObservedPort { closed: ClosedCounts::default(), credentials }),
             introductions: Introductions::default(),
             start_check: Arc::new(|| Ok(Introductions::default())),
             public_address: any,

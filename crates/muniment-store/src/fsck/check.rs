@@ -60,15 +60,15 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
         return Ok(report);
     }
     let mut ledger = check_ledger(&**disk, &ledger_dir, &identity, leaf_check)?;
-    // Each header and row of a missing file is found wrong, too, which tells nothing more.
-    let missing = ledger.findings.iter().filter(|found| found.what == MISSING);
-    let missing: BTreeSet<String> = missing.map(|found| found.file.clone()).collect();
-    ledger.findings.retain(|found| found.what == MISSING || !missing.contains(&found.file));
+    drop_findings_in_missing_files(&mut ledger);
     check_small_files(&**disk, data_dir, &mut report)?;
     report.counts = ledger.counts;
     report.notes = ledger.notes;
     let in_data_dir = |finding: Finding| Finding { file: format!("ledger/{}", finding.file), ..finding };
     report.findings.extend(ledger.findings.into_iter().map(in_data_dir));
+    if identity.is_replica() {
+        return Ok(report);
+    }
     let log = crate::raft_log::check(disk, &raft_dir).and_then(|log| {
         insist_on_log_start(&**disk, &ledger_dir, log.purged)?;
         insist_on_log_end(&**disk, &ledger_dir, &log)?;
@@ -83,6 +83,13 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
         Err(error) => return Err(error.into()),
     }
     Ok(report)
+}
+
+/// Each header and row of a missing file is found wrong, too, which tells nothing more.
+pub(crate) fn drop_findings_in_missing_files(report: &mut Report) {
+    let missing = report.findings.iter().filter(|found| found.what == MISSING);
+    let missing: BTreeSet<String> = missing.map(|found| found.file.clone()).collect();
+    report.findings.retain(|found| found.what == MISSING || !missing.contains(&found.file));
 }
 
 /// Checks the copies of the files that lie there twice, and those of them that only Raft reads.

@@ -17,7 +17,7 @@ mod tree;
 
 pub use crate::ledger::damage::Finding;
 pub use check::fsck;
-pub(crate) use check::{check_beyond, check_ledger, notes_of};
+pub(crate) use check::{check_beyond, check_ledger, drop_findings_in_missing_files, notes_of};
 pub(crate) use copies::{CopyCheck, counterpart};
 pub use leaf_check::{CheckLeaf, LeafCheck, check_leaves};
 pub use report::{Counts, Report};

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use serde::Serialize;
 
+use super::copies::CopiesRow;
 use super::disk::{self, FlushTime};
 use super::load::Row;
 use super::tree::{TreeRow, mib};
@@ -22,6 +23,8 @@ pub(super) struct Report {
     pub(super) idle_rss_bytes: Vec<u64>,
     pub(super) loads: Vec<Row>,
     pub(super) tree: Option<TreeRow>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) copies: Option<CopiesRow>,
 }
 
 impl Report {
@@ -37,6 +40,7 @@ impl Report {
             idle_rss_bytes: Vec::new(),
             loads: Vec::new(),
             tree: None,
+            copies: None,
         })
     }
 
@@ -60,6 +64,9 @@ impl Report {
         }
         if let Some(tree) = &self.tree {
             put_tree(&mut text, tree);
+        }
+        if let Some(copies) = &self.copies {
+            line(&mut text, format_args!("\n{copies}"));
         }
         text.truncate(text.trim_end().len());
         text

@@ -120,7 +120,7 @@ async fn fill(client: &Client, records: Arc<Records>, leaves: u64) -> anyhow::Re
 }
 
 /// Waits until the members have written their world dumps and flushed what the loads left: a proof is measured by itself.
-async fn settle(processes: &Processes) -> anyhow::Result<()> {
+pub(super) async fn settle(processes: &Processes) -> anyhow::Result<()> {
     let begun = Instant::now();
     loop {
         let before = cost::used(processes)?.cpu;

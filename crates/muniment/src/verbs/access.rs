@@ -88,7 +88,7 @@ pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exi
         access: Some(Access::AccessExecuted(access)),
         occurred_at: arguments.at.map(Time::at),
         actor: arguments.system.map(|system| Actor { system, ..Actor::default() }),
-        stale_ok: None,
+        stale_ok: super::stale::freshness().into(),
     };
     let answer = client.check_access(request).await?;
     let verdict = Verdict(answer.verdict.as_ref().map_or(0, |verdict| verdict.bits));

@@ -5,7 +5,6 @@ use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::v1::record::Body;
 use muniment_core::{Kind, LeafIndex, Reason, UnixMillis};
-use muniment_proto::header::Freshness;
 use muniment_proto::v1::{AuthorisationState, RecordFilter};
 use serde_json::json;
 
@@ -15,6 +14,7 @@ use crate::exit::Exit;
 use crate::proto_json;
 use crate::rows::{Rows, print_one};
 use crate::utc::{now, utc};
+use crate::verbs::stale;
 
 /// Verbs of authorisations.
 #[derive(Debug, Subcommand)]
@@ -61,7 +61,7 @@ pub(crate) async fn run(client: &Client, verb: AuthorisationVerb) -> anyhow::Res
 async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit> {
     let kinds = vec![i32::from(Kind::AuthorisationGranted.number())];
     let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
-    let options = ListOptions { from: LeafIndex(arguments.from), filter, ..ListOptions::default() };
+    let options = ListOptions { from: LeafIndex(arguments.from), filter, ..stale::list_options() };
     let mut records = std::pin::pin!(client.list(options));
     let mut rows = Rows::new(&["leaf", "state", "grantor", "grantee", "data_sets", "from", "to"]);
     let mut printed = 0;
@@ -69,7 +69,7 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
         && let Some(record) = records.try_next().await?
     {
         printed += 1;
-        let state = match client.authorisation(record.leaf, Freshness::Linearizable).await {
+        let state = match client.authorisation(record.leaf, stale::freshness()).await {
             Ok(authorisation) => standing(&authorisation, now().0),
             Err(error) if matches!(error.reason(), Some(Reason::NotPermitted | Reason::NotFound)) => {
                 "not known"
@@ -115,7 +115,7 @@ fn standing(state: &AuthorisationState, now: u64) -> &'static str {
 }
 
 async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit> {
-    let state = client.authorisation(LeafIndex(arguments.leaf), Freshness::Linearizable).await?;
+    let state = client.authorisation(LeafIndex(arguments.leaf), stale::freshness()).await?;
     let now = standing(&state, now().0);
     let mut lines = vec![
         ("leaf", state.leaf_index.to_string()),

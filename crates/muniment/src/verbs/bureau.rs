@@ -7,7 +7,6 @@ use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, Reason};
-use muniment_proto::header::Freshness;
 use muniment_proto::v1::{GetBureauResponse, RecordFilter};
 use serde_json::json;
 
@@ -15,6 +14,7 @@ use super::view::roles;
 use crate::cli::RowsFormat;
 use crate::exit::{Exit, UsageError};
 use crate::rows::Rows;
+use crate::verbs::stale;
 
 /// Verbs of bureaus.
 #[derive(Debug, Subcommand)]
@@ -67,7 +67,7 @@ impl Bureaus {
         let mut codes: BTreeMap<u32, String> = members.collect();
         let kinds = vec![i32::from(Kind::BureauRegistered.number())];
         let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
-        let mut records = std::pin::pin!(client.list(ListOptions { filter, ..ListOptions::default() }));
+        let mut records = std::pin::pin!(client.list(ListOptions { filter, ..stale::list_options() }));
         while let Some(found) = records.try_next().await? {
             if let Some(Body::BureauRegistered(found)) = found.record.and_then(|record| record.body) {
                 codes.entry(found.number).or_default();
@@ -75,7 +75,7 @@ impl Bureaus {
         }
         let mut bureaus = BTreeMap::new();
         for (number, member) in codes {
-            match Box::pin(client.bureau_state(BureauNumber(number), Freshness::Linearizable)).await {
+            match Box::pin(client.bureau_state(BureauNumber(number), stale::freshness())).await {
                 Ok(state) => drop(bureaus.insert(number, Bureau { member, state })),
                 Err(error) if error.reason() == Some(Reason::NotFound) => {}
                 Err(error) => return Err(error.into()),

@@ -11,6 +11,7 @@ use super::period::Period;
 use super::record::flag;
 use crate::cli::RowsFormat;
 use crate::exit::Exit;
+use crate::verbs::stale;
 
 /// Verbs of flags.
 #[derive(Debug, Subcommand)]
@@ -46,7 +47,7 @@ pub(crate) async fn run(client: &Client, verb: FlagVerb) -> anyhow::Result<Exit>
     let any = if arguments.flags.is_empty() { u64::MAX } else { 0 };
     let flags_any = arguments.flags.iter().fold(any, |bits, flag| bits | 1 << flag.bit());
     let filter = Some(RecordFilter { flags_any, ..RecordFilter::default() });
-    let options = ListOptions { from: LeafIndex(arguments.from), filter, ..ListOptions::default() };
+    let options = ListOptions { from: LeafIndex(arguments.from), filter, ..stale::list_options() };
     let bureaus = Bureaus::read(client).await?;
     let (wanted, shown) = ((&arguments.period, arguments.limit), (&bureaus, arguments.output));
     Listing::read(client, options, wanted, shown, |_| true).await?.print()?;

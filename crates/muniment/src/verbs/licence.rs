@@ -12,6 +12,7 @@ use super::period::Period;
 use crate::cli::RowsFormat;
 use crate::console;
 use crate::exit::{Exit, Missing};
+use crate::verbs::stale;
 
 /// Verbs of licences.
 #[derive(Debug, Subcommand)]
@@ -49,7 +50,7 @@ pub(crate) async fn run(client: &Client, verb: LicenceVerb) -> anyhow::Result<Ex
     let LicenceVerb::Show(arguments) = verb;
     let kinds = KINDS.iter().map(|kind| i32::from(kind.number())).collect();
     let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
-    let options = ListOptions { filter, ..ListOptions::default() };
+    let options = ListOptions { filter, ..stale::list_options() };
     let mut withheld = 0_u64;
     let mut is_meant = |record: &LedgerRecord| {
         withheld += u64::from(record.is_withheld());

@@ -25,7 +25,7 @@ fn number(of: &Value, name: &str) -> f64 {
 fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory beside the build");
     let path = dir.path().to_str().expect("UTF-8");
-    let run = || bench(&["--dir", path, "--only", "single-1", "--leaves", "2000", "-o", "json"]);
+    let run = || bench(&["--dir", path, "--only", "single-1", "--leaves", "2000", "--copies", "-o", "json"]);
     let mut runs = (0..TRIES).map(|_| run());
     let ended = runs.find(|ended| !ended.stderr.contains("too busy to measure"));
     let report = json(&ended.expect("a run on a quiet machine").expect_code(0));
@@ -61,6 +61,15 @@ fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
     assert!(times[0] > 0.0 && times.is_sorted(), "{tree}");
     assert!(number(tree, "receipt_p99_ms") >= number(tree, "receipt_p50_ms"), "{tree}");
     assert!(number(tree, "restart_ms") > 0.0, "{tree}");
+    let copies = &report["copies"];
+    assert!(number(copies, "bytes") > 2_000.0 * 512.0, "{copies}");
+    for name in ["copy_and_hash_s", "create_s", "verify_s", "restore_s", "lag_records"] {
+        assert!(number(copies, name) > 0.0, "{name}: {copies}");
+    }
+    assert!(
+        ["lag_p50_ms", "lag_p99_ms", "lag_max_ms"].map(|name| number(copies, name)).is_sorted(),
+        "{copies}"
+    );
     assert_eq!(fs::read_dir(dir.path()).expect("listed").count(), 0, "nothing is left behind");
 }
 

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::net::TcpListener;
+use std::io::{Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,6 +18,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Outcome, Record, Side, Time};
 use muniment_core::{Hash, LeafIndex, UnixMillis};
 use muniment_proto::submission::Level;
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use crate::ledger::{json, munimentd, now_ms};
@@ -24,6 +26,9 @@ use crate::muniment::{Ended, ended};
 
 pub(crate) const SETUP: &str = include_str!("../../../../docs/operate/setup.md");
 pub(crate) const MEMBERS: &str = include_str!("../../../../docs/operate/members.md");
+pub(crate) const RECOVERY: &str = include_str!("../../../../docs/operate/recovery.md");
+pub(crate) const REPLICAS: &str = include_str!("../../../../docs/operate/replicas.md");
+pub(crate) const FOUNDERS: [&str; 3] = ["hefei", "bozhou", "wuhu"];
 const PATIENCE: Duration = Duration::from_secs(90);
 
 /// The commands that a page has under a label.
@@ -76,10 +81,15 @@ impl Bureaus {
 
     /// A running ledger of these founders. `options` are for `munimentd founding`.
     pub(crate) fn found(codes: &[&str], options: &str) -> Self {
-        let mut bureaus = Self::new();
-        codes.iter().for_each(|code| drop(bureaus.run(code, block(SETUP, "new")).expect_code(0)));
+        Self::found_as("anhui.example/ledger/2026", codes, options)
+    }
+
+    pub(crate) fn found_as(origin: &str, codes: &[&str], options: &str) -> Self {
+        let (mut bureaus, setup) =
+            (Self::new(), |label| block(SETUP, label).replace("anhui.example/ledger/2026", origin));
+        codes.iter().for_each(|code| drop(bureaus.run(code, &setup("new")).expect_code(0)));
         let files: Vec<String> = codes.iter().map(|code| format!("{code}/keys/founder.toml")).collect();
-        let (command, _) = block(SETUP, "founding").split_once('\\').unwrap();
+        let command = setup("founding").split_once('\\').unwrap().0.to_owned();
         bureaus.run(codes[0], &format!("{command} {options} {}", files.join(" "))).expect_code(0);
         for code in codes {
             bureaus.run(code, block(SETUP, "finish")).expect_code(0);
@@ -111,7 +121,7 @@ impl Bureaus {
     }
 
     /// A shell with a bureau's variables, and only the two programs on its `PATH`.
-    fn shell(&self, code: &str, script: &str) -> Command {
+    pub(crate) fn shell(&self, code: &str, script: &str) -> Command {
         let mut shell = Command::new("/bin/sh");
         shell.args(["-ec", script]).current_dir(self.root.path()).env("PATH", munimentd().parent().unwrap());
         for (name, port) in ["PEER", "CLIENT", "INTERNAL"].iter().zip(self.ports(code)) {
@@ -161,10 +171,78 @@ impl Bureaus {
     }
 
     pub(crate) fn start_with(&mut self, code: &str, options: &str) {
-        let log = File::options().create(true).append(true).open(self.at(&format!("{code}.log"))).unwrap();
-        let serve = format!("exec {} {options}", block(MEMBERS, "serve"));
-        let member = self.shell(code, &serve).env_remove("RUST_LOG").stderr(log).spawn().unwrap();
-        assert!(self.members.insert(code.to_owned(), member).is_none(), "{code} runs already");
+        self.spawn(code, code, &format!("{} {options}", block(MEMBERS, "serve")));
+    }
+
+    /// Starts a bureau's command as a process with a name, by which it is killed and has its log.
+    fn spawn(&mut self, name: &str, code: &str, command: &str) {
+        let log = File::options().create(true).append(true).open(self.at(&format!("{name}.log"))).unwrap();
+        let mut shell = self.shell(code, &format!("exec {command}"));
+        let process = shell.env_remove("RUST_LOG").stderr(log).spawn().unwrap();
+        assert!(self.members.insert(name.to_owned(), process).is_none(), "{name} runs already");
+    }
+
+    /// Where hefei's replica serves.
+    pub(crate) fn replica_address(&self) -> String {
+        format!("127.0.0.1:{}", self.ports("replica")[1])
+    }
+
+    /// Gives hefei the files of a replica, and the context `replica` for it.
+    pub(crate) fn set_up_replica(&self) {
+        let context = block(REPLICAS, "context").rsplit_once('\n').unwrap().0;
+        let script =
+            format!("NUMBER=1 REPLICA={}\n{}\n{context}", self.replica_address(), block(REPLICAS, "issue"));
+        self.run("hefei", &script).expect_code(0);
+    }
+
+    /// Starts the process `replica` by a command, and waits until it has opened its ports.
+    pub(crate) fn start_replica(&mut self, command: &str) {
+        let internal = self.ports("replica")[2];
+        self.spawn("replica", "hefei", &format!("{command} --set internal.listen=127.0.0.1:{internal}"));
+        self.wait_page("replica", "/livez", "200 OK");
+    }
+
+    /// Runs commands with the context `replica`.
+    pub(crate) fn ask_replica(&self, script: &str) -> Ended {
+        self.run(
+            "hefei",
+            &format!("export MUNIMENT_CONFIG=hefei/contexts.toml MUNIMENT_CONTEXT=replica\n{script}"),
+        )
+    }
+
+    /// A page of a node's internal port, with its head; empty while the port is closed.
+    pub(crate) fn page(&self, name: &str, path: &str) -> String {
+        let mut page = String::new();
+        if let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.ports(name)[2])) {
+            drop(write!(stream, "GET {path} HTTP/1.1\r\nHost: test\r\nConnection: close\r\n\r\n"));
+            drop(stream.read_to_string(&mut page));
+        }
+        page
+    }
+
+    pub(crate) fn wait_page(&self, name: &str, path: &str, text: &str) {
+        wait_until(&format!("{path} of {name} has {text:?}"), || {
+            thread::sleep(Duration::from_millis(20));
+            self.page(name, path).contains(text)
+        });
+    }
+
+    pub(crate) fn metric(&self, name: &str, metric: &str) -> Option<f64> {
+        let page = self.page(name, "/metrics");
+        page.lines().find_map(|line| line.strip_prefix(metric)?.strip_prefix(' ')?.parse().ok())
+    }
+
+    /// Stops a process by SIGTERM.
+    pub(crate) fn stop(&mut self, name: &str) {
+        let mut process = self.members.remove(name).unwrap();
+        kill_process(Pid::from_child(&process), Signal::TERM).unwrap();
+        assert!(process.wait().unwrap().success(), "{}", self.log(name));
+    }
+
+    /// Kills a member, and deletes its data directory.
+    pub(crate) fn destroy(&mut self, code: &str) {
+        self.kill(code);
+        fs::remove_dir_all(self.at(&format!("{code}/data"))).unwrap();
     }
 
     pub(crate) fn kill(&mut self, code: &str) {
@@ -225,10 +303,14 @@ impl Bureaus {
 
     /// A client of a bureau's own member, with the trust file that the founders made.
     pub(crate) fn client(&self, code: &str) -> Client {
+        self.client_at(code, format!("127.0.0.1:{}", self.ports(code)[1]))
+    }
+
+    /// The same for any node of that bureau.
+    pub(crate) fn client_at(&self, code: &str, endpoint: String) -> Client {
         let dir = self.at(code);
         let identity = IdentityFiles { certificate: dir.join("client.pem"), key: dir.join("client.key") };
         let authority = Authority { trust_domain: None, ca: dir.join("ca.pem") };
-        let endpoint = format!("127.0.0.1:{}", self.ports(code)[1]);
         let mut options = Options::new(vec![endpoint], identity, vec![authority], self.at("trust.json"));
         options.bureau =
             roster(&dir.join("founding")).nodes().find(|node| node.code == code).map(|node| node.number);
@@ -245,18 +327,42 @@ impl Bureaus {
         let signers = receipt.proven.cosigned.times.iter();
         signers.map(|(number, _)| receipt.proven.members.by_number(*number).unwrap().code.clone()).collect()
     }
+
+    /// Writes a record, and keeps its receipt under a name.
+    pub(crate) fn write_receipt(&self, code: &str, name: &str) {
+        self.write(code);
+        fs::rename(self.at("receipt"), self.at(name)).unwrap();
+    }
+
+    /// Verifies a receipt offline, and returns its record's digest.
+    pub(crate) fn digest_in(&self, receipt: &str) -> String {
+        let verified = self.run("hefei", &format!("muniment verify {receipt} --trust trust.json -o json"));
+        json(&verified.expect_code(0)).to_string().split("\"record_digest\":\"").nth(1).unwrap()[..64]
+            .to_owned()
+    }
+
+    /// Writes batches of 500 records through a bureau's member, and waits until they are cosigned.
+    pub(crate) fn fill(&self, code: &str, batches: usize) {
+        let client = self.client(code);
+        for _ in 0..batches {
+            let batch = client.prepare_batch((0..500).map(|_| access())).unwrap();
+            let results = block_on(self.client(code).submit_batch(&batch, Level::Committed)).unwrap();
+            assert!(results.iter().all(Result::is_ok));
+        }
+        self.write(code);
+    }
 }
 
 fn roster(file: &Path) -> Roster {
     Roster::decode(&fs::read(file).unwrap()).unwrap()
 }
 
-fn block_on<T>(work: impl Future<Output = T>) -> T {
+pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work)
 }
 
-/// Submits a new record until it is acknowledged.
-async fn submit(client: &Client) -> (LeafIndex, Hash) {
+/// A record unlike any other.
+pub(crate) fn access() -> Record {
     let access = AccessExecuted {
         side: Side::Provider.into(),
         exchange: format!("{:?}", Instant::now()).replace(|sign: char| !sign.is_ascii_digit(), ""),
@@ -266,13 +372,17 @@ async fn submit(client: &Client) -> (LeafIndex, Hash) {
         outcome: Outcome::Succeeded.into(),
         ..AccessExecuted::default()
     };
-    let record = Record {
+    Record {
         actor: Some(Actor { system: "system:test".to_owned(), ..Actor::default() }),
         occurred_at: Some(Time::at(UnixMillis(now_ms()))),
         body: Some(Body::AccessExecuted(access)),
         ..Record::default()
-    };
-    let (prepared, began) = (client.prepare(record).unwrap(), Instant::now());
+    }
+}
+
+/// Submits a new record until it is acknowledged.
+pub(crate) async fn submit(client: &Client) -> (LeafIndex, Hash) {
+    let (prepared, began) = (client.prepare(access()).unwrap(), Instant::now());
     loop {
         match client.submit(&prepared, Level::Committed).await {
             Ok(submitted) => return (submitted.place.unwrap().leaf, prepared.digest),

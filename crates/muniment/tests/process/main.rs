@@ -1,6 +1,8 @@
 //! The command line as people and scripts meet it: processes, files, output and exit codes.
 
 #[cfg(test)]
+mod backups;
+#[cfg(test)]
 mod bench;
 #[cfg(test)]
 mod bureaus;
@@ -42,6 +44,10 @@ mod muniment;
 mod proposals;
 #[cfg(test)]
 mod records;
+#[cfg(test)]
+mod recovery;
+#[cfg(test)]
+mod replicas;
 #[cfg(test)]
 mod setup;
 #[cfg(test)]

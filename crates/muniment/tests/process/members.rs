@@ -2,11 +2,10 @@
 
 use std::fs;
 
-use crate::bureaus::{Bureaus, Load, MEMBERS, block, wait_until};
+use crate::bureaus::{Bureaus, FOUNDERS, Load, MEMBERS, block, wait_until};
 use crate::ledger::json;
 
 const UPGRADE: &str = include_str!("../../../../docs/operate/upgrade.md");
-const FOUNDERS: [&str; 3] = ["hefei", "bozhou", "wuhu"];
 const FOUR: [&str; 4] = ["hefei", "bozhou", "wuhu", "fuyang"];
 /// What the leader logs at each step of a join.
 const STEPS: [&str; 5] =

@@ -48,7 +48,8 @@ pub(crate) const KEYS: &[Key] = &[
         "node",
         Form::Number,
         None,
-        "This node's ID: its founder's position in the founding file, starting at 1, or the ID in its invitation.",
+        "This node's ID: its founder's position in the founding file, starting at 1, or the ID in its invitation. \
+         A read replica uses its member's.",
     ),
     key("keys", Form::Path, None, "Directory with the node's signing keys, created by `munimentd keys`."),
     key(
@@ -64,6 +65,13 @@ pub(crate) const KEYS: &[Key] = &[
         Some("0"),
         "A longer minimum election timeout for slow disks, at most 4000. Choose over 3 times the duration \
          of a flush. 0 uses the value of `network`.",
+    ),
+    key(
+        "rollback_check",
+        Form::Word(&["majority", "all"]),
+        Some("majority"),
+        "Which members must confirm this member's disk at each start before it votes. Use `all` if its volume may \
+         be restored from a snapshot; it then cannot restart while another member is down.",
     ),
     key(
         "crls",
@@ -176,6 +184,13 @@ pub(crate) const KEYS: &[Key] = &[
         Some(""),
         "Addresses of other members by node ID. They override those in the founding file, and those that members \
          advertise.",
+    ),
+    key(
+        "member.address",
+        Form::Address,
+        Some(""),
+        "For read replicas and backups: the `host:port` of the member's client port, if it is not the one in the \
+         founding file.",
     ),
     key(
         "internal.listen",

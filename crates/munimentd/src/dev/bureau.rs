@@ -9,6 +9,8 @@ use muniment_core::identifier::credit_code_check;
 use muniment_core::{NodeId, RulesVersion, Suite};
 
 use super::contexts;
+use muniment_peer::tls::SpiffeId;
+
 use crate::config::{Config, Form, Layers};
 use crate::founding::{BureauArguments, FoundingArguments, KeysArguments, make_keys, put_together};
 use crate::secrets;
@@ -144,8 +146,9 @@ fn certify(bureau: &Bureau) -> anyhow::Result<()> {
     write(&dir.join("ca.pem"), certificate)?;
     write(&dir.join("ca.key"), authority.key_pem())?;
     let node = format!("node/{}", about.code);
-    for (name, path) in [("node", &*node), ("client", "client/exchange-gateway"), ("admin", "admin/operator")]
-    {
+    let replica = format!("node/{}", SpiffeId::replica(&bureau.trust_domain(), about.code).name);
+    let others = [("client", "client/exchange-gateway"), ("admin", "admin/operator")];
+    for (name, path) in [("node", &*node), ("replica", &*replica)].into_iter().chain(others) {
         let id = format!("spiffe://{}/{path}", bureau.trust_domain());
         let issued = authority.issue(name, &id, &["localhost", "127.0.0.1"], None)?;
         write(&dir.join(format!("{name}.pem")), issued.certificate)?;

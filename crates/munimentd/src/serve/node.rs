@@ -18,6 +18,7 @@ use muniment_store::FileDisk;
 use tokio::runtime::Handle as Runtime;
 use tokio::task::JoinHandle;
 
+use super::{Served, reload};
 use crate::config::Config;
 use crate::files::Files;
 use crate::{addresses, init};
@@ -128,7 +129,7 @@ impl Running {
         })
         .await?;
         let public = Server::start(ServerOptions {
-            node: handle.clone(),
+            node: handle.clone().into(),
             lookup_dir: Some(config.data.join("lookup")),
             limits: config.service.clone(),
             tls: ServerTls {
@@ -137,7 +138,7 @@ impl Running {
                 anonymous: config.accept.anonymous_connections_max > 0,
                 accept: config.accept.clone(),
             },
-            peer: ObservedPort { closed: server.closed().clone(), credentials: Arc::clone(&peer) },
+            peer: Some(ObservedPort { closed: server.closed().clone(), credentials: Arc::clone(&peer) }),
             introductions: transport.introductions(),
             start_check,
             log_lines_dropped: Arc::new(super::logging::lines_dropped),
@@ -177,39 +178,24 @@ impl Running {
     pub(crate) fn peer_address(&self) -> SocketAddr {
         self.peer.address()
     }
+}
 
-    pub(crate) fn state(&self) -> NodeState {
+impl Served for Running {
+    fn state(&self) -> NodeState {
         self.handle.status().state
     }
 
-    /// Reads certificates and revocation lists again. What does not hold is told and not used.
-    pub(crate) async fn reload(&self) {
-        for credentials in &self.credentials {
-            match credentials.reload() {
-                Ok(()) => tracing::info!(file = %credentials.files().0.display(), "certificate reloaded"),
-                Err(error) => {
-                    tracing::error!(%error, "cannot reload the certificate; keeping the current one")
-                }
-            }
-        }
-        let trust = Arc::clone(&self.trust);
-        match tokio::task::spawn_blocking(move || trust.reload_revocations()).await {
-            Ok(Ok(cut)) => {
-                tracing::info!(cut, "revocation lists reloaded from the files that `crls` listed at start")
-            }
-            Ok(Err(error)) => tracing::error!(%error, "some revocation lists were refused"),
-            Err(error) => tracing::error!(%error, "cannot read revocation lists"),
-        }
+    async fn reload(&self) {
+        reload(&self.credentials, &self.trust).await;
     }
 
-    /// Says that this node is about to stop, while everything is still answered.
-    pub(crate) fn turn_away(&self) {
+    fn turn_away(&self) {
         self.handle.leave();
         self.public.drain();
     }
 
     /// Hands leadership over, then ends the parts from the outside in. Leaving the ledger is never a side effect.
-    pub(crate) async fn stop(self) {
+    async fn stop(self) {
         self.beginning.abort();
         hand_over(&self.handle).await;
         self.public.stop().await;

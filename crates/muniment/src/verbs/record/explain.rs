@@ -3,7 +3,6 @@
 use futures::TryStreamExt as _;
 use muniment_client::{Client, Error, ListOptions};
 use muniment_core::{Flag, Kind, LeafIndex, Reason, UnixMillis};
-use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::{AuthorisationState, AuthorisationVersion, RecordFilter};
 use serde_json::{Value, json};
@@ -14,11 +13,12 @@ use super::later::{self, said_later};
 use crate::exit::Exit;
 use crate::rows::print_one;
 use crate::utc::utc;
+use crate::verbs::stale;
 
 /// Explains one record's flags.
 pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> anyhow::Result<Exit> {
     let name = RecordName::Leaf(LeafIndex(arguments.leaf));
-    let record = client.get(name, Freshness::Linearizable).await?;
+    let record = client.get(name, stale::freshness()).await?;
     let stub = &record.stub;
     let known: Vec<Flag> = stub.verdict.flags().collect();
     let mut lines = vec![
@@ -71,7 +71,7 @@ async fn explain_authorisation(
     occurred: UnixMillis,
     lines: &mut Vec<(&'static str, String)>,
 ) -> anyhow::Result<Value> {
-    let state = match client.authorisation(leaf, Freshness::Linearizable).await {
+    let state = match client.authorisation(leaf, stale::freshness()).await {
         Ok(state) => state,
         Err(error) if matches!(error.reason(), Some(Reason::NotFound | Reason::NotPermitted)) => {
             lines.push(("authorisation", format!("leaf {leaf}: {}", said(&error))));
@@ -161,7 +161,7 @@ pub(crate) async fn revocation(
 ) -> Result<Option<LeafIndex>, Error> {
     let kinds = vec![i32::from(Kind::AuthorisationRevoked.number())];
     let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
-    let options = ListOptions { from: authorisation, filter, ..ListOptions::default() };
+    let options = ListOptions { from: authorisation, filter, ..stale::list_options() };
     let mut records = std::pin::pin!(client.list(options));
     while let Some(record) = records.try_next().await? {
         if record.record.as_ref().and_then(cited) == Some(authorisation) {

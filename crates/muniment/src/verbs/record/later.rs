@@ -9,6 +9,8 @@ use muniment_core::v1::record::Body;
 use muniment_core::{Kind, LeafIndex};
 use muniment_proto::v1::RecordFilter;
 
+use crate::verbs::stale;
+
 /// The records that correct or disclose something of this one, and count; ascending by leaf.
 pub(super) async fn said_later(client: &Client, record: &LedgerRecord) -> Result<Vec<LedgerRecord>, Error> {
     let kinds: &[Kind] =
@@ -19,7 +21,7 @@ pub(super) async fn said_later(client: &Client, record: &LedgerRecord) -> Result
         ..RecordFilter::default()
     };
     let from = LeafIndex(record.leaf.0.saturating_add(1));
-    let later = client.list(ListOptions { from, filter: Some(filter), ..ListOptions::default() });
+    let later = client.list(ListOptions { from, filter: Some(filter), ..stale::list_options() });
     later.try_filter(|later| std::future::ready(target(later) == Some(record.leaf))).try_collect().await
 }
 

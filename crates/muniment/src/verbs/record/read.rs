@@ -3,7 +3,6 @@
 use futures::StreamExt as _;
 use muniment_client::{Client, LedgerRecord, ListOptions, WatchOptions, Watched};
 use muniment_core::LeafIndex;
-use muniment_proto::header::Freshness;
 
 use super::super::bureau::Bureaus;
 use super::super::listing::Listing;
@@ -14,10 +13,11 @@ use crate::console;
 use crate::exit::Exit;
 use crate::rows::print_one;
 use crate::utc::utc;
+use crate::verbs::stale;
 
 /// Prints one record.
 pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Result<Exit> {
-    let record = client.get(arguments.record, Freshness::Linearizable).await?;
+    let record = client.get(arguments.record, stale::freshness()).await?;
     let json = view::json(&record)?;
     let stub = &record.stub;
     let proven = record.included_in.map(|size| format!("included in the cosigned checkpoint of size {size}"));
@@ -50,7 +50,7 @@ fn none_or(text: String) -> String {
 pub(super) async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit> {
     let bureaus = Bureaus::read(client).await?;
     let filter = arguments.filter.filter(&bureaus)?;
-    let options = ListOptions { from: LeafIndex(arguments.from), filter, ..ListOptions::default() };
+    let options = ListOptions { from: LeafIndex(arguments.from), filter, ..stale::list_options() };
     let (wanted, shown) = ((&arguments.period, arguments.limit), (&bureaus, arguments.output));
     Listing::read(client, options, wanted, shown, |_| true).await?.print()?;
     Ok(Exit::Ok)

@@ -1,0 +1,136 @@
+//! The connection from a read replica or a backup to its bureau's member, on that member's client port.
+
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use muniment_core::LedgerId;
+use muniment_core::invitation::NodeEntry;
+use muniment_core::roster::Roster;
+use muniment_proto::peer::v1::FetchRequest;
+use muniment_proto::peer::v1::feed_service_client::FeedServiceClient;
+use muniment_raft::{Feed, Lane};
+use thiserror::Error;
+use tokio::runtime::Handle;
+use tokio::time::timeout;
+use tonic::body::Body;
+use tonic::codegen::http::{Request, Response, Version};
+use tonic::transport::Channel;
+use tower::Service as _;
+
+use crate::FRAME_BYTES_MAX;
+use crate::dial::DialError;
+use crate::tls::{Credentials, SpiffeId, Trust};
+use crate::transport::{TransportError, TransportTimings, channel, dialler_of, late, told, with_causes};
+
+/// How long a feed request may take.
+const CALL_MAX: Duration = Duration::from_secs(30);
+
+/// What a link is made of.
+pub struct MemberLinkOptions<'a> {
+    /// The ledger.
+    pub ledger_id: LedgerId,
+    /// The bureau's member.
+    pub member: &'a NodeEntry,
+    /// Where its client port is reached.
+    pub address: &'a str,
+    /// Whom to trust.
+    pub trust: &'a Arc<Trust>,
+    /// The certificate of the bureau's replicas, or the member's own.
+    pub credentials: &'a Arc<Credentials>,
+    /// Where connections live.
+    pub runtime: Handle,
+}
+
+/// Two connections, so that forwarded calls never wait behind a snapshot.
+#[derive(Debug)]
+pub struct MemberLink {
+    ledger_id: LedgerId,
+    address: String,
+    trust: Arc<Trust>,
+    feed: FeedServiceClient<Channel>,
+    calls: Channel,
+    runtime: Handle,
+}
+
+/// Why a forwarded call got no response.
+#[derive(Debug, Error)]
+#[error("this replica's member at {address} does not respond: {reason}")]
+pub struct ForwardError {
+    /// Whether the member may have received the call.
+    pub was_sent: bool,
+    address: String,
+    reason: String,
+}
+
+impl MemberLink {
+    /// No connection is opened yet.
+    ///
+    /// # Errors
+    /// If the address is not `host:port`.
+    pub fn new(options: MemberLinkOptions<'_>) -> Result<Arc<Self>, TransportError> {
+        let MemberLinkOptions { ledger_id, member, address, trust, credentials, runtime } = options;
+        let (name, timings) =
+            (SpiffeId::node(&member.contact.trust_domain, &member.code), TransportTimings::default());
+        let connect = || {
+            let _on_that_runtime = runtime.enter();
+            let dialler = dialler_of((member.node_id, &name, address), trust, credentials, &timings);
+            dialler.map(|(endpoint, dialler)| {
+                channel((endpoint, dialler.for_client_port()), &timings, Lane::Bulk)
+            })
+        };
+        let (feed, calls) = (FeedServiceClient::new(connect()?), connect()?);
+        let feed = feed.max_decoding_message_size(FRAME_BYTES_MAX);
+        Ok(Arc::new(Self {
+            ledger_id,
+            address: address.to_owned(),
+            trust: Arc::clone(trust),
+            feed,
+            calls,
+            runtime,
+        }))
+    }
+
+    /// Sends a gRPC call on to the member as it is, streams included.
+    ///
+    /// # Errors
+    /// [`ForwardError`].
+    pub async fn forward(&self, mut request: Request<Body>) -> Result<Response<Body>, ForwardError> {
+        *request.version_mut() = Version::HTTP_2;
+        let mut channel = self.calls.clone();
+        let call = async {
+            poll_fn(|context| channel.poll_ready(context)).await?;
+            channel.call(request).await
+        };
+        call.await.map_err(|error| {
+            let mut causes =
+                std::iter::successors(Some(&error as &dyn std::error::Error), |error| error.source());
+            let was_sent = !causes.any(|cause| cause.is::<DialError>());
+            ForwardError {
+                was_sent,
+                address: self.address.clone(),
+                reason: with_causes(error.to_string(), &error),
+            }
+        })
+    }
+}
+
+impl Feed for MemberLink {
+    fn call(&self, payload: Bytes) -> BoxFuture<'static, Result<Bytes, String>> {
+        let request = FetchRequest { ledger_id: Bytes::copy_from_slice(&self.ledger_id.0), payload };
+        let (mut feed, address) = (self.feed.clone(), self.address.clone());
+        let call = self.runtime.spawn(async move {
+            let response = timeout(CALL_MAX, feed.fetch(request)).await.map_err(|_| late(CALL_MAX))?;
+            response.map(|response| response.into_inner().payload).map_err(|status| told(&status))
+        });
+        let response = call.map(|done| done.unwrap_or_else(|error| Err(error.to_string())));
+        response.map(move |done| done.map_err(|reason| format!("the member at {address}: {reason}"))).boxed()
+    }
+
+    fn set_roster(&self, roster: &Roster) {
+        self.trust.set_roster(roster);
+    }
+}

@@ -1,0 +1,334 @@
+//! Backups: a certified snapshot in a directory (`docs/internals/node-format.md`, "Backups").
+//!
+//! The file `BACKUP` is written last and says which bytes count. Until it is replaced, the directory is the
+//! previous backup, or none.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use futures::executor::block_on;
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::roster::Roster;
+use muniment_core::{Suite, TreeSize, UnixMillis};
+use muniment_ledger::Ledger;
+use muniment_store::disk::{Disk, DiskLock};
+use muniment_store::fsck::{Finding, Report};
+use muniment_store::manifest::Manifest;
+use muniment_store::snapshot_dir::{SnapshotDir, held_bytes};
+use muniment_store::{FileDisk, Identity, ReadOnlyDisk, StorageError};
+
+use crate::copies::certified::{Certified, Snapshot};
+use crate::copies::error::CopyError;
+use crate::copies::feed::{Feed, Request};
+use crate::copies::progress::Progress;
+use crate::copies::transfer::{Source, request_size, request_snapshot};
+use crate::environment::{Environment as _, SystemEnvironment};
+
+const BACKUP: &str = "BACKUP";
+const FOUNDING: &str = "founding";
+const EVIDENCE: &str = "evidence";
+const LOCK: &str = "LOCK";
+/// The first bytes of `BACKUP`, with its version.
+const MAGIC: &[u8; 10] = b"MUNIBACK\x00\x01";
+/// Bytes of `BACKUP` that are read, at most.
+const BACKUP_BYTES_MAX: u64 = 64 * 1024 * 1024;
+/// Snapshots that one backup tries.
+const ATTEMPTS: usize = 3;
+
+/// A complete backup whose proofs hold. [`Backup::verify`] also checks its files.
+#[derive(Clone, Debug)]
+pub struct Backup {
+    dir: PathBuf,
+    created_at: UnixMillis,
+    pub(super) snapshot: Snapshot,
+    checkpoint: Checkpoint,
+}
+
+/// The outcome of [`Backup::verify`].
+#[derive(Debug)]
+pub struct BackupCheck {
+    /// `None` if the backup is incomplete, or its file `BACKUP` is damaged.
+    pub backup: Option<Backup>,
+    /// What is damaged; files are named from the backup's directory.
+    pub report: Report,
+}
+
+impl Backup {
+    /// Whether a directory is a backup, complete or not.
+    #[must_use]
+    pub fn is_at(dir: &Path) -> bool {
+        dir.join(BACKUP).exists() || dir.join(EVIDENCE).exists()
+    }
+
+    /// When it was completed, by the clock of the machine that made it.
+    #[must_use]
+    pub const fn created_at(&self) -> UnixMillis {
+        self.created_at
+    }
+
+    /// The cosigned checkpoint of exactly its leaves.
+    #[must_use]
+    pub const fn checkpoint(&self) -> &Checkpoint {
+        &self.checkpoint
+    }
+
+    /// The members up to that checkpoint, proven from the backup's own founding file.
+    #[must_use]
+    pub const fn roster(&self) -> &Roster {
+        &self.snapshot.roster
+    }
+
+    /// The total length of its evidence files and its state dump.
+    #[must_use]
+    pub fn bytes(&self) -> u64 {
+        self.manifest().files().iter().map(|file| file.bytes).sum()
+    }
+
+    /// Reads and verifies a directory's file `BACKUP`.
+    ///
+    /// # Errors
+    /// [`CopyError::Invalid`] if it is missing or damaged.
+    pub fn open(dir: &Path) -> Result<Self, CopyError> {
+        let invalid = |what| CopyError::Invalid(format!("{}: {what}", dir.join(BACKUP).display()));
+        Self::read(dir)?.map_err(invalid)
+    }
+
+    /// The backup, or what is wrong with its file `BACKUP`.
+    fn read(dir: &Path) -> Result<Result<Self, String>, CopyError> {
+        let path = dir.join(BACKUP);
+        let read = fs::metadata(&path).and_then(|found| match found.len() {
+            0..=BACKUP_BYTES_MAX => fs::read(&path),
+            _ => Ok(Vec::new()),
+        });
+        match read {
+            Ok(bytes) => Ok(Self::decode(dir, &bytes)),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                Ok(Err("it is missing, so the backup is incomplete".to_owned()))
+            }
+            Err(error) => Err(CopyError::io("read", &path, &error)),
+        }
+    }
+
+    fn decode(dir: &Path, bytes: &[u8]) -> Result<Self, String> {
+        let content = bytes.split_last_chunk().filter(|(content, digest)| checksum(content) == **digest);
+        let (content, _) = content.ok_or("its checksum does not match: it is changed or truncated")?;
+        let content = content.strip_prefix(MAGIC).and_then(<[u8]>::split_first_chunk);
+        let (time, certified) = content.ok_or("it has an unknown format; use the release that wrote it")?;
+        let certified = Certified::decode(certified).map_err(|error| error.to_string())?;
+        let roster = Roster::decode(&certified.roster).map_err(|error| error.to_string())?;
+        let snapshot = certified.verify(&roster, None).map_err(|error| error.to_string())?;
+        let checkpoint = snapshot.checkpoint.clone().ok_or("it has no checkpoint of its leaves")?;
+        Ok(Self {
+            dir: dir.to_owned(),
+            created_at: UnixMillis(u64::from_be_bytes(*time)),
+            snapshot,
+            checkpoint,
+        })
+    }
+
+    /// Checks every byte of a backup against its cosigned checkpoint. It only reads.
+    ///
+    /// # Errors
+    /// If the directory is no backup, or cannot be read. Damage is in the report.
+    pub fn verify(dir: &Path, progress: &Progress) -> Result<BackupCheck, CopyError> {
+        if !Self::is_at(dir) {
+            let what = "is not a backup; name the directory that `munimentd backup create` wrote";
+            return Err(CopyError::Refused(format!("{} {what}", dir.display())));
+        }
+        let whole = |file: &str, what: String| Finding { file: file.to_owned(), offset: 0, length: 0, what };
+        let backup = match Self::read(dir)? {
+            Ok(backup) => backup,
+            Err(what) => {
+                let report = Report { findings: vec![whole(BACKUP, what)], ..Report::default() };
+                return Ok(BackupCheck { backup: None, report });
+            }
+        };
+        progress.begin(backup.checkpoint.body.size, 0);
+        let mut report = check(&backup.files(), None, &backup.snapshot, progress)?;
+        let founding = backup.roster().founding().encode();
+        match fs::read(dir.join(FOUNDING)) {
+            Ok(found) if found == founding => {}
+            Ok(_) => report.findings.push(whole(FOUNDING, format!("it differs from the one in {BACKUP}"))),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                report.findings.push(whole(FOUNDING, "it is missing".to_owned()));
+            }
+            Err(error) => return Err(CopyError::io("read", &dir.join(FOUNDING), &error)),
+        }
+        Ok(BackupCheck { backup: Some(backup), report })
+    }
+
+    /// Makes `dir` a backup of all that is committed now, copying only what it lacks. Returns the backup and the
+    /// bytes that it gained.
+    ///
+    /// # Errors
+    /// [`CopyError`]. An earlier backup in `dir` stays valid.
+    pub fn create(
+        dir: &Path,
+        roster: &Roster,
+        feed: &dyn Feed,
+        progress: &Progress,
+    ) -> Result<(Self, u64), CopyError> {
+        let (_lock, earlier) = claim(dir, roster)?;
+        let roster = earlier.as_ref().map_or(roster, |earlier| later(roster, earlier.roster()));
+        feed.set_roster(roster);
+        let files = files_of(Arc::new(FileDisk), dir, roster);
+        let base = earlier.as_ref().map(Self::manifest);
+        let held = base.map(|base| (base.size(), base.root()));
+        let held_size = held.map_or(TreeSize(0), |(size, _)| size);
+        let size = block_on(request_size(feed)).map_err(CopyError::Member)?;
+        if size < held_size {
+            let what = format!("has {held_size} leaves, but the ledger has only {size}: it was rolled back");
+            return Err(CopyError::Refused(format!(
+                "{} {what}. Keep this backup as evidence",
+                dir.display()
+            )));
+        }
+        // An idle ledger's last leaf may be the one that certifies its snapshot. Another would only add a leaf.
+        let mut min_size = TreeSize(size.0.saturating_sub(1).max(1));
+        let mut failure = CopyError::Member("the member has no checkpoint for its snapshot".to_owned());
+        for _ in 0..ATTEMPTS {
+            let certified = request_snapshot(feed, held_size, min_size)?;
+            let snapshot = certified.verify(roster, held)?;
+            let manifest = &snapshot.offer.manifest;
+            min_size = TreeSize(manifest.size().0 + 1);
+            let is_current = manifest.size() >= size || manifest.leaf() == Some(manifest.size().next_leaf());
+            if snapshot.checkpoint.is_none() || !is_current {
+                continue;
+            }
+            match extend(&files, base, &snapshot, feed, progress) {
+                Ok(bytes) => {
+                    commit(dir, &files, certified, &snapshot)?;
+                    // Only a metric depends on it.
+                    block_on(feed.call(Request::BackedUp.encode())).ok();
+                    return Ok((Self::open(dir)?, bytes));
+                }
+                Err(error @ (CopyError::Invalid(_) | CopyError::Member(_))) => failure = error,
+                Err(error) => return Err(error),
+            }
+        }
+        Err(failure)
+    }
+
+    const fn manifest(&self) -> &Manifest {
+        &self.snapshot.offer.manifest
+    }
+
+    pub(super) fn files(&self) -> SnapshotDir {
+        files_of(Arc::new(ReadOnlyDisk), &self.dir, self.roster())
+    }
+}
+
+fn files_of(disk: Arc<dyn Disk>, dir: &Path, roster: &Roster) -> SnapshotDir {
+    SnapshotDir::new(disk, &dir.join(EVIDENCE), Identity::of_replica(roster.founding()))
+}
+
+fn later<'a>(one: &'a Roster, other: &'a Roster) -> &'a Roster {
+    if other.epoch() > one.epoch() { other } else { one }
+}
+
+fn checksum(bytes: &[u8]) -> [u8; 32] {
+    Suite::Blake3.hash(&[bytes]).0
+}
+
+/// Locks a directory that is new, empty or a backup of this ledger. Returns the complete backup in it, if any.
+fn claim(dir: &Path, roster: &Roster) -> Result<(Box<dyn DiskLock>, Option<Backup>), CopyError> {
+    let refused = |what: String| CopyError::Refused(format!("{} {what}", dir.display()));
+    let failed = |error| refused(format!("cannot be written: {error}"));
+    fs::create_dir_all(dir).map_err(failed)?;
+    let is_used = FileDisk.list(dir).map_err(failed)?.iter().any(|entry| entry.name != "lost+found");
+    if is_used && !Backup::is_at(dir) {
+        return Err(refused("is neither empty nor a backup; name a new directory".to_owned()));
+    }
+    fs::create_dir_all(dir.join(EVIDENCE)).map_err(failed)?;
+    let lock = FileDisk.lock(&dir.join(LOCK)).map_err(|error| match error.kind() {
+        ErrorKind::WouldBlock => refused("is being written by another backup; wait for it".to_owned()),
+        _ => failed(error),
+    })?;
+    let earlier = dir.join(BACKUP).exists().then(|| Backup::read(dir)).transpose()?.transpose();
+    let earlier =
+        earlier.map_err(|what| refused(format!("is damaged ({BACKUP}: {what}); name a new directory")))?;
+    match earlier.as_ref().map(|earlier| earlier.roster().founding()) {
+        Some(other) if other != roster.founding() => {
+            Err(refused(format!("is a backup of another ledger, {}; name a new directory", other.origin)))
+        }
+        _ => Ok((lock, earlier)),
+    }
+}
+
+/// Copies and checks what a snapshot has beyond `base`. Returns how many bytes that is.
+fn extend(
+    files: &SnapshotDir,
+    base: Option<&Manifest>,
+    snapshot: &Snapshot,
+    feed: &dyn Feed,
+    progress: &Progress,
+) -> Result<u64, CopyError> {
+    const REMEDY: &str =
+        "if `munimentd backup verify` finds the earlier backup damaged, name a new directory";
+    let missing = files.prepare(base, &snapshot.offer.manifest)?;
+    let bytes = missing.iter().map(|file| file.bytes - held_bytes(base, &file.name)).sum();
+    progress.begin(snapshot.offer.manifest.size(), bytes);
+    // The state dump first: the member deletes it when it has a later snapshot.
+    for about in missing.iter().rev() {
+        let file = files.file(base, about).map_err(|error| match error {
+            StorageError::Corrupt { path, what, .. } => {
+                CopyError::Refused(format!("{} is damaged: {what}; name a new directory", path.display()))
+            }
+            other => other.into(),
+        })?;
+        progress.add_bytes(file.offset() - held_bytes(base, &about.name));
+        Source::Member(feed).copy(&about.name, file, progress)?;
+    }
+    let Some(finding) = check(files, base, snapshot, progress)?.findings.into_iter().next() else {
+        return Ok(bytes);
+    };
+    files.trim(base)?;
+    Err(CopyError::Invalid(format!("the copy is damaged: {finding}; {REMEDY}")))
+}
+
+/// Checks the state dump, and the evidence beyond `base`.
+fn check(
+    files: &SnapshotDir,
+    base: Option<&Manifest>,
+    Snapshot { roster, offer, .. }: &Snapshot,
+    progress: &Progress,
+) -> Result<Report, StorageError> {
+    let manifest = &offer.manifest;
+    let restore = |dump: Vec<u8>| -> Result<Ledger, Finding> {
+        let file = manifest.dump_name().unwrap_or_default();
+        let restored = offer.restore(roster.founding(), &dump);
+        restored.map_err(|error| Finding { file, offset: 0, length: 0, what: error.to_string() })
+    };
+    let mut report = match files.state(manifest)?.and_then(restore) {
+        Ok(state) => {
+            let leaves = manifest.size().0 - base.map_or(0, |base| base.size().0);
+            files.check(base, manifest, &progress.check(leaves, state.view()))?
+        }
+        Err(finding) => {
+            let mut report = files.check(base, manifest, &muniment_store::fsck::check_leaves)?;
+            report.findings.insert(0, finding);
+            report
+        }
+    };
+    report.findings.iter_mut().for_each(|finding| finding.file = format!("{EVIDENCE}/{}", finding.file));
+    Ok(report)
+}
+
+/// Makes a snapshot whose files are checked the directory's backup.
+fn commit(
+    dir: &Path,
+    files: &SnapshotDir,
+    mut certified: Certified,
+    snapshot: &Snapshot,
+) -> Result<(), StorageError> {
+    // A backup is verified from an empty tree, and by the roster that it was verified with.
+    certified.offer.held.clear();
+    certified.roster = snapshot.roster.encode();
+    let mut bytes = [MAGIC, &SystemEnvironment.now().0.to_be_bytes()[..], &certified.encode()].concat();
+    bytes.extend_from_slice(&checksum(&bytes));
+    files.commit(&dir.join(FOUNDING), &snapshot.roster.founding().encode())?;
+    files.commit(&dir.join(BACKUP), &bytes)?;
+    files.trim(Some(&snapshot.offer.manifest))
+}

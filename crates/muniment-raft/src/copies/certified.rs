@@ -1,0 +1,80 @@
+//! A certified snapshot with all that proves it to someone who has only the founding file.
+
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::reader::Reader;
+use muniment_core::roster::Roster;
+use muniment_core::{Hash, Tree, TreeSize};
+
+use crate::catch_up::offer::{CheckedOffer, Offer, OfferError};
+use crate::copies::error::CopyError;
+use crate::log::codec::put_block;
+
+/// As a member sends it, and as a backup keeps it.
+#[derive(Clone, Debug)]
+pub(crate) struct Certified {
+    pub(crate) roster: Vec<u8>,
+    pub(crate) offer: Offer,
+    /// The member's first checkpoint that covers the snapshot; empty if it has none.
+    pub(crate) checkpoint: Vec<u8>,
+}
+
+/// A [`Certified`] whose proofs hold. Its files are not checked yet.
+#[derive(Clone, Debug)]
+pub(crate) struct Snapshot {
+    /// The receiver's roster, with the later epochs of the sender's.
+    pub(crate) roster: Roster,
+    pub(crate) offer: CheckedOffer,
+    /// The checkpoint of exactly the snapshot's leaves. Receipts cannot be made from it without one.
+    pub(crate) checkpoint: Option<Checkpoint>,
+}
+
+impl Certified {
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        for block in [&self.roster, &self.offer.encode(), &self.checkpoint] {
+            put_block(&mut bytes, block);
+        }
+        bytes
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, OfferError> {
+        let mut reader = Reader::new(bytes);
+        let (roster, offer, checkpoint) = (reader.block()?, reader.block()?, reader.block()?);
+        reader.end()?;
+        Ok(Self { roster: roster.to_vec(), offer: Offer::decode(offer)?, checkpoint: checkpoint.to_vec() })
+    }
+
+    /// Verifies it for a receiver that knows `roster` and whose tree is `held`, or empty.
+    pub(crate) fn verify(
+        &self,
+        roster: &Roster,
+        held: Option<(TreeSize, Hash)>,
+    ) -> Result<Snapshot, CopyError> {
+        let roster = merged(roster, &self.roster)?;
+        let held = held.unwrap_or((TreeSize(0), roster.founding().suite.empty(Tree::Ledger)));
+        let offer =
+            self.offer.check(&roster.trust_file(), held).map_err(CopyError::invalid("the snapshot"))?;
+        let checkpoint = verified_checkpoint(&roster, &self.checkpoint)?;
+        let checkpoint = checkpoint.filter(|checkpoint| checkpoint.body.size == offer.manifest.size());
+        if checkpoint.as_ref().is_some_and(|checkpoint| checkpoint.body.root != offer.manifest.root()) {
+            return Err(CopyError::Invalid("the snapshot does not match its checkpoint".to_owned()));
+        }
+        Ok(Snapshot { roster, offer, checkpoint })
+    }
+}
+
+/// A roster with the later epochs of another one's text.
+pub(crate) fn merged(roster: &Roster, other: &[u8]) -> Result<Roster, CopyError> {
+    let mut roster = roster.clone();
+    let merged = Roster::decode(other).and_then(|other| roster.merge(&other));
+    merged.map(|()| roster).map_err(CopyError::invalid("the member list"))
+}
+
+/// Parses a note, unless it is empty, and verifies that the members at its size cosigned it.
+pub(crate) fn verified_checkpoint(roster: &Roster, note: &[u8]) -> Result<Option<Checkpoint>, CopyError> {
+    let verify = |checkpoint: Checkpoint| {
+        checkpoint.verify(roster.members_at(checkpoint.body.size)).map(|_| checkpoint)
+    };
+    let checkpoint = (!note.is_empty()).then(|| Checkpoint::parse(note).and_then(verify));
+    checkpoint.transpose().map_err(CopyError::invalid("the checkpoint"))
+}

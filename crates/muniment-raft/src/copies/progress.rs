@@ -1,0 +1,49 @@
+//! How far a snapshot has been copied and checked.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use muniment_core::TreeSize;
+use muniment_ledger::WorldView;
+
+use crate::shared::points::CatchUpProgress;
+use crate::shared::state_check::StateCheck;
+
+/// Shared between the thread that copies and whoever watches. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct Progress {
+    work: Arc<Mutex<Option<CatchUpProgress>>>,
+    checked_leaves: Arc<AtomicU64>,
+}
+
+impl Progress {
+    /// How far the work is; `None` while nothing is copied or checked.
+    #[must_use]
+    pub fn now(&self) -> Option<CatchUpProgress> {
+        let checked_leaves = self.checked_leaves.load(Ordering::Relaxed);
+        self.lock().map(|work| CatchUpProgress { checked_leaves: checked_leaves.min(work.leaves), ..work })
+    }
+
+    pub(crate) fn begin(&self, size: TreeSize, bytes: u64) {
+        *self.lock() = Some(CatchUpProgress { size, bytes, ..CatchUpProgress::default() });
+    }
+
+    pub(crate) fn add_bytes(&self, bytes: u64) {
+        self.lock().iter_mut().for_each(|work| work.fetched_bytes += bytes);
+    }
+
+    /// Begins the check of so many leaves against a state.
+    pub(crate) fn check(&self, leaves: u64, world: WorldView) -> StateCheck {
+        self.checked_leaves.store(0, Ordering::Relaxed);
+        self.lock().iter_mut().for_each(|work| work.leaves = leaves);
+        StateCheck { world, checked_leaves: Arc::clone(&self.checked_leaves) }
+    }
+
+    pub(crate) fn end(&self) {
+        *self.lock() = None;
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<CatchUpProgress>> {
+        self.work.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

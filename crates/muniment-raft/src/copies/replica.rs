@@ -1,0 +1,300 @@
+//! A read replica, as the rest of its process sees it.
+
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::roster::Roster;
+use muniment_core::signatures::HeldSignatures;
+use muniment_core::verify::ReceiptVerifier;
+use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize};
+use muniment_store::FileDisk;
+use muniment_store::disk::Disk as _;
+use tokio::sync::mpsc;
+use tokio::time::{sleep, timeout};
+
+use crate::apply::published::{LedgerView, Published, ReadError};
+use crate::copies::error::CopyError;
+use crate::copies::feed::Feed;
+use crate::copies::feed_server::LONG_POLL;
+use crate::copies::follower;
+use crate::copies::progress::Progress;
+use crate::copies::transfer::request_size;
+use crate::health::status::{Role, Status};
+use crate::lifecycle::{Lifecycle, NodeState};
+use crate::seal::admission_proof::ReceiptError;
+use crate::seal::board::Cosigned;
+use crate::seal::receipt::{ProvenReceipt, prove};
+
+/// How long a read waits for its member or for a checkpoint.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// Between two attempts to have a read confirmed.
+const RETRY: Duration = Duration::from_millis(100);
+/// Why a replica without a member is not current.
+const OFFLINE: &str = "it runs offline, without a member";
+
+/// What a replica is started with.
+pub struct ReplicaOptions {
+    /// Its directory, which is created if needed.
+    pub data_dir: PathBuf,
+    /// The founding file, or a later roster.
+    pub roster: Roster,
+    /// Its bureau's member. Responses carry this ID.
+    pub member: NodeId,
+    /// The connection to that member. Without one it serves what the directory has.
+    pub feed: Option<Arc<dyn Feed>>,
+}
+
+/// How well a replica follows its member.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Following {
+    /// Zero while it has the latest checkpoint; else the time since it last had, or since its start.
+    pub lag: Duration,
+    /// Whether it has been current since its start, or runs offline.
+    pub has_caught_up: bool,
+    /// Why the member brings no news, if that is the cause of the lag.
+    pub fault: Option<String>,
+}
+
+/// A running read replica. Cheap to clone.
+#[derive(Clone)]
+pub struct Replica(pub(super) Arc<Shared>);
+
+/// What the follower thread and the readers share.
+pub(super) struct Shared {
+    pub(super) options: ReplicaOptions,
+    pub(super) lifecycle: Lifecycle,
+    pub(super) published: Published,
+    pub(super) cosigned: Cosigned,
+    pub(super) progress: Progress,
+    members: Mutex<(Arc<Roster>, Arc<ReceiptVerifier>)>,
+    contact: Mutex<Contact>,
+    /// When the last confirmation of a read began, and its result. Held while one is under way.
+    confirmed: tokio::sync::Mutex<Option<(Instant, Result<TreeSize, String>)>>,
+    /// Closes when the directory is released.
+    ended: tokio::sync::Mutex<mpsc::Receiver<()>>,
+}
+
+/// What the member last said.
+pub(super) struct Contact {
+    pub(super) leader: Option<NodeId>,
+    pub(super) raft_term: RaftTerm,
+    /// When the replica last had the latest checkpoint, or started.
+    pub(super) current_at: Instant,
+    pub(super) is_current: bool,
+    pub(super) has_caught_up: bool,
+    pub(super) fault: Option<String>,
+}
+
+impl Shared {
+    pub(super) fn new(options: ReplicaOptions, view: LedgerView, ended: mpsc::Receiver<()>) -> Self {
+        let is_offline = options.feed.is_none();
+        let contact = Contact {
+            leader: None,
+            raft_term: view.raft_term,
+            current_at: Instant::now(),
+            is_current: false,
+            has_caught_up: is_offline,
+            fault: is_offline.then(|| OFFLINE.to_owned()),
+        };
+        Self {
+            members: Mutex::new(members_of(options.roster.clone())),
+            options,
+            lifecycle: Lifecycle::new(),
+            published: Published::new(view),
+            cosigned: Cosigned::default(),
+            progress: Progress::default(),
+            contact: Mutex::new(contact),
+            confirmed: tokio::sync::Mutex::default(),
+            ended: tokio::sync::Mutex::new(ended),
+        }
+    }
+
+    pub(super) fn roster(&self) -> Arc<Roster> {
+        Arc::clone(&lock(&self.members).0)
+    }
+
+    pub(super) fn set_roster(&self, roster: Roster) {
+        self.options.feed.iter().for_each(|feed| feed.set_roster(&roster));
+        *lock(&self.members) = members_of(roster);
+    }
+
+    pub(super) fn contact(&self) -> MutexGuard<'_, Contact> {
+        lock(&self.contact)
+    }
+
+    /// Serves a view whose leaves were checked against this checkpoint.
+    pub(super) fn publish(&self, view: LedgerView, checkpoint: Checkpoint) {
+        self.published.publish(view);
+        self.cosigned.set(Arc::new(checkpoint));
+        self.lifecycle.run();
+    }
+}
+
+fn members_of(roster: Roster) -> (Arc<Roster>, Arc<ReceiptVerifier>) {
+    let verifier = ReceiptVerifier::new(roster.trust_file(), HeldSignatures::default());
+    (Arc::new(roster), Arc::new(verifier))
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+async fn within<T>(waited: Duration, what: String, wait: impl Future<Output = T>) -> Result<T, ReadError> {
+    timeout(waited, wait).await.map_err(|_| ReadError::TimedOut { what, waited })
+}
+
+impl Replica {
+    /// Opens the directory and starts following. It blocks while it reads the state.
+    ///
+    /// # Errors
+    /// If the directory is not a replica's of this ledger, or an offline replica has nothing to serve.
+    pub fn start(options: ReplicaOptions) -> Result<Self, CopyError> {
+        follower::start(options).map(Self)
+    }
+
+    /// The member that it follows.
+    #[must_use]
+    pub fn member(&self) -> NodeId {
+        self.0.options.member
+    }
+
+    /// The members over time.
+    #[must_use]
+    pub fn roster(&self) -> Arc<Roster> {
+        self.0.roster()
+    }
+
+    /// The latest checkpoint whose leaves it has.
+    #[must_use]
+    pub fn cosigned(&self) -> Option<Arc<Checkpoint>> {
+        self.0.cosigned.latest()
+    }
+
+    /// The latest view that matched a checkpoint.
+    ///
+    /// # Errors
+    /// Before there is one, and after the replica has stopped.
+    pub fn view(&self) -> Result<Arc<LedgerView>, ReadError> {
+        match self.0.lifecycle.state() {
+            NodeState::Running => Ok(self.0.published.view()),
+            NodeState::Recovering => {
+                let fault = self.following().fault.map(|fault| format!(" ({fault})")).unwrap_or_default();
+                Err(ReadError::NotReadable(format!("this replica is still fetching the ledger{fault}")))
+            }
+            state => Err(ReadError::NotReadable(state.to_string())),
+        }
+    }
+
+    /// A view with all that was committed before the call. It waits until that is cosigned.
+    ///
+    /// # Errors
+    /// [`ReadError`].
+    pub async fn read_index_within(&self, patience: Duration) -> Result<Arc<LedgerView>, ReadError> {
+        self.view()?;
+        let feed =
+            self.0.options.feed.as_deref().ok_or_else(|| ReadError::Unconfirmed(OFFLINE.to_owned()))?;
+        let (waited, began) = (patience.min(PATIENCE), Instant::now());
+        let mut fault = "its member does not respond".to_owned();
+        let confirm = async {
+            loop {
+                match self.confirm(feed).await {
+                    Ok(size) => return size,
+                    Err(reason) => fault = reason,
+                }
+                sleep(RETRY).await;
+            }
+        };
+        let size = timeout(waited, confirm).await.map_err(|_| ReadError::Unconfirmed(fault))?;
+        let what = format!("a cosigned checkpoint of {size} leaves");
+        within(waited.saturating_sub(began.elapsed()), what, self.0.cosigned.wait(size)).await?;
+        self.view()
+    }
+
+    /// Reads that wait together share one call to the member, which must begin after them.
+    async fn confirm(&self, feed: &dyn Feed) -> Result<TreeSize, String> {
+        let asked = Instant::now();
+        let mut confirmed = self.0.confirmed.lock().await;
+        if let Some((_, size)) = confirmed.as_ref().filter(|(began, _)| *began > asked) {
+            return size.clone();
+        }
+        let began = Instant::now();
+        confirmed.insert((began, request_size(feed).await)).1.clone()
+    }
+
+    /// Waits until it serves the entry at `index`.
+    ///
+    /// # Errors
+    /// [`ReadError::TimedOut`].
+    pub async fn wait_applied(&self, index: LogIndex) -> Result<Arc<LedgerView>, ReadError> {
+        within(PATIENCE, format!("log index {index} to be applied"), self.0.published.wait_applied(index))
+            .await
+    }
+
+    /// Waits for a checkpoint of at least `size` leaves.
+    ///
+    /// # Errors
+    /// [`ReadError::TimedOut`].
+    pub async fn wait_cosigned(&self, size: TreeSize) -> Result<Arc<Checkpoint>, ReadError> {
+        within(PATIENCE, format!("a cosigned checkpoint of {size} leaves"), self.0.cosigned.wait(size)).await
+    }
+
+    /// The verified receipt of a leaf under the latest checkpoint, waiting for one that covers it.
+    ///
+    /// # Errors
+    /// [`ReceiptError`].
+    pub async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
+        let checkpoint = self.wait_cosigned(TreeSize::after(leaf)).await?;
+        let (roster, verifier) = lock(&self.0.members).clone();
+        prove((&roster, &verifier), &self.0.published.view(), leaf, &checkpoint, &self.0.lifecycle)
+    }
+
+    /// How well it follows its member.
+    #[must_use]
+    pub fn following(&self) -> Following {
+        let contact = self.0.contact();
+        let since = contact.current_at.elapsed();
+        let lag = if contact.is_current && since < 3 * LONG_POLL { Duration::ZERO } else { since };
+        let fault = contact.fault.clone();
+        Following { lag, has_caught_up: contact.has_caught_up, fault }
+    }
+
+    /// Its status, in the form of a member's. What concerns Raft and signing is empty.
+    #[must_use]
+    pub fn status(&self) -> Status {
+        let Shared { options, lifecycle, published, cosigned, progress, .. } = &*self.0;
+        let (view, (alarms, alarms_raised)) = (published.view(), lifecycle.alarms());
+        let disk_available_bytes = FileDisk.available_bytes(&options.data_dir).unwrap_or_default();
+        let contact = self.0.contact();
+        Status {
+            leader: contact.leader,
+            raft_term: contact.raft_term,
+            applied_index: view.log_index,
+            size: view.size,
+            sealed_size: cosigned.size(),
+            cosigned_size: cosigned.size(),
+            sync_point_size: view.files.sync_point().size,
+            catching_up: progress.now(),
+            damaged: view.files.damage(),
+            disk_available_bytes,
+            alarms,
+            alarms_raised,
+            ..Status::empty(options.member, lifecycle.state(), Role::Learner)
+        }
+    }
+
+    /// Makes a panic in a task fail the replica.
+    pub fn guard<F>(&self, name: &'static str, task: F) -> impl Future<Output = ()> + Send + use<F>
+    where
+        F: Future<Output = ()> + Send,
+    {
+        self.0.lifecycle.clone().guard(name, task)
+    }
+
+    /// Stops following, makes a recovery point, and releases the directory.
+    pub async fn shutdown(&self) {
+        self.0.lifecycle.stop();
+        self.0.ended.lock().await.recv().await;
+    }
+}

@@ -1,0 +1,65 @@
+//! Seeding a data directory from a backup. It gets evidence and state, and never a right to vote.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use muniment_core::roster::{Roster, Standing};
+use muniment_store::manifest::Manifest;
+use muniment_store::{DataDir, FileDisk, Identity, SideFile};
+
+use crate::apply::own_log::begin_restored_log;
+use crate::copies::backup::Backup;
+use crate::copies::error::CopyError;
+use crate::copies::local_copy::{LocalCopy, keep_roster};
+use crate::copies::progress::Progress;
+use crate::copies::transfer::Source;
+
+/// Whether a member has run on a data directory, or it has leaves.
+#[must_use]
+pub fn has_been_used(dir: &Path) -> bool {
+    let point = Manifest::describe(&FileDisk, &dir.join("ledger"));
+    let has_leaves = point.map_or_else(|_| dir.join("ledger/CURRENT").exists(), |point| point.size().0 > 0);
+    has_leaves || ["raft", SideFile::Vote.name()].iter().any(|name| dir.join(name).exists())
+}
+
+impl Backup {
+    /// Checks the backup's files while it copies them into an unused data directory, a member's or a replica's.
+    /// `log_segment_bytes` is the member's setting.
+    ///
+    /// # Errors
+    /// [`CopyError`]. The directory then has no leaves, and the call can be repeated.
+    pub fn restore(
+        &self,
+        (dir, identity): (&Path, &Identity),
+        roster: &Roster,
+        log_segment_bytes: u64,
+        progress: &Progress,
+    ) -> Result<(), CopyError> {
+        let refused = |what: String| Err(CopyError::Refused(what));
+        let mut roster = roster.clone();
+        if let Err(error) = roster.merge(self.roster()) {
+            let origin = &self.roster().founding().origin;
+            return refused(format!("the backup of {origin} does not match the founding file: {error}"));
+        }
+        roster.drop_open_invitations(Some(identity.node_id));
+        if roster.members().node_ids().eq([identity.node_id]) {
+            return refused(
+                "this ledger's only member would sign a second history from the backup on; use `munimentd recover`"
+                    .to_owned(),
+            );
+        }
+        if has_been_used(dir) {
+            let remedy = "stop its node and move it away, or set `data` to a new directory";
+            return refused(format!("{} has been used, and is never overwritten; {remedy}", dir.display()));
+        }
+        let data_dir = DataDir::open(Arc::new(FileDisk), dir, identity)?;
+        keep_roster(&data_dir, &roster)?;
+        let state = Source::Backup(self.files().source()).install(&data_dir, &self.snapshot, progress)?;
+        LocalCopy::open(&data_dir, roster.founding(), Some(state))?.sync(Some(self.checkpoint()))?;
+        if !identity.is_replica() {
+            let may_have_voted = roster.standing(identity.node_id) != Some(Standing::Invited);
+            begin_restored_log(&data_dir, log_segment_bytes, may_have_voted)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,40 @@
+//! `muniment.peer.v1.FeedService`: what a member serves to its bureau's replicas and backups.
+
+use std::sync::Arc;
+
+use muniment_core::Reason;
+use muniment_proto::field_error::FieldError;
+use muniment_proto::peer::v1::feed_service_server::FeedService;
+use muniment_proto::peer::v1::{FetchRequest, FetchResponse};
+use muniment_raft::FeedError;
+use tonic::{Request, Response, Status};
+
+use crate::ledger_service::{answer, call_of};
+use crate::refused::{Answer, Refused};
+use crate::service::Service;
+
+/// The feed of one member.
+pub(crate) struct FeedApi(pub(crate) Arc<Service>);
+
+#[tonic::async_trait]
+impl FeedService for FeedApi {
+    async fn fetch(&self, request: Request<FetchRequest>) -> Result<Response<FetchResponse>, Status> {
+        call_of(&request)?;
+        answer(fetch(&self.0, request.into_inner()).await)
+    }
+}
+
+async fn fetch(service: &Service, request: FetchRequest) -> Answer<FetchResponse> {
+    let feed = service.feed.as_ref().ok_or_else(|| Refused::internal("a replica has no feed"))?;
+    if request.ledger_id[..] != service.ledger_id.0 {
+        let detail = format!("is not {}: the caller has a different founding file", service.ledger_id);
+        return Err(FieldError::new(Reason::LedgerIdMismatch, "ledger_id", detail).into());
+    }
+    match feed.respond(&request.payload).await {
+        Ok(payload) => Ok(FetchResponse { payload }),
+        Err(FeedError::Read(error)) => Err(error.into()),
+        Err(error @ FeedError::Request(_)) => {
+            Err(FieldError::invalid("payload", format!("is invalid: {error}")).into())
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! `--stale`: how fresh the reads of this run must be.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use muniment_client::{Error, ListOptions};
+use muniment_core::Reason;
+use muniment_proto::header::Freshness;
+
+use crate::cli::Command;
+use crate::console;
+use crate::exit::UsageError;
+
+use super::record::RecordVerb;
+
+/// Set once, before the command runs.
+static IS_ALLOWED: AtomicBool = AtomicBool::new(false);
+
+/// Whether a command only reads, so that `--stale` applies to it.
+pub(super) const fn applies_to(command: &Command) -> bool {
+    use RecordVerb::{Explain, Get, List, Watch};
+    matches!(
+        command,
+        Command::Record(Get(_) | List(_) | Watch(_) | Explain(_))
+            | Command::Access(_)
+            | Command::Receipt(_)
+            | Command::Checkpoint(_)
+            | Command::Authorisation(_)
+            | Command::Licence(_)
+            | Command::Bureau(_)
+            | Command::Flag(_)
+    )
+}
+
+/// Allows stale reads, and labels the output.
+///
+/// # Errors
+/// For a command that also writes.
+pub(super) fn allow(command: &Command) -> anyhow::Result<()> {
+    if !applies_to(command) {
+        return Err(UsageError("--stale is only for commands that read records".to_owned()).into());
+    }
+    IS_ALLOWED.store(true, Ordering::Relaxed);
+    Ok(console::note("possibly stale: this is one node's copy, and the ledger may have later records")?)
+}
+
+/// The freshness of reads.
+pub(super) fn freshness() -> Freshness {
+    if IS_ALLOWED.load(Ordering::Relaxed) {
+        Freshness::StaleOk { max_lag: None }
+    } else {
+        Freshness::Linearizable
+    }
+}
+
+/// The options for a list of all records, with that freshness.
+pub(super) fn list_options() -> ListOptions {
+    ListOptions { freshness: freshness(), ..ListOptions::default() }
+}
+
+/// What else to try after a read has failed.
+pub(super) fn advice(error: &anyhow::Error) -> Option<String> {
+    let reason = error.downcast_ref::<Error>()?.reason()?;
+    let may_help = matches!(reason, Reason::NoQuorum | Reason::Halted | Reason::MemberNotCaughtUp);
+    (may_help && freshness() == Freshness::Linearizable)
+        .then(|| "to read a node's own copy, which needs no majority, add --stale".to_owned())
+}

@@ -1,0 +1,199 @@
+//! Backups, by the commands of `docs/operate/recovery.md`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+
+use crate::bureaus::{Bureaus, FOUNDERS, Load, RECOVERY, REPLICAS, block, wait_until};
+use crate::ledger::json;
+use crate::muniment::{Ended, copy_dir};
+
+fn guide(bureaus: &Bureaus, code: &str, label: &str) -> Ended {
+    bureaus.run(code, &format!("BACKUP=backup\n{}", block(RECOVERY, label)))
+}
+
+fn leaves(bureaus: &Bureaus) -> u64 {
+    json(&bureaus.run("hefei", "munimentd backup verify backup --json").expect_code(0))["leaves"]
+        .as_u64()
+        .unwrap()
+}
+
+fn files(dir: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+    paths.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+}
+
+#[test]
+fn verify_names_a_changed_byte_a_missing_file_and_a_truncation_in_every_file() {
+    let bureaus = Bureaus::found(&["hefei"], "");
+    (0..5).for_each(|_| drop(bureaus.write("hefei")));
+    assert!(guide(&bureaus, "hefei", "backup").expect_code(0).last_line().starts_with("intact: 5 leaves"));
+    let dir = bureaus.at("backup");
+    let all: Vec<PathBuf> = files(&dir).into_iter().filter(|file| !file.ends_with("LOCK")).collect();
+    assert!(all.len() >= 9, "{all:?}");
+    for file in &all {
+        let (name, whole) = (file.strip_prefix(&dir).unwrap().display().to_string(), fs::read(file).unwrap());
+        assert!(name.starts_with("evidence/") || ["BACKUP", "founding"].contains(&&*name), "no keys: {name}");
+        let changed = |at: usize| {
+            let mut bytes = whole.clone();
+            bytes[at] ^= 4;
+            Some(bytes)
+        };
+        let last = whole.len() - 1;
+        for damaged in [changed(0), changed(last / 2), changed(last), Some(whole[..last].to_vec()), None] {
+            damaged.as_ref().map_or_else(|| fs::remove_file(file), |bytes| fs::write(file, bytes)).unwrap();
+            let found = bureaus.run("hefei", "munimentd backup verify backup").expect_code(1).stdout;
+            assert!(
+                found.contains(&format!("damaged: {name} ")) && !found.contains("intact"),
+                "{name}: {found}"
+            );
+            assert!(
+                damaged.is_some() || found.contains("missing") || found.contains("No such file"),
+                "{found}"
+            );
+        }
+        fs::write(file, whole).unwrap();
+    }
+    assert_eq!(leaves(&bureaus), 5);
+
+    let other = Bureaus::found_as("other.example/ledger", &["hefei"], "");
+    let (backup, trust) = (dir.display(), other.at("trust.json"));
+    let verify = format!("munimentd backup verify backup --trust {}", trust.display());
+    assert!(bureaus.run("hefei", &verify).expect_code(1).stdout.contains("but the trust file is of"));
+    for (command, code, said) in [
+        (format!("create {backup} --config hefei/munimentd.toml"), 1, "is a backup of another ledger"),
+        (format!("restore {backup} --config hefei/munimentd.toml --set data=new"), 1, "another ledger"),
+        ("create hefei/data --config hefei/munimentd.toml".to_owned(), 1, "is neither empty nor a backup"),
+        ("verify hefei/data".to_owned(), 2, "is not a backup"),
+    ] {
+        let refused = other.run("hefei", &format!("munimentd backup {command}")).expect_code(code);
+        assert!(refused.stderr.contains(said), "{command}: {}", refused.stderr);
+    }
+    let alone =
+        bureaus.run("hefei", "munimentd backup restore backup --config hefei/munimentd.toml --set data=new");
+    assert!(alone.expect_code(1).stderr.contains("would sign a second history"));
+}
+
+#[test]
+fn a_backup_is_incremental_and_an_interrupted_one_never_looks_complete() {
+    let bureaus = Bureaus::found(&["hefei"], "");
+    let create = "munimentd backup create backup --config hefei/munimentd.toml";
+    let stubs = || fs::metadata(bureaus.at("backup/evidence/stubs/0000")).map_or(0, |file| file.len());
+    // Nothing can be written there, so the backup ends after copying and checking, as by a kill.
+    let interrupt = || {
+        let before = stubs();
+        fs::create_dir_all(bureaus.at("backup/evidence")).unwrap();
+        fs::create_dir(bureaus.at("backup/BACKUP.tmp")).unwrap();
+        assert!(bureaus.run("hefei", create).expect_code(1).stderr.contains("the backup is not complete"));
+        assert!(stubs() > before);
+        fs::remove_dir(bureaus.at("backup/BACKUP.tmp")).unwrap();
+    };
+    bureaus.fill("hefei", 8);
+    interrupt();
+    assert!(
+        bureaus.run("hefei", "munimentd backup verify backup").expect_code(1).stdout.contains("incomplete")
+    );
+    assert_eq!(bureaus.metric("hefei", "muniment_backup_timestamp_seconds"), Some(0.0));
+    // A power failure may leave other bytes than were written.
+    fs::write(bureaus.at("backup/evidence/stubs/0000"), [7; 1000]).unwrap();
+    bureaus.run("hefei", create).expect_code(0);
+    let first = leaves(&bureaus);
+    assert!(first > 4_000 && bureaus.metric("hefei", "muniment_backup_timestamp_seconds") > Some(1e9));
+    assert!(bureaus.run("hefei", create).expect_code(0).stdout.contains("copied 0 bytes"));
+    assert_eq!(leaves(&bureaus), first, "an idle ledger gains no leaf");
+
+    bureaus.write("hefei");
+    interrupt();
+    let earlier = bureaus.run("hefei", "munimentd backup verify backup").expect_code(0).stdout;
+    assert!(
+        earlier.contains("was interrupted") && earlier.contains(&format!("intact: {first} ")),
+        "{earlier}"
+    );
+    bureaus.fill("hefei", 2);
+    let (before, mut killed) = (stubs(), bureaus.shell("hefei", &format!("exec {create}")));
+    let mut killed = killed.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    wait_until("it copies", || stubs() > before);
+    killed.kill().unwrap();
+    killed.wait().unwrap();
+    assert!(leaves(&bureaus) >= first);
+    bureaus.run("hefei", create).expect_code(0);
+    assert!(leaves(&bureaus) > first + 1_000);
+    assert_eq!(files(&bureaus.at("backup/evidence/world")).len(), 1);
+
+    // Bytes that the backup has are not fetched again.
+    let records = files(&bureaus.at("backup/evidence/records")).into_iter().min().unwrap();
+    let mut bytes = fs::read(&records).unwrap();
+    bytes[500] ^= 1;
+    fs::write(&records, &bytes).unwrap();
+    bureaus.write("hefei");
+    bureaus.run("hefei", create).expect_code(0);
+    assert!(fs::read(&records).unwrap().starts_with(&bytes));
+}
+
+#[test]
+fn a_restored_member_votes_only_after_all_others_have_responded_and_loses_nothing() {
+    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let load = Load::start(bureaus.client("hefei"));
+    bureaus.fill("bozhou", 2);
+    guide(&bureaus, "bozhou", "backup").expect_code(0);
+    load.check();
+    // Only hefei and bozhou have these records, and the backup lacks them.
+    bureaus.kill("wuhu");
+    bureaus.write_receipt("bozhou", "later");
+    assert!(guide(&bureaus, "bozhou", "restore").expect_code(1).stderr.contains("is never overwritten"));
+    let if_needed = format!("BACKUP=backup\n{} --if-needed", block(RECOVERY, "restore"));
+    assert!(bureaus.run("bozhou", &if_needed).expect_code(0).stdout.contains("left as it is"));
+    bureaus.kill("hefei");
+    bureaus.destroy("bozhou");
+
+    copy_dir(&bureaus.at("backup"), &bureaus.at("damaged"));
+    let stubs = bureaus.at("damaged/evidence/stubs/0000");
+    fs::write(&stubs, vec![0; fs::read(&stubs).unwrap().len()]).unwrap();
+    let refused = bureaus.run("bozhou", &format!("BACKUP=damaged\n{}", block(RECOVERY, "restore")));
+    assert!(refused.expect_code(1).stderr.contains("nothing was restored"));
+    guide(&bureaus, "bozhou", "restore").expect_code(0);
+    bureaus.run("bozhou", "munimentd fsck bozhou/data").expect_code(0);
+    bureaus.start("bozhou");
+    bureaus.start("wuhu");
+    bureaus.wait_page("bozhou", "/readyz", "until all other members confirm their durable state: node 1 has");
+    let write = "muniment record example licence_used | muniment --deadline 4 record submit -";
+    bureaus.admin("wuhu", write).expect_code(5);
+
+    bureaus.start("hefei");
+    bureaus.wait_healthy("hefei", &FOUNDERS);
+    assert!(!bureaus.log("bozhou").contains("fetching a snapshot"), "{}", bureaus.log("bozhou"));
+    bureaus.kill("hefei");
+    assert!(bureaus.write("bozhou").contains(&"bozhou".to_owned()));
+    bureaus.admin("bozhou", &format!("muniment record get {}", bureaus.digest_in("later"))).expect_code(0);
+}
+
+#[test]
+fn a_backup_seeds_a_replica_and_the_replacement_of_a_dead_member() {
+    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    bureaus.fill("hefei", 1);
+    bureaus.set_up_replica();
+    let config = "--config hefei/replica/munimentd.toml";
+    bureaus.run("hefei", &format!("munimentd backup create backup {config}")).expect_code(0);
+    bureaus.run("hefei", &format!("munimentd backup restore backup --replica {config}")).expect_code(0);
+    bureaus.write("hefei");
+    bureaus.start_replica(&format!("{} --offline", block(REPLICAS, "serve")));
+    let last = leaves(&bureaus) - 1;
+    let read = format!(
+        "muniment --stale record get {last}; muniment receipt get {last} >r; muniment verify r --trust trust.json"
+    );
+    bureaus.ask_replica(&read).expect_code(0);
+    let refused = bureaus.ask_replica("muniment --deadline 1 record get 0").expect_code(5).stderr;
+    assert!(refused.contains("runs offline") && refused.contains("add --stale"), "{refused}");
+    bureaus.kill("replica");
+    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.ask_replica(&format!("muniment record get {}", last + 2)).expect_code(0);
+
+    bureaus.kill("wuhu");
+    fs::remove_dir_all(bureaus.at("wuhu")).unwrap();
+    bureaus.invite("wuhu", "replace", &["hefei", "bozhou"]);
+    guide(&bureaus, "wuhu", "restore").expect_code(0);
+    bureaus.start("wuhu");
+    bureaus.wait_healthy("hefei", &FOUNDERS);
+    bureaus.kill("bozhou");
+    assert!(bureaus.write("wuhu").contains(&"wuhu".to_owned()));
+}

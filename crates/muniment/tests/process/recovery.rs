@@ -1,0 +1,187 @@
+//! A lost majority and a fork, by the commands of `docs/operate/recovery.md`.
+
+use std::fs;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::{Value, json};
+
+use crate::bureaus::{Bureaus, FOUNDERS, RECOVERY, block, wait_until};
+use crate::ledger::{json, now_ms};
+use crate::muniment::{Ended, copy_dir};
+
+const NEW_ORIGIN: &str = "anhui.example/ledger/2027";
+const LIST: &str = "record list --limit 1000 -o csv";
+
+fn recover(bureaus: &Bureaus, sources: &str, origin: &str) -> Ended {
+    bureaus.run("hefei", &format!("SOURCES='{sources}' NEW_ORIGIN={origin}\n{}", block(RECOVERY, "recover")))
+}
+
+/// Submits a decision of hefei, and returns its leaf.
+fn decide(bureaus: &Bureaus, kind: &str, body: &Value) -> u64 {
+    let record = json!({"occurred_at": {"from_ms": now_ms()}, kind: body});
+    let script = format!("printf '%s' '{record}' | muniment record submit - -o json");
+    json(&bureaus.admin("hefei", &script).expect_code(0))["leaf"].as_u64().unwrap()
+}
+
+/// One catalogue entry, one authorisation and one licence are in force, each with changed terms. Another
+/// authorisation is suspended, and a third is revoked.
+fn decide_much(bureaus: &Bureaus) {
+    let entry = |version: u32, title: &str| {
+        json!({"data_set": "dataset:c", "provider": "org:a", "title": title, "version": version,
+            "share_class": "SHARE_CLASS_UNCONDITIONAL", "modes": ["SHARING_MODE_INTERFACE"]})
+    };
+    decide(bureaus, "catalogue_published", &entry(1, "First title"));
+    decide(bureaus, "catalogue_updated", &json!({"entry": entry(2, "Second title")}));
+    let (now, digest) = (now_ms(), |byte: u8| STANDARD.encode([byte; 32]));
+    let valid = json!({"from_ms": now, "to_ms": now + 86_400_000});
+    let terms = |grantee: &str, purpose: &str| {
+        json!({"grantor": "org:a", "grantee": grantee, "data_sets": ["dataset:c"], "purposes": [purpose],
+            "legal_basis": "agreement", "valid": valid})
+    };
+    let [amended, suspended, revoked] = ["org:amended", "org:suspended", "org:revoked"]
+        .map(|grantee| json!({"index": decide(bureaus, "authorisation_granted", &terms(grantee, "care"))}));
+    let amendment =
+        json!({"authorisation": amended, "effective_ms": now, "terms": terms("org:amended", "research")});
+    decide(bureaus, "authorisation_amended", &amendment);
+    decide(bureaus, "authorisation_suspended", &json!({"authorisation": suspended, "effective_ms": now}));
+    decide(bureaus, "authorisation_revoked", &json!({"authorisation": revoked, "effective_ms": now}));
+    let mut licence = json!({"licence": "licence:l", "issuer": "org:a", "valid": valid, "digest": digest(2)});
+    let mut issued = licence.clone();
+    (issued["type"], issued["holder_tag"]) = ("business".into(), digest(1).into());
+    decide(bureaus, "licence_issued", &issued);
+    licence["consent_required"] = true.into();
+    decide(bureaus, "licence_changed", &licence);
+}
+
+#[test]
+fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
+    let mut old = Bureaus::found(&FOUNDERS, "");
+    decide_much(&old);
+    old.run("hefei", &format!("BACKUP=backup\n{}", block(RECOVERY, "backup"))).expect_code(0);
+    old.write_receipt("bozhou", "before");
+    old.write_receipt("hefei", "last");
+    let all = old.admin("hefei", &format!("muniment {LIST}")).expect_code(0).stdout;
+    let size = all.lines().count() - 1;
+    // The survivor is killed first, so that its files lack what its log has, and the others sign more.
+    old.kill("hefei");
+    old.write_receipt("bozhou", "lost");
+    old.destroy("bozhou");
+    old.destroy("wuhu");
+
+    old.start("hefei");
+    wait_until("the survivor serves", || old.run("hefei", block(RECOVERY, "read")).code == 0);
+    let read = old.admin("hefei", &format!("muniment --stale {LIST}")).expect_code(0);
+    assert_eq!((read.stdout, read.stderr.contains("possibly stale")), (all.clone(), true));
+    let each = "muniment receipt get $leaf >r; muniment verify r --trust trust.json; muniment --stale record get $leaf";
+    let leaves: Vec<String> = (0..size).map(|leaf| leaf.to_string()).collect();
+    old.admin("hefei", &format!("for leaf in {}; do {each}; done", leaves.join(" "))).expect_code(0);
+    let refused = old.admin("hefei", "muniment --deadline 2 record list").expect_code(5);
+    assert!(refused.stderr.contains("add --stale"), "{}", refused.stderr);
+
+    let sources = "hefei/data backup before lost hefei/ca.pem";
+    assert!(
+        recover(&old, sources, NEW_ORIGIN).expect_code(1).stderr.contains("is in use by another process")
+    );
+    old.kill("hefei");
+    let refused = recover(&old, sources, "anhui.example/ledger/2026").expect_code(1);
+    assert!(refused.stderr.contains("is the old ledger's origin"), "{}", refused.stderr);
+    let point = fs::read(old.at("hefei/data/ledger/CURRENT")).unwrap();
+    let report = recover(&old, sources, NEW_ORIGIN).expect_code(0).stdout;
+    for line in [
+        &format!("history 1: {size} leaves, {size} of them cosigned; from hefei/data, backup"),
+        &format!("leaves {size} to {size} were cosigned, as lost proves"),
+        "hefei/ca.pem: NOT USED: it is neither a receipt nor a checkpoint",
+    ] {
+        assert!(report.contains(line) && !report.contains("history 2"), "{line}\n{report}");
+    }
+    assert_eq!(fs::read(old.at("hefei/data/ledger/CURRENT")).unwrap(), point, "sources are only read");
+    old.set_up_replica();
+    old.start_replica(block(RECOVERY, "archive"));
+    assert_eq!(old.ask_replica(&format!("muniment --stale {LIST}")).expect_code(0).stdout, all);
+    let verify = "muniment receipt get 0 >r; for it in r before last lost; do muniment verify $it --trust recovered/trust.json; done";
+    old.ask_replica(verify).expect_code(0);
+
+    let new = Bureaus::found_as(NEW_ORIGIN, &FOUNDERS, "");
+    copy_dir(&old.at("recovered"), &new.at("recovered"));
+    new.admin("hefei", block(RECOVERY, "anchor")).expect_code(0);
+    new.admin("hefei", block(RECOVERY, "resubmit")).expect_code(0);
+    new.write("wuhu");
+    assert_successor(&old, &new);
+}
+
+fn assert_successor(old: &Bureaus, new: &Bureaus) {
+    let records = json(&new.admin("hefei", "muniment record list -o json").expect_code(0));
+    let body = |leaf: usize, kind: &str| records[leaf]["record"][kind].clone();
+    let anchored = |leaf| STANDARD.decode(body(leaf, "anchor")["checkpoint"].as_str().unwrap()).unwrap();
+    assert_eq!(anchored(0), fs::read(old.at("recovered/history-1/checkpoint")).unwrap());
+    assert!(fs::read(old.at("lost")).unwrap().ends_with(&anchored(1)));
+    new.run("hefei", "muniment verify recovered/anchor-1.json.receipt --trust trust.json").expect_code(0);
+    assert_eq!(body(2, "catalogue_published")["title"], "Second title");
+    assert_eq!(body(3, "authorisation_granted")["purposes"], json!(["research"]));
+    assert_eq!(body(4, "licence_issued")["consent_required"], true);
+    assert_eq!(records.as_array().unwrap().len(), 6, "{records:#}");
+    let review = fs::read_to_string(old.at("recovered/history-1/review/hefei.jsonl")).unwrap();
+    assert!(review.lines().count() == 1 && review.contains("org:suspended"), "{review}");
+}
+
+/// Hefei and bozhou write records while wuhu is down. Then both stop, and bozhou gets an older directory back.
+fn roll_back_bozhou() -> Bureaus {
+    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    bureaus.write("wuhu");
+    bureaus.kill("wuhu");
+    bureaus.kill("bozhou");
+    copy_dir(&bureaus.at("bozhou/data"), &bureaus.at("older"));
+    bureaus.start("bozhou");
+    (0..3).for_each(|_| bureaus.write_receipt("hefei", "first"));
+    bureaus.kill("hefei");
+    bureaus.destroy("bozhou");
+    fs::rename(bureaus.at("older"), bureaus.at("bozhou/data")).unwrap();
+    bureaus.start("wuhu");
+    bureaus
+}
+
+#[test]
+fn a_member_that_waits_for_all_does_not_fork_the_ledger() {
+    let mut bureaus = roll_back_bozhou();
+    bureaus.start_with("bozhou", "--set rollback_check=all");
+    bureaus.wait_page("bozhou", "/readyz", "`rollback_check` is `all`, and nodes 1 have not responded");
+    let write = "muniment record example licence_used | muniment --deadline 6 record submit -";
+    bureaus.admin("wuhu", write).expect_code(5);
+    bureaus.start("hefei");
+    bureaus.wait_healthy("hefei", &FOUNDERS);
+    bureaus.write("wuhu");
+    let listed = bureaus.admin("wuhu", "muniment record list --kind access_executed -o json").expect_code(0);
+    assert_eq!(json(&listed).as_array().unwrap().len(), 5);
+}
+
+#[test]
+fn recover_keeps_both_histories_of_a_fork() {
+    let mut bureaus = roll_back_bozhou();
+    bureaus.start("bozhou");
+    bureaus.write_receipt("wuhu", "second");
+    bureaus.kill("bozhou");
+    bureaus.kill("wuhu");
+    let report =
+        recover(&bureaus, "hefei/data bozhou/data wuhu/data first second", NEW_ORIGIN).expect_code(0).stdout;
+    for line in [
+        "THE LEDGER FORKED",
+        "history 1: 4 leaves, 4 of them cosigned; from hefei/data",
+        "history 2: 2 leaves, 2 of them cosigned; from bozhou/data, wuhu/data",
+        "it differs from history 1 from leaf 1 on",
+    ] {
+        assert!(report.contains(line), "{line}\n{report}");
+    }
+    assert!(
+        bureaus.at("recovered/anchor-2.json").exists() && !bureaus.at("recovered/anchor-3.json").exists()
+    );
+    bureaus.set_up_replica();
+    for (history, leaf, receipt) in [("history-1", 3, "first"), ("history-2", 1, "second")] {
+        bureaus.start_replica(&block(RECOVERY, "archive").replace("history-1", history));
+        let get =
+            format!("muniment context set replica --state {history}; muniment receipt get {leaf} >again");
+        bureaus.ask_replica(&get).expect_code(0);
+        assert_eq!(bureaus.digest_in("again"), bureaus.digest_in(receipt));
+        bureaus.kill("replica");
+    }
+}

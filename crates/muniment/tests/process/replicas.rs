@@ -1,0 +1,197 @@
+//! Read replicas, by the commands of `docs/operate/replicas.md`.
+
+use std::fs;
+
+use futures::{StreamExt as _, TryStreamExt as _};
+use muniment_client::{StreamOptions, WatchOptions, Watched};
+use muniment_core::LeafIndex;
+use muniment_proto::header::Freshness;
+use muniment_proto::record_filter::RecordName;
+
+use crate::bureaus::{Bureaus, FOUNDERS, Load, REPLICAS, access, block, block_on, submit, wait_until};
+use crate::ledger::json;
+
+const LAG: &str = "muniment_replica_lag_seconds";
+const CHECK: &str = "muniment access check --provider org:a --consumer org:b --data-set dataset:c -o json";
+
+fn start(bureaus: &mut Bureaus) {
+    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.wait_page("replica", "/readyz", "200 OK");
+}
+
+fn with_replica(codes: &[&str]) -> Bureaus {
+    let mut bureaus = Bureaus::found(codes, "");
+    bureaus.write("hefei");
+    bureaus.set_up_replica();
+    start(&mut bureaus);
+    bureaus
+}
+
+/// Asserts that the replica lists what its member lists, and returns how many records that is.
+fn assert_same_records(bureaus: &Bureaus) -> usize {
+    let list = "muniment record list --kind access_executed --limit 100000 -o csv";
+    let of_replica = bureaus.ask_replica(list).expect_code(0).stdout;
+    assert!(of_replica == bureaus.admin("hefei", list).expect_code(0).stdout, "the lists differ");
+    of_replica.lines().count() - 1
+}
+
+#[test]
+fn a_replica_serves_every_read_forwards_writes_and_follows_a_membership_change() {
+    let mut bureaus = with_replica(&FOUNDERS);
+    bureaus
+        .run("hefei", "munimentd config check --replica --config hefei/replica/munimentd.toml")
+        .expect_code(0);
+    let (member, replica) = (bureaus.client("hefei"), bureaus.client_at("hefei", bureaus.replica_address()));
+    let load = Load::start(bureaus.client_at("hefei", bureaus.replica_address()));
+    block_on(async {
+        let mut watch = Box::pin(replica.watch(WatchOptions { from: LeafIndex(0), filter: None }));
+        for _ in 0..5 {
+            let (leaf, digest) = submit(&member).await;
+            let found = replica.get(RecordName::Digest(digest), Freshness::Linearizable).await.unwrap();
+            assert_eq!(
+                (found.leaf, found.included_in.is_some()),
+                (leaf, true),
+                "it reads what was just written"
+            );
+            assert_eq!(replica.receipt(leaf).await.unwrap().proven.index, leaf);
+            while !matches!(watch.try_next().await.unwrap().unwrap(), Watched::Record(it) if it.leaf == leaf)
+            {
+            }
+        }
+        let records: Vec<_> = (0..50).map(|_| replica.prepare(access()).unwrap()).collect();
+        let results = replica.submit_stream(futures::stream::iter(records), StreamOptions::default());
+        assert_eq!(
+            results.filter(|it| std::future::ready(it.as_ref().unwrap().result.is_ok())).count().await,
+            50
+        );
+    });
+    assert_eq!(json(&bureaus.ask_replica(CHECK))["flags"], json(&bureaus.admin("hefei", CHECK))["flags"]);
+    let served = |name, method| {
+        let labels =
+            format!("grpc_service=\"muniment.v1.LedgerService\",grpc_method=\"{method}\",grpc_code=\"OK\"");
+        bureaus.metric(name, &format!("grpc_server_handled_total{{{labels}}}"))
+    };
+    assert_eq!((served("replica", "GetReceipt"), served("hefei", "GetReceipt")), (Some(5.0), Some(1.0)));
+    assert_eq!(bureaus.metric("replica", "muniment_signs"), None, "alerts about members do not see it");
+
+    bureaus.invite("fuyang", "invite", &["hefei", "bozhou"]);
+    bureaus.start("fuyang");
+    bureaus.wait_healthy("fuyang", &["hefei", "bozhou", "wuhu", "fuyang"]);
+    load.check();
+    assert!(assert_same_records(&bureaus) > 55);
+    let script =
+        "muniment checkpoint show; muniment receipt get 0 >old; muniment verify old --trust trust.json";
+    assert!(bureaus.ask_replica(script).expect_code(0).stdout.contains("epoch 1"));
+    wait_until("no lag", || bureaus.metric("replica", LAG) == Some(0.0));
+}
+
+#[test]
+fn a_replica_lends_a_caller_no_rights_and_is_no_peer() {
+    let mut bureaus = with_replica(&FOUNDERS);
+    let address = bureaus.replica_address();
+    let ask = |code: &str, certificate: &str, script: &str| {
+        let files = format!("--certificate {code}/{certificate}.pem --key {code}/{certificate}.key");
+        let rest = "--ca hefei.example=hefei/ca.pem --trust trust.json --state state";
+        let context = format!("muniment context set c --endpoint {address} {files} {rest}");
+        bureaus.run(code, &format!("export MUNIMENT_CONFIG={code}-{certificate}.toml\n{context}\n{script}"))
+    };
+    let govern = r#"printf '%s' '{"occurred_at": {"from_ms": "2026-01-01T00:00:00Z"}, "submitter": 1,
+        "member_removed": {"bureau": 3, "node_id": 3, "reason": "test"}}' | muniment record submit -"#;
+    let refused = ask("hefei", "client", govern).expect_code(6);
+    assert!(refused.stderr.contains("requires an administrator's certificate"), "{}", refused.stderr);
+    ask("hefei", "client", "muniment member list").expect_code(6);
+    assert!(ask("hefei", "admin", "muniment member list").expect_code(0).stdout.contains("bozhou"));
+    bureaus.wait_healthy("hefei", &FOUNDERS);
+    wait_until("the administrator's proposal", || {
+        !ask("hefei", "admin", govern).stderr.contains("are healthy")
+    });
+    assert!(bureaus.admin("wuhu", "muniment proposal list").expect_code(0).stdout.contains("hefei"));
+    let write =
+        "muniment context set c --bureau 2; muniment record example licence_used | muniment record submit -";
+    let refused = ask("bozhou", "client", write);
+    assert!(refused.stderr.contains("ATTRIBUTION_REQUIRED"), "{}", refused.stderr);
+
+    // Only the bureau's own member serves its feed, and only to its nodes.
+    let backup = "munimentd backup create b --config hefei/replica/munimentd.toml";
+    let other = format!("{backup} --set member.address=127.0.0.1:{}", bureaus.ports("bozhou")[1]);
+    bureaus.run("hefei", &other).expect_code(1);
+    let as_service =
+        format!("{backup} --set client.certificate=hefei/admin.pem --set client.key=hefei/admin.key");
+    assert!(bureaus.run("hefei", &as_service).expect_code(1).stderr.contains("node/hefei-replica"));
+    let as_member = "munimentd config check --config hefei/munimentd.toml";
+    let files = "--set peer.certificate=hefei/replica/replica.pem --set peer.key=hefei/replica/replica.key";
+    bureaus.run("hefei", &format!("{as_member} {files}")).expect_code(1);
+    let refused = bureaus.run("hefei", "munimentd replica --config hefei/munimentd.toml").expect_code(1);
+    assert!(refused.stderr.contains("node/hefei-replica"), "{}", refused.stderr);
+    bureaus.kill("wuhu");
+    bureaus.kill("replica");
+    let on_data = bureaus.run("hefei", &format!("{} --set data=wuhu/data", block(REPLICAS, "serve")));
+    assert!(on_data.expect_code(1).stderr.contains("not a read replica"));
+}
+
+#[test]
+fn a_replica_comes_back_from_a_kill_a_purged_log_damage_and_the_absence_of_its_member() {
+    let mut bureaus = with_replica(&["hefei"]);
+    bureaus.kill("replica");
+    bureaus.kill("hefei");
+    bureaus.start_with("hefei", "--set disk.log_segment_bytes=2097152 --set disk.log_keep_bytes=1");
+    start(&mut bureaus);
+    assert_eq!(assert_same_records(&bureaus), 1);
+    bureaus.stop("replica");
+    bureaus.run("hefei", "munimentd fsck hefei/replica/data").expect_code(0);
+
+    // The member keeps nothing for a replica that is away.
+    let first_segment =
+        || fs::read_dir(bureaus.at("hefei/data/raft")).unwrap().map(|it| it.unwrap().path()).min();
+    let before = first_segment();
+    wait_until("the log is purged", || {
+        bureaus.fill("hefei", 8);
+        first_segment() != before
+    });
+    start(&mut bureaus);
+    assert!(bureaus.log("replica").contains("fetching a snapshot"));
+    let count = assert_same_records(&bureaus);
+
+    bureaus.kill("hefei");
+    let write = "muniment record example licence_used | muniment --deadline 2 record submit -";
+    for script in [write, "muniment --deadline 2 record get 0"] {
+        let failed = bureaus.ask_replica(script).expect_code(5);
+        assert!(failed.stderr.contains("member at 127.0.0.1"), "{}", failed.stderr);
+    }
+    let without_member = "muniment --stale record get 0; muniment receipt get 1";
+    assert!(bureaus.ask_replica(without_member).expect_code(0).stderr.contains("possibly stale"));
+    assert!(bureaus.metric("replica", LAG) > Some(1.0));
+    assert!(bureaus.page("replica", "/readyz").contains("200 OK"));
+    bureaus.stop("replica");
+    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.ask_replica(without_member).expect_code(0);
+    assert!(bureaus.page("replica", "/readyz").contains("[-]lag"));
+
+    bureaus.start("hefei");
+    bureaus.wait_page("replica", "/readyz", "200 OK");
+    let stubs = bureaus.at("hefei/replica/data/ledger/stubs/0000");
+    let mut bytes = fs::read(&stubs).unwrap();
+    bytes[70] ^= 1;
+    fs::write(&stubs, bytes).unwrap();
+    bureaus.ask_replica("muniment --deadline 2 record get 1").expect_code(5);
+    assert!(bureaus.wait_exit("replica").contains("a restart fetches it again"));
+    start(&mut bureaus);
+    assert_eq!(assert_same_records(&bureaus), count);
+}
+
+#[test]
+fn a_replica_halts_when_its_member_has_another_history() {
+    let mut bureaus = with_replica(&["hefei"]);
+    bureaus.kill("hefei");
+    crate::muniment::copy_dir(&bureaus.at("hefei/data"), &bureaus.at("older"));
+    bureaus.start("hefei");
+    bureaus.write("hefei");
+    assert_eq!(assert_same_records(&bureaus), 2);
+    bureaus.destroy("hefei");
+    fs::rename(bureaus.at("older"), bureaus.at("hefei/data")).unwrap();
+    bureaus.start("hefei");
+    bureaus.write("hefei");
+    bureaus.wait_page("replica", "/readyz", "halted: this replica has root");
+    let refused = bureaus.ask_replica("muniment --stale --deadline 1 record get 0").expect_code(5);
+    assert!(refused.stderr.contains("HALTED"), "{}", refused.stderr);
+}

@@ -1,0 +1,182 @@
+//! `munimentd backup`.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use anyhow::{Context as _, ensure};
+use clap::{Args, Subcommand};
+use muniment_core::trust::TrustFile;
+use muniment_raft::{Backup, BackupCheck, has_been_used};
+use muniment_store::fsck::Finding;
+use muniment_store::{FileDisk, Identity, SEGMENT_BYTES};
+use serde_json::json;
+use x509_parser::time::ASN1Time;
+
+use crate::cli::Given;
+use crate::config::{LinkConfig, ReplicaConfig};
+use crate::link::LinkFiles;
+use crate::progress::{shown, size};
+use crate::{access, describe, founding, fsck, init, say};
+
+/// The subcommands.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Back up the ledger from the bureau's running member. Only what DIR lacks is copied.
+    ///
+    /// Use the member's configuration or a replica's. The backup has all records, and no keys. If the command is
+    /// interrupted, the previous backup in DIR stays valid.
+    Create {
+        /// A new or empty directory, or an earlier backup.
+        dir: PathBuf,
+        #[command(flatten)]
+        given: Given,
+    },
+    /// Check every byte of a backup against its cosigned checkpoint, offline.
+    ///
+    /// Exit code: 0 intact, 1 damaged or incomplete, 2 not checked.
+    Verify(VerifyArguments),
+    /// Fill a new data directory from a backup, checking every byte.
+    ///
+    /// A restored member does not vote until all other members have responded and it has caught up.
+    Restore(RestoreArguments),
+}
+
+/// Arguments of `munimentd backup verify`.
+#[derive(Debug, Args)]
+pub(crate) struct VerifyArguments {
+    /// The backup.
+    dir: PathBuf,
+    /// Require the backup to be of this trust file's ledger. Without it, compare the printed ledger ID.
+    #[arg(long, value_name = "FILE")]
+    trust: Option<PathBuf>,
+    /// Print the report as JSON.
+    #[arg(long)]
+    json: bool,
+}
+
+/// Arguments of `munimentd backup restore`.
+#[derive(Debug, Args)]
+pub(crate) struct RestoreArguments {
+    /// The backup.
+    dir: PathBuf,
+    #[command(flatten)]
+    given: Given,
+    /// The configuration is a read replica's.
+    #[arg(long)]
+    replica: bool,
+    /// Succeed without a change if the data directory has been used; for init containers.
+    #[arg(long)]
+    if_needed: bool,
+}
+
+/// Runs a subcommand.
+///
+/// # Errors
+/// Those of `create` and `restore`.
+pub(crate) fn run(command: &Command) -> anyhow::Result<ExitCode> {
+    match command {
+        Command::Create { dir, given } => say(&create(dir, given).context("the backup is not complete")?)?,
+        Command::Restore(arguments) => say(&restore(arguments)?)?,
+        Command::Verify(arguments) => {
+            return Ok(verify(arguments).unwrap_or_else(|error| fsck::not_checked(&describe(&error))));
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn create(dir: &Path, given: &Given) -> anyhow::Result<String> {
+    let files = LinkFiles::of_backup(&LinkConfig::of_backup(&given.layers()?)?)?;
+    let mut runtime = tokio::runtime::Builder::new_multi_thread();
+    let runtime = runtime.worker_threads(1).enable_all().build().context("cannot start threads")?;
+    let link = files.connect(runtime.handle().clone())?;
+    let (backup, copied) = shown(|progress| Backup::create(dir, &files.roster, &*link, progress))?;
+    let leaves = backup.checkpoint().body.size;
+    Ok(format!(
+        "backed up {leaves} leaves to {}: copied {} of {}",
+        dir.display(),
+        size(copied),
+        size(backup.bytes())
+    ))
+}
+
+fn verify(arguments: &VerifyArguments) -> anyhow::Result<ExitCode> {
+    let read_trust = |file: &Path| {
+        let trust =
+            fs::read(file).map_err(anyhow::Error::from).and_then(|json| Ok(TrustFile::from_json(&json)?));
+        trust.with_context(|| format!("cannot read the trust file {}", file.display()))
+    };
+    let trust = arguments.trust.as_deref().map(read_trust).transpose()?;
+    let BackupCheck { backup, mut report } = shown(|progress| Backup::verify(&arguments.dir, progress))?;
+    let ledger_id = backup.as_ref().map(|backup| backup.roster().founding().ledger_id());
+    if let Some((trust, found)) = trust.zip(ledger_id).filter(|(trust, found)| trust.ledger_id != *found) {
+        let what = format!("it is of ledger {found}, but the trust file is of {}", trust.ledger_id);
+        report.findings.insert(0, Finding { file: "founding".to_owned(), offset: 0, length: 0, what });
+    }
+    let is_interrupted = !report.notes.is_empty();
+    if arguments.json {
+        let body = backup.as_ref().map(|backup| &backup.checkpoint().body);
+        let value = json!({
+            "intact": report.is_sound(),
+            "findings": report.findings.iter().map(fsck::finding_json).collect::<Vec<_>>(),
+            "later_backup_unfinished": is_interrupted,
+            "origin": body.map(|body| &body.origin),
+            "ledger_id": ledger_id.map(|id| id.to_string()),
+            "leaves": body.map(|body| body.size.0),
+            "root": body.map(|body| body.root.to_string()),
+            "created_at_ms": backup.as_ref().map(|backup| backup.created_at().0),
+        });
+        say(&format!("{value:#}"))?;
+    } else {
+        report.findings.iter().try_for_each(|finding| say(&format!("damaged: {finding}")))?;
+        if is_interrupted {
+            say("note: a later backup is running or was interrupted; its bytes are not part of this one")?;
+        }
+        match backup.filter(|_| report.is_sound()) {
+            Some(backup) => say(&format!("intact: {}", summary(&backup)))?,
+            None => say("this backup cannot be restored; create a new one in an empty directory")?,
+        }
+    }
+    Ok(if report.is_sound() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn summary(backup: &Backup) -> String {
+    let (founding, leaves) = (backup.roster().founding(), backup.checkpoint().body.size);
+    let time =
+        i64::try_from(backup.created_at().0 / 1_000).ok().and_then(|it| ASN1Time::from_timestamp(it).ok());
+    let time = time.map_or_else(|| "an unknown time".to_owned(), |time| time.to_string());
+    format!("{leaves} leaves of {}, ledger ID {}, backed up {time}", founding.origin, founding.ledger_id())
+}
+
+fn restore(RestoreArguments { dir, given, replica, if_needed }: &RestoreArguments) -> anyhow::Result<String> {
+    let (data, roster, identity, log_segment_bytes) = if *replica {
+        let ReplicaConfig { data, link, .. } = ReplicaConfig::read(&given.layers()?)?;
+        let LinkFiles { roster, .. } = LinkFiles::of_replica(&link, &data)?;
+        let identity = Identity::of_replica(roster.founding());
+        (data, roster, identity, SEGMENT_BYTES)
+    } else {
+        let config = given.config().context("for a replica's configuration, add --replica")?;
+        let roster = founding::read(&config.founding)?;
+        let found = Identity::load(&FileDisk, &config.data)?;
+        let incarnation = found.map_or_else(init::new_incarnation, |found| Ok(found.incarnation))?;
+        let identity = init::identity(&roster, &config, incarnation)?;
+        (config.data, roster, identity, config.limits.log_segment_bytes)
+    };
+    access::insist_on_owner(&data)?;
+    if *if_needed && has_been_used(&data) {
+        return Ok(format!("{} has been used, and is left as it is", data.display()));
+    }
+    ensure!(
+        Backup::is_at(dir),
+        "{} is not a backup; name the directory that `backup create` wrote",
+        dir.display()
+    );
+    let backup = Backup::open(dir)?;
+    shown(|progress| backup.restore((&data, &identity), &roster, log_segment_bytes, progress))
+        .context("nothing was restored")?;
+    let next = match replica {
+        true => "the replica fetches the rest from its member",
+        false => "the member votes once all others have responded and it has caught up",
+    };
+    Ok(format!("restored {}\nStart the node on {}: {next}.", summary(&backup), data.display()))
+}

@@ -1,0 +1,86 @@
+//! The configuration of a read replica or a backup: the keys of a member's that need no signing keys.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use muniment_core::{BureauNumber, NodeId};
+use muniment_peer::tls::AcceptOptions;
+use muniment_service::ServiceLimits;
+
+use super::{Layers, Listener, LogFormat, accept, address, collide, crls, listener, log_format, service};
+
+/// What it takes to reach a bureau's member.
+#[derive(Clone, Debug)]
+pub(crate) struct LinkConfig {
+    pub(crate) founding: PathBuf,
+    /// The member.
+    pub(crate) node: NodeId,
+    /// Its client port; empty for the address in the roster.
+    pub(crate) address: String,
+    pub(crate) certificate: PathBuf,
+    pub(crate) key: PathBuf,
+    pub(crate) crls: BTreeMap<BureauNumber, Vec<PathBuf>>,
+}
+
+/// A replica's configuration, checked.
+#[derive(Clone, Debug)]
+pub(crate) struct ReplicaConfig {
+    pub(crate) data: PathBuf,
+    /// With the certificate that the client port shows too.
+    pub(crate) link: LinkConfig,
+    pub(crate) listen: SocketAddr,
+    pub(crate) accept: AcceptOptions,
+    pub(crate) service: ServiceLimits,
+    pub(crate) internal: SocketAddr,
+    pub(crate) log: LogFormat,
+}
+
+impl LinkConfig {
+    /// Reads a backup's from a member's configuration, or a replica's.
+    ///
+    /// # Errors
+    /// Names the key.
+    pub(crate) fn of_backup(layers: &Layers) -> anyhow::Result<Self> {
+        // A member's certificate for its client port may not allow `clientAuth`.
+        Self::read(layers, if layers.require("peer.certificate").is_ok() { "peer" } else { "client" })
+    }
+
+    fn read(layers: &Layers, port: &str) -> anyhow::Result<Self> {
+        let Listener { certificate, key, .. } = listener(layers, port)?;
+        let given = address(layers, "member.address")?;
+        let is_member = port == "peer";
+        Ok(Self {
+            founding: layers.require("founding")?.into(),
+            node: NodeId(layers.parse("node")?),
+            address: if given.is_empty() && is_member { address(layers, "client.advertise")? } else { given },
+            certificate,
+            key,
+            crls: crls(layers)?,
+        })
+    }
+}
+
+impl ReplicaConfig {
+    /// Reads what the layers say.
+    ///
+    /// # Errors
+    /// Names the key.
+    pub(crate) fn read(layers: &Layers) -> anyhow::Result<Self> {
+        let (listen, internal) = (layers.parse("client.listen")?, layers.parse("internal.listen")?);
+        anyhow::ensure!(
+            !collide(listen, internal),
+            "client.listen and internal.listen both use port {}; give each its own port",
+            listen.port()
+        );
+        Ok(Self {
+            data: layers.require("data")?.into(),
+            link: LinkConfig::read(layers, "client")?,
+            listen,
+            accept: accept(layers)?,
+            service: service(layers)?,
+            internal,
+            log: log_format(layers)?,
+        })
+    }
+}

@@ -1,0 +1,138 @@
+//! `munimentd recover`: what is left of a ledger that has lost its majority, and the way to its successor.
+
+mod histories;
+mod resubmit;
+mod sources;
+
+use std::fmt::Write as _;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, ensure};
+use clap::Args;
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::roster::Roster;
+
+use crate::founding::{self, TRUST_FILE};
+use crate::setup::write;
+use histories::Survey;
+use sources::Sources;
+
+/// Arguments of `munimentd recover`.
+#[derive(Debug, Args)]
+pub(crate) struct Arguments {
+    /// What has survived: data directories of stopped members and replicas, backups, receipts, and checkpoints.
+    /// They are only read.
+    #[arg(required = true, value_name = "SOURCE")]
+    sources: Vec<PathBuf>,
+    /// The old ledger's founding file, or a roster.
+    #[arg(long, value_name = "FILE")]
+    founding: PathBuf,
+    /// The successor's origin. It must differ from the old one.
+    #[arg(long, value_name = "ORIGIN")]
+    new_origin: String,
+    /// A new directory for the results. It needs space for a copy of each source.
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+}
+
+/// Writes the results, and returns the report.
+///
+/// # Errors
+/// If the new origin is the old one, no source has a cosigned checkpoint, or a file cannot be written.
+pub(crate) fn run(Arguments { sources, founding, new_origin, out }: &Arguments) -> anyhow::Result<String> {
+    let roster = founding::read(founding)?;
+    ensure!(
+        !new_origin.trim().eq_ignore_ascii_case(&roster.founding().origin),
+        "--new-origin is the old ledger's origin. Lost members may have cosigned more than has survived, so a \
+         second history under that name could contradict their receipts; choose another name"
+    );
+    let is_used = fs::read_dir(out).is_ok_and(|mut entries| entries.next().is_some());
+    ensure!(!is_used, "{} is not empty; name a new directory", out.display());
+    if let Some(missing) = sources.iter().find(|source| !source.exists()) {
+        anyhow::bail!("{} does not exist", missing.display());
+    }
+    let work = out.join("work");
+    let report = recover(sources, roster, new_origin, (out, &work));
+    if work.exists() {
+        fs::remove_dir_all(&work).with_context(|| format!("cannot remove {}", work.display()))?;
+    }
+    report
+}
+
+fn recover(
+    paths: &[PathBuf],
+    roster: Roster,
+    new_origin: &str,
+    (out, work): (&Path, &Path),
+) -> anyhow::Result<String> {
+    let Sources { roster, archives, checkpoints, lines } = Sources::read(paths, roster, work)?;
+    let founding = roster.founding();
+    let mut report = format!("Ledger {}, ID {}\n\nSources\n", founding.origin, founding.ledger_id());
+    lines.iter().try_for_each(|line| writeln!(report, "  {line}"))?;
+    ensure!(
+        !checkpoints.is_empty(),
+        "no source has a cosigned checkpoint, so nothing can be recovered\n\n{report}"
+    );
+    let survey = Survey::of(archives, &checkpoints);
+    report.push_str(&survey.report());
+    for (number, checkpoint) in (1..).zip(survey.anchors()) {
+        write(&out.join(format!("anchor-{number}.json")), anchor(checkpoint)?)?;
+    }
+    writeln!(report, "\nWritten to {}", out.display())?;
+    for (number, history) in (1..).zip(survey.histories) {
+        let dir = out.join(format!("history-{number}"));
+        if let Some(checkpoint) = &history.checkpoint {
+            history.archive.keep(checkpoint, &roster)?;
+            write(&dir.join("checkpoint"), checkpoint.to_note())?;
+        }
+        writeln!(report, "  history-{number}/data: serve it with `munimentd replica --offline`")?;
+        match resubmit::decisions(&history.archive.view(), &roster) {
+            Ok(files) => {
+                for (name, records) in files {
+                    write(&dir.join(&name), records.concat())?;
+                    writeln!(report, "  history-{number}/{name}: {} decisions in force", records.len())?;
+                }
+            }
+            Err(error) => {
+                writeln!(report, "  history-{number}: cannot list the decisions in force: {error}")?
+            }
+        }
+        let data = history.archive.dir();
+        drop(history);
+        fs::create_dir_all(&dir)
+            .and_then(|()| fs::rename(&data, dir.join("data")))
+            .and_then(|()| fs::File::open(&dir)?.sync_all())
+            .with_context(|| format!("cannot move {} to {}", data.display(), dir.display()))?;
+    }
+    write(&out.join(TRUST_FILE), roster.trust_file().to_json())?;
+    write(&out.join("roster"), roster.encode())?;
+    write!(
+        report,
+        "  anchor-*.json, {TRUST_FILE}, roster, report.txt\n\nNext\n  \
+         1. Stop the old members for good, and keep the sources.\n  \
+         2. Found a new ledger with --origin {new_origin} and new keys.\n  \
+         3. Submit each anchor-*.json to it with `muniment record submit`.\n  \
+         4. Each bureau submits its decisions in force again.\n\
+         Old receipts still verify with the old trust file."
+    )?;
+    write(&out.join("report.txt"), format!("{report}\n"))?;
+    Ok(report)
+}
+
+/// The record with which the successor anchors a checkpoint, as `muniment record submit` takes it.
+fn anchor(checkpoint: &Checkpoint) -> anyhow::Result<String> {
+    use muniment_core::v1::{Actor, Anchor, Record, Time, anchor::Anchored, record::Body};
+    use muniment_raft::{Environment as _, SystemEnvironment};
+
+    resubmit::json_line(&Record {
+        actor: Some(Actor { system: "system:munimentd-recover".to_owned(), ..Actor::default() }),
+        occurred_at: Some(Time::at(SystemEnvironment.now())),
+        // It is submitted once the successor runs, which may be days later.
+        historic: true,
+        body: Some(Body::Anchor(Anchor {
+            anchored: Some(Anchored::Checkpoint(checkpoint.to_note().into())),
+        })),
+        ..Record::default()
+    })
+}

@@ -1,0 +1,152 @@
+//! How the sources relate: which contain others, which contradict each other, and what none of them has.
+
+use std::cmp::Reverse;
+
+use muniment_core::checkpoint::Checkpoint;
+use muniment_raft::Archive;
+
+use super::sources::Named;
+
+/// An archive whose leaves no other archive has all of.
+pub(super) struct History {
+    pub(super) archive: Archive,
+    /// The largest checkpoint of its leaves, from any source.
+    pub(super) checkpoint: Option<Checkpoint>,
+    /// Its source, then those whose leaves it contains.
+    sources: Vec<String>,
+}
+
+/// All that the sources have.
+pub(super) struct Survey {
+    /// The one with the most cosigned leaves first.
+    pub(super) histories: Vec<History>,
+    /// Checkpoints whose leaves no archive has, the largest first.
+    unmatched: Vec<Named<Checkpoint>>,
+}
+
+fn has(archive: &Archive, checkpoint: &Checkpoint) -> bool {
+    archive.root_at(checkpoint.body.size) == Some(checkpoint.body.root)
+}
+
+impl History {
+    fn size(&self) -> u64 {
+        self.archive.view().size.0
+    }
+
+    fn cosigned(&self) -> u64 {
+        self.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.body.size.0)
+    }
+
+    /// How many leaves it has in common with another.
+    fn shared_with(&self, other: &Self) -> u64 {
+        let root = |history: &Self, size| history.archive.root_at(muniment_core::TreeSize(size));
+        let (mut low, mut high) = (0, self.size().min(other.size()));
+        while low < high {
+            let middle = low + (high - low).div_ceil(2);
+            if root(self, middle).is_some_and(|own| Some(own) == root(other, middle)) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        low
+    }
+}
+
+impl Survey {
+    pub(super) fn of(mut archives: Vec<Named<Archive>>, checkpoints: &[Named<Checkpoint>]) -> Self {
+        archives.sort_by_key(|(_, archive)| (Reverse(archive.view().size), archive.damage.len()));
+        let mut histories: Vec<History> = Vec::new();
+        for (name, archive) in archives {
+            let (size, root) = (archive.view().size, archive.view().root);
+            // A damaged archive may lack records that a shorter one has.
+            let contains = |other: &&mut History| {
+                other.archive.damage.is_empty() && other.archive.root_at(size) == Some(root)
+            };
+            if let Some(other) = histories.iter_mut().find(contains) {
+                other.sources.push(name);
+                continue;
+            }
+            let own = checkpoints.iter().map(|(_, checkpoint)| checkpoint).filter(|it| has(&archive, it));
+            let checkpoint = own.max_by_key(|checkpoint| checkpoint.body.size).cloned();
+            histories.push(History { archive, checkpoint, sources: vec![name] });
+        }
+        histories.sort_by_key(|history| Reverse(history.cosigned()));
+        let is_matched = |checkpoint| histories.iter().any(|history| has(&history.archive, checkpoint));
+        let mut unmatched: Vec<_> = checkpoints.iter().filter(|(_, it)| !is_matched(it)).cloned().collect();
+        unmatched.sort_by_key(|(_, checkpoint)| (Reverse(checkpoint.body.size), checkpoint.body.root.0));
+        unmatched.dedup_by(|(_, one), (_, other)| one.body == other.body);
+        Self { histories, unmatched }
+    }
+
+    /// The histories whose checkpoint no earlier one contains. More than one means that the ledger forked.
+    fn branches(&self) -> impl Iterator<Item = &Checkpoint> {
+        self.histories.iter().enumerate().filter_map(|(at, history)| {
+            let is_new = |checkpoint: &&Checkpoint| {
+                !self.histories[..at].iter().any(|it| has(&it.archive, checkpoint))
+            };
+            history.checkpoint.as_ref().filter(is_new)
+        })
+    }
+
+    /// What the successor anchors: the last checkpoint of each branch, and those whose leaves are lost.
+    pub(super) fn anchors(&self) -> impl Iterator<Item = &Checkpoint> {
+        self.branches().chain(self.unmatched.iter().map(|(_, checkpoint)| checkpoint))
+    }
+
+    /// What survives and what is missing, for the operator.
+    pub(super) fn report(&self) -> String {
+        let mut lines = vec!["\nWhat survives".to_owned()];
+        for (number, history) in (1..).zip(&self.histories) {
+            let (size, cosigned, sources) = (history.size(), history.cosigned(), history.sources.join(", "));
+            lines.push(format!(
+                "  history {number}: {size} leaves, {cosigned} of them cosigned; from {sources}"
+            ));
+            if cosigned < size {
+                lines.push(format!(
+                    "    {} have no receipts, and may or may not have been acknowledged",
+                    leaves(cosigned, size)
+                ));
+            }
+            let shared = history.shared_with(&self.histories[0]);
+            if number > 1 && shared < size {
+                lines.push(format!("    it differs from history 1 from leaf {shared} on"));
+            }
+        }
+        if self.histories.is_empty() {
+            lines.push("  no records".to_owned());
+        }
+        if self.branches().count() > 1 {
+            lines.push(
+                "  THE LEDGER FORKED: the members cosigned different histories. Each is kept and anchored."
+                    .to_owned(),
+            );
+        }
+        lines.push("\nWhat is missing".to_owned());
+        let held = self.histories.iter().map(History::size).max().unwrap_or(0);
+        for (name, checkpoint) in &self.unmatched {
+            let size = checkpoint.body.size.0;
+            lines.push(match size > held {
+                true => format!(
+                    "  {} were cosigned, as {name} proves, but no directory has them",
+                    leaves(held, size)
+                ),
+                false => {
+                    format!("  {name} proves a different history of {size} leaves, which no directory has")
+                }
+            });
+        }
+        if self.unmatched.is_empty() {
+            lines.push("  nothing that these sources prove".to_owned());
+        }
+        lines.push(
+            "  Lost members may have had later records. Add every bureau's newest receipts to find out.\n"
+                .to_owned(),
+        );
+        lines.join("\n")
+    }
+}
+
+fn leaves(from: u64, until: u64) -> String {
+    format!("leaves {from} to {}", until - 1)
+}
