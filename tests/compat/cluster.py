@@ -124,6 +124,19 @@ class Cluster:
         run([self.programs / "munimentd", "setup", "new", f"ledger/{bureau}", *options], self.home)
         return self.home / "ledger" / bureau / "keys/join-request"
 
+    def start_replica(self, bureau: str) -> str:
+        """Starts a read replica of a bureau that `set_up` made, and returns its client address once it is ready."""
+        name, munimentd = f"{bureau}-replica", str(self.programs / "munimentd")
+        client, internal = (f"127.0.0.1:{port}" for port in free_ports(2))
+        self.addresses[name] = {"client": client, "internal": internal}
+        run([munimentd, "setup", "issue", f"ledger/{bureau}", "--replica", client], self.home)
+        command = [munimentd, "replica", f"--config=ledger/{bureau}/replica/munimentd.toml"]
+        command += [f"--set={port}.listen={address}" for port, address in self.addresses[name].items()]
+        with (self.home / f"{name}.log").open("ab") as log:
+            self.members[name] = subprocess.Popen(command, cwd=self.home, env=ENVIRONMENT, stdout=log, stderr=log)
+        self.wait_ready()
+        return client
+
     def start_all(self, settings: Sequence[str] = ()) -> None:
         for bureau in BUREAUS:
             self.start(bureau, settings=settings)

@@ -98,10 +98,25 @@ class RollingUpgrade(unittest.TestCase):
             verified = (cluster.json("hefei", "verify", f"{name}.txt", "--trust", "first.json") for name, _ in written)
             # Three members need two signatures, and four need three.
             self.assertEqual({found["proven"]["cosigners_needed"] for found in verified}, {2, 3})
+        self.check_replica()
         leaves = len(cluster.records("hefei"))
         cluster.stop_all()
         for bureau in (*BUREAUS, "fuyang"):
             self.assertEqual(cluster.fsck(bureau)["leaves"], leaves)
+
+    def check_replica(self):
+        """The released command line reads from a replica of the bureau that joined, and writes through it."""
+        cluster, own = self.cluster, self.cluster.home / "ledger/fuyang"
+        context = ["context", "set", "replica", "--endpoint", cluster.start_replica("fuyang"), "--bureau", "4"]
+        context += ["--ca", own / "ca.pem", "--certificate", own / "client.pem", "--key", own / "client.key"]
+        cluster.programs = RELEASED
+        cluster.muniment("hefei", *context, "--trust", own / "trust.json", "--state", own / "state/replica")
+        body = {"side": "SIDE_PROVIDER", "exchange": "x", "provider": "org:a", "consumer": "org:b", "data_set": "id:c"}
+        leaf = cluster.submit("replica", event("access_executed", body), "--receipt", "replica.txt")["leaf"]
+        cluster.muniment("hefei", "verify", "replica.txt", "--trust", "first.json")
+        digests = [[row["record_digest"] for row in cluster.records(name)] for name in ("replica", "hefei")]
+        self.assertEqual(digests[0], digests[1])
+        self.assertEqual(cluster.records("replica")[-1]["leaf"], leaf)
 
     def check_reads(self, acknowledged):
         """Lists and watches the whole ledger, the records of the upgrade and the join included."""
