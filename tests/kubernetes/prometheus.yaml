@@ -1,5 +1,5 @@
-# A Prometheus that scrapes the members; test.sh fills in $TOOLS, where Debian's program is. It does not know Kubernetes, and finds
-# pods by their names. The members' image has the C library that it needs.
+# A Prometheus that scrapes members and replicas; test.sh fills in $TOOLS, where Debian's program is. It does not know Kubernetes,
+# and finds pods by their names. The members' image has the C library that it needs.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -24,6 +24,9 @@ data:
             names: [internal.hefei.svc.cluster.local, internal.bozhou.svc.cluster.local, internal.wuhu.svc.cluster.local]
         relabel_configs:
           - { source_labels: [__meta_dns_name], regex: '[^.]+\.([^.]+)\..*', target_label: instance }
+      - job_name: muniment-replica
+        dns_sd_configs:
+          - { type: A, port: 7445, names: [replicas.hefei.svc.cluster.local] }
 ---
 apiVersion: v1
 kind: Pod

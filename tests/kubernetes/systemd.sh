@@ -3,6 +3,7 @@
 # root under a layer that is thrown away, in namespaces of its own, with a real systemd as process 1. It has no network but loopback.
 #
 #   systemd.sh PROGRAMS    a directory with munimentd and muniment
+# shellcheck disable=SC2016 # other shells and programs expand these
 set -euo pipefail
 # Whatever is mounted from here on is gone with this process.
 [ -n "${OWN_MOUNTS:-}" ] || OWN_MOUNTS=1 exec unshare --mount "$0" "$@"
@@ -105,11 +106,11 @@ server() {
     nsenter --all --root --wd --target "$(cat "$work/pid")" "$@"
 }
 
-# typed PAGE LABEL: the founder types the page's shell commands of that label as they stand there
+# typed PAGE LABEL: the founder types the page's shell commands of that label as they stand there, as root or as $AS
 typed() {
   awk -v fence="\`\`\`sh $2" '$0 == fence { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/$1" >"$disk$home/$2.sh"
   [ -s "$disk$home/$2.sh" ] || { echo "$1 has no commands for: $2"; return 1; }
-  server bash -euo pipefail -c 'cd; set -a; . ./member.env; set +a; bash -euo pipefail "$1.sh"' - "$2"
+  server setpriv --reuid "${AS:-root}" --regid "${AS:-root}" --clear-groups bash -euo pipefail -c 'cd; set -a; . ./member.env; set +a; bash -euo pipefail "$1.sh"' - "$2"
 }
 
 # What each runbook has its reader type first, with this server's files for the words in capitals.
@@ -198,6 +199,12 @@ stop() {
     [ "$(of_service ActiveState) $(of_service ExecMainCode) $(of_service ExecMainStatus)" = "inactive 1 0" ] &&
     server runuser --user muniment -- munimentd fsck /var/lib/muniment/data
 }
+# The same founder again, as an ordinary user and with a data directory of its own. The service has stopped.
+without_root() {
+  server bash -euc 'useradd founder; chown --recursive founder "$HOME"' && AS=founder typed bootstrap.md plain || return 1
+  AS=founder typed bootstrap.md serve &
+  eventually 30 server curl --silent --show-error --fail http://127.0.0.1:7445/readyz
+}
 
 programs=$(realpath "$1")
 install_packages >/dev/null
@@ -225,5 +232,6 @@ check "callers' certificates are renewed as documented" renew
 check "the founder's commands make no second CA where its key was put away" no_second_ca
 check "a certificate is revoked as documented" revoke
 check "it stops in time, and its files are whole" stop
+check "a member runs without root and without systemd" without_root
 echo "systemd: $passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -3,6 +3,7 @@
 # they come back from what happens to pods, machines and certificates?
 #
 #   test.sh IMAGE-ARCHIVE PROGRAMS    what `cargo xtask image` made, and the directory of the same programs
+# shellcheck disable=SC2016 # other shells and programs expand these
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -36,6 +37,7 @@ members_state() {
   kubectl get events --all-namespaces --field-selector type=Warning | tail --lines 10
   local code
   for code in "${bureaus[@]}"; do kubectl --namespace "$code" logs muniment-0 --all-containers --tail 5; done
+  kubectl --namespace hefei logs --selector app.kubernetes.io/name=muniment-replica --tail 5
 }
 refused() { # TEXT COMMAND...: the command fails, and says TEXT
   local said
@@ -56,7 +58,8 @@ eventually() { # SECONDS COMMAND...
 # The commands of the documents are typed as they stand there, with the lab's cluster behind them. `muniment` runs on the node,
 # whose own traffic no NetworkPolicy stops.
 mkdir "$work/bin" "$work/exchange"
-printf '#!/bin/sh\nexec %q kubectl "$@"\n' "$lab" >"$work/bin/kubectl"
+# The documents allow hours for a large ledger.
+printf '#!/bin/sh\nexec timeout --foreground 330 %q kubectl "$@"\n' "$lab" >"$work/bin/kubectl"
 printf '#!/bin/sh\nexec %q node %q "$@"\n' "$lab" "$programs/muniment" >"$work/bin/muniment"
 ln -s "$programs/munimentd" "$work/bin/"
 chmod +x "$work/bin"/*
@@ -72,6 +75,7 @@ typed() {
     (
       cd "$work/$code"
       set -a
+      # shellcheck source=/dev/null
       . ./member.env
       set +a
       block "$page" "$label" >"$label.sh"
@@ -80,18 +84,34 @@ typed() {
     )
   done
 }
+member_file() { # BUREAU NUMBER OVERLAY
+  mkdir "$work/$1"
+  {
+    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/bootstrap.md"
+    echo "EXCHANGE=$work/exchange CODE=$1 TRUST_DOMAIN=$1.example NUMBER=$2"
+    echo "PEER_ADDRESS=muniment-peer.$1.svc.cluster.local:7444 CLIENT_ADDRESS=muniment.$1.svc.cluster.local:7443"
+    echo "NAMESPACE=$1 OVERLAY=$root/deploy/kustomize/overlays/$3"
+  } >"$work/$1/member.env"
+}
 member_files() {
-  local code number=0
-  for code in "${bureaus[@]}"; do
-    number=$((number + 1))
-    mkdir "$work/$code"
-    {
-      awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/operate/bootstrap.md"
-      echo "EXCHANGE=$work/exchange CODE=$code TRUST_DOMAIN=$code.example NUMBER=$number"
-      echo "PEER_ADDRESS=muniment-peer.$code.svc.cluster.local:7444 CLIENT_ADDRESS=muniment.$code.svc.cluster.local:7443"
-      echo "NAMESPACE=$code OVERLAY=$root/deploy/kustomize/overlays/three-bureaus"
-    } >"$work/$code/member.env"
-  done
+  local index
+  for index in "${!bureaus[@]}"; do member_file "${bureaus[index]}" $((index + 1)) three-bureaus; done
+}
+# overlay BUREAU TAG [COMPONENT]: from now on the bureau applies its committed overlay with this image tag and component.
+# hefei's also has replicas and backups, whose schedule must not start a Job in the middle of a check.
+overlay() {
+  local directory=$work/$1/next kustomize components=("${@:3}")
+  [ "$1" != hefei ] || components=(replicas backup "${components[@]}")
+  mkdir --parents "$directory"
+  kustomize=$(realpath --relative-to "$directory" "$root/deploy/kustomize")
+  cat >"$directory/kustomization.yaml" <<END
+namespace: $1
+resources: [$kustomize/overlays/three-bureaus/$1]
+components: [$(IFS=,; echo "${components[*]/#/$kustomize/components/}")]
+images: [{ name: muniment, newName: localhost/muniment, newTag: $2 }]
+patches: [{ target: { kind: CronJob }, patch: '[{ "op": "add", "path": "/spec/suspend", "value": true }]' }]
+END
+  echo "OVERLAY=$directory" >>"$work/$1/member.env"
 }
 
 # report EXCHANGE: a record of this moment
@@ -125,9 +145,11 @@ service_files() {
   local files=$work/service job
   mkdir "$files"
   cp "$work"/hefei/{service.pem,service.key,ca.pem,trust.json} "$files/"
-  for job in stranger without-policy allowed; do report "$job" >"$files/$job.json"; done
-  (cd "$files" && muniment --config "$files/contexts.toml" context set hefei --endpoint muniment.hefei.svc.cluster.local:7443 \
-    --certificate service.pem --key service.key --ca ca.pem --trust trust.json --state /tmp/state --bureau 1)
+  for job in stranger without-policy allowed forwarded; do report "$job" >"$files/$job.json"; done
+  local caller=(--certificate service.pem --key service.key --ca ca.pem --trust trust.json --state /tmp/state --bureau 1)
+  cd "$files"
+  muniment --config "$files/contexts.toml" context set hefei --endpoint muniment.hefei.svc.cluster.local:7443 "${caller[@]}"
+  muniment --config "$files/contexts.toml" context set replicas-only --endpoint "$read_service" "${caller[@]}"
   sed -i "s|$files/|/service/|" "$files/contexts.toml"
   kubectl create namespace exchange
   kubectl label namespace exchange pod-security.kubernetes.io/enforce=restricted
@@ -142,6 +164,7 @@ ask() {
 }
 job_ended() { [ -n "$(kubectl --namespace exchange get job "$1" --output 'jsonpath={.status.succeeded}{.status.failed}')" ]; }
 ask_to_submit() { ask "$1" "record, submit, /service/$1.json, --output, json"; }
+field() { python3 -c 'import json, sys; print(json.load(sys.stdin)[sys.argv[1]])' "$1"; }
 without_policy() {
   kubectl --namespace hefei delete networkpolicy muniment
   local status=0
@@ -152,7 +175,7 @@ without_policy() {
 let_in() {
   SERVICES=exchange typed bootstrap.md let-in hefei
   local leaf
-  leaf=$(ask_to_submit allowed | python3 -c 'import json, sys; print(json.load(sys.stdin)["leaf"])')
+  leaf=$(ask_to_submit allowed | field leaf)
   # A pod's log has its remarks on stderr, too.
   ask receipt "receipt, get, '$leaf'" | grep --invert-match '^verified against' >"$work/service/receipt.txt"
   verified "$work/service/receipt.txt"
@@ -171,10 +194,6 @@ forwarded() {
   eventually 30 "${muniment[@]}" record get 0 || status=1
   kill -- "-$forwarding"
   return $status
-}
-others() {
-  OTHER_ADDRESS=muniment.wuhu.svc.cluster.local:7443 OTHER_DOMAIN=wuhu.example OTHER_CA=$work/wuhu/ca.pem \
-    typed bootstrap.md others bozhou
 }
 
 second_replica() {
@@ -264,24 +283,22 @@ roll() {
   begin_load
   local code
   for code in "${bureaus[@]}"; do
-    # The bureau's committed overlay, with the next tag.
-    mkdir "$work/$code/next"
-    printf 'resources: [%s]\nimages: [{name: muniment, newName: localhost/muniment, newTag: next}]\n' \
-      "$(realpath --relative-to "$work/$code/next" "$root/deploy/kustomize/overlays/three-bureaus/$code")" >"$work/$code/next/kustomization.yaml"
-    echo "OVERLAY=$work/$code/next" >>"$work/$code/member.env"
+    overlay "$code" next
     typed upgrade.md upgrade "$code"
     [ "$(kubectl --namespace "$code" get pod muniment-0 --output 'jsonpath={.spec.containers[0].image}')" = localhost/muniment:next ]
   done
   end_load
   [ ! -e "$work/load.failed" ] || { cat "$work/load.failed"; return 1; }
 }
-nothing_lost() {
+nothing_lost() { # BUREAU: its member has every record of the load
   local receipt leaf digest count=0
   for receipt in "$work"/load/*.json; do
     receipt=${receipt%.json}
-    digest=$(verified "$receipt" --output json | grep --only-matching '"record_digest": *"[0-9a-f]*"' | cut -d'"' -f4)
+    [ -s "$receipt.digest" ] ||
+      verified "$receipt" --output json | grep --only-matching '"record_digest": *"[0-9a-f]*"' | cut -d'"' -f4 >"$receipt.digest"
+    digest=$(<"$receipt.digest")
     leaf=$(sed -n 's/^index //p' "$receipt")
-    muniment --context wuhu record get "$leaf" --output json | grep "${digest:?}" >/dev/null
+    muniment --context "$1" record get "$leaf" --output json | grep "${digest:?}" >/dev/null
     count=$((count + 1))
   done
   echo "$count records"
@@ -330,21 +347,25 @@ unbegun() { # every member has reached all others, and none was told to begin
   local code
   for code in "${bureaus[@]}"; do eventually 180 waits_to_begin "$code"; done
 }
-volume() { kubectl --namespace "$1" get pvc data-muniment-0 --output 'jsonpath={.metadata.uid}'; }
+volume() { kubectl --namespace "$1" get pvc "$2" --ignore-not-found --output 'jsonpath={.metadata.uid}'; }
+has_new_volume() { # BUREAU CLAIM IDENTITY
+  local now
+  now=$(volume "$1" "$2") && [ -n "$now" ] && [ "$now" != "$3" ]
+}
 lose_volume() {
   local pod before
-  pod=$(identity wuhu) before=$(volume wuhu)
+  pod=$(identity wuhu) before=$(volume wuhu data-muniment-0)
   typed recovery.md new-disk wuhu
   eventually 60 is_another wuhu "$pod"
   goes_on
-  [ "$(volume wuhu)" != "$before" ]
-  nothing_lost
+  has_new_volume wuhu data-muniment-0 "$before"
+  nothing_lost wuhu
 }
 lose_all_volumes() {
-  local code
-  for code in "${bureaus[@]}"; do kubectl --namespace "$code" scale statefulset/muniment --replicas 0; done
-  for code in "${bureaus[@]}"; do kubectl --namespace "$code" delete pvc/data-muniment-0 --timeout 2m; done
-  for code in "${bureaus[@]}"; do kubectl --namespace "$code" scale statefulset/muniment --replicas 1; done
+  local code members=("${bureaus[@]}" fuyang)
+  for code in "${members[@]}"; do kubectl --namespace "$code" scale statefulset/muniment --replicas 0; done
+  for code in "${members[@]}"; do kubectl --namespace "$code" delete pvc/data-muniment-0 --timeout 2m; done
+  for code in "${members[@]}"; do kubectl --namespace "$code" scale statefulset/muniment --replicas 1; done
   unbegun
 }
 
@@ -352,14 +373,16 @@ lose_all_volumes() {
 example() {
   kubectl create namespace muniment
   local directory
-  for directory in kustomize/overlays/bureau-example monitoring; do
-    kubectl kustomize "$root/deploy/$directory" | kubectl --namespace muniment apply --dry-run=server --filename -
+  "$here/full-example.sh" "$work/example"
+  for directory in "$root"/deploy/{kustomize/overlays/bureau-example,monitoring} "$work/example/kustomize/overlays/bureau-example"; do
+    kubectl kustomize "$directory" | kubectl --namespace muniment apply --dry-run=server --filename -
   done
 }
 
 monitoring=$root/deploy/monitoring tools=$root/target/tools/bin
 monitoring_fits() {
   get hefei muniment-0 7445 /metrics >"$work/metrics"
+  get hefei muniment-replica-0 7445 /metrics >>"$work/metrics"
   "$monitoring/check.sh" "$work/metrics"
 }
 prometheus() {
@@ -368,11 +391,13 @@ prometheus() {
     kubectl --namespace "$code" expose pod muniment-0 --name internal --port 7445 --cluster-ip None \
       --overrides '{"spec": {"publishNotReadyAddresses": true}}'
   done
+  kubectl --namespace hefei expose service muniment-read --name replicas --port 7445 --cluster-ip None
   sed -e '1,/^spec:/d' -e 's/^  //' "$monitoring/alerts.yaml" >"$work/rules.yaml"
   TOOLS=$tools envsubst '$TOOLS' <"$here/prometheus.yaml" | kubectl apply --filename -
   kubectl --namespace monitoring create configmap rules --from-file "$work/rules.yaml"
   kubectl --namespace monitoring wait --for=condition=Ready pod/prometheus --timeout=60s
   eventually 60 holds 'count(up{job="muniment"} == 1) == 3'
+  eventually 60 holds 'up{job="muniment-replica"} == 1'
   local query
   query=$(awk '/^```promql/ { on = 1; next } /^```/ { on = 0 } on' "$root"/docs/operate/runbooks/*.md)
   get monitoring prometheus 9090 /api/v1/query --get --data-urlencode "query=${query:?}" | grep '"status":"success"'
@@ -389,6 +414,7 @@ lose_majority() {
   kubectl --namespace bozhou scale statefulset/muniment --replicas 0
   kubectl --namespace hefei wait --for=condition=Ready=false pod/muniment-0 --timeout=60s
   get hefei muniment-0 7445 '/readyz?verbose' | grep quorum
+  replica_serves_stale
   eventually 120 holds 'ALERTS{alertname="MunimentMajorityLost", alertstate="firing", instance="hefei"}'
   # It ends with 5 then.
   (muniment --context hefei-admin cluster status || [ $? = 5 ]) | grep 'no majority'
@@ -396,6 +422,10 @@ lose_majority() {
   goes_on
   [ "$(restarts hefei)" = "$before" ]
 }
+
+. "$here/replicas.sh"
+. "$here/backups.sh"
+. "$here/joining.sh"
 
 "$here/lab/up.sh" || {
   # 4: it is somebody else's.
@@ -416,11 +446,15 @@ check "each bureau writes its first record, and the receipt verifies" typed boot
 check "the first container's log can be read" typed bootstrap.md log hefei
 check "a CA is handed to cert-manager" typed bootstrap.md cert-manager hefei
 check "a member is reached through a forwarded port" forwarded
-check "two members' checkpoints are compared" others
+check "the members' checkpoints are compared" typed bootstrap.md others bozhou
 check "a service of another namespace is made" service_files
 check "  NetworkPolicy keeps it out" refused "no member responded" ask_to_submit stranger
 check "  it gets through when the policy is gone" without_policy
 check "  let in by its label, it gets a receipt that verifies without a network" let_in
+check "a bureau adds a read replica, and its member is not restarted" add_replicas
+check "  replicas scale to 0, 3 and 1, and no read fails" scale_under_reads
+check "  a service writes through the read Service" write_through_replica
+check "the CronJob makes a backup that verifies" back_up
 check "alerts, dashboard and runbooks fit the members' metrics" monitoring_fits
 check "a Prometheus finds and scrapes the members" prometheus
 check "a lost majority is told everywhere, and ends without a hand" lose_majority
@@ -433,9 +467,16 @@ check "all pods are deleted at once, and have new addresses" new_addresses
 check "the machine loses its power" cut_power
 check "a renewed certificate is used without a restart" rotate
 check "one after another gets a new image while records come in" roll
-check "  and every one of these records is there" nothing_lost
+check "  and every one of these records is there" nothing_lost wuhu
+check "  the replica still follows" replica_follows bozhou
+check "  the CronJob adds them to the backup" back_up
 check "the documented restart" typed upgrade.md restart bozhou
 check "a volume is lost: the member gets every record back" lose_volume
+check "a fourth bureau joins from its overlay, and writes" join_ledger
+check "  it cosigns while a founder is stopped" newcomer_cosigns
+check "that founder's volume is deleted: it is restored from the backup" restore_member
+check "  it is restored only once, and the component is removed" end_restore
+check "  a replica starts on an empty volume, and follows it" reset_replica
 check "a certificate is revoked by a list in a ConfigMap" revoke
 check "all volumes are lost: no second ledger begins" lose_all_volumes
 echo "kubernetes: $passed passed, $failed failed"
