@@ -52,7 +52,8 @@ async fn refused(scene: &Scene, id: u64) -> (Status, String) {
     let status = scene.cluster.node(id).status();
     let text = status.state.to_string();
     assert!(
-        text.starts_with("DISK_ROLLED_BACK: ") && text.contains("never use a backup or another member's"),
+        text.starts_with("DISK_ROLLED_BACK: ")
+            && text.contains("never use an older copy or another member's"),
         "{text}"
     );
     assert!(status.has_alarm(AlarmCode::DiskRolledBack), "the alarm says so: {:?}", status.alarms);

@@ -66,7 +66,7 @@ fn recover(
     new_origin: &str,
     (out, work): (&Path, &Path),
 ) -> anyhow::Result<String> {
-    let Sources { roster, archives, checkpoints, lines } = Sources::read(paths, roster, work)?;
+    let Sources { roster, archives, checkpoints, records, lines } = Sources::read(paths, roster, work)?;
     let founding = roster.founding();
     let mut report = format!("Ledger {}, ID {}\n\nSources\n", founding.origin, founding.ledger_id());
     lines.iter().try_for_each(|line| writeln!(report, "  {line}"))?;
@@ -87,7 +87,7 @@ fn recover(
             write(&dir.join("checkpoint"), checkpoint.to_note())?;
         }
         writeln!(report, "  history-{number}/data: serve it with `munimentd replica --offline`")?;
-        match resubmit::decisions(&history.archive.view(), &roster) {
+        match resubmit::decisions(&history.archive.view(), &roster, &records) {
             Ok(files) => {
                 for (name, records) in files {
                     write(&dir.join(&name), records.concat())?;

@@ -11,13 +11,14 @@ use muniment_core::{Hash, TreeSize};
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{Finding, check_leaves, fsck};
 use muniment_store::ledger::CheckpointAges;
+use muniment_store::snapshot_dir::SnapshotDir;
 use muniment_store::{DataDir, FileDisk, Identity, OpenError, ReadOnlyDisk, SEGMENT_BYTES, StorageError};
 
 use crate::apply::own_log::open_own_log;
 use crate::apply::published::LedgerView;
 use crate::apply::recovery::{open_machine, stored_roster};
 use crate::apply::start_error::StartError;
-use crate::copies::backup::Backup;
+use crate::copies::backup::{Backup, EVIDENCE};
 use crate::copies::error::CopyError;
 use crate::copies::local_copy::{LocalCopy, keep_roster, open_dir};
 use crate::copies::progress::Progress;
@@ -54,13 +55,14 @@ impl Archive {
     ) -> Result<Self, CopyError> {
         let (disk, founding): (Arc<dyn Disk>, _) = (Arc::new(FileDisk), roster.founding());
         let damage = if Backup::is_at(source) {
-            Backup::open(source)?.restore(
-                (dir, &Identity::of_replica(founding)),
-                roster,
-                SEGMENT_BYTES,
-                progress,
-            )?;
-            Vec::new()
+            let backup = Backup::open(source)?;
+            match backup.restore((dir, &Identity::of_replica(founding)), roster, SEGMENT_BYTES, progress) {
+                Err(CopyError::Invalid(_)) => {
+                    take_damaged(&backup, source, dir, roster)?;
+                    fsck(&disk, dir, &check_leaves)?.findings
+                }
+                restored => restored.map(|()| Vec::new())?,
+            }
         } else {
             convert(source, dir, roster)?;
             fsck(&disk, dir, &check_leaves)?.findings
@@ -97,6 +99,17 @@ impl Archive {
         keep_roster(&self.data_dir, roster)?;
         self.copy.sync(Some(checkpoint))
     }
+}
+
+/// Copies a backup that a restore has refused as it is, so that its intact records can still be served.
+fn take_damaged(backup: &Backup, source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> {
+    fs::remove_dir_all(dir).map_err(|error| CopyError::io("remove", dir, &error))?;
+    let data_dir = open_dir(dir, roster.founding())?;
+    let ledger_dir = data_dir.ledger_dir();
+    copy_dir(&source.join(EVIDENCE), &ledger_dir).map_err(|error| CopyError::io("copy", source, &error))?;
+    SnapshotDir::new(data_dir.disk(), &ledger_dir, data_dir.identity().clone()).adopt(backup.manifest())?;
+    keep_roster(&data_dir, backup.roster())?;
+    Ok(LocalCopy::open(&data_dir, roster.founding(), None)?.sync(Some(backup.checkpoint()))?)
 }
 
 /// Copies a data directory, opens the copy as its node would, and keeps the evidence files.

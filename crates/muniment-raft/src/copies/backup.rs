@@ -5,6 +5,7 @@
 
 use std::fs;
 use std::io::ErrorKind;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -28,7 +29,7 @@ use crate::environment::{Environment as _, SystemEnvironment};
 
 const BACKUP: &str = "BACKUP";
 const FOUNDING: &str = "founding";
-const EVIDENCE: &str = "evidence";
+pub(super) const EVIDENCE: &str = "evidence";
 const LOCK: &str = "LOCK";
 /// The first bytes of `BACKUP`, with its version.
 const MAGIC: &[u8; 10] = b"MUNIBACK\x00\x01";
@@ -185,6 +186,11 @@ impl Backup {
                 dir.display()
             )));
         }
+        if size.0 == 0 {
+            return Err(CopyError::Refused(
+                "the ledger has no records yet, so there is nothing to back up".into(),
+            ));
+        }
         // An idle ledger's last leaf may be the one that certifies its snapshot. Another would only add a leaf.
         let mut min_size = TreeSize(size.0.saturating_sub(1).max(1));
         let mut failure = CopyError::Member("the member has no checkpoint for its snapshot".to_owned());
@@ -211,7 +217,7 @@ impl Backup {
         Err(failure)
     }
 
-    const fn manifest(&self) -> &Manifest {
+    pub(super) const fn manifest(&self) -> &Manifest {
         &self.snapshot.offer.manifest
     }
 
@@ -236,12 +242,14 @@ fn checksum(bytes: &[u8]) -> [u8; 32] {
 fn claim(dir: &Path, roster: &Roster) -> Result<(Box<dyn DiskLock>, Option<Backup>), CopyError> {
     let refused = |what: String| CopyError::Refused(format!("{} {what}", dir.display()));
     let failed = |error| refused(format!("cannot be written: {error}"));
-    fs::create_dir_all(dir).map_err(failed)?;
+    // A backup has confidential records.
+    let create = |dir: &Path| fs::DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(failed);
+    create(dir)?;
     let is_used = FileDisk.list(dir).map_err(failed)?.iter().any(|entry| entry.name != "lost+found");
     if is_used && !Backup::is_at(dir) {
         return Err(refused("is neither empty nor a backup; name a new directory".to_owned()));
     }
-    fs::create_dir_all(dir.join(EVIDENCE)).map_err(failed)?;
+    create(&dir.join(EVIDENCE))?;
     let lock = FileDisk.lock(&dir.join(LOCK)).map_err(|error| match error.kind() {
         ErrorKind::WouldBlock => refused("is being written by another backup; wait for it".to_owned()),
         _ => failed(error),

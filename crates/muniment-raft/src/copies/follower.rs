@@ -20,23 +20,24 @@ use crate::alarm::AlarmCode;
 use crate::apply::machine::ApplyError;
 use crate::apply::recovery::stored_roster;
 use crate::apply::start_error::StartError;
-use crate::apply::state_machine::batch_bytes;
-use crate::apply::sync_pace::SyncPace;
 use crate::copies::certified::{merged, verified_checkpoint};
 use crate::copies::error::CopyError;
 use crate::copies::feed::{Entries, Feed, Request};
 use crate::copies::local_copy::{LocalCopy, keep_roster, open_dir};
-use crate::copies::replica::{ReplicaOptions, Shared};
+use crate::copies::replica::{Replica, ReplicaOptions, Shared};
 use crate::copies::transfer::{Source, request_snapshot};
 use crate::lifecycle::{Lifecycle, message};
 use crate::log::type_config::RaftEntry;
 use crate::notary::root_at;
-use crate::options::{Limits, Timings};
 
 /// The pause after a failed request.
 const PAUSE: Duration = Duration::from_millis(250);
 /// The pause after a response that failed its checks: fetching it again may be costly.
 const PAUSE_AFTER_INVALID: Duration = Duration::from_secs(2);
+/// A recovery point writes the whole state, so the next one waits this many times as long as it took.
+const SYNC_REST: u32 = 20;
+/// The longest such wait.
+const SYNC_REST_MAX: Duration = Duration::from_secs(60);
 
 struct Follower {
     shared: Arc<Shared>,
@@ -47,10 +48,10 @@ struct Follower {
     target: Option<Checkpoint>,
     /// The least size of the next snapshot: one that failed its checks is not fetched again.
     min_snapshot: TreeSize,
-    pace: SyncPace,
-    started: Instant,
-    /// The recovery point that is being written.
-    syncing: Option<JoinHandle<Result<(), StorageError>>>,
+    /// The earliest time for the next recovery point.
+    next_sync: Instant,
+    /// The recovery point that is being written. It returns the time for the next.
+    syncing: Option<JoinHandle<Result<Instant, StorageError>>>,
 }
 
 /// A feed whose calls end when the replica stops.
@@ -73,8 +74,18 @@ impl Feed for Stoppable {
     }
 }
 
+impl Replica {
+    /// Opens the directory and starts following. It blocks while it reads the state.
+    ///
+    /// # Errors
+    /// If the directory is not a replica's of this ledger, or an offline replica has nothing to serve.
+    pub fn start(options: ReplicaOptions) -> Result<Self, CopyError> {
+        start(options).map(Self)
+    }
+}
+
 /// Opens a replica's directory, publishes what it has, and starts its thread.
-pub(super) fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
+fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
     let founding = options.roster.founding().clone();
     let mut data_dir = open_dir(&options.data_dir, &founding)?;
     options.roster = stored_roster(options.roster, &FileDisk, &options.data_dir)?;
@@ -115,8 +126,7 @@ pub(super) fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyErro
             copy,
             target: None,
             min_snapshot: TreeSize(1),
-            pace: SyncPace::default(),
-            started: Instant::now(),
+            next_sync: Instant::now(),
             syncing: None,
         };
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| follower.run())) {
@@ -158,7 +168,7 @@ impl Follower {
                     moved.map_or_else(|error| error.to_string(), |()| "a restart fetches it again".into());
                 return lifecycle.fail(format!("the replica's copy is damaged: {damage}; {next}"));
             }
-            match self.step() {
+            match self.sync_if_due().map_err(CopyError::from).and_then(|()| self.step()) {
                 Ok(()) => {}
                 Err(CopyError::Member(fault)) => self.pause(fault, PAUSE),
                 Err(CopyError::Invalid(fault)) => {
@@ -169,7 +179,7 @@ impl Follower {
                 Err(error) => lifecycle.fail(error.to_string()),
             }
         }
-        let checkpoint = self.shared.cosigned.latest().filter(|checkpoint| self.is_at(checkpoint));
+        let checkpoint = self.served();
         let synced =
             self.finish_sync().and_then(|()| checkpoint.map_or(Ok(()), |it| self.copy.sync(Some(&it))));
         if let Err(error) = synced {
@@ -211,9 +221,11 @@ impl Follower {
             }
             (Some(entries), Some(latest)) if latest.body.size > size => self.apply(entries, &latest)?,
             (Some(_), Some(latest)) => self.compare(latest)?,
+            // An empty ledger has no checkpoint to wait for.
+            (Some(_), None) if size.0 == 0 && response.is_current => self.shared.lifecycle.run(),
             (Some(_), None) => {}
         }
-        let has_latest = latest_size.is_some_and(|latest| latest <= self.shared.cosigned.size());
+        let has_latest = latest_size.map_or(size.0 == 0, |latest| latest <= self.shared.cosigned.size());
         let fault = (!response.is_current).then(|| "its member does not reach a majority".to_owned());
         self.note_contact(has_latest && response.is_current, fault);
         let mut contact = self.shared.contact();
@@ -253,7 +265,6 @@ impl Follower {
                 let (found, next) = (entry.log_id.index, self.copy.next());
                 return Err(CopyError::Invalid(format!("the member sent entry {found} instead of {next}")));
             }
-            self.pace.note(batch_bytes(&entry.payload) as u64, self.started.elapsed());
             match self.copy.apply(entry) {
                 Ok(()) => {}
                 Err(ApplyError::Storage(error)) => return Err(error.into()),
@@ -299,19 +310,29 @@ impl Follower {
             self.diverge(&checkpoint, (self.copy.machine.size(), self.copy.machine.writer.root()));
             return Ok(());
         }
-        let is_due = self.pace.since_dump.is_due(
-            Limits::default().world_dump_bytes,
-            Timings::lan().world_dump,
-            self.started.elapsed(),
-        );
-        if is_due && self.syncing.as_ref().is_none_or(JoinHandle::is_finished) {
-            self.finish_sync()?;
-            self.pace = SyncPace::default();
-            let job = self.copy.prepare_sync(Some(&checkpoint))?;
-            self.syncing = job.map(|job| thread::spawn(|| job.run().map(drop)));
-        }
         if checkpoint.body.size > self.shared.cosigned.size() {
             self.shared.publish(self.copy.machine.publish(), checkpoint);
+        }
+        self.sync_if_due()
+    }
+
+    /// The checkpoint that is served, unless later entries were applied.
+    fn served(&self) -> Option<Arc<Checkpoint>> {
+        self.shared.cosigned.latest().filter(|checkpoint| self.is_at(checkpoint))
+    }
+
+    /// Starts a recovery point, if what is served is not durable yet.
+    fn sync_if_due(&mut self) -> Result<(), StorageError> {
+        if self.syncing.as_ref().is_some_and(|syncing| !syncing.is_finished()) {
+            return Ok(());
+        }
+        self.finish_sync()?;
+        let (began, durable) = (Instant::now(), self.copy.machine.files.sync_point().size);
+        if let Some(checkpoint) = self.served().filter(|it| it.body.size > durable && began >= self.next_sync)
+        {
+            let next = move |_| Instant::now() + SYNC_REST_MAX.min(SYNC_REST * began.elapsed());
+            let job = self.copy.prepare_sync(Some(&checkpoint))?;
+            self.syncing = job.map(|job| thread::spawn(move || job.run().map(next)));
         }
         Ok(())
     }
@@ -327,7 +348,10 @@ impl Follower {
 
     fn finish_sync(&mut self) -> Result<(), StorageError> {
         let done = self.syncing.take().map(JoinHandle::join);
-        done.map_or(Ok(()), |done| done.unwrap_or_else(|panic| resume_unwind(panic)))
+        if let Some(done) = done {
+            self.next_sync = done.unwrap_or_else(|panic| resume_unwind(panic))?;
+        }
+        Ok(())
     }
 
     /// Installs the member's snapshot.
@@ -350,7 +374,7 @@ impl Follower {
             self.min_snapshot = later;
         }
         self.copy = LocalCopy::open(&self.data_dir, snapshot.roster.founding(), Some(installed?))?;
-        (self.target, self.pace) = (None, SyncPace::default());
+        self.target = None;
         if let Some(checkpoint) = snapshot.checkpoint {
             self.copy.sync(Some(&checkpoint))?;
             self.reach(checkpoint)?;

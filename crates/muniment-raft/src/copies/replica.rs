@@ -15,10 +15,8 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
 use crate::apply::published::{LedgerView, Published, ReadError};
-use crate::copies::error::CopyError;
 use crate::copies::feed::Feed;
 use crate::copies::feed_server::LONG_POLL;
-use crate::copies::follower;
 use crate::copies::progress::Progress;
 use crate::copies::transfer::request_size;
 use crate::health::status::{Role, Status};
@@ -146,14 +144,6 @@ async fn within<T>(waited: Duration, what: String, wait: impl Future<Output = T>
 }
 
 impl Replica {
-    /// Opens the directory and starts following. It blocks while it reads the state.
-    ///
-    /// # Errors
-    /// If the directory is not a replica's of this ledger, or an offline replica has nothing to serve.
-    pub fn start(options: ReplicaOptions) -> Result<Self, CopyError> {
-        follower::start(options).map(Self)
-    }
-
     /// The member that it follows.
     #[must_use]
     pub fn member(&self) -> NodeId {
@@ -208,7 +198,10 @@ impl Replica {
         };
         let size = timeout(waited, confirm).await.map_err(|_| ReadError::Unconfirmed(fault))?;
         let what = format!("a cosigned checkpoint of {size} leaves");
-        within(waited.saturating_sub(began.elapsed()), what, self.0.cosigned.wait(size)).await?;
+        // An empty ledger has no checkpoint.
+        if size.0 > 0 {
+            within(waited.saturating_sub(began.elapsed()), what, self.0.cosigned.wait(size)).await?;
+        }
         self.view()
     }
 

@@ -125,6 +125,31 @@ fn assert_successor(old: &Bureaus, new: &Bureaus) {
     assert!(review.lines().count() == 1 && review.contains("org:suspended"), "{review}");
 }
 
+#[test]
+fn a_damaged_backup_is_recovered_and_a_lost_revocation_keeps_its_grant_from_the_successor() {
+    let mut old = Bureaus::found(&["hefei"], "");
+    decide_much(&old);
+    old.write("hefei");
+    old.run("hefei", &format!("BACKUP=backup\n{}", block(RECOVERY, "backup"))).expect_code(0);
+    let revocation = json!({"authorisation": {"index": 2}, "effective_ms": now_ms()});
+    let leaf = decide(&old, "authorisation_revoked", &revocation);
+    old.admin("hefei", &format!("muniment receipt get {leaf} >revoked")).expect_code(0);
+    old.destroy("hefei");
+    let damaged = old.run("hefei", "grep -rl dataset:c backup/evidence/records | xargs grep -L org:amended");
+    let damaged = old.at(damaged.stdout.trim());
+    let mut bytes = fs::read(&damaged).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    fs::write(&damaged, bytes).unwrap();
+
+    let report = recover(&old, "backup revoked", NEW_ORIGIN).expect_code(0).stdout;
+    assert!(report.contains("backup: 11 leaves, 11 of them cosigned; DAMAGED"), "{report}");
+    let read = |dir| fs::read_to_string(old.at(&format!("recovered/history-1/{dir}/hefei.jsonl"))).unwrap();
+    assert!(read("review").contains("org:amended") && !read("resubmit").contains("org:amended"));
+    old.set_up_replica();
+    old.start_replica(block(RECOVERY, "archive"));
+    old.ask_replica("muniment receipt get 2").expect_code(0);
+}
+
 /// Hefei and bozhou write records while wuhu is down. Then both stop, and bozhou gets an older directory back.
 fn roll_back_bozhou() -> Bureaus {
     let mut bureaus = Bureaus::found(&FOUNDERS, "");

@@ -195,3 +195,24 @@ fn a_replica_halts_when_its_member_has_another_history() {
     let refused = bureaus.ask_replica("muniment --stale --deadline 1 record get 0").expect_code(5);
     assert!(refused.stderr.contains("HALTED"), "{}", refused.stderr);
 }
+
+#[test]
+fn a_replica_serves_an_empty_ledger_and_soon_makes_what_it_serves_durable() {
+    let mut bureaus = Bureaus::found(&["hefei"], "");
+    bureaus.set_up_replica();
+    start(&mut bureaus);
+    assert_eq!(assert_same_records(&bureaus), 0);
+    let backup = bureaus.run("hefei", "munimentd backup create b --config hefei/munimentd.toml");
+    assert!(backup.expect_code(1).stderr.contains("no records yet"));
+    for count in 1..=2 {
+        let point = || fs::read(bureaus.at("hefei/replica/data/ledger/CURRENT")).unwrap();
+        let before = point();
+        bureaus.write("hefei");
+        assert_eq!(assert_same_records(&bureaus), count);
+        wait_until("a recovery point", || point() != before);
+    }
+    bureaus.kill("hefei");
+    bureaus.kill("replica");
+    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.ask_replica("muniment receipt get 1").expect_code(0);
+}

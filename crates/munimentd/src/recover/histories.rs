@@ -108,6 +108,9 @@ impl Survey {
                     leaves(cosigned, size)
                 ));
             }
+            if !history.archive.damage.is_empty() {
+                lines.push("    it is DAMAGED, so shorter copies are kept as further histories".to_owned());
+            }
             let shared = history.shared_with(&self.histories[0]);
             if number > 1 && shared < size {
                 lines.push(format!("    it differs from history 1 from leaf {shared} on"));

@@ -23,11 +23,15 @@ struct Decision {
 }
 
 /// JSON lines by file name: `resubmit/CODE.jsonl` for each bureau, and `review/CODE.jsonl` for what must not be
-/// submitted as it stands.
+/// submitted as it stands. `proven` are the records of receipts, which the view may lack.
 ///
 /// # Errors
 /// If a record is damaged.
-pub(super) fn decisions(view: &LedgerView, roster: &Roster) -> anyhow::Result<BTreeMap<String, Vec<String>>> {
+pub(super) fn decisions(
+    view: &LedgerView,
+    roster: &Roster,
+    proven: &[(LeafIndex, Record)],
+) -> anyhow::Result<BTreeMap<String, Vec<String>>> {
     const KINDS: [Kind; 4] =
         [Kind::CataloguePublished, Kind::AuthorisationGranted, Kind::LicenceIssued, Kind::LicenceChanged];
     let (mut found, mut changes) = (Vec::new(), BTreeMap::new());
@@ -52,7 +56,10 @@ pub(super) fn decisions(view: &LedgerView, roster: &Roster) -> anyhow::Result<BT
             _ => licence(&view.world, record, &changes, now),
         };
         let Some(Decision { record, needs_review }) = decision else { continue };
-        let dir = if needs_review || record::is_confidential(&record) { "review" } else { "resubmit" };
+        let is_changed =
+            proven.iter().any(|(at, lost)| at.0 >= view.size.0 && changes_it(lost, leaf, &record));
+        let is_plain = !(needs_review || is_changed || record::is_confidential(&record));
+        let dir = if is_plain { "resubmit" } else { "review" };
         let bureau = roster.nodes().find(|node| node.number.0 == submitter);
         let code = bureau.map_or_else(|| format!("bureau-{submitter}"), |node| node.code.clone());
         // The successor has other leaves, and may number the bureaus differently.
@@ -70,6 +77,28 @@ pub(super) fn decisions(view: &LedgerView, roster: &Roster) -> anyhow::Result<BT
         files.entry(format!("{dir}/{code}.jsonl")).or_default().push(json_line(&again)?);
     }
     Ok(files)
+}
+
+/// Whether a later record changes the decision at `leaf`, or a data set that it covers.
+fn changes_it(later: &Record, leaf: LeafIndex, decision: &Record) -> bool {
+    let is_about_leaf = |cited: Option<v1::Leaf>| cited.is_some_and(|cited| cited.index == leaf.0);
+    let is_about_licence = |licence: &String| matches!(&decision.body, Some(Body::LicenceIssued(issued)) if issued.licence == *licence);
+    let covers = |data_set: &String| match &decision.body {
+        Some(Body::CataloguePublished(entry)) => entry.data_set == *data_set,
+        Some(Body::AuthorisationGranted(grant)) => grant.data_sets.contains(data_set),
+        _ => false,
+    };
+    match &later.body {
+        Some(Body::AuthorisationAmended(it)) => is_about_leaf(it.authorisation),
+        Some(Body::AuthorisationSuspended(it)) => is_about_leaf(it.authorisation),
+        Some(Body::AuthorisationRevoked(it)) => is_about_leaf(it.authorisation),
+        Some(Body::LicenceChanged(it)) => is_about_licence(&it.licence),
+        Some(Body::LicenceSuspended(it)) => is_about_licence(&it.licence),
+        Some(Body::LicenceRevoked(it)) => is_about_licence(&it.licence),
+        Some(Body::CatalogueUpdated(it)) => it.entry.as_ref().is_some_and(|entry| covers(&entry.data_set)),
+        Some(Body::CatalogueWithdrawn(it)) => covers(&it.data_set),
+        _ => false,
+    }
 }
 
 fn read(view: &LedgerView, leaf: LeafIndex) -> anyhow::Result<Record> {

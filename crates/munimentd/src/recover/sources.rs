@@ -5,9 +5,12 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
+use muniment_core::LeafIndex;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::receipt::{RECEIPT_BYTES_MAX, Receipt};
 use muniment_core::roster::Roster;
+use muniment_core::v1::Record;
+use muniment_core::verify::verify;
 use muniment_raft::{Archive, CopyError};
 use muniment_store::{OpenError, StorageError};
 
@@ -24,6 +27,8 @@ pub(super) struct Sources {
     pub(super) archives: Vec<Named<Archive>>,
     /// Each source's latest, verified.
     pub(super) checkpoints: Vec<Named<Checkpoint>>,
+    /// The records that receipts prove.
+    pub(super) records: Vec<(LeafIndex, Record)>,
     /// One line about each source.
     pub(super) lines: Vec<String>,
 }
@@ -34,7 +39,8 @@ impl Sources {
     /// # Errors
     /// If a node still runs on a source, or `work` cannot be written: going on would report too little.
     pub(super) fn read(paths: &[PathBuf], roster: Roster, work: &Path) -> anyhow::Result<Self> {
-        let mut sources = Self { roster, archives: Vec::new(), checkpoints: Vec::new(), lines: Vec::new() };
+        let (archives, checkpoints, records, lines) = Default::default();
+        let mut sources = Self { roster, archives, checkpoints, records, lines };
         fs::create_dir_all(work).with_context(|| format!("cannot create {}", work.display()))?;
         // Directories first: they may know the members that signed a file.
         let (dirs, files): (Vec<_>, Vec<_>) = paths.iter().partition(|path| path.is_dir());
@@ -77,14 +83,16 @@ impl Sources {
         format!("{size} leaves, {cosigned} of them cosigned{damage}")
     }
 
-    /// The checkpoint of a receipt, or a checkpoint by itself.
-    fn checkpoint_in(&self, path: &Path) -> anyhow::Result<Checkpoint> {
+    /// The checkpoint of a receipt, or a checkpoint by itself. Keeps a receipt's record.
+    fn checkpoint_in(&mut self, path: &Path) -> anyhow::Result<Checkpoint> {
         let mut bytes = Vec::new();
         File::open(path)?.take(RECEIPT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
         let text = muniment_core::mailed::cleaned(&bytes);
         let mut trust = self.roster.trust_file();
         let checkpoint = match (Receipt::decode(&text), Checkpoint::parse(&text)) {
             (Ok(receipt), _) => {
+                let proven = verify(&text, &trust).proven;
+                self.records.extend(proven.and_then(|proven| Some((proven.index, proven.record?))));
                 trust.follow(&receipt.handovers)?;
                 receipt.checkpoint
             }
