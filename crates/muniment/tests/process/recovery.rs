@@ -1,6 +1,7 @@
 //! A lost majority and a fork, by the commands of `docs/operate/recovery.md`.
 
 use std::fs;
+use std::path::PathBuf;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -135,8 +136,10 @@ fn a_damaged_backup_is_recovered_and_a_lost_revocation_keeps_its_grant_from_the_
     let leaf = decide(&old, "authorisation_revoked", &revocation);
     old.admin("hefei", &format!("muniment receipt get {leaf} >revoked")).expect_code(0);
     old.destroy("hefei");
-    let damaged = old.run("hefei", "grep -rl dataset:c backup/evidence/records | xargs grep -L org:amended");
-    let damaged = old.at(damaged.stdout.trim());
+    let damaged = old.run("hefei", "echo backup/*/records/*/*").stdout;
+    let has_access =
+        |file: &PathBuf| String::from_utf8_lossy(&fs::read(file).unwrap()).contains("system:test");
+    let damaged = damaged.split_whitespace().map(|file| old.at(file)).find(has_access).unwrap();
     let mut bytes = fs::read(&damaged).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
     fs::write(&damaged, bytes).unwrap();
