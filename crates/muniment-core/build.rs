@@ -7,7 +7,8 @@ use std::path::PathBuf;
 use protox::prost::Message as _;
 
 /// What is hashed, signed and stored. The services' messages are muniment-proto's.
-const FILES: [&str; 2] = ["muniment/v1/record.proto", "muniment/v1/evidence.proto"];
+const FILES: [&str; 3] =
+    ["muniment/v1/record.proto", "muniment/v1/evidence.proto", "muniment/v1/answer.proto"];
 
 fn main() -> Result<(), Box<dyn Error>> {
     let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../../proto");

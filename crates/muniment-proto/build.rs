@@ -13,7 +13,8 @@ const SERVICES: [&str; 4] = [
     "muniment/peer/v1/feed_service.proto",
 ];
 /// Files whose messages are muniment-core's.
-const OF_CORE: [&str; 2] = ["muniment/v1/record.proto", "muniment/v1/evidence.proto"];
+const OF_CORE: [&str; 3] =
+    ["muniment/v1/record.proto", "muniment/v1/evidence.proto", "muniment/v1/answer.proto"];
 
 fn main() -> Result<(), Box<dyn Error>> {
     let root = concat!(env!("CARGO_MANIFEST_DIR"), "/../../proto");

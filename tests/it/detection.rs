@@ -58,7 +58,7 @@ impl Driver {
         let founding = Founding {
             origin: ORIGIN.to_owned(),
             suite: Suite::Blake3,
-            rules: muniment_core::RulesVersion::FIRST,
+            rules: RulesVersion::NEWEST,
             founders: founders.collect(),
         };
         founding.validate().expect("a valid founding file");
@@ -81,7 +81,7 @@ impl Driver {
         let admission = Admission::sign(suite, ORIGIN, key, NOW, vec![submission], digests);
         let submitted: Vec<_> = records.iter().map(|bytes| SubmittedRecord { blind, bytes }).collect();
         let header = BatchHeader {
-            rules: RulesVersion(1),
+            rules: RulesVersion::NEWEST,
             ledger_id: self.founding.ledger_id(),
             proposed_at: NOW,
             seal: SealMark::None,
@@ -91,7 +91,7 @@ impl Driver {
         let batch = encode_batch(&header, &[encode_admission_part(&admission, &submitted)]);
         let verified = verify_batch(&self.ledger.context(), Arc::from(batch));
         let at = EntryPosition { log_index: LogIndex(self.entries), raft_term: RaftTerm(1) };
-        let applied = self.ledger.apply(at, &verified).expect("rules version 1 is known");
+        let applied = self.ledger.apply(at, &verified).expect("the rules are known");
         let outcomes = applied.parts.iter().flat_map(outcomes_of);
         let appended = outcomes.map(|outcome| match outcome {
             Outcome::Appended { leaf, verdict, reused_request_id: false } => (*leaf, *verdict),
@@ -154,6 +154,15 @@ fn every_injected_violation_is_flagged_and_nothing_is_flagged_in_vain() {
             assert_eq!(verdict, expected.unwrap_or_default(), "seed {seed}");
         }
         assert_eq!((injected, due.len()), (50, 0), "seed {seed}");
+
+        let decisions = traffic.case_decisions().map(|submission| submission.record).collect();
+        let (decisions, mut raised) = (submit_all(&mut driver, decisions), Verdict::NONE);
+        for case in traffic.cases(&decisions) {
+            let bytes = record::encode(&case.submission.record).expect("a valid record");
+            assert_eq!(driver.submit(case.submission.bureau, &[bytes])[0].1, case.verdict, "{case:?}");
+            raised.0 |= case.verdict.0;
+        }
+        assert_eq!(raised.to_string(), "A09 A10 A11 C01 T03 L01 L02 V01");
     }
 }
 

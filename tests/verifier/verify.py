@@ -751,10 +751,11 @@ FLAG_CODES = dict(enumerate(FLAGS.split())) | {63: "X01"}
 
 FACTS, USES = (*range(48, 52), 60, 64, 67, 72, 84, 85, 90, 94, 112), (ACCESS_EXECUTED, DATA_DELIVERED)
 DELIVERY_ACKNOWLEDGED, LICENCE_USED, USAGE_REPORTED, DATA_DESTROYED = 51, 60, 64, 67
+GOVERNANCE = (*range(20, 23), *range(100, 109))
 
 
 def find_judged(stub: Stub, record: Fields, schema: Schema) -> list[str]:
-    """The flags that rules version 1 judged in a record; of a withheld one all that it judged if it found what to judge."""
+    """The flags that the rules judged in a record; of a withheld one all that it judged if it found what to judge."""
     kind, body = stub.kind, record.get(schema.bodies.get(stub.kind), {})
     raised = {code for bit, code in FLAG_CODES.items() if stub.verdict >> bit & 1}
     cites = "authorisation" in body or not record and "A01" not in raised
@@ -773,8 +774,17 @@ def find_judged(stub: Stub, record: Fields, schema: Schema) -> list[str]:
         "A06": has_terms and kind == ACCESS_EXECUTED and ("items" in body or not record),
         "A08": has_terms and kind == ACCESS_EXECUTED and ("purpose" in body or not record),
     }
+    if stub.rules == 2 and kind < FIRST_OF_LEDGER and kind not in GOVERNANCE:
+        table |= {
+            "A09 A11": has_terms and kind in USES,
+            "A10": kind in USES,
+            "L01 L02": kind == LICENCE_USED,
+            "T03": kind in FACTS and ("stream" in record or not record),
+            "C01": "certificate" in record.get("actor", {}) or not record,
+            "V01": bool(stub.bits & CONFIDENTIAL),
+        }
     judged = {code for codes, is_judged in table.items() if is_judged for code in codes.split()}
-    judged -= {"T01", "A04"} if stub.bits & HISTORIC else set()
+    judged -= {"T01", "A04", "T03", "C01"} if stub.bits & HISTORIC else set()
     judged &= {"X01", "S01", "S02", "I01"} if "X01" in raised else judged
     return [code for code in FLAG_CODES.values() if code in judged]
 

@@ -17,7 +17,7 @@
 //!
 //! Fetched, listed and watched records are verified against a cosigned checkpoint; each page of a list carries
 //! its own proof. A record that no checkpoint covers yet has no [`LedgerRecord::included_in`]. Nothing proves
-//! that a filtered list is complete. Statistics, access checks, authorisations and cluster status have no
+//! that a filtered list is complete; [`Client::query`] does. Statistics, access checks, authorisations and cluster status have no
 //! proof: they rely on the member that responded.
 
 mod call;
@@ -33,6 +33,7 @@ mod members;
 mod options;
 mod pin;
 mod prepared;
+mod query;
 mod reads;
 mod record;
 mod signer;
@@ -50,6 +51,7 @@ pub use list::ListOptions;
 pub use options::{Authority, IdentityFiles, Options, OptionsError, RetryPolicy};
 pub use pin::StateError;
 pub use prepared::{Batch, Prepared};
+pub use query::{Answer, Page, QueryError, QueryOptions};
 pub use reads::VerifiedReceipt;
 pub use record::LedgerRecord;
 pub use submit::Submitted;

@@ -9,6 +9,7 @@
 //! Must never: do I/O, read a clock, run async code, make random numbers, or know gRPC.
 
 pub mod admission;
+pub mod answer;
 pub mod batch;
 pub mod canonical;
 pub mod checkpoint;
@@ -36,6 +37,7 @@ mod numbers;
 pub mod pem;
 pub mod personal_data;
 pub mod possession;
+pub mod question;
 pub mod reader;
 mod reason;
 pub mod receipt;

@@ -116,7 +116,12 @@ impl Verdict {
         let terms = authorisation.with(Flag::A05).with(Flag::A06).with(Flag::A07).with(Flag::A08);
         let times = terms.with(Flag::T01).with(Flag::T02);
         let names = times.with(Flag::S01).with(Flag::S02).with(Flag::S03).with(Flag::S04).with(Flag::I01);
-        Some(names.with(Flag::X01))
+        let first = names.with(Flag::X01);
+        if rules.0 == RulesVersion::FIRST.0 {
+            return Some(first);
+        }
+        let uses = first.with(Flag::A09).with(Flag::A10).with(Flag::A11).with(Flag::L01).with(Flag::L02);
+        Some(uses.with(Flag::C01).with(Flag::T03).with(Flag::V01))
     }
 
     /// Raises a flag.

@@ -8,12 +8,13 @@ use std::borrow::Cow;
 
 use held::Held;
 pub use held::ReceiptVerifier;
-pub use report::{Existed, Failure, Outcome, Proven, Step, Verification};
+pub use report::{Existed, Failure, Outcome, Proven, Step, ValidCheckpoint, Verification};
 
 use crate::admission::{AdmissionStatement, is_timely};
 use crate::checkpoint::{Checkpoint, CheckpointBody, CosignedAt};
 use crate::conflict::{Conflict, Ground};
 use crate::format_8001::{self, VERIFY_ADVICE};
+use crate::handover::Handover;
 use crate::leaf::{CheckedLeaf, Content, LeafProof};
 use crate::members::MemberList;
 use crate::receipt::{AdmissionProof, KeyBinding, Receipt};
@@ -26,6 +27,29 @@ use crate::{LeafIndex, Suite, Tree, TreeSize};
 #[must_use]
 pub fn verify(bytes: &[u8], trust: &TrustFile) -> Verification {
     verify_remembering(bytes, trust, &Held::default())
+}
+
+/// Verifies a checkpoint against a trust file, with the handovers that lead to its epoch.
+///
+/// # Errors
+/// The step that fails, as for a receipt.
+pub fn verify_checkpoint(
+    checkpoint: Checkpoint,
+    handovers: &[Handover],
+    trust: &TrustFile,
+) -> Result<ValidCheckpoint, Failure> {
+    let verifier = Verifier { trust, steps: &mut Vec::new(), held: &Held::default() };
+    verifier.same_ledger(Step::Ledger, checkpoint.body.suite, &checkpoint.body)?;
+    let epochs = verifier.epochs(handovers, &checkpoint.body)?;
+    let members = verifier.members(&epochs, &checkpoint)?.clone();
+    let cosigned = verifier.cosigned(&checkpoint, &members)?;
+    let rests_on_old_keys = rests_on_old_keys(trust, &checkpoint.body);
+    Ok(ValidCheckpoint { checkpoint, members, cosigned, rests_on_old_keys })
+}
+
+fn rests_on_old_keys(trust: &TrustFile, body: &CheckpointBody) -> bool {
+    let is_newest = trust.epochs.last().is_some_and(|newest| newest.epoch == body.members_epoch);
+    !is_newest && trust.last_checkpoints.get(&body.members_epoch).is_none_or(|last| last.size != body.size)
 }
 
 fn verify_remembering(bytes: &[u8], trust: &TrustFile, held: &Held) -> Verification {
@@ -97,19 +121,16 @@ impl<'a> Verifier<'a> {
         self.steps.extend([Step::Stub, Step::Record, Step::Content]);
         receipt.leaf.verify_inclusion(body).map_err(|error| Failure::tampered(Step::Inclusion, error))?;
         self.steps.push(Step::Inclusion);
-        let epochs = self.epochs(&receipt)?;
+        let epochs = self.epochs(&receipt.handovers, body)?;
         self.steps.push(Step::Handover);
         let members = self.members(&epochs, &receipt.checkpoint)?;
         self.steps.push(Step::Members);
-        let cosigned = self.cosigned(&receipt, members)?;
+        let cosigned = self.cosigned(&receipt.checkpoint, members)?;
         self.steps.push(Step::Cosignatures);
         let signer = self.admission(&receipt, &leaf, &epochs)?;
         self.steps.push(Step::Admission);
         let existed =
             Existed { accepted_at: leaf.stub.accepted_at, no_later_than_s: cosigned.existed_no_later_than_s };
-        let epoch = body.members_epoch;
-        let is_newest = self.trust.epochs.last().is_some_and(|newest| newest.epoch == epoch);
-        let last = self.trust.last_checkpoints.get(&epoch);
         Ok(Proven {
             index: receipt.leaf.index,
             stub: leaf.stub,
@@ -119,7 +140,7 @@ impl<'a> Verifier<'a> {
             submitter: signer.as_ref().map(|signer| signer.bureau.clone()),
             key_bound_at: signer.and_then(|signer| signer.key_bound_at),
             members: members.clone(),
-            rests_on_old_keys: !is_newest && last.is_none_or(|last| last.size != body.size),
+            rests_on_old_keys: rests_on_old_keys(self.trust, body),
             checkpoint: receipt.checkpoint.body,
             cosigned,
             existed,
@@ -142,15 +163,19 @@ impl<'a> Verifier<'a> {
         Err(Failure::new(step, Outcome::Undecidable, reason))
     }
 
-    /// The trust file's epochs and those that the receipt's handovers lead to.
-    fn epochs(&self, receipt: &Receipt) -> Result<Cow<'a, [MemberList]>, Failure> {
+    /// The trust file's epochs and those that the handovers lead to, up to a checkpoint's.
+    fn epochs(
+        &self,
+        handovers: &[Handover],
+        last_body: &CheckpointBody,
+    ) -> Result<Cow<'a, [MemberList]>, Failure> {
         let trust = self.trust;
         let mut epochs = Cow::from(&trust.epochs);
         let mut last = None;
-        for handover in &receipt.handovers {
+        for handover in handovers {
             let body = &handover.checkpoint.body;
             let epoch = body.members_epoch;
-            if last >= Some(epoch) || epoch > receipt.checkpoint.body.members_epoch {
+            if last >= Some(epoch) || epoch > last_body.members_epoch {
                 let reason = "handovers must ascend by epoch, up to the checkpoint's";
                 return Err(Failure::tampered(Step::Handover, reason));
             }
@@ -216,8 +241,7 @@ impl<'a> Verifier<'a> {
     }
 
     /// Verifies the checkpoint's lines. Those of other keys than the epoch's are passed over, as C2SP's notes have it.
-    fn cosigned(&self, receipt: &Receipt, members: &MemberList) -> Result<CosignedAt, Failure> {
-        let checkpoint = &receipt.checkpoint;
+    fn cosigned(&self, checkpoint: &Checkpoint, members: &MemberList) -> Result<CosignedAt, Failure> {
         if let Some(cosigned) = self.held.checkpoint(checkpoint) {
             return Ok(cosigned);
         }

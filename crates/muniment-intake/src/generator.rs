@@ -6,8 +6,9 @@
 //!
 //! Grants cite applications, and accesses cite grants, by leaf index, which only the ledger gives. So the records come in
 //! four steps, each told the leaves of the one before: [`Traffic::catalogue`], [`Traffic::applications`],
-//! [`Traffic::grants`], [`Traffic::accesses`].
+//! [`Traffic::grants`], [`Traffic::accesses`]. Two more steps add the [`Traffic::cases`] of rules version 2.
 
+mod cases;
 mod clock;
 mod place;
 mod plan;
@@ -19,6 +20,7 @@ use muniment_core::v1::{AccessExecuted, Actor, Leaf, Outcome, Record, Side, Stre
 use muniment_core::{BureauNumber, LeafIndex, LedgerId, UnixMillis};
 
 use crate::random::Random;
+pub use cases::Case;
 pub use place::{CITIES, City, credit_code};
 use plan::Plan;
 use reports::{Cited, Report};

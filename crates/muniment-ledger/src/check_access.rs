@@ -1,7 +1,8 @@
 //! The rules before the fact: which flags an access would get if it were recorded now.
 //!
 //! The very code that judges in apply, over a view. Nothing is written and nothing is promised: what an entry changes a
-//! moment later is not known here. What follows from the exchange's id (S03), its stream and its request id is not asked.
+//! moment later is not known here. What follows from the exchange's id (S03), from gaps in its stream and from its request id is
+//! not asked.
 
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, RulesVersion, UnixMillis, Verdict, v1};
@@ -9,7 +10,7 @@ use thiserror::Error;
 
 use crate::applied::Rejection;
 use crate::judge::Candidate;
-use crate::rules::V1;
+use crate::rules::{V1, V2};
 use crate::world::WorldView;
 use crate::world::period::Period;
 
@@ -50,5 +51,6 @@ pub fn check_access(
         occurred: Period::claimed(record.occurred_at.as_ref()),
         side: None,
     };
-    Ok(V1::check_use(world, &candidate)?)
+    let check = if rules == RulesVersion::FIRST { V1::check_use } else { V2::check_use };
+    Ok(check(world, &candidate)?)
 }

@@ -8,6 +8,7 @@ use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis, Ver
 
 use crate::applied::Rejection;
 use crate::world::World;
+use crate::world::entities::Bureau;
 use crate::world::exchanges::SideUse;
 use crate::world::object::{Entity, Object, encode_key};
 use crate::world::period::Period;
@@ -61,6 +62,27 @@ impl Effects {
         let mut effects = Self::none();
         effects.put(key, entity);
         effects
+    }
+}
+
+impl World {
+    /// Makes the changes of an accepted record.
+    pub(crate) fn carry_out(&mut self, effects: Effects) {
+        let Effects { objects, side, members, rules } = effects;
+        for (key, object) in objects {
+            let is_bureau = Bureau::of(&object).is_some();
+            let is_new = self.objects.put_encoded(key, object);
+            self.bureaus += usize::from(is_bureau && is_new);
+        }
+        if let Some(side) = side {
+            self.exchanges.note(side);
+        }
+        if members.is_some() {
+            self.next_members = members;
+        }
+        if rules.is_some() {
+            self.next_rules = rules;
+        }
     }
 }
 

@@ -38,6 +38,21 @@ pub fn may_read_authorisation(
     is_overseer(bureau) || Reader { caller, world }.is_party_of(authorisation)
 }
 
+/// Whether the bureau `caller` may ask a question: it may read every match, or matching looks only at stubs.
+#[must_use]
+pub fn may_ask(question: &v1::Question, caller: BureauNumber, world: &WorldView) -> bool {
+    fn only<T>(values: &[T], is_own: impl Fn(&T) -> bool) -> bool {
+        !values.is_empty() && values.iter().all(is_own)
+    }
+    let reader = Reader { caller, world };
+    !question.needs_records()
+        || world.get::<Bureau>(&caller).is_some_and(is_overseer)
+        || only(&question.submitters, |bureau| *bureau == caller.0)
+        || only(&question.providers, |name| reader.is_me(name))
+        || only(&question.consumers, |name| reader.is_me(name))
+        || only(&question.authorisations, |index| reader.is_party_of_leaf(Some(&v1::Leaf { index: *index })))
+}
+
 /// Whether the bureau has the role of an auditor or a supervisor.
 fn is_overseer(bureau: &Bureau) -> bool {
     let oversees = [v1::Role::Supervisor, v1::Role::Auditor].map(|role| u32::try_from(i32::from(role)));

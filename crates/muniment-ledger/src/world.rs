@@ -7,6 +7,7 @@ pub mod changes;
 pub mod dump;
 pub mod entities;
 pub mod exchanges;
+pub mod history;
 pub mod layout;
 pub(crate) mod look;
 mod lookup;
@@ -26,6 +27,7 @@ use muniment_core::{BureauNumber, LeafIndex, LogIndex, RaftTerm, RulesVersion, S
 
 use self::entities::{AdmissionKey, Bureau, Head, Node};
 use self::exchanges::ExchangeWindow;
+use self::history::StreamClock;
 use self::object::{BureauCode, Entity, Proposals};
 use self::objects::{Located, Objects};
 use self::requests::RequestWindow;
@@ -143,6 +145,7 @@ impl World {
     pub(crate) fn forget_streams(&mut self) {
         while let Some(name) = self.streams.forget(self.head.accepted_at) {
             self.objects.remove::<Stream>(&name);
+            self.objects.remove::<StreamClock>(&name);
         }
     }
 

@@ -1,19 +1,21 @@
 //! What the rest of a process sees of a node.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::future::Either;
+use muniment_core::answer::Statement;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
-use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize};
+use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize, v1};
 use muniment_store::fsck::Finding;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::{AsyncRuntime, Instant as _, ServerState};
 use tokio::sync::oneshot;
 
+use crate::answers::{self, Unsigned};
 use crate::apply::published::{LedgerView, ReadError};
 use crate::change::obstacles::NodeReport;
 use crate::environment::Environment;
@@ -27,6 +29,7 @@ use crate::seal::admission_proof::ReceiptError;
 use crate::seal::receipt::{ProvenReceipt, prove};
 use crate::service::Service;
 use crate::shared::core::Core;
+use crate::shared::evaluator::Evaluator;
 use crate::submission::{PartResult, Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError};
 use crate::write::admitter;
 
@@ -154,6 +157,24 @@ impl<R: Environment> Handle<R> {
         let members = self.core.membership.now();
         let view = self.core.published.view();
         prove((&members.roster, &members.verifier), &view, leaf, &checkpoint, &self.core.lifecycle)
+    }
+
+    /// Sets what evaluates other members' questions. Without one, this node signs none of their answers.
+    pub fn set_evaluator(&self, evaluator: Weak<dyn Evaluator>) {
+        self.core.answering.set_evaluator(evaluator);
+    }
+
+    /// Has a quorum sign a page that this node has evaluated. Each other member evaluates the question itself.
+    ///
+    /// # Errors
+    /// [`Unsigned`].
+    pub async fn sign_answer(
+        &self,
+        question: &v1::Question,
+        statement: &Statement,
+        patience: Duration,
+    ) -> Result<Vec<v1::AnswerSignature>, Unsigned> {
+        answers::collect(&self.core, question, statement, patience).await
     }
 
     /// The members over time, with the nodes that are invited now.

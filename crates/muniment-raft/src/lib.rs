@@ -10,6 +10,7 @@
 //! Must never: know users, TLS or gRPC; let anything but entry and state reach `apply`; acknowledge before a flush.
 
 mod alarm;
+mod answers;
 mod apply;
 mod bureau_rates;
 mod catch_up;
@@ -36,6 +37,7 @@ mod workers;
 mod write;
 
 pub use alarm::{Alarm, AlarmCode};
+pub use answers::Unsigned;
 pub use apply::published::{LedgerView, ReadError};
 pub use apply::recovery::stored_roster;
 pub use apply::start_error::StartError;
@@ -67,5 +69,6 @@ pub use peers::peer_clocks::Silence;
 pub use peers::transport::{Lane, PeerService, Transport, Unreachable};
 pub use seal::admission_proof::ReceiptError;
 pub use seal::receipt::ProvenReceipt;
+pub use shared::evaluator::{Evaluator, Matches};
 pub use shared::points::CatchUpProgress;
 pub use submission::{Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError, Wait, off_by};

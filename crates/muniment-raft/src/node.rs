@@ -53,6 +53,7 @@ use crate::seal::seal_worker::SealWorker;
 use crate::shared::abstention::Abstentions;
 use crate::shared::core::Core;
 use crate::shared::disk_space::DiskSpace;
+use crate::shared::evaluator::Answering;
 use crate::shared::files_worker::{Files, files};
 use crate::shared::peer_health::PeerHealth;
 use crate::shared::points::Points;
@@ -387,6 +388,7 @@ impl<R: Environment> Parts<R> {
             current: self.current,
             points,
             files: self.files,
+            answering: Answering::new(options.keys.admission.clone()),
             space,
             submissions: queues.submissions.sender(),
             apply: queues.apply.sender(),
@@ -405,10 +407,12 @@ impl<R: Environment> Parts<R> {
         };
         core.spawn("proposer", proposer.run());
         core.spawn("admitter", admitter.run());
-        let orders = queues.orders.take_receiver();
-        core.spawn("catch-up", fetch::run(Arc::clone(&core), options.roster.founding().clone(), orders));
-        let repairs = queues.repairs.take_receiver();
-        core.spawn("repair", repair::run(Arc::clone(&core), options.roster.founding().clone(), repairs));
+        let (founding, orders) = (options.roster.founding(), queues.orders.take_receiver());
+        core.spawn("catch-up", fetch::run(Arc::clone(&core), founding.clone(), orders));
+        core.spawn(
+            "repair",
+            repair::run(Arc::clone(&core), founding.clone(), queues.repairs.take_receiver()),
+        );
         start_side_tasks(&core, queues, self.made);
         core
     }

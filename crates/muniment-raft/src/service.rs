@@ -16,6 +16,7 @@ use openraft::async_runtime::WatchReceiver as _;
 use openraft::raft::AppendEntriesResponse;
 use tokio::sync::oneshot;
 
+use crate::answers;
 use crate::apply::machine::prefix;
 use crate::change::roster_exchange;
 use crate::environment::Environment;
@@ -64,6 +65,7 @@ impl<R: Environment> Service<R> {
                 core.points.suspects.add(&name);
                 Some(Bytes::new())
             }),
+            Ok(Kind::Question) => answers::respond(&core, from, &mut reader).await,
             Ok(Kind::Clock) => Ok(Some(clocks::answer(&core))),
             Ok(Kind::Account) => {
                 // Members of older versions name no number.

@@ -1,4 +1,4 @@
-//! Writes and operators' calls that reach a read replica go on to its member, in the caller's name.
+//! Writes, operators' calls and queries for signed answers that reach a read replica go on to its member, in the caller's name.
 
 use std::sync::Arc;
 
@@ -9,6 +9,9 @@ use http::HeaderValue;
 use muniment_core::{BureauNumber, Reason};
 use muniment_peer::MemberLink;
 use muniment_peer::tls::Role;
+use muniment_proto::bounds::REQUEST_BYTES_MAX;
+use muniment_proto::v1;
+use prost::Message as _;
 use tonic::Status;
 
 use crate::caller::Caller;
@@ -35,18 +38,32 @@ fn parse(text: &str) -> Option<Caller> {
 /// A replica's layer behind the gate.
 pub(crate) async fn pass(
     State(link): State<Option<Arc<MemberLink>>>,
-    request: Request,
+    mut request: Request,
     next: Next,
 ) -> Response {
     if !permissions::is_forwarded(request.uri().path()) {
         return next.run(request).await;
     }
+    if request.uri().path() == permissions::QUERY {
+        let (head, body) = request.into_parts();
+        let body = axum::body::to_bytes(body, REQUEST_BYTES_MAX).await.unwrap_or_default();
+        // After the five bytes of a gRPC frame. What cannot be decoded is refused here.
+        let query = body.get(5..).and_then(|message| v1::QueryRequest::decode(message).ok());
+        request = Request::from_parts(head, body.into());
+        if query.is_none_or(|query| query.unproven) {
+            return next.run(request).await;
+        }
+    }
     forward(link.as_deref(), request).await.unwrap_or_else(|refused| Status::from(refused).into_http())
 }
 
 async fn forward(link: Option<&MemberLink>, mut request: Request) -> Answer<Response> {
-    let offline =
-        || Refused::new(Reason::Halted, "this replica runs offline and serves only reads; call a member");
+    let offline = || {
+        Refused::new(
+            Reason::Halted,
+            "this replica runs offline and serves only reads and unproven queries; call a member",
+        )
+    };
     let link = link.ok_or_else(offline)?;
     let name = |Call { caller, .. }: &Call| format!("{}/{}/{}", caller.bureau, caller.role, caller.name);
     let name = request.extensions().get().and_then(|call| HeaderValue::try_from(name(call)).ok());

@@ -55,7 +55,8 @@ async fn metrics(State(internal): State<Internal>) -> Response {
     service.metrics.copies(following.as_ref(), service.feed.as_ref());
     service.metrics.log_lines_dropped((internal.log_lines_dropped)());
     service.metrics.revocations(&service.restart.trust);
-    match service.metrics.text(&status, service.lookups.size().0, &internal.public, internal.peer.as_ref()) {
+    let indexed = (service.lookups.size().0, service.lookups.indexed());
+    match service.metrics.text(&status, indexed, &internal.public, internal.peer.as_ref()) {
         Ok(text) => ([(CONTENT_TYPE, OPEN_METRICS)], text).into_response(),
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
     }

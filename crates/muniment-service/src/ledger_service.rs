@@ -9,12 +9,13 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::gate::Call;
 use crate::rate_limit::hold_back;
+use crate::read::{
+    authorisation, bureau, check_access, get_record, list_records, proofs, proposals, query, statistics,
+    watch_records,
+};
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
-use crate::{
-    authorisation, bureau, check_access, encode_record, get_record, list_records, members, proofs, proposals,
-    statistics, submit, submit_stream, watch_records,
-};
+use crate::{encode_record, members, submit, submit_stream};
 
 /// The public service over one node.
 pub(crate) struct LedgerApi(pub(crate) Arc<Service>);
@@ -93,6 +94,11 @@ impl LedgerService for LedgerApi {
     ) -> Result<Response<v1::ListRecordsResponse>, Status> {
         let call = call_of(&request)?;
         answer(list_records::list_records(&self.0, &call, request.into_inner()).await)
+    }
+
+    async fn query(&self, request: Request<v1::QueryRequest>) -> Result<Response<v1::QueryResponse>, Status> {
+        let call = call_of(&request)?;
+        answer(query::query(&self.0, &call, request.into_inner()).await)
     }
 
     async fn get_receipt(

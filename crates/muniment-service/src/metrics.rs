@@ -82,6 +82,7 @@ pub(crate) struct Metrics {
     damaged_places: Gauge,
     signs: Gauge,
     lookup_size: Gauge,
+    indexed_leaves: Gauge,
     runs: Gauge,
     clock_unsynced: Gauge,
     quorum_lost: Gauge,
@@ -130,6 +131,7 @@ impl Metrics {
             damaged_places: Gauge::default(),
             signs: Gauge::default(),
             lookup_size: Gauge::default(),
+            indexed_leaves: Gauge::default(),
             runs: Gauge::default(),
             clock_unsynced: Gauge::default(),
             quorum_lost: Gauge::default(),
@@ -218,6 +220,7 @@ impl Metrics {
             ("process_start_time_seconds", "Unix time at which the node started", &self.started),
             ("muniment_alarms", "Alarms raised since the node started", &self.alarms),
             ("muniment_lookup_size", "Leaves covered by the secondary index", &self.lookup_size),
+            ("muniment_indexed_leaves", "Leaves that queries need not scan", &self.indexed_leaves),
         ];
         for (name, help, gauge) in gauges {
             registry.register(name, help, gauge.clone());
@@ -332,7 +335,7 @@ impl Metrics {
     pub(crate) fn text(
         &self,
         status: &Status,
-        lookup_size: u64,
+        (lookup_size, indexed_leaves): (u64, u64),
         public: &ObservedPort,
         peer: Option<&ObservedPort>,
     ) -> Result<String, std::fmt::Error> {
@@ -350,6 +353,7 @@ impl Metrics {
         set(&self.damaged_places, status.damaged.len() as u64);
         set(&self.signs, u64::from(status.signs));
         set(&self.lookup_size, lookup_size);
+        set(&self.indexed_leaves, indexed_leaves);
         set(&self.runs, u64::from(status.state == NodeState::Running));
         set(&self.clock_unsynced, u64::from(status.clock_unsynced));
         set(&self.quorum_lost, status.quorum_lost.as_ref().map_or(0, |lost| lost.lasting.as_secs()));

@@ -30,6 +30,9 @@ impl Access {
     }
 }
 
+/// The path of `Query`, which a replica forwards or not, depending on the request.
+pub(crate) const QUERY: &str = "/muniment.v1.LedgerService/Query";
+
 /// Every method of the public port.
 const TABLE: &[(&str, Access)] = &[
     ("/muniment.v1.LedgerService/Submit", Access::Clients),
@@ -39,6 +42,7 @@ const TABLE: &[(&str, Access)] = &[
     ("/muniment.v1.LedgerService/EncodeRecord", Access::Clients),
     ("/muniment.v1.LedgerService/GetRecord", Access::Clients),
     ("/muniment.v1.LedgerService/ListRecords", Access::Clients),
+    (QUERY, Access::Clients),
     ("/muniment.v1.LedgerService/GetReceipt", Access::Clients),
     ("/muniment.v1.LedgerService/GetInclusionProof", Access::Clients),
     ("/muniment.v1.LedgerService/GetConsistencyProof", Access::Clients),
@@ -70,9 +74,11 @@ pub(crate) fn is_read(path: &str) -> bool {
     access_of(path) == Some(Access::Clients) && !writes_or_watches.iter().any(|method| path.ends_with(method))
 }
 
-/// Whether a replica forwards a method to its member: writes, and what concerns the cluster.
+/// Whether a replica forwards a method to its member: writes, queries, and what concerns the cluster.
 pub(crate) fn is_forwarded(path: &str) -> bool {
-    path.starts_with("/muniment.v1.LedgerService/Submit") || access_of(path) == Some(Access::Admins)
+    path.starts_with("/muniment.v1.LedgerService/Submit")
+        || path == QUERY
+        || access_of(path) == Some(Access::Admins)
 }
 
 /// The paths of all methods.
@@ -137,7 +143,7 @@ mod tests {
         assert_eq!(access_of("/muniment.v1.LedgerService/submit"), None);
         let reads = methods().filter(|method| is_read(method));
         assert!(reads.eq(methods().filter(|method| {
-            ["Get", "List", "CheckAccess", "EncodeRecord"].iter().any(|read| method.contains(read))
+            ["Get", "List", "Query", "CheckAccess", "EncodeRecord"].iter().any(|read| method.contains(read))
                 && !method.starts_with("/muniment.admin.")
         })));
     }

@@ -7,17 +7,18 @@ use muniment_core::founding::Founding;
 use muniment_core::{BureauNumber, LedgerId, NodeId, Reason, Suite, TreeSize, UnixMillis};
 use muniment_proto::header::{Freshness, Header, Leader};
 use muniment_proto::{metadata, v1};
-use muniment_raft::{Environment as _, FeedServer, LedgerView, ReadError, SystemEnvironment};
+use muniment_raft::{Environment as _, Evaluator, FeedServer, LedgerView, ReadError, SystemEnvironment};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout_at;
 
 use crate::deadline::Deadline;
-use crate::lookup::Lookups;
 use crate::metrics::Metrics;
 use crate::node::Node;
 use crate::options::ServiceLimits;
 use crate::pulse::{Pulse, Sealed};
 use crate::rate_limit::{DoorRates, Places};
+use crate::read::lookup::Lookups;
+use crate::read::query::QUERIES_MAX;
 use crate::refused::{Answer, Refused};
 use crate::restart::Restart;
 
@@ -37,6 +38,9 @@ pub(crate) struct Service {
     /// Bytes that all submit streams together may still have unanswered.
     pub(crate) submit_streams_bytes: Arc<Semaphore>,
     pub(crate) lookups: Lookups,
+    /// Evaluates other members' questions for as long as the server runs.
+    _evaluator: Arc<dyn Evaluator>,
+    pub(crate) queries: Arc<Semaphore>,
     pub(crate) metrics: Metrics,
     pub(crate) pulse: Pulse,
     pub(crate) restart: Restart,
@@ -68,7 +72,13 @@ impl Service {
     ) -> Option<Arc<Self>> {
         let bureau = node.roster().node(node.node_id())?.number;
         let Made { lookups, metrics, pulse, restart, sealed, stopping } = made;
+        let evaluator: Arc<dyn Evaluator> = Arc::new(lookups.clone());
+        if let Ok(member) = node.member() {
+            member.set_evaluator(Arc::downgrade(&evaluator));
+        }
         Some(Arc::new(Self {
+            _evaluator: evaluator,
+            queries: Arc::new(Semaphore::new(QUERIES_MAX)),
             ledger_id: founding.ledger_id(),
             bureau,
             rates: DoorRates::new(limits.rates),

@@ -17,8 +17,8 @@ use crate::admit::{self, Candidates};
 use crate::caller::Caller;
 use crate::deadline::Deadline;
 use crate::gate::Call;
-use crate::lookup::Query;
-use crate::proofs;
+use crate::read::lookup::Query;
+use crate::read::proofs;
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
 

@@ -9,6 +9,7 @@ use crate::demo::Scenes;
 use crate::generate::GenerateArguments;
 use crate::mappings::MappingVerb;
 use crate::verbs::access::AccessVerb;
+use crate::verbs::audit::AuditVerb;
 use crate::verbs::authorisation::AuthorisationVerb;
 use crate::verbs::bureau::BureauVerb;
 use crate::verbs::checkpoint::CheckpointVerb;
@@ -19,8 +20,10 @@ use crate::verbs::key::KeyVerb;
 use crate::verbs::licence::LicenceVerb;
 use crate::verbs::member::MemberVerb;
 use crate::verbs::proposal::ProposalVerb;
+use crate::verbs::query::QueryArguments;
 use crate::verbs::receipt::ReceiptVerb;
 use crate::verbs::record::RecordVerb;
+use crate::verbs::report::ReportVerb;
 use crate::verbs::shell::{CompletionsArguments, ManArguments};
 use crate::verbs::trust::TrustVerb;
 
@@ -41,7 +44,7 @@ Exit codes:
   141  stdout was closed before the command finished
 
 Environment:
-  TMPDIR    Directory for temporary files. `record list`, `flag list` and `licence show` buffer
+  TMPDIR    Directory for temporary files. `query`, `verify` and commands that list records buffer
             large results there. Also the default location for `demo` and `bench`.
   TZ        Time zone for local times. --since and --until reject a local time if it is unknown.
   RUST_LOG  Log filter for the munimentd processes that `demo` and `bench` start: targets and
@@ -70,8 +73,20 @@ pub(crate) enum Command {
     Bench(BenchArguments),
     /// Generate synthetic records of every kind with their digests, to test another encoder.
     Generate(GenerateArguments),
-    /// Verify a receipt offline, using only a trust file.
+    /// Verify a receipt or a saved answer offline, using only a trust file.
     Verify(VerifyArguments),
+    /// Search the ledger. A quorum of bureaus signs that the answer is complete.
+    ///
+    /// A record must meet every condition. An option that is repeated is met by any of its values. Auditors and
+    /// supervisors may ask anything. Other bureaus must name themselves as provider, consumer or submitter, or an
+    /// authorisation of their own, unless they ask only by flag, kind, submitter and --accepted time.
+    Query(Box<QueryArguments>),
+    /// Reconcile both sides of each exchange, or compare two periods.
+    #[command(subcommand)]
+    Report(ReportVerb),
+    /// Recompute a ledger's hashes, signatures and verdicts.
+    #[command(subcommand)]
+    Audit(AuditVerb),
     /// Submit, import and read records.
     #[command(subcommand)]
     Record(RecordVerb),
@@ -193,7 +208,7 @@ pub(crate) struct DemoArguments {
 /// Arguments of `muniment verify`.
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArguments {
-    /// Receipt file.
+    /// A receipt, or an answer that `muniment query --save` wrote.
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     /// Trust file with the bureaus' public keys. Obtain it from a source that you trust.

@@ -99,6 +99,9 @@ impl Exit {
         if let Some(error) = error.downcast_ref::<muniment_client::Error>() {
             return Self::of_class(error.class());
         }
+        if let Some(error) = error.downcast_ref::<muniment_client::QueryError>() {
+            return Self::of_class(error.class());
+        }
         if let Some(error) = error.downcast_ref::<Missing>() {
             let Missing(_) = error;
             return Self::NotFound;

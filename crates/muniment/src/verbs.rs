@@ -1,6 +1,7 @@
 //! The verbs that call a ledger, all over `muniment-client`.
 
 pub(crate) mod access;
+pub(crate) mod audit;
 pub(crate) mod authorisation;
 pub(crate) mod bureau;
 pub(crate) mod checkpoint;
@@ -9,12 +10,14 @@ pub(crate) mod context;
 pub(crate) mod flag;
 pub(crate) mod key;
 pub(crate) mod licence;
-mod listing;
+pub(crate) mod listing;
 pub(crate) mod member;
 mod period;
 pub(crate) mod proposal;
+pub(crate) mod query;
 pub(crate) mod receipt;
 pub(crate) mod record;
+pub(crate) mod report;
 mod sheet;
 pub(crate) mod shell;
 mod stale;
@@ -27,6 +30,7 @@ pub(crate) use view::{cited, flags, flags_in_words, is_proposal, judged, what};
 use std::path::Path;
 
 use anyhow::Context as _;
+use audit::AuditVerb;
 use muniment_client::Client;
 use record::RecordVerb;
 
@@ -43,6 +47,11 @@ use crate::utc::utc;
 pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<Exit> {
     if let Command::Record(RecordVerb::Example(arguments)) = &command {
         return record::example(arguments);
+    }
+    if let Command::Audit(AuditVerb::Run(arguments)) = &command
+        && let Some(dir) = &arguments.dir
+    {
+        return audit::of_directory(dir, arguments);
     }
     let is_import = matches!(command, Command::Record(RecordVerb::Import(_)));
     let only_reads = stale::applies_to(&command);
@@ -87,6 +96,9 @@ async fn verb(
 ) -> anyhow::Result<Exit> {
     match command {
         Command::Record(verb) => record::run(client, import_key, verb).await,
+        Command::Query(arguments) => Box::pin(query::run(client, &arguments)).await,
+        Command::Report(verb) => Box::pin(report::run(client, verb)).await,
+        Command::Audit(AuditVerb::Run(arguments)) => Box::pin(audit::of_network(client, &arguments)).await,
         Command::Access(verb) => access::run(client, verb).await,
         Command::Receipt(verb) => receipt::run(client, verb).await,
         Command::Checkpoint(verb) => checkpoint::run(client, verb).await,

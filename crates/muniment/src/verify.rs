@@ -1,7 +1,9 @@
-//! `muniment verify`: a receipt against a trust file, and nothing else.
+//! `muniment verify`: a receipt or a saved answer against a trust file, and nothing else.
+
+pub(crate) mod answer;
 
 use std::fs::File;
-use std::io::Read as _;
+use std::io::{Chain, Cursor, Read};
 use std::path::Path;
 
 use anyhow::Context as _;
@@ -19,6 +21,7 @@ use crate::console;
 use crate::exit::Exit;
 use crate::proto_json;
 use crate::utc::utc;
+use crate::verbs::listing::print_json;
 use crate::verbs::{cited, flags, flags_in_words, is_proposal, judged, what};
 
 /// The record's message.
@@ -30,8 +33,9 @@ const RECORD: &str = "muniment.v1.Record";
 /// When the result can't be printed. A file that can't be read ends with [`Exit::Malformed`] like one that is malformed, a
 /// trust file of a later format like a receipt of one.
 pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
-    let verification = match verify_files(&arguments.file, &arguments.trust) {
-        Ok(verification) => verification,
+    let verification = match open(&arguments.file, &arguments.trust) {
+        Ok(Opened::Answer(file, trust)) => return answer::run(file, &trust, arguments.output),
+        Ok(Opened::Receipt(verification)) => verification,
         Err(error) => {
             let reason = crate::failure::message(&error);
             console::note(format_args!("muniment: {reason}"))?;
@@ -59,27 +63,46 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
 /// # Errors
 /// When one of them can't be read, or the trust file is none.
 pub(crate) fn verify_files(receipt: &Path, trust: &Path) -> anyhow::Result<Verification> {
+    match open(receipt, trust)? {
+        Opened::Receipt(verification) => Ok(verification),
+        Opened::Answer(..) => anyhow::bail!("{} is a saved answer, not a receipt", receipt.display()),
+    }
+}
+
+/// A receipt is small and verified at once. An answer is read as it is verified.
+enum Opened {
+    Receipt(Verification),
+    Answer(Chain<Cursor<Vec<u8>>, File>, TrustFile),
+}
+
+/// Opens each file once: it may be a pipe.
+fn open(path: &Path, trust: &Path) -> anyhow::Result<Opened> {
     let bytes = read_cleaned(trust, TRUST_BYTES_MAX)?;
     let trust = TrustFile::from_json(&bytes).with_context(|| format!("read {}", trust.display()))?;
-    let bytes = read_cleaned(receipt, RECEIPT_BYTES_MAX)?;
-    Ok(verify(&mailed::without_foreign_signatures(&bytes, &trust).unwrap_or(bytes), &trust))
+    let (mut file, mut start) =
+        (File::open(path).with_context(|| format!("open {}", path.display()))?, Vec::new());
+    let read = file.by_ref().take(answer::START_BYTES).read_to_end(&mut start);
+    read.with_context(|| format!("read {}", path.display()))?;
+    let (is_answer, file) = (answer::is_answer(&start), Cursor::new(start).chain(file));
+    if is_answer {
+        return Ok(Opened::Answer(file, trust));
+    }
+    let bytes = cleaned(file, path, RECEIPT_BYTES_MAX)?;
+    Ok(Opened::Receipt(verify(&mailed::without_foreign_signatures(&bytes, &trust).unwrap_or(bytes), &trust)))
 }
 
 /// Reads a file without what mail and editors add. Of a longer one it returns a byte more than `bytes_max`, as they
 /// are: enough for whoever decodes it to refuse it.
-fn read_cleaned(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
-    let limit = u64::try_from(bytes_max).unwrap_or(u64::MAX);
-    let file = File::open(path).with_context(|| format!("open {}", path.display()))?;
-    let mut bytes = Vec::new();
+pub(crate) fn read_cleaned(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
+    cleaned(File::open(path).with_context(|| format!("open {}", path.display()))?, path, bytes_max)
+}
+
+fn cleaned(file: impl Read, path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
+    let (limit, mut bytes) = (u64::try_from(bytes_max).unwrap_or(u64::MAX), Vec::new());
     file.take(limit.saturating_add(1))
         .read_to_end(&mut bytes)
         .with_context(|| format!("read {}", path.display()))?;
     Ok(if bytes.len() > bytes_max { bytes } else { mailed::cleaned(&bytes) })
-}
-
-fn print_json(json: &Value) -> anyhow::Result<()> {
-    console::result(serde_json::to_string_pretty(json).context("describe the result")?)?;
-    Ok(())
 }
 
 fn print_table(verification: &Verification) -> anyhow::Result<()> {

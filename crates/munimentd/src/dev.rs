@@ -3,6 +3,7 @@
 //! Everything lies in files, the way a real bureau has them: stop it, and run a member by
 //! `munimentd serve --config <dir>/<bureau>/munimentd.toml`.
 
+mod auditor;
 mod bureau;
 mod contexts;
 
@@ -41,6 +42,9 @@ pub(crate) struct Arguments {
     /// Create the files of a new ledger and exit. Run its members with `munimentd serve`.
     #[arg(long, requires = "data")]
     files_only: bool,
+    /// Make the last bureau an auditor, by a majority's records, and add the context `auditor` for it.
+    #[arg(long, conflicts_with = "files_only")]
+    auditor: bool,
 }
 
 /// Runs a ledger until the process is told to stop.
@@ -76,12 +80,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     }
     let runtime =
         tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start threads")?;
-    let done = runtime.block_on(serve(dir, &bureaus));
+    let done = runtime.block_on(serve(dir, &bureaus, arguments.auditor));
     runtime.shutdown_timeout(std::time::Duration::from_secs(1));
     done
 }
 
-async fn serve(dir: &Path, bureaus: &[Bureau]) -> anyhow::Result<()> {
+async fn serve(dir: &Path, bureaus: &[Bureau], has_auditor: bool) -> anyhow::Result<()> {
     let mut signals = Signals::listen()?;
     let mut members = Vec::with_capacity(bureaus.len());
     for bureau in bureaus {
@@ -97,7 +101,12 @@ async fn serve(dir: &Path, bureaus: &[Bureau]) -> anyhow::Result<()> {
     for member in &members {
         member.wait_running().await?;
     }
-    introduce(dir, bureaus, &members).context("cannot print the ledger's addresses")?;
+    if let Some(last) = bureaus.last().filter(|_| has_auditor) {
+        let nodes: Vec<_> = members.iter().map(Running::handle).collect();
+        auditor::appoint(&nodes, last.about.name).await.context("cannot appoint the auditor")?;
+        contexts::add_auditor(dir, last.about.code)?;
+    }
+    introduce(dir, bureaus, &members, has_auditor).context("cannot print the ledger's addresses")?;
     while signals.next().await != Signal::Stop {
         for member in &members {
             member.reload().await;
@@ -110,7 +119,7 @@ async fn serve(dir: &Path, bureaus: &[Bureau]) -> anyhow::Result<()> {
 }
 
 /// Says where the members are, and what can be done now.
-fn introduce(root: &Path, bureaus: &[Bureau], members: &[Running]) -> io::Result<()> {
+fn introduce(root: &Path, bureaus: &[Bureau], members: &[Running], has_auditor: bool) -> io::Result<()> {
     let mut out = io::stdout().lock();
     writeln!(out, "A ledger of {} members is up.\n", members.len())?;
     for (bureau, member) in bureaus.iter().zip(members) {
@@ -126,6 +135,9 @@ fn introduce(root: &Path, bureaus: &[Bureau], members: &[Running]) -> io::Result
     writeln!(out, "  {muniment} record list")?;
     writeln!(out, "  {muniment} --context {}-admin cluster status", first.about.code)?;
     writeln!(out, "  {muniment} --context {}-admin proposal --help", first.about.code)?;
+    if has_auditor {
+        writeln!(out, "  {muniment} --context auditor query --flagged")?;
+    }
     writeln!(out, "\nOr, with grpcurl:\n")?;
     writeln!(out, "  {call} list")?;
     writeln!(out, "  {call} muniment.v1.LedgerService/GetStatistics")?;

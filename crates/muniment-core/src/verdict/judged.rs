@@ -1,5 +1,6 @@
 //! Which flags a record could have got. Without this a verdict without flags reads as if every rule had been kept.
 
+use crate::record::is_confidential;
 use crate::v1::Record;
 use crate::v1::record::Body;
 use crate::{Flag, Kind, Nature, RulesVersion, Stub, Verdict};
@@ -21,6 +22,17 @@ struct Stated {
     authorisation: bool,
     items: bool,
     purpose: bool,
+    certificate: bool,
+}
+
+/// What a stub says about a leaf, as far as it decides what is judged.
+#[derive(Clone, Copy)]
+struct Marks {
+    rules: RulesVersion,
+    kind: Kind,
+    historic: bool,
+    confidential: bool,
+    verdict: Verdict,
 }
 
 impl Judged {
@@ -37,11 +49,17 @@ impl Judged {
         // The verdict tells some of what the record states: an access without A01 cites an authorisation, one with I01 has no stream.
         let may_cite = !verdict.has(Flag::A01);
         let cites = is_use(kind) && may_cite;
-        let least = Stated { stream: false, authorisation: cites, items: false, purpose: false };
-        let most =
-            Stated { stream: !verdict.has(Flag::I01), authorisation: may_cite, items: true, purpose: true };
+        let stated = |is_stated: bool, authorisation| Stated {
+            stream: is_stated && !verdict.has(Flag::I01),
+            authorisation,
+            items: is_stated,
+            purpose: is_stated,
+            certificate: is_stated,
+        };
+        let Stub { rules, historic, confidential, .. } = *stub;
+        let marks = Marks { rules, kind, historic, confidential, verdict };
         let [Verdict(least), Verdict(most)] =
-            [least, most].map(|stated| judged(kind, stub.historic, verdict, stated));
+            [stated(false, cites), stated(true, may_cite)].map(|stated| marks.judged(stated));
         let flags = least & most | verdict.0;
         Some(Self { flags: Verdict(flags), if_stated: Verdict((least | most) & !flags) })
     }
@@ -51,8 +69,32 @@ impl Judged {
     pub fn of_record(rules: RulesVersion, verdict: Verdict, record: &Record) -> Option<Self> {
         Verdict::judged_by(rules)?;
         let body = record.body.as_ref()?;
-        let flags = judged(Kind::of(body), record.historic, verdict, Stated::in_record(record, body));
-        Some(Self { flags, if_stated: Verdict::NONE })
+        let (kind, confidential) = (Kind::of(body), is_confidential(record));
+        let marks = Marks { rules, kind, historic: record.historic, confidential, verdict };
+        Some(Self { flags: marks.judged(Stated::in_record(record, body)), if_stated: Verdict::NONE })
+    }
+}
+
+impl Marks {
+    fn judged(self, stated: Stated) -> Verdict {
+        let Self { rules, kind, historic, confidential, verdict } = self;
+        let first = judged(kind, historic, verdict, stated);
+        let nature = kind.row().nature;
+        let is_submitted = matches!(nature, Nature::Fact | Nature::Decision);
+        if rules == RulesVersion::FIRST || !is_submitted || verdict.has(Flag::X01) {
+            return first;
+        }
+        let second = [
+            (Flag::A09, first.has(Flag::A05)),
+            (Flag::A10, is_use(kind)),
+            (Flag::A11, first.has(Flag::A05)),
+            (Flag::C01, stated.certificate && !historic),
+            (Flag::L01, kind == Kind::LicenceUsed),
+            (Flag::L02, kind == Kind::LicenceUsed),
+            (Flag::T03, nature == Nature::Fact && stated.stream && !historic),
+            (Flag::V01, confidential),
+        ];
+        second.into_iter().filter(|(_, applies)| *applies).fold(first, |all, (flag, _)| all.with(flag))
     }
 }
 
@@ -68,7 +110,9 @@ impl Stated {
             Body::DataDestroyed(report) => (report.authorisation, false, false),
             _ => (None, false, false),
         };
-        Self { stream: record.stream.is_some(), authorisation: authorisation.is_some(), items, purpose }
+        let certificate = record.actor.as_ref().is_some_and(|actor| !actor.certificate.is_empty());
+        let (stream, authorisation) = (record.stream.is_some(), authorisation.is_some());
+        Self { stream, authorisation, items, purpose, certificate }
     }
 }
 
@@ -163,8 +207,15 @@ mod tests {
             (201, Verdict::NONE, ", perhaps "),
         ] {
             assert_eq!(told(1, kind, verdict).as_deref(), Some(expected), "kind {kind}, flags {verdict}");
-            assert_eq!(told(2, kind, verdict).as_deref(), Some(expected), "version 2 adds no flags");
             assert_eq!(told(3, kind, verdict), None, "nobody knows what a later version judges");
+        }
+        for (kind, expected) in [
+            (50, "A01 A02 A03 A04 A05 A07 A09 A10 A11 T01 T02 S03 S04 X01, perhaps C01 T03 S01 S02 I01"),
+            (60, "T01 T02 L01 L02 X01, perhaps A02 A03 A04 C01 T03 S01 S02 I01"),
+            (36, "X01, perhaps C01 S01 S02 I01"),
+            (100, "X01, perhaps S01 S02 I01"),
+        ] {
+            assert_eq!(told(2, kind, Verdict::NONE).as_deref(), Some(expected), "kind {kind}");
         }
         assert_eq!(told(1, 199, Verdict::NONE), None, "a later kind");
     }

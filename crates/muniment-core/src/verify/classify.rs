@@ -68,7 +68,7 @@ impl Failure {
         Self::new(Step::Conflict, outcome, error)
     }
 
-    pub(super) fn of_leaf(error: &LeafError) -> Self {
+    pub(crate) fn of_leaf(error: &LeafError) -> Self {
         let step = match error {
             LeafError::Stub(_) => Step::Stub,
             LeafError::UnknownKind(_)

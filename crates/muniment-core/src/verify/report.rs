@@ -1,6 +1,6 @@
 //! What a verification answers: the steps that held, the one that did not, and what is proven.
 
-use crate::checkpoint::{CheckpointBody, CosignedAt};
+use crate::checkpoint::{Checkpoint, CheckpointBody, CosignedAt};
 use crate::members::MemberList;
 use crate::{Hash, LeafIndex, Stub, UnixMillis, v1};
 
@@ -157,6 +157,19 @@ pub struct Proven {
     pub cosigned: CosignedAt,
     /// When the record existed.
     pub existed: Existed,
+}
+
+/// A checkpoint that a quorum of its epoch has cosigned.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ValidCheckpoint {
+    /// The checkpoint.
+    pub checkpoint: Checkpoint,
+    /// The members of its epoch.
+    pub members: MemberList,
+    /// Who cosigned, and when.
+    pub cosigned: CosignedAt,
+    /// As [`Proven::rests_on_old_keys`].
+    pub rests_on_old_keys: bool,
 }
 
 /// The result of a verification.

@@ -3,6 +3,8 @@
 //! `MUNIMENT_BLESS=1 cargo test -p muniment-core --test evidence vectors` writes them anew. Formats are for ever, so a
 //! changed vector is a changed format: look twice.
 
+#[cfg(test)]
+mod answers;
 mod notes;
 mod receipts;
 mod trees;
@@ -14,7 +16,7 @@ use serde::Serialize as _;
 use serde_json::{Value, json};
 
 /// Bytes of all vectors together, at most: people read them in reviews.
-const BYTES_MAX: usize = 200 * 1024;
+const BYTES_MAX: usize = 256 * 1024;
 
 fn directory() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/vectors")
@@ -24,6 +26,7 @@ fn directory() -> PathBuf {
 fn files() -> Vec<(&'static str, Value)> {
     vec![
         ("admission.json", receipts::admission()),
+        ("answer.json", answers::answer()),
         ("checkpoint.json", notes::checkpoint()),
         ("conflict.json", notes::conflict()),
         ("consistency.json", trees::consistency()),

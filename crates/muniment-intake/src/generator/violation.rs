@@ -168,8 +168,8 @@ fn spoil(violation: Violation, options: &Options, plan: &Plan, report: &mut Repo
         }
         Violation::Late => {
             report.historic = false;
-            let days = 2 + random.below(5);
-            report.occurred_at = UnixMillis(options.until.0.saturating_sub(days * 24 * HOUR_MS));
+            // All by the same time, so that their stream's clock does not fall back.
+            report.occurred_at = UnixMillis(report.occurred_at.0.saturating_sub(3 * 24 * HOUR_MS));
         }
         // Later than any clock allows while the traffic is submitted.
         Violation::Future => {

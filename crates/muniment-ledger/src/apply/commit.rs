@@ -9,8 +9,6 @@ use super::Run;
 use crate::applied::{Leaf, RecordBytes};
 use crate::judge::Effects;
 use crate::verify::{CheckedRecord, VerifiedRecord};
-use crate::world::entities::Bureau;
-use crate::world::object::Entity as _;
 
 /// A record that is to become a leaf.
 pub(super) struct Admitted<'a> {
@@ -26,7 +24,7 @@ impl Run<'_> {
     /// Changes the state by a submitted record's effects and appends its leaf.
     pub(super) fn commit(&mut self, admitted: &Admitted<'_>, effects: Effects) -> LeafIndex {
         let Admitted { record, checked, submitter, verdict, part, position } = *admitted;
-        self.carry_out(effects);
+        self.ledger.world.carry_out(effects);
         let term_keys = self.with_flags(&checked.term_keys, verdict);
         let content = match verdict {
             Verdict::NONE => checked.digests.content,
@@ -90,25 +88,6 @@ impl Run<'_> {
             position: 0,
             part,
         })
-    }
-
-    fn carry_out(&mut self, effects: Effects) {
-        let Effects { objects, side, members, rules } = effects;
-        let world = &mut self.ledger.world;
-        for (key, object) in objects {
-            let is_bureau = Bureau::of(&object).is_some();
-            let is_new = world.objects.put_encoded(key, object);
-            world.bureaus += usize::from(is_bureau && is_new);
-        }
-        if let Some(side) = side {
-            world.exchanges.note(side);
-        }
-        if members.is_some() {
-            world.next_members = members;
-        }
-        if rules.is_some() {
-            world.next_rules = rules;
-        }
     }
 
     fn append(&mut self, leaf: Leaf) -> LeafIndex {

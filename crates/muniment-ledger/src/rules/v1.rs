@@ -11,7 +11,7 @@ mod oversight;
 mod participants;
 pub(super) mod proposal;
 pub(super) mod time;
-mod usage;
+pub(super) mod usage;
 
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, Nature, Reason, RulesVersion, Verdict};

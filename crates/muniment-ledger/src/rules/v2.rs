@@ -1,18 +1,23 @@
-//! Rules version 2: version 1, and members can join, leave and be replaced.
+//! Rules version 2: version 1, with membership changes and the flags A09 to A11, C01, L01, L02, T03 and V01.
 
+mod envelope;
+mod licence;
 mod membership;
+mod transfer;
 
-use muniment_core::RulesVersion;
 use muniment_core::founding::{Founder, Founding};
 use muniment_core::invitation::MembershipDocument;
 use muniment_core::v1::record::Body;
+use muniment_core::{Nature, RulesVersion, UnixMillis, Verdict};
 
 pub use self::membership::draft_invitation;
 use super::v1::governance::check_member;
 use super::v1::{V1, proposal, time};
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Effects, Judgement, Rules};
-use crate::world::World;
+use crate::world::history::{HistoryStart, Withdrawal};
+use crate::world::look::Look;
+use crate::world::{World, WorldView};
 
 /// Rules version 2.
 #[derive(Clone, Debug)]
@@ -26,6 +31,12 @@ impl V2 {
     #[must_use]
     pub fn new(founding: &Founding) -> Self {
         Self { founders: founding.founders.clone() }
+    }
+
+    /// As [`V1::check_use`], with this version's flags.
+    pub(crate) fn check_use(world: &WorldView, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+        let first = Accepted { verdict: V1::check_use(world, candidate)?, effects: Effects::none() };
+        Ok(extend(world, candidate, first)?.verdict)
     }
 }
 
@@ -51,7 +62,33 @@ impl Rules for V2 {
             (_, Some(MembershipDocument::Completion(note))) => {
                 governed(&|| membership::completed(world, note))
             }
-            (_, None) => V1.judge(world, candidate),
+            (_, None) => extend(world, candidate, V1.judge(world, candidate)?),
         }
     }
+}
+
+/// Adds this version's flags and state to version 1's judgement.
+fn extend(world: &impl Look, candidate: &Candidate<'_>, mut accepted: Accepted) -> Judgement {
+    if candidate.kind.row().nature == Nature::Governance {
+        return Ok(accepted);
+    }
+    let (now, effects) = (candidate.accepted_at, &mut accepted.effects);
+    if world.look::<HistoryStart>(&()).is_none() {
+        effects.put(&(), HistoryStart { at: now });
+    }
+    match candidate.body {
+        Body::CatalogueWithdrawn(body) => effects.put(&body.data_set, Withdrawal { at: now }),
+        Body::LicenceIssued(body) => licence::issued(body, effects),
+        Body::LicenceChanged(body) => licence::changed(world, candidate, body, effects)?,
+        Body::LicenceUsed(body) => accepted.verdict.0 |= licence::used(world, candidate, body).0,
+        Body::OnwardTransferConsented(body) => transfer::consented(world, candidate, body, effects)?,
+        _ => transfer::judge(world, candidate, &mut accepted),
+    }
+    envelope::judge(world, candidate, &mut accepted);
+    Ok(accepted)
+}
+
+/// The time from which the state knows when licences changed and data sets were withdrawn.
+fn history_start(world: &impl Look, candidate: &Candidate<'_>) -> UnixMillis {
+    world.look::<HistoryStart>(&()).map_or(candidate.accepted_at, |start| start.at)
 }

@@ -1,6 +1,6 @@
 //! Reading objects of the world state, as it is or as a view has it: for rules that only look.
 
-use muniment_core::{BureauNumber, UnixMillis};
+use muniment_core::{BureauNumber, Suite, UnixMillis};
 
 use super::entities::{AdmissionKey, Certificate};
 use super::object::Entity;
@@ -10,15 +10,26 @@ use super::{World, WorldView};
 pub(crate) trait Look {
     /// The object of a key.
     fn look<E: Entity>(&self, key: &E::Key) -> Option<&E>;
+
+    /// The ledger's hash suite.
+    fn suite(&self) -> Suite;
 }
 
 impl Look for World {
+    fn suite(&self) -> Suite {
+        self.suite
+    }
+
     fn look<E: Entity>(&self, key: &E::Key) -> Option<&E> {
         self.get(key)
     }
 }
 
 impl Look for WorldView {
+    fn suite(&self) -> Suite {
+        self.suite
+    }
+
     fn look<E: Entity>(&self, key: &E::Key) -> Option<&E> {
         self.get(key)
     }

@@ -8,6 +8,7 @@ use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
     Dispute, Licence, Matter, Node, Objection, Proposal,
 };
+use super::history::{Consents, HistoryStart, LicenceHistory, RowsUsed, StreamClock, Withdrawal};
 use super::layout::{Layout, LayoutError};
 use super::stream::Stream;
 use super::streams::StreamName;
@@ -129,6 +130,18 @@ entities! {
     0x14 Proposals(Proposals): (),
     /// All membership changes; absent before the first invitation or removal.
     0x15 Changes(Changes): (),
+    /// The one start of version 2's history.
+    0x16 HistoryStart(HistoryStart): (),
+    /// By code of the data set.
+    0x17 Withdrawal(Withdrawal): String,
+    /// By issuer and licence.
+    0x18 LicenceHistory(LicenceHistory): (String, String),
+    /// By leaf of the grant.
+    0x19 RowsUsed(RowsUsed): LeafIndex,
+    /// By leaf of the grant and recipient.
+    0x1a Consents(Consents): (LeafIndex, String),
+    /// As its stream.
+    0x1b StreamClock(StreamClock): StreamName,
 }
 
 /// Declares a type of object over a shared layout.

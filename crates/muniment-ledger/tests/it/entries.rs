@@ -264,7 +264,7 @@ fn trap() -> ! {
 #[test]
 fn a_rule_that_panics_flags_its_record_and_stops_nothing() {
     let mut scene = Scene::new(Suite::Blake3);
-    scene.ledger = scene.ledger.judged_by(Arc::new(Faulty));
+    (scene.ledger, scene.replay) = (scene.ledger.judged_by(Arc::new(Faulty)), None);
     let records = ["a", "trap", "b"].map(|exchange| scene.record(BOZHOU, access(exchange, None)));
     let id = scene.id();
     let part = scene.part(&admission_key(BOZHOU), &[(id, &records)]);

@@ -14,6 +14,7 @@ use muniment_core::{
     Blind, BureauNumber, Judged, Kind, LeafIndex, LogIndex, NodeId, RaftTerm, RequestId, RulesVersion, Suite,
     TreeSize, UnixMillis, Verdict, possession, record,
 };
+use muniment_ledger::replay::{Replay, Submitted};
 use muniment_ledger::{Applied, EntryPosition, Ledger, Outcome, PartOutcome, verify_batch};
 
 pub(crate) const ORIGIN: &str = "example.org/ledger";
@@ -36,6 +37,8 @@ pub(crate) const OTHER_DATA_SET: &str = "dataset:births";
 pub(crate) struct Scene {
     pub(crate) founding: Founding,
     pub(crate) ledger: Ledger,
+    /// Judges each leaf again, as an audit would. None under other rules than the real ones.
+    pub(crate) replay: Option<Replay>,
     /// What the leader's clock shows.
     pub(crate) now: u64,
     pub(crate) log_index: u64,
@@ -95,7 +98,21 @@ impl Scene {
     pub(crate) fn new(suite: Suite) -> Self {
         let founding = founding(suite);
         let ledger = Ledger::found(&founding);
-        Self { founding, ledger, now: START, log_index: 0, ids: 0 }
+        Self {
+            replay: Some(Replay::new(&founding.clone().into())),
+            founding,
+            ledger,
+            now: START,
+            log_index: 0,
+            ids: 0,
+        }
+    }
+
+    /// A ledger that is founded with the newest rules.
+    pub(crate) fn newest(suite: Suite) -> Self {
+        let founding = Founding { rules: RulesVersion::NEWEST, ..founding(suite) };
+        let (ledger, replay) = (Ledger::found(&founding), Some(Replay::new(&founding.clone().into())));
+        Self { founding, ledger, replay, ..Self::new(suite) }
     }
 
     /// A record of this ledger as a bureau submits it now.
@@ -235,8 +252,18 @@ impl Scene {
         self.log_index += 1;
         let at = EntryPosition { log_index: LogIndex(self.log_index), raft_term: RaftTerm(1) };
         let batch = verify_batch(&self.ledger.context(), bytes.into());
+        let epoch = self.ledger.world().members().epoch;
         let applied = self.ledger.apply(at, &batch).unwrap();
+        // The replay has no handovers, so only a later time shows it where the next epoch begins.
+        self.now += u64::from(self.ledger.world().members().epoch != epoch);
         applied.leaves.iter().for_each(check_judged);
+        for leaf in &applied.leaves {
+            let (record, bytes, digest) =
+                (record::decode(&leaf.record, None).ok(), &leaf.record, &leaf.record_digest);
+            let submitted = record.as_ref().map(|record| Submitted { record, bytes, digest });
+            let replayed = self.replay.as_mut().map_or(Ok(()), |replay| replay.leaf(&leaf.stub, submitted));
+            assert_eq!(replayed, Ok(()), "{record:?}");
+        }
         applied
     }
 

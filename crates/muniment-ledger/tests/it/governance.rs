@@ -328,7 +328,7 @@ impl Rules for Later {
 #[test]
 fn the_rules_in_force_judge_whatever_the_leader_names() {
     let mut scene = Scene::new(Suite::Blake3);
-    scene.ledger = scene.ledger.judged_by(Arc::new(Later));
+    (scene.ledger, scene.replay) = (scene.ledger.judged_by(Arc::new(Later)), None);
     let records = [scene.record(BOZHOU, access("a", None))];
     let id = scene.id();
     let part = scene.part(&admission_key(BOZHOU), &[(id, &records)]);

@@ -10,6 +10,7 @@ mod facts;
 mod fixture;
 mod governance;
 mod membership;
+mod misuse;
 mod names;
 mod oversight;
 mod restore;

@@ -5,7 +5,7 @@ use muniment_core::contact::Contact;
 use muniment_core::cosignature::CosigningKey;
 use muniment_core::invitation::{Invitation, JoinRequest, MembershipDocument, NodeEntry};
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Hash, NodeId, RulesVersion, Suite, v1};
+use muniment_core::{BureauNumber, Hash, NodeId, Suite, v1};
 use muniment_ledger::Ledger;
 use muniment_ledger::rules::draft_invitation;
 
@@ -18,10 +18,7 @@ const ADMISSION: &str = "DECISION_REFUSED member_admitted";
 const REMOVAL: &str = "DECISION_REFUSED member_removed.node_id";
 
 fn scene() -> Scene {
-    let mut scene = Scene::new(SUITE);
-    scene.founding.rules = RulesVersion::MEMBERSHIP;
-    scene.ledger = Ledger::found(&scene.founding);
-    scene
+    Scene::newest(SUITE)
 }
 
 /// A bureau's node with the keys of number `keys`, and a CA of its own.

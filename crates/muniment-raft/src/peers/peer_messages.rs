@@ -34,9 +34,10 @@ pub(crate) enum Kind {
     Account = 17,
     Suspect = 18,
     Roster = 19,
+    Question = 20,
 }
 
-const KINDS: [Kind; 18] = [
+const KINDS: [Kind; 19] = [
     Kind::Append,
     Kind::Vote,
     Kind::PreVote,
@@ -55,6 +56,7 @@ const KINDS: [Kind; 18] = [
     Kind::Account,
     Kind::Suspect,
     Kind::Roster,
+    Kind::Question,
 ];
 
 /// Most outcomes of one answer: the records of one batch.

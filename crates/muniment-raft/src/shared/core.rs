@@ -25,6 +25,7 @@ use crate::peers::transport::Transport;
 use crate::seal::board::Cosigned;
 use crate::shared::abstention::{Abstention, Abstentions};
 use crate::shared::disk_space::DiskSpace;
+use crate::shared::evaluator::Answering;
 use crate::shared::files_worker::Files;
 use crate::shared::peer_health::PeerHealth;
 use crate::shared::points::Points;
@@ -60,6 +61,7 @@ pub(crate) struct Core<R: Environment> {
     pub(crate) current: CurrentSnapshot,
     pub(crate) points: Points,
     pub(crate) files: Files,
+    pub(crate) answering: Answering,
     pub(crate) space: DiskSpace,
     pub(crate) submissions: mpsc::UnboundedSender<Waiting>,
     pub(crate) apply: mpsc::UnboundedSender<ApplyCommand<R::Runtime>>,

@@ -3,6 +3,7 @@
 pub(crate) mod abstention;
 pub(crate) mod core;
 pub(crate) mod disk_space;
+pub(crate) mod evaluator;
 pub(crate) mod files_worker;
 pub(crate) mod peer_health;
 pub(crate) mod points;

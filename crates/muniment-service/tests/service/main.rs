@@ -8,6 +8,8 @@ mod edges;
 mod frames;
 mod lookups;
 mod made_up;
+#[cfg(test)]
+mod queries;
 mod rates;
 mod reads;
 mod scans;

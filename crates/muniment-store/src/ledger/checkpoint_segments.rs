@@ -158,7 +158,7 @@ impl Segments {
             let what = format!("checkpoint frame {} fails its checksum, or is not a frame", chain.sequence);
             return Err(StorageError::corrupt(&path, sound, what));
         }
-        if self.tier == Tier::Made {
+        if self.tier == Tier::Made && sound < there {
             handle.set_len(sound).at("cut the torn tail of", &path)?;
         }
         segment.length = sound;

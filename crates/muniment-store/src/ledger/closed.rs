@@ -12,6 +12,7 @@ use super::view::View;
 use crate::disk::Disk;
 use crate::error::StorageError;
 use crate::identity::Identity;
+use crate::read_only_disk::ReadOnlyDisk;
 
 /// Evidence files that nothing is read from until they are repaired.
 #[derive(Debug)]
@@ -33,18 +34,39 @@ pub fn open_closed(
     dir: &Path,
     identity: &Identity,
 ) -> Result<ClosedLedger, StorageError> {
-    let Some(mut current) = Current::load(&*disk, dir)? else {
+    let (view, checkpoints, point) = open_notes_only(&disk, dir, identity)?;
+    Ok(ClosedLedger { view, checkpoints, point })
+}
+
+/// Opens a stopped node's evidence files at their recovery point, and changes nothing.
+///
+/// # Errors
+/// As [`open_closed`]; also if checkpoint files are damaged, since they cannot be mended.
+pub fn open_to_read(dir: &Path, identity: &Identity) -> Result<(View, Checkpoints), StorageError> {
+    let (view, checkpoints, point) =
+        open_notes_only(&(Arc::new(ReadOnlyDisk) as Arc<dyn Disk>), dir, identity)?;
+    view.shared.publish(point.size, point.root);
+    Ok((view, checkpoints))
+}
+
+/// A view of no leaves, the checkpoints, and the recovery point.
+fn open_notes_only(
+    disk: &Arc<dyn Disk>,
+    dir: &Path,
+    identity: &Identity,
+) -> Result<(View, Checkpoints, SyncPoint), StorageError> {
+    let Some(mut current) = Current::load(&**disk, dir)? else {
         return Err(StorageError::corrupt(&dir.join(CURRENT_FILE), 0, "it is missing"));
     };
     if current.ledger_id != identity.ledger_id {
         return Err(StorageError::corrupt(&dir.join(CURRENT_FILE), 10, "it belongs to another ledger"));
     }
-    let derived_points = DerivedPoints::load(&*disk, dir)?;
+    let derived_points = DerivedPoints::load(&**disk, dir)?;
     let (suite, empty) = (identity.suite, Current::empty(identity).point);
     let mut mended = Vec::new();
-    let (files, notes) = open_notes(&disk, dir, &mut current, &derived_points.sizes(), &mut mended)?;
+    let (files, notes) = open_notes(disk, dir, &mut current, &derived_points.sizes(), &mut mended)?;
     let shared = Shared::new(files, identity.ledger_id, empty, derived_points, (notes, mended));
     let shared = Arc::new(shared);
     let checkpoints = Checkpoints::new(Arc::clone(&shared));
-    Ok(ClosedLedger { view: View { shared, suite }, checkpoints, point: current.point })
+    Ok((View { shared, suite }, checkpoints, current.point))
 }

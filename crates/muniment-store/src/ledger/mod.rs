@@ -32,7 +32,7 @@ mod world_dump;
 mod writer;
 
 pub use checkpoints::Checkpoints;
-pub use closed::{ClosedLedger, open_closed};
+pub use closed::{ClosedLedger, open_closed, open_to_read};
 pub use current::SyncPoint;
 pub use entry_position::EntryPosition;
 pub use file::{LedgerFile, ROWS_PER_FILE};

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use muniment_core::{LeafIndex, Stub, Tree};
+use muniment_core::{Blind, LeafIndex, Stub, Tree};
 
 use super::address::{ADDRESS_LENGTH, Address};
 use super::extents::row_place;
@@ -10,6 +10,9 @@ use super::file::{LedgerFile, ROWS_PER_FILE};
 use super::kept::LeafPlace;
 use super::view::View;
 use crate::error::StorageError;
+
+/// Records in one read: at most 8 MiB.
+const FRAMES_TOGETHER: usize = 128;
 
 impl View {
     /// Stubs of leaves, as stored; each held against the leaf's hash.
@@ -38,6 +41,37 @@ impl View {
     pub fn places(&self, leaves: Range<LeafIndex>) -> Result<Vec<LeafPlace>, StorageError> {
         let rows = self.shared.files.noting(self.addresses(leaves.start.0..leaves.end.0))?;
         Ok(rows.iter().map(LeafPlace::of).collect())
+    }
+
+    /// Visits the blind and record bytes of each leaf in order; each frame's checksum is verified.
+    ///
+    /// # Errors
+    /// As [`View::record`], of the first leaf that has any.
+    pub fn each_record(
+        &self,
+        leaves: Range<LeafIndex>,
+        mut visit: impl FnMut(Blind, &[u8]),
+    ) -> Result<(), StorageError> {
+        let end = |address: &Address| u64::from(address.record.offset) + address.frame_length() as u64;
+        let follows = |one: &Address, next: &Address| {
+            one.records_file() == next.records_file() && end(one) == u64::from(next.record.offset)
+        };
+        let mut read = || {
+            let (addresses, mut bytes) = (self.addresses(leaves.start.0..leaves.end.0)?, Vec::new());
+            for run in addresses.chunk_by(follows).flat_map(|run| run.chunks(FRAMES_TOGETHER)) {
+                bytes.resize(run.iter().map(Address::frame_length).sum(), 0);
+                self.shared.files.read(run[0].records_file(), run[0].record.offset.into(), &mut bytes)?;
+                let mut rest = &bytes[..];
+                for address in run {
+                    let (frame, later) = rest.split_at(address.frame_length());
+                    let (blind, record) = self.record_in(address, frame)?;
+                    visit(blind, record);
+                    rest = later;
+                }
+            }
+            Ok(())
+        };
+        self.shared.files.noting(read())
     }
 
     /// What is said of a stub that does not lead to its leaf's hash.

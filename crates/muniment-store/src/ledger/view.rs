@@ -196,7 +196,11 @@ impl View {
     }
 
     /// Blind and record bytes in a frame; its checksum is verified.
-    fn record_in<'f>(&self, address: &Address, frame: &'f [u8]) -> Result<(Blind, &'f [u8]), StorageError> {
+    pub(super) fn record_in<'f>(
+        &self,
+        address: &Address,
+        frame: &'f [u8],
+    ) -> Result<(Blind, &'f [u8]), StorageError> {
         let damaged = || {
             let path = self.shared.files.path(address.records_file());
             let offset = u64::from(address.record.offset);

@@ -176,7 +176,9 @@ async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyh
         .narrator
         .say(format_args!("{} data sets are granted; importing their synthetic traffic", grants.len()))?;
     let mut by_bureau: BTreeMap<BureauNumber, Vec<Record>> = BTreeMap::new();
-    for submission in traffic.accesses(&grants) {
+    let decisions = traffic.case_decisions().map(|submission| submission.record).collect();
+    let decisions = decide_all(stage, decisions).await.context("issue licences and quotas")?;
+    for submission in traffic.accesses(&grants).chain(traffic.cases(&decisions).map(|case| case.submission)) {
         by_bureau.entry(submission.bureau).or_default().push(submission.record);
     }
     let records = by_bureau.values().map(Vec::len).sum::<usize>();

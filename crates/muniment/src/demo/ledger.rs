@@ -59,7 +59,7 @@ impl Access {
 }
 
 impl Accesses {
-    /// Asks one member for every access that a bureau submitted, each bureau's as a client of that bureau.
+    /// Asks one member for every access and use of a licence in a stream, each bureau's as a client of that bureau.
     ///
     /// # Errors
     /// When it does not answer, or with a record that does not belong to its stub.
@@ -69,7 +69,7 @@ impl Accesses {
             let client = stage.processes.client(bureau, &[member])?;
             let filter = RecordFilter {
                 submitter: Some(stage.processes.bureau(bureau).0),
-                kinds: vec![i32::from(Kind::AccessExecuted.number())],
+                kinds: [Kind::AccessExecuted, Kind::LicenceUsed].map(|kind| kind.number().into()).into(),
                 ..RecordFilter::default()
             };
             let options =
@@ -77,15 +77,18 @@ impl Accesses {
             let mut records = std::pin::pin!(client.list(options));
             while let Some(LedgerRecord { leaf, stub, record, .. }) = records.try_next().await? {
                 let record = record.with_context(|| format!("leaf {leaf} is withheld from its submitter"))?;
-                let (Some(Body::AccessExecuted(access)), Some(stream)) = (record.body, record.stream) else {
-                    continue;
+                let Some(stream) = record.stream else { continue };
+                let (cites, exchange) = match record.body {
+                    Some(Body::AccessExecuted(it)) => (it.authorisation.is_some(), (it.exchange, it.side)),
+                    // The use of a licence is no exchange, so its leaf stands for one.
+                    _ => (false, (leaf.to_string(), 0)),
                 };
                 let place = (BureauNumber(record.submitter), stream.id, stream.sequence);
                 accesses.by_place.entry(place).or_default().push(Access {
                     leaf,
                     verdict: stub.verdict,
-                    cites: access.authorisation.is_some(),
-                    exchange: (access.exchange, access.side),
+                    cites,
+                    exchange,
                 });
             }
         }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, LedgerId, UnixMillis};
+use muniment_intake::generator::Case;
 use muniment_intake::{Import, IntakeError, Mapping, Rows};
 
 use super::figures::Expected;
@@ -82,6 +83,11 @@ fn sent_traffic(seed: u64, until: UnixMillis, ledger_id: LedgerId) -> Sent {
         let (stream, sequence, exchange) = key;
         let place = (submission.bureau, stream, sequence);
         expected.push(Expected { place, exchange: Some(exchange), verdict: Some(verdict) });
+    }
+    for Case { submission, verdict } in traffic.cases(&[]) {
+        let stream = submission.record.stream.unwrap_or_default();
+        let place = (submission.bureau, stream.id, stream.sequence);
+        expected.push(Expected { place, exchange: None, verdict: Some(verdict) });
     }
     let rows = u64::try_from(expected.len()).unwrap_or(u64::MAX);
     Sent { rows, bad_rows: 0, expected }

@@ -54,9 +54,12 @@ pub(crate) struct CheckArguments {
     /// Number of rows that would be read.
     #[arg(long, value_name = "COUNT", default_value_t = 0)]
     rows: u64,
-    /// System that would make the access, as SCHEME:VALUE. Used by the certificate rules.
+    /// System that would make the access, as SCHEME:VALUE.
     #[arg(long, value_name = "CODE")]
     system: Option<String>,
+    /// SHA-256 of the certificate that the system would use, in hexadecimal or base64.
+    #[arg(long, value_name = "DIGEST", value_parser = super::query::digest, requires = "system")]
+    certificate: Option<[u8; 32]>,
     /// Time of the access, in RFC 3339 or in milliseconds since 1970 UTC. Default: the ledger's current time.
     #[arg(long, value_name = "MS", value_parser = exact_time)]
     at: Option<UnixMillis>,
@@ -83,12 +86,16 @@ pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exi
         rows: arguments.rows,
         ..AccessExecuted::default()
     };
-    let record = Record { body: Some(Body::AccessExecuted(access.clone())), ..Record::default() };
+    let certificate = arguments.certificate.map(Vec::from).unwrap_or_default();
+    let actor = arguments.system.map(|system| Actor { system, certificate, ..Actor::default() });
+    let body = Some(Body::AccessExecuted(access.clone()));
+    let record = Record { actor: actor.clone(), body, ..Record::default() };
     let request = CheckAccessRequest {
         access: Some(Access::AccessExecuted(access)),
         occurred_at: arguments.at.map(Time::at),
-        actor: arguments.system.map(|system| Actor { system, ..Actor::default() }),
+        actor,
         stale_ok: super::stale::freshness().into(),
+        ..CheckAccessRequest::default()
     };
     let answer = client.check_access(request).await?;
     let verdict = Verdict(answer.verdict.as_ref().map_or(0, |verdict| verdict.bits));

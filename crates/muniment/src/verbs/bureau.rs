@@ -1,10 +1,11 @@
 //! `muniment bureau list`, and the names by which people know bureaus.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
+use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, Reason};
 use muniment_proto::v1::{GetBureauResponse, RecordFilter};
@@ -32,7 +33,7 @@ pub(crate) struct ListArguments {
 }
 
 /// The ledger's bureaus by number.
-pub(super) struct Bureaus(BTreeMap<u32, Bureau>);
+pub(crate) struct Bureaus(BTreeMap<u32, Bureau>);
 
 /// One bureau.
 struct Bureau {
@@ -82,6 +83,44 @@ impl Bureaus {
             }
         }
         Ok(Self(bureaus))
+    }
+
+    /// The members that a trust file has, by their codes.
+    pub(crate) fn of_trust(trust: &TrustFile) -> Self {
+        let members = trust.epochs.iter().flat_map(|epoch| &epoch.members);
+        let bureau = |code: &String| Bureau { member: code.clone(), state: GetBureauResponse::default() };
+        Self(members.map(|member| (member.number.0, bureau(&member.code))).collect())
+    }
+
+    /// The identifiers by which records name these parties. A bureau may have several, and all are meant.
+    ///
+    /// # Errors
+    /// If a name without a scheme is no bureau's.
+    pub(super) async fn identifiers(&self, client: &Client, names: &[String]) -> anyhow::Result<Vec<String>> {
+        if names.is_empty() {
+            return Ok(Vec::new());
+        }
+        let roster = client.roster().await?;
+        let members = roster.nodes().filter(|node| self.0.contains_key(&node.number.0));
+        let of_nodes = members.flat_map(|node| node.identifiers().map(|name| (node.number.0, name)));
+        let registered = self.0.iter().map(|(number, bureau)| (*number, bureau.state.code.clone()));
+        let known: Vec<(u32, String)> =
+            of_nodes.chain(registered.filter(|(_, code)| code.contains(':'))).collect();
+        let mut all = BTreeSet::new();
+        for name in names {
+            let number = if name.contains(':') {
+                all.insert(name.clone());
+                known.iter().find(|(_, identifier)| identifier == name).map(|(number, _)| *number)
+            } else {
+                let number = self.find(name)?.0;
+                anyhow::ensure!(number != 0, UsageError("the ledger itself is no party".to_owned()));
+                Some(number)
+            };
+            all.extend(
+                known.iter().filter(|it| Some(it.0) == number).map(|(_, identifier)| identifier.clone()),
+            );
+        }
+        Ok(all.into_iter().collect())
     }
 
     /// What people call a bureau; its number where it has no name.

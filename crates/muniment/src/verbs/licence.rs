@@ -19,8 +19,8 @@ use crate::verbs::stale;
 pub(crate) enum LicenceVerb {
     /// Show the records of one licence: issue, changes, suspensions, revocation and uses.
     ///
-    /// Prints the records that the caller may read, in order of occurrence. Licences are not indexed, so this
-    /// scans all licence records.
+    /// Prints the records that the caller may read, in order of occurrence. This scans all licence records.
+    /// `muniment query --licence` is faster and proves completeness, but omits confidential records.
     Show(ShowArguments),
 }
 

@@ -1,6 +1,7 @@
 //! Records that are printed in order. Their texts wait in a file, because there may be more of them than memory has room for: here
 //! stays where each is, some 50 bytes a record.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
 
@@ -9,7 +10,7 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{Client, LedgerRecord, ListOptions};
 use muniment_core::Verdict;
 use serde::de::DeserializeOwned;
-use serde::ser::{SerializeSeq as _, Serializer as _};
+use serde::ser::{Error as _, Serialize, SerializeSeq as _, Serializer};
 use serde_json::Value;
 use tempfile::SpooledTempFile;
 
@@ -25,10 +26,10 @@ use crate::rows::Table;
 const IN_MEMORY: usize = 4 * 1024 * 1024;
 
 /// What was found, as it will be printed.
-pub(super) struct Listing<'a> {
+pub(crate) struct Listing<'a> {
     bureaus: &'a Bureaus,
     output: RowsFormat,
-    texts: SpooledTempFile,
+    texts: RefCell<SpooledTempFile>,
     /// Where the file of texts ends.
     end: u64,
     /// By when it happened, if that is the order, and by its leaf.
@@ -44,6 +45,17 @@ struct Listed {
 }
 
 impl<'a> Listing<'a> {
+    pub(crate) fn new(bureaus: &'a Bureaus, output: RowsFormat) -> Self {
+        let texts = RefCell::new(SpooledTempFile::new(IN_MEMORY));
+        Self { bureaus, output, texts, end: 0, records: BTreeMap::new() }
+    }
+
+    /// Adds a record, to be printed in the order of occurrence or of leaves.
+    pub(crate) fn push(&mut self, record: &LedgerRecord, is_by_time: bool) -> anyhow::Result<()> {
+        let added = self.add(place_of(record, is_by_time), record);
+        added.context("buffer the results in a temporary file (see TMPDIR)")
+    }
+
     /// Gets at most `limit` records: the first leaves, or those that happened first where a time is asked for, or all. Says where the list
     /// goes on, and which of them no checkpoint covers yet: for these there is the word of one member only.
     pub(super) async fn read(
@@ -63,15 +75,14 @@ impl<'a> Listing<'a> {
             client.list(ListOptions { filter, page_size, ..options.clone() })
         });
         let mut found = std::pin::pin!(stream::iter(lists).flatten());
-        let texts = SpooledTempFile::new(IN_MEMORY);
-        let mut listing = Self { bureaus, output, texts, end: 0, records: BTreeMap::new() };
+        let mut listing = Self::new(bureaus, output);
         let (mut left_out, mut unclear) = (0_u64, 0_u64);
         while let Some(record) = found.try_next().await? {
             if !has_flag(&record) || !period.has(&record) || !is_meant(&record) {
                 unclear += u64::from(has_flag(&record) && period.may_have(&record));
                 continue;
             }
-            let place = (if is_by_time { record.stub.occurred_at.0 } else { 0 }, record.leaf.0);
+            let place = place_of(&record, is_by_time);
             if listing.records.len() == limit {
                 if !is_by_time {
                     let leaf = record.leaf;
@@ -86,7 +97,7 @@ impl<'a> Listing<'a> {
                 }
                 listing.records.pop_last();
             }
-            listing.add(place, &record).context("buffer the results in a temporary file (see TMPDIR)")?;
+            listing.push(&record, is_by_time)?;
         }
         if left_out > 0 {
             console::note(format_args!("{left_out} later records also match: raise --limit to see them"))?;
@@ -112,7 +123,7 @@ impl<'a> Listing<'a> {
             RowsFormat::Csv => serde_json::to_vec(&sheet::row(record, self.bureaus)?)?,
             RowsFormat::Table => serde_json::to_vec(&view::cells(record, self.bureaus))?,
         };
-        self.texts.write_all(&text)?;
+        self.texts.get_mut().write_all(&text)?;
         let (verdict, is_proven) = (record.stub.verdict, record.included_in.is_some());
         self.records.insert(place, Listed { at: self.end, bytes: text.len(), verdict, is_proven });
         self.end += text.len() as u64;
@@ -124,17 +135,9 @@ impl<'a> Listing<'a> {
     }
 
     /// Prints the records, and for people what their flags mean.
-    pub(super) fn print(mut self) -> anyhow::Result<()> {
+    pub(crate) fn print(self) -> anyhow::Result<()> {
         match self.output {
-            RowsFormat::Json => {
-                let mut printer = serde_json::Serializer::pretty(BufWriter::new(io::stdout().lock()));
-                let mut all = printer.serialize_seq(None)?;
-                self.each(|record: Value| Ok(all.serialize_element(&record).map_err(io::Error::from)?))?;
-                all.end().map_err(io::Error::from)?;
-                let mut output = printer.into_inner();
-                writeln!(output)?;
-                output.flush()?;
-            }
+            RowsFormat::Json => print_json(&self)?,
             RowsFormat::Csv => {
                 let mut sheet = sheet::Sheet::new();
                 self.each(|row: sheet::Row| {
@@ -163,16 +166,43 @@ impl<'a> Listing<'a> {
 
     /// Reads the texts back, in the order of the records.
     fn each<T: DeserializeOwned>(
-        &mut self,
+        &self,
         mut visit: impl FnMut(T) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        let mut text = Vec::new();
+        let (mut text, mut texts) = (Vec::new(), self.texts.borrow_mut());
         for listed in self.records.values() {
             text.resize(listed.bytes, 0);
-            self.texts.seek(SeekFrom::Start(listed.at))?;
-            self.texts.read_exact(&mut text)?;
+            texts.seek(SeekFrom::Start(listed.at))?;
+            texts.read_exact(&mut text)?;
             visit(serde_json::from_slice(&text)?)?;
         }
         Ok(())
     }
+}
+
+/// A JSON listing is an array, whose records are read back one at a time.
+impl Serialize for Listing<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (mut all, mut failure) = (serializer.serialize_seq(None)?, None);
+        let read = self.each(|record: Value| {
+            failure = all.serialize_element(&record).err();
+            anyhow::ensure!(failure.is_none());
+            Ok(())
+        });
+        // The serializer's own error says whether stdout was closed.
+        read.map_err(|error| failure.unwrap_or_else(|| S::Error::custom(error)))?;
+        all.end()
+    }
+}
+
+const fn place_of(record: &LedgerRecord, is_by_time: bool) -> (u64, u64) {
+    (if is_by_time { record.stub.occurred_at.0 } else { 0 }, record.leaf.0)
+}
+
+/// Prints a value as indented JSON, without holding its text in memory.
+pub(crate) fn print_json(value: &impl Serialize) -> io::Result<()> {
+    let mut output = BufWriter::new(io::stdout().lock());
+    serde_json::to_writer_pretty(&mut output, value)?;
+    writeln!(output)?;
+    output.flush()
 }

@@ -9,8 +9,9 @@ use super::bureau::Bureaus;
 use super::period::{local, span};
 use super::record::meaning;
 use super::view::{about, flags, kind_name};
-use crate::proto_json;
-use crate::rows::csv_line;
+use crate::cli::RowsFormat;
+use crate::rows::{Rows, csv_line};
+use crate::{console, proto_json};
 
 /// Headings that every record has values for; those of its fields follow.
 pub(super) const COLUMNS: &[&str] = &[
@@ -91,6 +92,21 @@ impl Sheet {
 pub(super) fn row(record: &LedgerRecord, bureaus: &Bureaus) -> anyhow::Result<Row> {
     let names = COLUMNS.iter().map(|name| (*name).to_owned());
     Ok(names.zip(cells(record, bureaus)).chain(fields(record)?).collect())
+}
+
+/// Prints rows of cells as CSV, or else as a table.
+pub(super) fn print(
+    columns: &'static [&'static str],
+    rows: impl Iterator<Item = Vec<String>>,
+    format: RowsFormat,
+) -> anyhow::Result<()> {
+    if format == RowsFormat::Csv {
+        let mut lines = std::iter::once(head(columns)).chain(rows.map(|cells| line(&cells)));
+        return Ok(lines.try_for_each(console::result)?);
+    }
+    let mut table = Rows::new(columns);
+    rows.for_each(|cells| table.push(cells, Value::Null));
+    table.print(RowsFormat::Table)
 }
 
 /// A line of headings. It begins with the mark by which spreadsheets know UTF-8.

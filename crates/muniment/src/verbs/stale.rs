@@ -21,6 +21,9 @@ pub(super) const fn applies_to(command: &Command) -> bool {
     matches!(
         command,
         Command::Record(Get(_) | List(_) | Watch(_) | Explain(_))
+            | Command::Query(_)
+            | Command::Report(_)
+            | Command::Audit(_)
             | Command::Access(_)
             | Command::Receipt(_)
             | Command::Checkpoint(_)
@@ -43,13 +46,14 @@ pub(super) fn allow(command: &Command) -> anyhow::Result<()> {
     Ok(console::note("possibly stale: this is one node's copy, and the ledger may have later records")?)
 }
 
+/// Whether `--stale` was given.
+pub(super) fn is_allowed() -> bool {
+    IS_ALLOWED.load(Ordering::Relaxed)
+}
+
 /// The freshness of reads.
 pub(super) fn freshness() -> Freshness {
-    if IS_ALLOWED.load(Ordering::Relaxed) {
-        Freshness::StaleOk { max_lag: None }
-    } else {
-        Freshness::Linearizable
-    }
+    if is_allowed() { Freshness::StaleOk { max_lag: None } } else { Freshness::Linearizable }
 }
 
 /// The options for a list of all records, with that freshness.

@@ -9,8 +9,8 @@ use serde_json::Value;
 
 use crate::muniment::{copy_dir, demo, played, say, xroad_file};
 
-const MADE_UP: &str = "3010 rows, 3010 leaves, 2980 authorised, 5 A01, 5 exchange ids used 2 times, \
-                       50 of 50 violations found, 0 false positives, 0 lost";
+const MADE_UP: &str = "3070 rows, 3070 leaves, 2985 authorised, 5 A01, 5 exchange ids used 2 times, \
+                       90 of 90 violations found, 0 false positives, 0 lost";
 const XROAD: &str = "5230 rows, 5230 leaves, 3810 authorised, 1420 A01, 1 exchange id used 3 times, 0 lost";
 
 /// Plays scenes over the real records where they are, else over made-up ones; answers how it ended and what is to be said.

@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::muniment::{Ended, ended};
 
 /// Ends the ledger and removes its files once its input ends: when this process is gone, however it went.
-const WATCHED: &str = r#""$0" dev --data "$1" --nodes "$2" & read -r gone; kill $!; wait; rm -rf "$1""#;
+const WATCHED: &str = r#""$0" dev --data "$1" --nodes $2 & read -r gone; kill $!; wait; rm -rf "$1""#;
 
 /// The ledger.
 pub(crate) struct Ledger {
@@ -48,7 +48,7 @@ impl Ledger {
         Self::of_members("3")
     }
 
-    /// Starts one of so many members.
+    /// Starts one of so many members; more options may follow the number.
     pub(crate) fn of_members(count: &str) -> Self {
         let dir = tempfile::tempdir().expect("a directory").keep();
         let mut process = Command::new("sh")

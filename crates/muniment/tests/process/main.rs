@@ -1,6 +1,8 @@
 //! The command line as people and scripts meet it: processes, files, output and exit codes.
 
 #[cfg(test)]
+mod audit;
+#[cfg(test)]
 mod backups;
 #[cfg(test)]
 mod bench;
@@ -42,6 +44,8 @@ mod members;
 mod muniment;
 #[cfg(test)]
 mod proposals;
+#[cfg(test)]
+mod queries;
 #[cfg(test)]
 mod records;
 #[cfg(test)]

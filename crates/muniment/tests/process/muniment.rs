@@ -81,11 +81,16 @@ pub(crate) fn played() -> PathBuf {
 
 /// The real file beside the checkout; says so loudly when it is not there.
 pub(crate) fn xroad_file() -> Option<PathBuf> {
+    shared_file("xroad_opmon_records.jsonl.gz")
+}
+
+/// Any file of that folder.
+pub(crate) fn shared_file(name: &str) -> Option<PathBuf> {
     let start = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let name = "shared/data/xroad_opmon_records.jsonl.gz";
-    let found = start.ancestors().map(|folder| folder.join(name)).find(|path| path.is_file());
+    let found =
+        start.ancestors().map(|folder| folder.join("shared/data").join(name)).find(|path| path.is_file());
     if found.is_none() {
-        say("SKIPPED: ../shared/data/xroad_opmon_records.jsonl.gz IS NOT BESIDE THE CHECKOUT");
+        say(&format!("SKIPPED: ../shared/data/{name} IS NOT BESIDE THE CHECKOUT"));
     }
     found
 }

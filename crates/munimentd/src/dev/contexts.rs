@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use muniment_core::founding::Founding;
+use toml::{Table, Value};
 
 use crate::setup::contexts::{FILE, text};
 
@@ -27,4 +28,22 @@ pub(super) fn write(root: &Path, founding: &Founding) -> anyhow::Result<()> {
     );
     let path = file(root);
     fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))
+}
+
+/// Adds the context `auditor`: that of the bureau `code`, with a state directory of its own.
+///
+/// # Errors
+/// If the file cannot be read or written, or lacks that bureau.
+pub(super) fn add_auditor(root: &Path, code: &str) -> anyhow::Result<()> {
+    let path = file(root);
+    let add = || -> anyhow::Result<()> {
+        let mut all: Table = fs::read_to_string(&path)?.parse()?;
+        let contexts = all.get_mut("contexts").and_then(Value::as_table_mut).context("it has no contexts")?;
+        let own = contexts.get(code).and_then(Value::as_table).cloned();
+        let mut own = own.with_context(|| format!("it has no context {code}"))?;
+        own.insert("state".to_owned(), "state/auditor".into());
+        contexts.entry("auditor").or_insert(own.into());
+        Ok(fs::write(&path, all.to_string())?)
+    };
+    add().with_context(|| format!("cannot add the auditor to {}", path.display()))
 }

@@ -163,6 +163,10 @@ impl Running {
         Ok(self.handle.wait_running().await?)
     }
 
+    pub(crate) const fn handle(&self) -> &Handle<SystemEnvironment> {
+        &self.handle
+    }
+
     pub(crate) fn node(&self) -> NodeId {
         self.handle.node_id()
     }

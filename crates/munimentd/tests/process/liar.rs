@@ -23,6 +23,8 @@ pub(crate) enum Saying<'a> {
     Submit(&'a mut v1::SubmitResponse),
     Record(&'a mut v1::GetRecordResponse),
     Page(&'a mut v1::ListRecordsResponse),
+    Question(&'a mut v1::QueryRequest),
+    Answer(&'a mut v1::QueryResponse),
     Receipt(&'a mut v1::GetReceiptResponse),
     Consistency(&'a mut v1::GetConsistencyProofResponse),
     Checkpoint(&'a mut v1::GetCheckpointResponse),
@@ -125,6 +127,12 @@ impl LedgerService for Liar {
         request: Request<v1::ListRecordsRequest>,
     ) -> Answer<v1::ListRecordsResponse> {
         self.twist(self.real().list_records(request.into_inner()).await, |answer| Saying::Page(answer))
+    }
+
+    async fn query(&self, request: Request<v1::QueryRequest>) -> Answer<v1::QueryResponse> {
+        let mut request = request.into_inner();
+        (self.lie)(Saying::Question(&mut request));
+        self.twist(self.real().query(request).await, |answer| Saying::Answer(answer))
     }
 
     async fn get_receipt(&self, request: Request<v1::GetReceiptRequest>) -> Answer<v1::GetReceiptResponse> {

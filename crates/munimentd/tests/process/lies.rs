@@ -286,3 +286,51 @@ async fn a_listed_or_watched_record_that_is_not_in_the_signed_tree_is_refused() 
 async fn failed<T>(watched: Result<T, Error>) -> Option<Error> {
     watched.err()
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_proxy_that_drops_a_record_or_a_page_or_alters_the_question_is_caught() {
+    use muniment_client::{QueryError, QueryOptions};
+
+    let ledger = Ledger::begin().await;
+    let honest = ledger.client(0);
+    for serial in 1..=4 {
+        ledger.submit(&honest, serial, Level::Cosigned).await;
+    }
+    let count = async |client: Client| {
+        let question = muniment_core::v1::Question { kinds: vec![48], ..Default::default() };
+        let options = QueryOptions { question, page_size: Some(2), ..QueryOptions::default() };
+        let (mut answer, mut count) = (client.query(options).await?, 0);
+        while let Some(page) = answer.next_page().await? {
+            count += page.records.len();
+        }
+        Ok::<_, QueryError>(count)
+    };
+    assert!(count(deceived(&ledger, |_| {}).await).await.unwrap() >= 4);
+    type Lie = fn(Saying<'_>);
+    let lies: [(&str, Lie); 4] = [
+        ("step leaves", |saying| {
+            if let Saying::Answer(answer) = saying {
+                answer.page.as_mut().unwrap().records.pop();
+            }
+        }),
+        ("step range", |saying| match saying {
+            Saying::Question(request) if request.from_leaf == 0 => request.from_leaf = 2,
+            _ => {}
+        }),
+        ("step question", |saying| {
+            if let Saying::Question(request) = saying {
+                request.question.as_mut().unwrap().flags_any = 1 << 20;
+                request.question_digest.clear();
+            }
+        }),
+        ("step signatures", |saying| {
+            if let Saying::Question(request) = saying {
+                request.unproven = true;
+            }
+        }),
+    ];
+    for (said, lie) in lies {
+        let error = count(deceived(&ledger, lie).await).await.unwrap_err();
+        assert!(error.class() == Class::Tampered && error.to_string().contains(said), "{said}: {error}");
+    }
+}

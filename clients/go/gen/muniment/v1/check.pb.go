@@ -39,7 +39,13 @@ type CheckAccessRequest struct {
 	// Who acts: for rules about certificates. Absent = those rules are not asked.
 	Actor *Actor `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
 	// Absent = linearizable.
-	StaleOk       *StaleOk `protobuf:"bytes,6,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
+	StaleOk *StaleOk `protobuf:"bytes,6,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
+	// The record's visibility, for V01.
+	Visibility Visibility `protobuf:"varint,7,opt,name=visibility,proto3,enum=muniment.v1.Visibility" json:"visibility,omitempty"`
+	// The supervisor of a confidential record, as in the record.
+	Supervisor uint32 `protobuf:"varint,8,opt,name=supervisor,proto3" json:"supervisor,omitempty"`
+	// The record's place in a stream, for T03. Gaps and reuse are not checked.
+	Stream        *Stream `protobuf:"bytes,9,opt,name=stream,proto3" json:"stream,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -125,6 +131,27 @@ func (x *CheckAccessRequest) GetActor() *Actor {
 func (x *CheckAccessRequest) GetStaleOk() *StaleOk {
 	if x != nil {
 		return x.StaleOk
+	}
+	return nil
+}
+
+func (x *CheckAccessRequest) GetVisibility() Visibility {
+	if x != nil {
+		return x.Visibility
+	}
+	return Visibility_VISIBILITY_UNSPECIFIED
+}
+
+func (x *CheckAccessRequest) GetSupervisor() uint32 {
+	if x != nil {
+		return x.Supervisor
+	}
+	return 0
+}
+
+func (x *CheckAccessRequest) GetStream() *Stream {
+	if x != nil {
+		return x.Stream
 	}
 	return nil
 }
@@ -362,7 +389,7 @@ var File_muniment_v1_check_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_check_proto_rawDesc = "" +
 	"\n" +
-	"\x17muniment/v1/check.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\x1a\x18muniment/v1/record.proto\x1a\x18muniment/v1/submit.proto\x1a\x19muniment/v1/verdict.proto\"\xf9\x02\n" +
+	"\x17muniment/v1/check.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\x1a\x18muniment/v1/record.proto\x1a\x18muniment/v1/submit.proto\x1a\x19muniment/v1/verdict.proto\"\xff\x03\n" +
 	"\x12CheckAccessRequest\x12F\n" +
 	"\x0faccess_executed\x18\x01 \x01(\v2\x1b.muniment.v1.AccessExecutedH\x00R\x0eaccessExecuted\x12C\n" +
 	"\x0edata_delivered\x18\x02 \x01(\v2\x1a.muniment.v1.DataDeliveredH\x00R\rdataDelivered\x12=\n" +
@@ -370,7 +397,14 @@ const file_muniment_v1_check_proto_rawDesc = "" +
 	"\voccurred_at\x18\x04 \x01(\v2\x11.muniment.v1.TimeR\n" +
 	"occurredAt\x12(\n" +
 	"\x05actor\x18\x05 \x01(\v2\x12.muniment.v1.ActorR\x05actor\x12/\n" +
-	"\bstale_ok\x18\x06 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOkB\b\n" +
+	"\bstale_ok\x18\x06 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\x127\n" +
+	"\n" +
+	"visibility\x18\a \x01(\x0e2\x17.muniment.v1.VisibilityR\n" +
+	"visibility\x12\x1e\n" +
+	"\n" +
+	"supervisor\x18\b \x01(\rR\n" +
+	"supervisor\x12+\n" +
+	"\x06stream\x18\t \x01(\v2\x13.muniment.v1.StreamR\x06streamB\b\n" +
 	"\x06access\"\xb2\x01\n" +
 	"\x13CheckAccessResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12.\n" +
@@ -412,10 +446,12 @@ var file_muniment_v1_check_proto_goTypes = []any{
 	(*Time)(nil),                 // 7: muniment.v1.Time
 	(*Actor)(nil),                // 8: muniment.v1.Actor
 	(*StaleOk)(nil),              // 9: muniment.v1.StaleOk
-	(*ResponseHeader)(nil),       // 10: muniment.v1.ResponseHeader
-	(*Verdict)(nil),              // 11: muniment.v1.Verdict
-	(*Record)(nil),               // 12: muniment.v1.Record
-	(*NewRecord)(nil),            // 13: muniment.v1.NewRecord
+	(Visibility)(0),              // 10: muniment.v1.Visibility
+	(*Stream)(nil),               // 11: muniment.v1.Stream
+	(*ResponseHeader)(nil),       // 12: muniment.v1.ResponseHeader
+	(*Verdict)(nil),              // 13: muniment.v1.Verdict
+	(*Record)(nil),               // 14: muniment.v1.Record
+	(*NewRecord)(nil),            // 15: muniment.v1.NewRecord
 }
 var file_muniment_v1_check_proto_depIdxs = []int32{
 	4,  // 0: muniment.v1.CheckAccessRequest.access_executed:type_name -> muniment.v1.AccessExecuted
@@ -424,16 +460,18 @@ var file_muniment_v1_check_proto_depIdxs = []int32{
 	7,  // 3: muniment.v1.CheckAccessRequest.occurred_at:type_name -> muniment.v1.Time
 	8,  // 4: muniment.v1.CheckAccessRequest.actor:type_name -> muniment.v1.Actor
 	9,  // 5: muniment.v1.CheckAccessRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	10, // 6: muniment.v1.CheckAccessResponse.header:type_name -> muniment.v1.ResponseHeader
-	11, // 7: muniment.v1.CheckAccessResponse.verdict:type_name -> muniment.v1.Verdict
-	12, // 8: muniment.v1.EncodeRecordRequest.record:type_name -> muniment.v1.Record
-	10, // 9: muniment.v1.EncodeRecordResponse.header:type_name -> muniment.v1.ResponseHeader
-	13, // 10: muniment.v1.EncodeRecordResponse.record:type_name -> muniment.v1.NewRecord
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	10, // 6: muniment.v1.CheckAccessRequest.visibility:type_name -> muniment.v1.Visibility
+	11, // 7: muniment.v1.CheckAccessRequest.stream:type_name -> muniment.v1.Stream
+	12, // 8: muniment.v1.CheckAccessResponse.header:type_name -> muniment.v1.ResponseHeader
+	13, // 9: muniment.v1.CheckAccessResponse.verdict:type_name -> muniment.v1.Verdict
+	14, // 10: muniment.v1.EncodeRecordRequest.record:type_name -> muniment.v1.Record
+	12, // 11: muniment.v1.EncodeRecordResponse.header:type_name -> muniment.v1.ResponseHeader
+	15, // 12: muniment.v1.EncodeRecordResponse.record:type_name -> muniment.v1.NewRecord
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_muniment_v1_check_proto_init() }

@@ -26,7 +26,7 @@ var File_muniment_v1_ledger_service_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 	"\n" +
-	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x19muniment/v1/members.proto\x1a\x17muniment/v1/proof.proto\x1a\x16muniment/v1/read.proto\x1a\x18muniment/v1/submit.proto2\xba\v\n" +
+	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x19muniment/v1/members.proto\x1a\x17muniment/v1/proof.proto\x1a\x17muniment/v1/query.proto\x1a\x16muniment/v1/read.proto\x1a\x18muniment/v1/submit.proto2\xfa\v\n" +
 	"\rLedgerService\x12A\n" +
 	"\x06Submit\x12\x1a.muniment.v1.SubmitRequest\x1a\x1b.muniment.v1.SubmitResponse\x12P\n" +
 	"\vSubmitBatch\x12\x1f.muniment.v1.SubmitBatchRequest\x1a .muniment.v1.SubmitBatchResponse\x12W\n" +
@@ -34,7 +34,8 @@ const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 	"\vCheckAccess\x12\x1f.muniment.v1.CheckAccessRequest\x1a .muniment.v1.CheckAccessResponse\x12S\n" +
 	"\fEncodeRecord\x12 .muniment.v1.EncodeRecordRequest\x1a!.muniment.v1.EncodeRecordResponse\x12J\n" +
 	"\tGetRecord\x12\x1d.muniment.v1.GetRecordRequest\x1a\x1e.muniment.v1.GetRecordResponse\x12P\n" +
-	"\vListRecords\x12\x1f.muniment.v1.ListRecordsRequest\x1a .muniment.v1.ListRecordsResponse\x12M\n" +
+	"\vListRecords\x12\x1f.muniment.v1.ListRecordsRequest\x1a .muniment.v1.ListRecordsResponse\x12>\n" +
+	"\x05Query\x12\x19.muniment.v1.QueryRequest\x1a\x1a.muniment.v1.QueryResponse\x12M\n" +
 	"\n" +
 	"GetReceipt\x12\x1e.muniment.v1.GetReceiptRequest\x1a\x1f.muniment.v1.GetReceiptResponse\x12b\n" +
 	"\x11GetInclusionProof\x12%.muniment.v1.GetInclusionProofRequest\x1a&.muniment.v1.GetInclusionProofResponse\x12h\n" +
@@ -56,33 +57,35 @@ var file_muniment_v1_ledger_service_proto_goTypes = []any{
 	(*EncodeRecordRequest)(nil),         // 4: muniment.v1.EncodeRecordRequest
 	(*GetRecordRequest)(nil),            // 5: muniment.v1.GetRecordRequest
 	(*ListRecordsRequest)(nil),          // 6: muniment.v1.ListRecordsRequest
-	(*GetReceiptRequest)(nil),           // 7: muniment.v1.GetReceiptRequest
-	(*GetInclusionProofRequest)(nil),    // 8: muniment.v1.GetInclusionProofRequest
-	(*GetConsistencyProofRequest)(nil),  // 9: muniment.v1.GetConsistencyProofRequest
-	(*GetCheckpointRequest)(nil),        // 10: muniment.v1.GetCheckpointRequest
-	(*WatchRecordsRequest)(nil),         // 11: muniment.v1.WatchRecordsRequest
-	(*GetStatisticsRequest)(nil),        // 12: muniment.v1.GetStatisticsRequest
-	(*GetAuthorisationRequest)(nil),     // 13: muniment.v1.GetAuthorisationRequest
-	(*GetBureauRequest)(nil),            // 14: muniment.v1.GetBureauRequest
-	(*ListProposalsRequest)(nil),        // 15: muniment.v1.ListProposalsRequest
-	(*GetMembersRequest)(nil),           // 16: muniment.v1.GetMembersRequest
-	(*SubmitResponse)(nil),              // 17: muniment.v1.SubmitResponse
-	(*SubmitBatchResponse)(nil),         // 18: muniment.v1.SubmitBatchResponse
-	(*SubmitStreamResponse)(nil),        // 19: muniment.v1.SubmitStreamResponse
-	(*CheckAccessResponse)(nil),         // 20: muniment.v1.CheckAccessResponse
-	(*EncodeRecordResponse)(nil),        // 21: muniment.v1.EncodeRecordResponse
-	(*GetRecordResponse)(nil),           // 22: muniment.v1.GetRecordResponse
-	(*ListRecordsResponse)(nil),         // 23: muniment.v1.ListRecordsResponse
-	(*GetReceiptResponse)(nil),          // 24: muniment.v1.GetReceiptResponse
-	(*GetInclusionProofResponse)(nil),   // 25: muniment.v1.GetInclusionProofResponse
-	(*GetConsistencyProofResponse)(nil), // 26: muniment.v1.GetConsistencyProofResponse
-	(*GetCheckpointResponse)(nil),       // 27: muniment.v1.GetCheckpointResponse
-	(*WatchRecordsResponse)(nil),        // 28: muniment.v1.WatchRecordsResponse
-	(*GetStatisticsResponse)(nil),       // 29: muniment.v1.GetStatisticsResponse
-	(*GetAuthorisationResponse)(nil),    // 30: muniment.v1.GetAuthorisationResponse
-	(*GetBureauResponse)(nil),           // 31: muniment.v1.GetBureauResponse
-	(*ListProposalsResponse)(nil),       // 32: muniment.v1.ListProposalsResponse
-	(*GetMembersResponse)(nil),          // 33: muniment.v1.GetMembersResponse
+	(*QueryRequest)(nil),                // 7: muniment.v1.QueryRequest
+	(*GetReceiptRequest)(nil),           // 8: muniment.v1.GetReceiptRequest
+	(*GetInclusionProofRequest)(nil),    // 9: muniment.v1.GetInclusionProofRequest
+	(*GetConsistencyProofRequest)(nil),  // 10: muniment.v1.GetConsistencyProofRequest
+	(*GetCheckpointRequest)(nil),        // 11: muniment.v1.GetCheckpointRequest
+	(*WatchRecordsRequest)(nil),         // 12: muniment.v1.WatchRecordsRequest
+	(*GetStatisticsRequest)(nil),        // 13: muniment.v1.GetStatisticsRequest
+	(*GetAuthorisationRequest)(nil),     // 14: muniment.v1.GetAuthorisationRequest
+	(*GetBureauRequest)(nil),            // 15: muniment.v1.GetBureauRequest
+	(*ListProposalsRequest)(nil),        // 16: muniment.v1.ListProposalsRequest
+	(*GetMembersRequest)(nil),           // 17: muniment.v1.GetMembersRequest
+	(*SubmitResponse)(nil),              // 18: muniment.v1.SubmitResponse
+	(*SubmitBatchResponse)(nil),         // 19: muniment.v1.SubmitBatchResponse
+	(*SubmitStreamResponse)(nil),        // 20: muniment.v1.SubmitStreamResponse
+	(*CheckAccessResponse)(nil),         // 21: muniment.v1.CheckAccessResponse
+	(*EncodeRecordResponse)(nil),        // 22: muniment.v1.EncodeRecordResponse
+	(*GetRecordResponse)(nil),           // 23: muniment.v1.GetRecordResponse
+	(*ListRecordsResponse)(nil),         // 24: muniment.v1.ListRecordsResponse
+	(*QueryResponse)(nil),               // 25: muniment.v1.QueryResponse
+	(*GetReceiptResponse)(nil),          // 26: muniment.v1.GetReceiptResponse
+	(*GetInclusionProofResponse)(nil),   // 27: muniment.v1.GetInclusionProofResponse
+	(*GetConsistencyProofResponse)(nil), // 28: muniment.v1.GetConsistencyProofResponse
+	(*GetCheckpointResponse)(nil),       // 29: muniment.v1.GetCheckpointResponse
+	(*WatchRecordsResponse)(nil),        // 30: muniment.v1.WatchRecordsResponse
+	(*GetStatisticsResponse)(nil),       // 31: muniment.v1.GetStatisticsResponse
+	(*GetAuthorisationResponse)(nil),    // 32: muniment.v1.GetAuthorisationResponse
+	(*GetBureauResponse)(nil),           // 33: muniment.v1.GetBureauResponse
+	(*ListProposalsResponse)(nil),       // 34: muniment.v1.ListProposalsResponse
+	(*GetMembersResponse)(nil),          // 35: muniment.v1.GetMembersResponse
 }
 var file_muniment_v1_ledger_service_proto_depIdxs = []int32{
 	0,  // 0: muniment.v1.LedgerService.Submit:input_type -> muniment.v1.SubmitRequest
@@ -92,35 +95,37 @@ var file_muniment_v1_ledger_service_proto_depIdxs = []int32{
 	4,  // 4: muniment.v1.LedgerService.EncodeRecord:input_type -> muniment.v1.EncodeRecordRequest
 	5,  // 5: muniment.v1.LedgerService.GetRecord:input_type -> muniment.v1.GetRecordRequest
 	6,  // 6: muniment.v1.LedgerService.ListRecords:input_type -> muniment.v1.ListRecordsRequest
-	7,  // 7: muniment.v1.LedgerService.GetReceipt:input_type -> muniment.v1.GetReceiptRequest
-	8,  // 8: muniment.v1.LedgerService.GetInclusionProof:input_type -> muniment.v1.GetInclusionProofRequest
-	9,  // 9: muniment.v1.LedgerService.GetConsistencyProof:input_type -> muniment.v1.GetConsistencyProofRequest
-	10, // 10: muniment.v1.LedgerService.GetCheckpoint:input_type -> muniment.v1.GetCheckpointRequest
-	11, // 11: muniment.v1.LedgerService.WatchRecords:input_type -> muniment.v1.WatchRecordsRequest
-	12, // 12: muniment.v1.LedgerService.GetStatistics:input_type -> muniment.v1.GetStatisticsRequest
-	13, // 13: muniment.v1.LedgerService.GetAuthorisation:input_type -> muniment.v1.GetAuthorisationRequest
-	14, // 14: muniment.v1.LedgerService.GetBureau:input_type -> muniment.v1.GetBureauRequest
-	15, // 15: muniment.v1.LedgerService.ListProposals:input_type -> muniment.v1.ListProposalsRequest
-	16, // 16: muniment.v1.LedgerService.GetMembers:input_type -> muniment.v1.GetMembersRequest
-	17, // 17: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
-	18, // 18: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
-	19, // 19: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
-	20, // 20: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
-	21, // 21: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
-	22, // 22: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
-	23, // 23: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
-	24, // 24: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
-	25, // 25: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
-	26, // 26: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
-	27, // 27: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
-	28, // 28: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
-	29, // 29: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
-	30, // 30: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
-	31, // 31: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
-	32, // 32: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
-	33, // 33: muniment.v1.LedgerService.GetMembers:output_type -> muniment.v1.GetMembersResponse
-	17, // [17:34] is the sub-list for method output_type
-	0,  // [0:17] is the sub-list for method input_type
+	7,  // 7: muniment.v1.LedgerService.Query:input_type -> muniment.v1.QueryRequest
+	8,  // 8: muniment.v1.LedgerService.GetReceipt:input_type -> muniment.v1.GetReceiptRequest
+	9,  // 9: muniment.v1.LedgerService.GetInclusionProof:input_type -> muniment.v1.GetInclusionProofRequest
+	10, // 10: muniment.v1.LedgerService.GetConsistencyProof:input_type -> muniment.v1.GetConsistencyProofRequest
+	11, // 11: muniment.v1.LedgerService.GetCheckpoint:input_type -> muniment.v1.GetCheckpointRequest
+	12, // 12: muniment.v1.LedgerService.WatchRecords:input_type -> muniment.v1.WatchRecordsRequest
+	13, // 13: muniment.v1.LedgerService.GetStatistics:input_type -> muniment.v1.GetStatisticsRequest
+	14, // 14: muniment.v1.LedgerService.GetAuthorisation:input_type -> muniment.v1.GetAuthorisationRequest
+	15, // 15: muniment.v1.LedgerService.GetBureau:input_type -> muniment.v1.GetBureauRequest
+	16, // 16: muniment.v1.LedgerService.ListProposals:input_type -> muniment.v1.ListProposalsRequest
+	17, // 17: muniment.v1.LedgerService.GetMembers:input_type -> muniment.v1.GetMembersRequest
+	18, // 18: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
+	19, // 19: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
+	20, // 20: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
+	21, // 21: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
+	22, // 22: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
+	23, // 23: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
+	24, // 24: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
+	25, // 25: muniment.v1.LedgerService.Query:output_type -> muniment.v1.QueryResponse
+	26, // 26: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
+	27, // 27: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
+	28, // 28: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
+	29, // 29: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
+	30, // 30: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
+	31, // 31: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
+	32, // 32: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
+	33, // 33: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
+	34, // 34: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
+	35, // 35: muniment.v1.LedgerService.GetMembers:output_type -> muniment.v1.GetMembersResponse
+	18, // [18:36] is the sub-list for method output_type
+	0,  // [0:18] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name
@@ -134,6 +139,7 @@ func file_muniment_v1_ledger_service_proto_init() {
 	file_muniment_v1_check_proto_init()
 	file_muniment_v1_members_proto_init()
 	file_muniment_v1_proof_proto_init()
+	file_muniment_v1_query_proto_init()
 	file_muniment_v1_read_proto_init()
 	file_muniment_v1_submit_proto_init()
 	type x struct{}

@@ -11,13 +11,13 @@ use crate::world::look::Look;
 use crate::world::period::Period;
 
 /// What a fact did under an authorisation.
-struct Use<'a> {
-    data_set: &'a str,
-    consumer: &'a str,
+pub(in crate::rules) struct Use<'a> {
+    pub(in crate::rules) data_set: &'a str,
+    pub(in crate::rules) consumer: &'a str,
     /// None = not stated.
-    items: &'a [String],
+    pub(in crate::rules) items: &'a [String],
     /// Empty = not stated.
-    purpose: &'a str,
+    pub(in crate::rules) purpose: &'a str,
 }
 
 /// Judges a fact against the authorisation that it cites.
@@ -69,7 +69,7 @@ fn instants(authorisation: &Authorisation, position: usize, occurred: &Period) -
 ///
 /// An imprecise time is judged by overlap: of the versions in force at some of its instants, the one that covers the use
 /// best counts.
-fn covered(
+pub(in crate::rules) fn covered(
     authorisation: &Authorisation,
     candidate: &Candidate<'_>,
     against: impl Fn(&AuthorisationVersion) -> Verdict,
@@ -122,7 +122,11 @@ fn in_force_within(authorisation: &Authorisation, instants: Period) -> bool {
     from < until
 }
 
-fn against(authorisation: &Authorisation, version: &AuthorisationVersion, used: &Use<'_>) -> Verdict {
+pub(in crate::rules) fn against(
+    authorisation: &Authorisation,
+    version: &AuthorisationVersion,
+    used: &Use<'_>,
+) -> Verdict {
     let lacks =
         |covered: &[String], used: &str| covered.binary_search_by(|one| one.as_str().cmp(used)).is_err();
     let mut verdict = Verdict::NONE;

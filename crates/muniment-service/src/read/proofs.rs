@@ -16,7 +16,7 @@ use tracing::instrument;
 
 use crate::deadline::Deadline;
 use crate::gate::Call;
-use crate::leaf_reader::LeafReader;
+use crate::read::leaf_reader::LeafReader;
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
 
@@ -163,7 +163,11 @@ async fn covering(service: &Service, leaf: LeafIndex, deadline: Deadline) -> Ans
 }
 
 /// A view that has come to the size asked for, and that size; 0 = the newest cosigned.
-async fn sized(service: &Service, asked: u64, deadline: Deadline) -> Answer<(Arc<LedgerView>, TreeSize)> {
+pub(super) async fn sized(
+    service: &Service,
+    asked: u64,
+    deadline: Deadline,
+) -> Answer<(Arc<LedgerView>, TreeSize)> {
     let view = service.node.view()?;
     if asked == 0 {
         let checkpoint = service.node.cosigned();
@@ -181,7 +185,7 @@ async fn sized(service: &Service, asked: u64, deadline: Deadline) -> Answer<(Arc
     Ok((view, size))
 }
 
-fn not_cosigned(size: TreeSize) -> Refused {
+pub(super) fn not_cosigned(size: TreeSize) -> Refused {
     let message = format!(
         "no checkpoint of {size} leaves was cosigned within 90 % of the call's deadline; the records are \
          still durable"

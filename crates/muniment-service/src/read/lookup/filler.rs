@@ -18,7 +18,7 @@ use super::rows::{Rows, Watermark, request_name};
 use super::tail::REQUEST_NAME;
 use super::{Shared, State, lock};
 use crate::node::Node;
-use crate::proofs::prove_error;
+use crate::read::proofs::prove_error;
 use crate::refused::{Answer, Refused};
 
 /// Longest time between two looks at the node.
@@ -58,7 +58,7 @@ impl Filler {
         let Some(view) = self.first_view() else { return };
         self.open(&view);
         while !self.shared.is_stopping() {
-            let wait = match self.fill() {
+            let wait = match self.step() {
                 Ok(true) => Duration::ZERO,
                 Ok(false) => LOOK,
                 Err(refused) => {
@@ -95,6 +95,7 @@ impl Filler {
         match opened {
             Ok((rows, Watermark { size, counts, .. })) => {
                 let rows = Arc::new(rows);
+                shared.terms.open(&view.files, &rows, view.size.0);
                 (self.size, self.counts, self.marked) = (size, counts, size);
                 self.rows = Some(Arc::clone(&rows));
                 // In this order: who waits for a size may ask when it is reached.
@@ -103,6 +104,17 @@ impl Filler {
             }
             Err(why) => shared.set_state(State::Absent(why)),
         }
+    }
+
+    /// Does some of all that is to do; whether more may be left. New leaves come before old blocks.
+    fn step(&mut self) -> Answer<bool> {
+        let has_read = self.fill()?;
+        let (shared, size) = (Arc::clone(&self.shared), self.size);
+        let Some(view) = self.node.view().ok().filter(|_| self.rows.is_some()) else { return Ok(has_read) };
+        let is_behind = view.size.0.saturating_sub(size.0) >= PROGRESS_LEAVES;
+        let store = &mut |write: &dyn Fn(&Rows) -> _| self.on_rows("insert terms", write);
+        let has_more = shared.terms.advance(&view.files, view.size.0, store)? || is_behind;
+        Ok(has_more || shared.terms.rebuild(&view.files, store)? || has_read)
     }
 
     /// Reads what is new, up to some thousand leaves; whether there was any.

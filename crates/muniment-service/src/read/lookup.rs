@@ -1,4 +1,4 @@
-//! Look-ups by record digest and by submission, and counts over all leaves: what the evidence files don't answer by address.
+//! Look-ups by record digest, by submission and by index term, and counts over all leaves: what the evidence files don't answer by address.
 //!
 //! Everything here follows from the leaves, is filled by reading them in order on a thread of its own, and may be thrown
 //! away at any time. Rows hold no answers but candidates: each is held against the evidence files before it is one. Not
@@ -7,9 +7,12 @@
 mod counts;
 mod filler;
 mod open;
+mod postings;
 mod rows;
 mod tail;
+mod terms;
 
+use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,13 +22,16 @@ use std::time::{Duration, Instant};
 
 use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, Reason, RequestId, Suite, TreeSize};
 use muniment_raft::LedgerView;
+use muniment_store::ledger::View;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
 pub(crate) use self::counts::Counts;
 use self::filler::Filler;
+pub(crate) use self::postings::Sought;
 use self::rows::Rows;
 use self::tail::Tail;
+use self::terms::{Candidates, Terms};
 use crate::deadline::Deadline;
 use crate::node::Node;
 use crate::refused::{Answer, Refused};
@@ -80,6 +86,7 @@ struct Shared {
     size: watch::Sender<TreeSize>,
     /// Rows of the newest of them that are not yet in the database.
     tail: Tail,
+    terms: Terms,
     /// Counts over those leaves. Held for a copy.
     counts: Mutex<(TreeSize, Counts)>,
     /// Held for a clone of a pointer.
@@ -111,6 +118,7 @@ impl Lookups {
             block_leaves,
             size: watch::channel(TreeSize(0)).0,
             tail: Tail::default(),
+            terms: Terms::new(block_leaves),
             counts: Mutex::new((TreeSize(0), Counts::default())),
             state: Mutex::new(State::Opening),
             busy_since: Mutex::new(None),
@@ -169,6 +177,25 @@ impl Lookups {
         }
         self.wait(view.size, deadline).await?;
         self.ask(query, view).await
+    }
+
+    /// Leaves that the term index covers. Queries scan the others.
+    pub(crate) fn indexed(&self) -> u64 {
+        self.shared.terms.indexed()
+    }
+
+    /// The leaves that may match a question, from the start of a range to somewhere in the same block. It blocks.
+    pub(crate) fn candidates(&self, files: &View, sought: &Sought, range: Range<u64>) -> Candidates {
+        let rows = match &*lock(&self.shared.state) {
+            State::Open(rows) if !self.shared.is_stuck.load(Ordering::SeqCst) => Some(Arc::clone(rows)),
+            _ => None,
+        };
+        let ask = |rows| self.shared.terms.candidates((files, rows), sought, range.clone());
+        // The database is known to panic over its own files.
+        catch_unwind(AssertUnwindSafe(|| ask(rows.as_deref()))).unwrap_or_else(|_| {
+            self.shared.suspect("a query panicked");
+            ask(None)
+        })
     }
 
     /// Counts over all leaves of a tree of at least `size`.

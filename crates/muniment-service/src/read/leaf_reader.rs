@@ -1,8 +1,12 @@
 //! One leaf as its caller may see it.
 
+use std::ops::Range;
+
 use muniment_core::digest::{content_digest, record_digest};
 use muniment_core::leaf::leaf_terms_digest;
-use muniment_core::{Blind, BureauNumber, Hash, Kind, LeafIndex, Reason, Stub, Suite, v1 as records};
+use muniment_core::{
+    Blind, BureauNumber, Hash, Kind, LeafIndex, Reason, Stub, Suite, UnixMillis, v1 as records,
+};
 use muniment_ledger::may_read;
 use muniment_proto::v1;
 use muniment_raft::LedgerView;
@@ -57,13 +61,43 @@ impl LeafReader<'_> {
         Ok(stored)
     }
 
+    /// The leaf as a query returns it, with its body if the caller may read it.
+    pub(crate) fn answer_record(&self, leaf: LeafIndex) -> Answer<records::AnswerRecord> {
+        use records::answer_record::Content;
+
+        let stub = self.stub(leaf)?;
+        let body = self.body(leaf, &stub)?;
+        let content = if self.may_read(body.record.as_ref()) {
+            Content::Open(records::OpenRecord { blind: body.blind.0.to_vec(), record: body.bytes })
+        } else {
+            let [record_digest, terms_digest] =
+                [body.record_digest, body.terms_digest].map(|it| it.0.to_vec());
+            Content::Withheld(records::WithheldRecord { record_digest, terms_digest })
+        };
+        Ok(records::AnswerRecord { leaf_index: leaf.0, stub: stub.encode().to_vec(), content: Some(content) })
+    }
+
+    /// The first leaf of a range that was accepted at or after a time: by bisection, since times never decrease.
+    pub(crate) fn first_accepted(&self, leaves: Range<LeafIndex>, time: UnixMillis) -> Answer<LeafIndex> {
+        let (mut low, mut high) = (leaves.start.0, leaves.end.0);
+        while time.0 > 0 && low < high {
+            let middle = low + (high - low) / 2;
+            if self.stub(LeafIndex(middle))?.accepted_at < time { low = middle + 1 } else { high = middle }
+        }
+        Ok(LeafIndex(low))
+    }
+
     /// Whether the caller may read a leaf's body. What the ledger writes itself, no record, concerns everybody.
     pub(crate) fn may_read(&self, record: Option<&records::Record>) -> bool {
         record.is_none_or(|record| may_read(record, self.caller, &self.view.world))
     }
 
-    /// Nothing is served that does not lead to the leaf's hash.
-    fn body(&self, leaf: LeafIndex, stub: &Stub) -> Answer<Body> {
+    /// A leaf's blind, bytes and record. Only the checksum of its frame is verified.
+    pub(crate) fn decoded(
+        &self,
+        leaf: LeafIndex,
+        stub: &Stub,
+    ) -> Answer<(Blind, Vec<u8>, Option<records::Record>)> {
         let (blind, bytes) = self.view.files.record(leaf)?;
         let kind = Kind::from_number(stub.kind);
         let kind = kind.ok_or_else(|| unreadable(leaf, "its kind is unknown to this build"))?;
@@ -73,6 +107,12 @@ impl LeafReader<'_> {
         } else {
             None
         };
+        Ok((blind, bytes, record))
+    }
+
+    /// Nothing is served that does not lead to the leaf's hash.
+    fn body(&self, leaf: LeafIndex, stub: &Stub) -> Answer<Body> {
+        let (blind, bytes, record) = self.decoded(leaf, stub)?;
         let terms_digest = leaf_terms_digest(self.suite, stub, &blind, record.as_ref());
         let terms_digest = terms_digest.map_err(|error| unreadable(leaf, &error.to_string()))?;
         let record_digest = record_digest(self.suite, &blind, &bytes);

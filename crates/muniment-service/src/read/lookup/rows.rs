@@ -8,6 +8,7 @@
 //!   distance from there u32;
 //! - `requests-G`: a byte of a request id, the block's first leaf u64; value: rows of submitter and request id, and the
 //!   distance of a submission's first leaf u32;
+//! - `terms-G`: a row's number u16, the block's first leaf u64; value: a row of the term index;
 //! - `watermarks-N`: a size, with root and counts there: all rows below it are durable.
 //!
 //! G numbers ranges of 2^24 leaves, so that what is pruned goes by dropping whole trees. A question reads one bucket of each
@@ -21,7 +22,7 @@ use muniment_core::reader::Reader;
 use muniment_core::{Hash, LeafIndex, LedgerId, Suite, TreeSize};
 use muniment_raft::LedgerView;
 use muniment_store::ledger::AdmissionOfLeaf;
-use sled::{Batch, Db};
+use sled::{Batch, Db, IVec};
 use thiserror::Error;
 
 use super::Query;
@@ -196,6 +197,27 @@ impl Rows {
         Ok(tree.apply_batch(batch)?)
     }
 
+    /// Stores the rows of one block of the term index, in place of any that are there.
+    pub(super) fn insert_term_rows(
+        &self,
+        first: u64,
+        rows: impl Iterator<Item = (u16, Vec<u8>)>,
+    ) -> Result<(), RowsError> {
+        let mut batch = Batch::default();
+        rows.for_each(|(row, value)| batch.insert(term_key(first, row), value));
+        self.term_tree(first)?.apply_batch(batch)?;
+        self.flush()
+    }
+
+    /// One row of the term index, unchecked.
+    pub(super) fn term_row(&self, first: u64, row: u16) -> Result<Option<IVec>, RowsError> {
+        Ok(self.term_tree(first)?.get(term_key(first, row))?)
+    }
+
+    fn term_tree(&self, first: u64) -> sled::Result<sled::Tree> {
+        self.db.open_tree(format!("terms-{:08x}", first >> GENERATION_BITS))
+    }
+
     /// Makes all rows durable, then says so by a watermark, then makes that durable.
     ///
     /// A crash in between leaves rows beyond the watermark, which the next start inserts again.
@@ -301,6 +323,11 @@ impl Rows {
         numbers.sort_unstable();
         numbers
     }
+}
+
+/// The row's number comes first, so that a query reads neighbouring keys.
+fn term_key(first: u64, row: u16) -> Vec<u8> {
+    [&row.to_be_bytes()[..], &first.to_be_bytes()].concat()
 }
 
 /// The leaf of the record at `position` of the submission that `first` begins.

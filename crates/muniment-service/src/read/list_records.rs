@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_core::{BureauNumber, LeafIndex, Stub, Suite, TreeSize, UnixMillis};
+use muniment_core::{BureauNumber, LeafIndex, Stub, Suite, TreeSize};
 use muniment_proto::record_filter::{PageToken, RecordFilter, page_size};
 use muniment_proto::{identifiers, v1};
 use muniment_raft::LedgerView;
@@ -12,8 +12,8 @@ use prost::Message as _;
 use tracing::instrument;
 
 use crate::gate::Call;
-use crate::leaf_reader::LeafReader;
-use crate::proofs::page_proof;
+use crate::read::leaf_reader::LeafReader;
+use crate::read::proofs::page_proof;
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
 
@@ -107,7 +107,7 @@ impl Scan {
     /// Looks at leaves in order until a limit is reached, and answers those that the filter lets through.
     fn run(&self, view: &LedgerView, leaves: Range<LeafIndex>, limits: ScanLimits) -> Answer<Scanned> {
         let reader = LeafReader { view, suite: self.suite, caller: self.caller, decode: self.decode };
-        let from = self.first_accepted(&reader, leaves.clone(), self.filter.accepted_at.start)?;
+        let from = reader.first_accepted(leaves.clone(), self.filter.accepted_at.start)?;
         let end = LeafIndex(leaves.end.0.min(from.0.saturating_add(LOOKED_AT_MAX)));
         let (mut records, mut bytes) = (Vec::new(), 0);
         let mut next = from;
@@ -129,24 +129,6 @@ impl Scan {
             next = TreeSize::after(next).next_leaf();
         }
         Ok(Scanned { records, next })
-    }
-
-    /// The first leaf of a range that was accepted at or after a time: by bisection, since times never decrease.
-    fn first_accepted(
-        &self,
-        reader: &LeafReader<'_>,
-        leaves: Range<LeafIndex>,
-        time: UnixMillis,
-    ) -> Answer<LeafIndex> {
-        let (mut low, mut high) = (leaves.start.0, leaves.end.0);
-        if time.0 == 0 {
-            return Ok(leaves.start);
-        }
-        while low < high {
-            let middle = low + (high - low) / 2;
-            if reader.stub(LeafIndex(middle))?.accepted_at < time { low = middle + 1 } else { high = middle }
-        }
-        Ok(LeafIndex(low))
     }
 
     /// Whether a leaf's stub meets every condition but those of time.

@@ -4,7 +4,7 @@ use muniment_core::Flag;
 use muniment_proto::v1;
 
 use crate::gate::Call;
-use crate::lookup::Counts;
+use crate::read::lookup::Counts;
 use crate::refused::Answer;
 use crate::service::Service;
 

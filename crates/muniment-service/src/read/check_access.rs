@@ -9,8 +9,8 @@ use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
 use muniment_proto::v1::check_access_request::Access;
 
-use crate::authorisation::not_a_party;
 use crate::gate::Call;
+use crate::read::authorisation::not_a_party;
 use crate::refused::Answer;
 use crate::service::Service;
 
@@ -52,6 +52,9 @@ pub(crate) async fn check_access(
         actor: Some(request.actor.unwrap_or_else(unnamed)),
         occurred_at: Some(occurred_at),
         body: Some(body.clone()),
+        visibility: request.visibility,
+        supervisor: request.supervisor,
+        stream: request.stream,
         ..records::Record::default()
     };
     record::check(&record, None).map_err(FieldError::from)?;

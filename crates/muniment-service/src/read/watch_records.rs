@@ -13,11 +13,11 @@ use tonic::Status;
 use tracing::instrument;
 
 use crate::gate::Call;
-use crate::list_records::{Scan, ScanLimits};
 use crate::outbox::{Outbox, Said, outbox};
-use crate::proofs::page_proof;
 use crate::pulse::Sealed;
 use crate::rate_limit::Place;
+use crate::read::list_records::{Scan, ScanLimits};
+use crate::read::proofs::page_proof;
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
 

@@ -11,9 +11,9 @@ use muniment_raft::LedgerView;
 use tracing::instrument;
 
 use crate::gate::Call;
-use crate::leaf_reader::LeafReader;
-use crate::lookup::Query;
-use crate::proofs::prove_error;
+use crate::read::leaf_reader::LeafReader;
+use crate::read::lookup::Query;
+use crate::read::proofs::prove_error;
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
 

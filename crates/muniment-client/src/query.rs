@@ -1,0 +1,179 @@
+//! Queries: answers that a quorum of bureaus has signed as complete.
+
+use bytes::Bytes;
+use muniment_core::answer::{AnswerFailure, AnswerLeaf, AnswerVerifier};
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::verify::Outcome;
+use muniment_core::{TreeSize, v1 as evidence};
+use muniment_proto::header::Freshness;
+use muniment_proto::{FieldError, v1};
+use thiserror::Error;
+
+use crate::call::{Answered, Purpose};
+use crate::client::{Asked, Client, broken, refuted};
+use crate::error::{Class, Error};
+use crate::record::LedgerRecord;
+use crate::verifier::rolled_back;
+
+const CALL: &str = "Query";
+
+/// What is asked, and how.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct QueryOptions {
+    /// The question.
+    pub question: evidence::Question,
+    /// By default, the answer covers every record that was acknowledged before the call.
+    pub freshness: Freshness,
+    /// Asks one node only. Each record is still proven, but not that none is missing.
+    pub unproven: bool,
+    /// The most records of a page; `None` = 1,000.
+    pub page_size: Option<u32>,
+}
+
+/// Why a query failed.
+#[derive(Debug, Error)]
+pub enum QueryError {
+    /// A call failed, or its checkpoint did.
+    #[error(transparent)]
+    Call(#[from] Error),
+    /// A page failed verification.
+    #[error("{CALL} at {endpoint}: {failure}")]
+    Answer {
+        /// Who sent it.
+        endpoint: String,
+        /// The step that failed.
+        failure: AnswerFailure,
+    },
+}
+
+impl QueryError {
+    /// What sort of failure it is.
+    #[must_use]
+    pub fn class(&self) -> Class {
+        match self {
+            Self::Call(error) => error.class(),
+            Self::Answer { failure, .. } if failure.outcome == Outcome::Undecidable => Class::Unavailable,
+            Self::Answer { .. } => Class::Tampered,
+        }
+    }
+}
+
+/// One verified page.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Page {
+    /// Its matches, ascending by leaf. There may be none.
+    pub records: Vec<LedgerRecord>,
+    /// Its evidence, for [`muniment_core::answer::file::page_line`].
+    pub evidence: evidence::AnswerPage,
+}
+
+/// An answer whose pages are fetched as they are wanted. It is complete once [`Self::next_page`] returns `None`.
+#[derive(Debug)]
+pub struct Answer {
+    client: Client,
+    request: v1::QueryRequest,
+    verifier: AnswerVerifier,
+    /// The first page and its sender, until it is verified.
+    first: Option<(String, v1::QueryResponse)>,
+}
+
+impl Client {
+    /// Asks a question, and verifies the checkpoint up to which it is answered.
+    ///
+    /// # Errors
+    /// [`QueryError`]; NOT_PERMITTED, NO_QUORUM, or NOT_FOUND if the ledger is empty.
+    pub async fn query(&self, options: QueryOptions) -> Result<Answer, QueryError> {
+        let QueryOptions { question, freshness, unproven, page_size } = options;
+        let request = v1::QueryRequest {
+            question_digest: Bytes::copy_from_slice(&question.digest(self.trust().suite).0),
+            question: Some(question),
+            page_size: page_size.unwrap_or(0),
+            stale_ok: freshness.into(),
+            unproven,
+            ..v1::QueryRequest::default()
+        };
+        let known = self.pin().await?;
+        let (endpoint, first) = self.query_page(request.clone()).await?;
+        let invalid = |error: String| broken(CALL, &endpoint, FieldError::invalid("checkpoint", error));
+        let checkpoint = Checkpoint::parse(&first.checkpoint).map_err(|error| invalid(error.to_string()))?;
+        let size = checkpoint.body.size;
+        // An old answer is complete too, but only for its own checkpoint.
+        if let Some(known) = known.filter(|known| request.stale_ok.is_none() && size < known.body.size) {
+            return Err(refuted(CALL, &endpoint, rolled_back(&known.body, Some(size.0))).into());
+        }
+        self.take(CALL, &endpoint, checkpoint, Asked::Receipt).await?;
+        let (question, checkpoint) = (request.question.clone(), first.checkpoint.to_vec());
+        let head = evidence::AnswerHead { question, checkpoint, handovers: Vec::new() };
+        let verifier = AnswerVerifier::new(&head, self.verifier().receipts().trust());
+        let verifier =
+            verifier.map_err(|failure| QueryError::Answer { endpoint: endpoint.clone(), failure })?;
+        Ok(Answer {
+            client: self.clone(),
+            request: v1::QueryRequest { tree_size: size.0, ..request },
+            verifier: if unproven { verifier.unproven() } else { verifier },
+            first: Some((endpoint, first)),
+        })
+    }
+
+    async fn query_page(&self, request: v1::QueryRequest) -> Result<(String, v1::QueryResponse), Error> {
+        let send = |mut ledger: v1::ledger_service_client::LedgerServiceClient<_>, request| async move {
+            ledger.query(request).await
+        };
+        let Answered { answer, member } = self.call(CALL, Purpose::Read, request, send).await?;
+        self.header(CALL, &member.address, answer.header.clone())?;
+        Ok((member.address.clone(), answer))
+    }
+}
+
+impl Answer {
+    /// The next page, verified; `None` once the pages cover the checkpoint. After an error it can be called again.
+    ///
+    /// # Errors
+    /// [`QueryError`].
+    pub async fn next_page(&mut self) -> Result<Option<Page>, QueryError> {
+        let Some(from) = self.verifier.next_leaf() else { return Ok(None) };
+        let (endpoint, response) = match self.first.take() {
+            Some(first) => first,
+            None => {
+                self.client.query_page(v1::QueryRequest { from_leaf: from.0, ..self.request.clone() }).await?
+            }
+        };
+        let evidence = response.page.unwrap_or_default();
+        let leaves =
+            self.verifier.page(&evidence).map_err(|failure| QueryError::Answer { endpoint, failure })?;
+        let size = TreeSize(self.request.tree_size);
+        let records = leaves.into_iter().map(|leaf| LedgerRecord::of_answer(leaf, size)).collect();
+        Ok(Some(Page { records, evidence }))
+    }
+
+    /// What is verified so far: the question, the checkpoint, and who signed.
+    #[must_use]
+    pub const fn verified(&self) -> &AnswerVerifier {
+        &self.verifier
+    }
+
+    /// The head of a saved answer, with the handovers that any earlier trust file needs.
+    ///
+    /// # Errors
+    /// If the handovers cannot be fetched.
+    pub async fn head(&self) -> Result<evidence::AnswerHead, Error> {
+        let checkpoint = &self.verifier.checkpoint().checkpoint;
+        let epoch = checkpoint.body.members_epoch;
+        let handovers = if epoch == 0 { None } else { Some(self.client.roster().await?) };
+        let handovers = handovers.iter().flat_map(|roster| roster.handovers_to(epoch));
+        Ok(evidence::AnswerHead {
+            question: self.request.question.clone(),
+            checkpoint: checkpoint.to_note().into_bytes(),
+            handovers: handovers.map(muniment_core::handover::Handover::to_message).collect(),
+        })
+    }
+}
+
+impl LedgerRecord {
+    /// A match of an answer whose checkpoint has this size.
+    #[must_use]
+    pub fn of_answer(AnswerLeaf { index, content, checked }: AnswerLeaf, size: TreeSize) -> Self {
+        let (stub, record, record_digest) = (checked.stub, checked.record, checked.record_digest);
+        Self { leaf: index, stub, content, record, record_digest, included_in: Some(size) }
+    }
+}

@@ -1,0 +1,83 @@
+//! L01 and L02: whether a licence could be relied on, by the terms that it had at the time.
+
+use muniment_core::{Flag, UnixMillis, Verdict, v1};
+
+use super::history_start;
+use crate::applied::Rejection;
+use crate::judge::{Candidate, Effects};
+use crate::rules::v1::refuse;
+use crate::world::entities::Licence;
+use crate::world::history::{LicenceHistory, LicenceTerms};
+use crate::world::look::Look;
+use crate::world::period::Period;
+
+/// The most terms that one licence can have had.
+const TERMS_MAX: usize = 1_000;
+
+/// Starts a new licence's history.
+pub(super) fn issued(body: &v1::LicenceIssued, effects: &mut Effects) {
+    let (valid, consent_required) = (Period::of(body.valid.as_ref()), body.consent_required);
+    let terms = vec![LicenceTerms { from: UnixMillis(0), valid, consent_required }];
+    effects.put(&(body.issuer.clone(), body.licence.clone()), LicenceHistory { terms });
+}
+
+/// Adds new terms to a licence's history. They apply from their acceptance.
+pub(super) fn changed(
+    world: &impl Look,
+    candidate: &Candidate<'_>,
+    body: &v1::LicenceChanged,
+    effects: &mut Effects,
+) -> Result<(), Rejection> {
+    let key = (body.issuer.clone(), body.licence.clone());
+    let mut terms = history(world, candidate, &key);
+    if terms.len() >= TERMS_MAX {
+        return Err(refuse("licence_changed.licence", "was changed too often: issue a new licence"));
+    }
+    let (valid, consent_required) = (Period::of(body.valid.as_ref()), body.consent_required);
+    terms.push(LicenceTerms { from: candidate.accepted_at, valid, consent_required });
+    effects.put(&key, LicenceHistory { terms });
+    Ok(())
+}
+
+/// Of a licence from version 1, only the terms since the start of the history are known.
+fn history(world: &impl Look, candidate: &Candidate<'_>, key: &(String, String)) -> Vec<LicenceTerms> {
+    if let Some(history) = world.look::<LicenceHistory>(key) {
+        return history.terms.clone();
+    }
+    let current = |licence: &Licence| LicenceTerms {
+        from: history_start(world, candidate),
+        valid: licence.valid.clone(),
+        consent_required: licence.consent_required,
+    };
+    world.look::<Licence>(key).map(current).into_iter().collect()
+}
+
+/// Judges a use by the terms that are best for it within the claimed time. An unknown licence raises nothing.
+pub(super) fn used(world: &impl Look, candidate: &Candidate<'_>, body: &v1::LicenceUsed) -> Verdict {
+    let key = (body.issuer.clone(), body.licence.clone());
+    let Some(licence) = world.look::<Licence>(&key) else { return Verdict::NONE };
+    let unknown = LicenceTerms { from: UnixMillis(0), valid: Period::ALWAYS, consent_required: false };
+    let all: Vec<LicenceTerms> = std::iter::once(unknown).chain(history(world, candidate, &key)).collect();
+    let ends = all.iter().skip(1).map(|next| next.from).chain([Period::ALWAYS.until]);
+    let verdicts = all.iter().zip(ends).filter_map(|(terms, until)| {
+        let instants = candidate.occurred.overlap(&Period { from: terms.from, until })?;
+        let mut verdict = Verdict::NONE;
+        if !instants.overlap(&terms.valid).is_some_and(|valid| is_in_force(licence, &valid)) {
+            verdict.raise(Flag::L01);
+        }
+        if terms.consent_required && body.consent_digest.is_empty() {
+            verdict.raise(Flag::L02);
+        }
+        Some(verdict)
+    });
+    verdicts.min_by_key(|verdict| verdict.0.count_ones()).unwrap_or_default()
+}
+
+/// Whether the licence is neither suspended nor revoked at some of these instants.
+fn is_in_force(licence: &Licence, instants: &Period) -> bool {
+    let mut suspensions: Vec<&Period> = licence.suspensions.iter().map(|it| &it.period).collect();
+    suspensions.sort_unstable_by_key(|period| period.from);
+    let skip = |from: UnixMillis, period: &&Period| if period.contains(from) { period.until } else { from };
+    let first = suspensions.iter().fold(instants.from, skip);
+    first < instants.until && licence.revoked_from.is_none_or(|revoked| first < revoked)
+}

@@ -1,0 +1,164 @@
+//! A09, A10 and A11: quotas, the catalogue and onward transfers, for accesses and deliveries.
+
+use muniment_core::limits::FUTURE_MS;
+use muniment_core::v1::record::Body;
+use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict, v1};
+
+use super::history_start;
+use crate::applied::Rejection;
+use crate::judge::{Accepted, Candidate, Effects};
+use crate::rules::v1::refuse;
+use crate::rules::v1::usage::{Use, against, covered};
+use crate::world::entities::{Authorisation, AuthorisationVersion, CatalogueEntry};
+use crate::world::history::{Consent, Consents, RowsUsed, Withdrawal};
+use crate::world::look::Look;
+use crate::world::object::BureauCode;
+use crate::world::period::Period;
+
+/// The most consents for one recipient under one authorisation.
+const CONSENTS_MAX: usize = 1_000;
+/// The flags that depend on the version of an authorisation.
+const OF_TERMS: [Flag; 6] = [Flag::A03, Flag::A04, Flag::A05, Flag::A06, Flag::A07, Flag::A08];
+
+/// What an access or a delivery states.
+struct Transfer<'a> {
+    cited: Option<v1::Leaf>,
+    provider: &'a str,
+    data_set: &'a String,
+    side: v1::Side,
+    rows: u64,
+    used: Use<'a>,
+}
+
+impl<'a> Transfer<'a> {
+    fn of(body: &'a Body) -> Option<Self> {
+        match body {
+            Body::AccessExecuted(access) => {
+                let v1::AccessExecuted { provider, consumer, data_set, items, purpose, .. } = access;
+                let (cited, side, rows) = (access.authorisation, access.side(), access.rows);
+                let used = Use { data_set, consumer, items, purpose };
+                Some(Self { cited, provider, data_set, side, rows, used })
+            }
+            Body::DataDelivered(delivery) => {
+                let v1::DataDelivered { provider, consumer, data_set, .. } = delivery;
+                let (cited, side, rows) = (delivery.authorisation, v1::Side::Provider, delivery.rows);
+                let used = Use { data_set, consumer, items: &[], purpose: "" };
+                Some(Self { cited, provider, data_set, side, rows, used })
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether the grantee or its processor hands the data over, instead of the grantor.
+    fn is_onward(&self, known: &Authorisation) -> bool {
+        let is_processor = known.versions.iter().any(|version| version.processor == self.provider);
+        self.provider != known.grantor && (self.provider == known.grantee || is_processor)
+    }
+}
+
+/// Keeps a consent, which version 1 has accepted from the grantor.
+pub(super) fn consented(
+    world: &impl Look,
+    candidate: &Candidate<'_>,
+    body: &v1::OnwardTransferConsented,
+    effects: &mut Effects,
+) -> Result<(), Rejection> {
+    let key = (LeafIndex(body.authorisation.unwrap_or_default().index), body.recipient.clone());
+    let mut consents = world.look::<Consents>(&key).cloned().unwrap_or_default();
+    if consents.given.len() >= CONSENTS_MAX {
+        let detail = "has too many consents under this authorisation: grant a new one";
+        return Err(refuse("onward_transfer_consented.recipient", detail));
+    }
+    consents
+        .given
+        .push(Consent { accepted_at: candidate.accepted_at, period: Period::of(body.period.as_ref()) });
+    effects.put(&key, consents);
+    Ok(())
+}
+
+/// Adds to version 1's judgement of a fact.
+pub(super) fn judge(world: &impl Look, candidate: &Candidate<'_>, accepted: &mut Accepted) {
+    let Some(transfer) = Transfer::of(candidate.body) else { return };
+    if is_closed(world, candidate, transfer.data_set) {
+        accepted.verdict.raise(Flag::A10);
+    }
+    let Some(leaf) = transfer.cited.map(|cited| LeafIndex(cited.index)) else { return };
+    let Some(known) = world.look::<Authorisation>(&leaf) else { return };
+    let is_onward = transfer.is_onward(known);
+    // Passing rows on takes no more from the grantor, and nor does a repeated report.
+    let takes_rows = transfer.rows > 0 && !is_onward && !accepted.verdict.has(Flag::S04);
+    let total = takes_rows.then(|| count(world, candidate, (leaf, known), &transfer, &mut accepted.effects));
+    let exceeds = |version: &AuthorisationVersion| version.quota_rows > 0 && total > Some(version.quota_rows);
+    if !is_onward && !known.versions.iter().any(|version| exceeds(version)) {
+        return;
+    }
+    let has_consent = is_onward && has_consent(world, candidate, leaf, transfer.used.consumer);
+    let of_terms = covered(known, candidate, |version| {
+        let mut verdict = against(known, version, &transfer.used);
+        if is_onward && verdict.has(Flag::A07) {
+            verdict = without(verdict, &[Flag::A07]);
+            if !version.onward_allowed && !has_consent {
+                verdict.raise(Flag::A11);
+            }
+        }
+        if exceeds(version) { verdict.with(Flag::A09) } else { verdict }
+    });
+    accepted.verdict = Verdict(without(accepted.verdict, &OF_TERMS).0 | of_terms.0);
+}
+
+fn without(verdict: Verdict, flags: &[Flag]) -> Verdict {
+    Verdict(flags.iter().fold(verdict.0, |bits, flag| bits & !(1 << flag.bit())))
+}
+
+/// The rows of the record's side, with its own. Only a party's report is kept: any bureau could else use up a
+/// quota.
+fn count(
+    world: &impl Look,
+    candidate: &Candidate<'_>,
+    (leaf, known): (LeafIndex, &Authorisation),
+    transfer: &Transfer<'_>,
+    effects: &mut Effects,
+) -> u64 {
+    let mut used = world.look::<RowsUsed>(&leaf).cloned().unwrap_or_default();
+    let side =
+        if transfer.side == v1::Side::Consumer { &mut used.by_consumer } else { &mut used.by_provider };
+    *side = side.saturating_add(transfer.rows);
+    let (total, submitter) = (*side, candidate.submitter);
+    let processors = known.versions.iter().map(|version| &version.processor);
+    let mut names = [&known.grantor, &known.grantee].into_iter().chain(processors);
+    if known.submitter == submitter
+        || known.applicant == Some(submitter)
+        || names.any(|name| world.look::<BureauCode>(name) == Some(&BureauCode(submitter)))
+    {
+        effects.put(&leaf, used);
+    }
+    total
+}
+
+/// Whether a consent covers the claimed time. As with A04, one that was recorded afterwards does not count.
+fn has_consent(world: &impl Look, candidate: &Candidate<'_>, leaf: LeafIndex, recipient: &str) -> bool {
+    let covers = |consent: &Consent| {
+        let earliest =
+            if candidate.record.historic { 0 } else { consent.accepted_at.0.saturating_sub(FUTURE_MS) };
+        let period =
+            Period { from: consent.period.from.max(UnixMillis(earliest)), until: consent.period.until };
+        period.overlap(&candidate.occurred).is_some()
+    };
+    let consents = world.look::<Consents>(&(leaf, recipient.to_owned()));
+    consents.is_some_and(|consents| consents.given.iter().any(covers))
+}
+
+/// Whether a data set was withdrawn or not shared at every instant of the claimed time.
+fn is_closed(world: &impl Look, candidate: &Candidate<'_>, data_set: &String) -> bool {
+    let Some(entry) = world.look::<CatalogueEntry>(data_set) else { return false };
+    let withdrawn =
+        || world.look::<Withdrawal>(data_set).map_or_else(|| history_start(world, candidate), |it| it.at);
+    let end = entry.withdrawn.map_or(Period::ALWAYS.until, |_| withdrawn());
+    let not_shared = i32::from(v1::ShareClass::NotShared).unsigned_abs();
+    // The first version also stands for the time before it was published.
+    let changes = || entry.versions.iter().skip(1).map(|version| version.accepted_at);
+    let periods = [UnixMillis(0)].into_iter().chain(changes()).zip(changes().chain([end]));
+    !entry.versions.iter().zip(periods).any(|(version, (from, until))| {
+        version.share_class != not_shared && candidate.occurred.overlap(&Period { from, until }).is_some()
+    })
+}

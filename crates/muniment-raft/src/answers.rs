@@ -1,0 +1,150 @@
+//! Signatures for the answers to queries. A member signs only what it has evaluated on its own copy.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use muniment_core::answer::Statement;
+use muniment_core::members::Member;
+use muniment_core::reader::Reader;
+use muniment_core::{LeafIndex, NodeId, canonical, v1};
+use openraft::AsyncRuntime as _;
+use thiserror::Error;
+
+use crate::environment::Environment;
+use crate::log::codec::{CodecError, put_block};
+use crate::notary::root_at;
+use crate::peers::peer_messages::Kind;
+use crate::peers::transport::Lane;
+use crate::shared::core::Core;
+
+/// How long a peer may take for one page. It examines at most 65,536 leaves.
+const PEER_PATIENCE: Duration = Duration::from_secs(10);
+
+/// Why a page has too few signatures.
+#[derive(Clone, Debug, PartialEq, Eq, Error)]
+pub enum Unsigned {
+    /// A quorum would sign a page that ends here: members whose index is behind get less far.
+    #[error("a quorum got only as far as leaf {0}")]
+    Shorter(LeafIndex),
+    /// Too few members signed.
+    #[error("{needed} bureaus must sign the answer, but {why}")]
+    NoQuorum {
+        /// The quorum.
+        needed: u32,
+        /// What became of those that did not.
+        why: String,
+    },
+}
+
+/// Collects signatures of the members of the statement's epoch until there is a quorum.
+pub(crate) async fn collect<R: Environment>(
+    core: &Core<R>,
+    question: &v1::Question,
+    statement: &Statement,
+    patience: Duration,
+) -> Result<Vec<v1::AnswerSignature>, Unsigned> {
+    let members = core.membership.now();
+    let list = members.at(statement.size);
+    let mut message = Kind::Question.message();
+    message.extend(statement.encode());
+    put_block(&mut message, &canonical::encode(question));
+    let (message, patience) = (Bytes::from(message), patience.min(PEER_PATIENCE));
+    let mut replies = FuturesUnordered::new();
+    for member in &list.members {
+        let message = message.clone();
+        replies.push(async move { (member, ask(core, member, statement, message, patience).await) });
+    }
+    let (mut signatures, mut shorter, mut failures) = (Vec::new(), Vec::new(), Vec::new());
+    while let Some((member, reply)) = replies.next().await {
+        match reply {
+            Some((theirs, signature)) if theirs == *statement => {
+                signatures.push(v1::AnswerSignature { bureau: member.number.0, signature });
+            }
+            Some((theirs, _))
+                if statement.range.start < theirs.range.end && theirs.range.end < statement.range.end =>
+            {
+                shorter.push(theirs.range.end);
+            }
+            Some(_) => {
+                tracing::error!(bureau = member.code, "a member signed other matches for a query");
+                failures.push(format!("{} found other matches", member.code));
+            }
+            None => failures.push(format!("{} did not sign", member.code)),
+        }
+        if signatures.len() >= list.q as usize {
+            signatures.sort_unstable_by_key(|signature| signature.bureau);
+            return Ok(signatures);
+        }
+    }
+    shorter.sort_unstable();
+    match shorter.into_iter().nth_back(list.q as usize - signatures.len() - 1) {
+        Some(until) => Err(Unsigned::Shorter(until)),
+        None => Err(Unsigned::NoQuorum { needed: list.q, why: failures.join(", and ") }),
+    }
+}
+
+/// The statement that a member signs when it is asked about this one, with its valid signature.
+async fn ask<R: Environment>(
+    core: &Core<R>,
+    member: &Member,
+    statement: &Statement,
+    message: Bytes,
+    patience: Duration,
+) -> Option<(Statement, Vec<u8>)> {
+    if member.node_id == core.me {
+        return Some((statement.clone(), sign(core, statement)?.to_vec()));
+    }
+    let call = core.transport.call(member.node_id, Lane::Bulk, message);
+    let reply = R::Runtime::timeout(patience, call).await.ok()?.ok()?;
+    let mut reader = Reader::new(&reply);
+    let (theirs, signature) = (Statement::read(&mut reader).ok()??, &reply[reader.at()..]);
+    theirs.is_signed(core.membership.origin(), member, signature).then(|| (theirs, signature.to_vec()))
+}
+
+fn sign<R: Environment>(core: &Core<R>, statement: &Statement) -> Option<[u8; 64]> {
+    let may_sign = core.lifecycle.may_sign() && !core.published.view().files.is_damaged();
+    may_sign.then(|| statement.sign(core.membership.origin(), &core.answering.key))
+}
+
+/// Evaluates a peer's question over the range of its statement, and signs this node's own result.
+pub(crate) async fn respond<R: Environment>(
+    core: &Arc<Core<R>>,
+    from: NodeId,
+    reader: &mut Reader<'_>,
+) -> Result<Option<Bytes>, CodecError> {
+    let Some(asked) = Statement::read(reader)? else { return Ok(None) };
+    // Canonical, so that nobody signs a question that it understands only in part.
+    let question = canonical::decode(reader.block()?).ok().filter(|it: &v1::Question| it.check().is_ok());
+    let Some(question) = question else { return Ok(None) };
+    reader.end()?;
+    Ok(own_statement(core, from, question, &asked).await.and_then(|own| {
+        let signature = sign(core, &own)?;
+        Some([own.encode(), signature.to_vec()].concat().into())
+    }))
+}
+
+async fn own_statement<R: Environment>(
+    core: &Core<R>,
+    from: NodeId,
+    question: v1::Question,
+    asked: &Statement,
+) -> Option<Statement> {
+    let (evaluator, permit) = core.answering.admit(from)?;
+    let reached =
+        core.published.wait_for(|| Some(core.published.view()).filter(|view| view.size >= asked.size));
+    let view = R::Runtime::timeout(core.timings.peer_call, reached).await.ok()?;
+    let suite = core.membership.suite();
+    let is_own = asked.ledger_id == core.membership.now().verifier.trust().ledger_id
+        && asked.root == root_at(suite, asked.size, &view.files).ok()?
+        && asked.question == question.digest(suite)
+        && !asked.range.is_empty()
+        && asked.range.end.0 <= asked.size.0;
+    if !is_own {
+        return None;
+    }
+    let matches = evaluator.evaluate(question, view, asked.range.clone(), permit).await?;
+    Some(asked.with_matches(suite, matches.until, &matches.leaves))
+}

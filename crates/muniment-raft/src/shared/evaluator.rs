@@ -1,0 +1,62 @@
+//! What a member needs to sign answers: its key, and someone who evaluates questions.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use futures::future::BoxFuture;
+use muniment_core::keys::SigningKey;
+use muniment_core::{LeafIndex, NodeId, v1};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use crate::apply::published::LedgerView;
+
+/// Questions of one peer that are evaluated at a time. An honest one asks four, and may have given up on some.
+const PER_PEER_MAX: usize = 8;
+
+/// All leaves that match, from the start of a range up to `until`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Matches {
+    /// Ascending.
+    pub leaves: Vec<LeafIndex>,
+    /// The end of the range, or an earlier leaf if the page is full or took too much work.
+    pub until: LeafIndex,
+}
+
+/// Evaluates other members' questions on this node's own copy.
+pub trait Evaluator: Send + Sync {
+    /// The matches in a range that `view` has; `None` if any leaf that might match cannot be read. `permit` is held
+    /// until the work ends, even if the future is dropped.
+    fn evaluate(
+        &self,
+        question: v1::Question,
+        view: Arc<LedgerView>,
+        range: Range<LeafIndex>,
+        permit: OwnedSemaphorePermit,
+    ) -> BoxFuture<'static, Option<Matches>>;
+}
+
+pub(crate) struct Answering {
+    pub(crate) key: SigningKey,
+    /// Weak, so that a server that stops releases its index.
+    evaluator: Mutex<Option<Weak<dyn Evaluator>>>,
+    permits: Mutex<BTreeMap<NodeId, Arc<Semaphore>>>,
+}
+
+impl Answering {
+    pub(crate) fn new(key: SigningKey) -> Self {
+        Self { key, evaluator: Mutex::default(), permits: Mutex::default() }
+    }
+
+    pub(crate) fn set_evaluator(&self, evaluator: Weak<dyn Evaluator>) {
+        *self.evaluator.lock().unwrap_or_else(PoisonError::into_inner) = Some(evaluator);
+    }
+
+    /// The evaluator, unless there is none or the peer has too many questions under way.
+    pub(crate) fn admit(&self, peer: NodeId) -> Option<(Arc<dyn Evaluator>, OwnedSemaphorePermit)> {
+        let evaluator = self.evaluator.lock().unwrap_or_else(PoisonError::into_inner).as_ref()?.upgrade()?;
+        let mut all = self.permits.lock().unwrap_or_else(PoisonError::into_inner);
+        let permits = all.entry(peer).or_insert_with(|| Arc::new(Semaphore::new(PER_PEER_MAX)));
+        Some((evaluator, Arc::clone(permits).try_acquire_owned().ok()?))
+    }
+}

@@ -1,0 +1,193 @@
+//! The term index over all blocks. It has no watermark: a block whose rows are missing or damaged is scanned by
+//! queries, and indexed again in the background.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::sync::{Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+
+use muniment_core::{Kind, LeafIndex, Stub, v1};
+use muniment_store::ledger::View;
+use prost::Message as _;
+
+use super::lock;
+use super::postings::{Block, Sought, TIMES_ROW};
+use super::rows::{Rows, RowsError};
+use crate::refused::{Answer, Refused};
+
+/// Leaves that are read at a time.
+const STEP_LEAVES: u64 = 2_048;
+
+/// The leaves that may match in a range that ends within one block.
+pub(crate) struct Candidates {
+    /// Ascending.
+    pub(crate) leaves: Vec<u64>,
+    pub(crate) until: u64,
+}
+
+/// What the filler and the queries share.
+pub(super) struct Terms {
+    block_leaves: u32,
+    /// The newest block. It stays here until its rows are stored.
+    tail: RwLock<Block>,
+    /// The first leaves of earlier blocks whose rows are missing or damaged.
+    wanted: Mutex<BTreeSet<u64>>,
+}
+
+/// A complete block with the hash of its last leaf. That goes into each row's checksum, so that rows of another
+/// history never count.
+struct Stored {
+    first: u64,
+    seed: u32,
+}
+
+impl Stored {
+    fn checksum(&self, row: u16, content: &[u8]) -> [u8; 4] {
+        crc32c::crc32c_append(crc32c::crc32c_append(self.seed, &row.to_be_bytes()), content).to_be_bytes()
+    }
+
+    fn read(&self, rows: &Rows, row: u16) -> Option<Vec<u8>> {
+        let value = rows.term_row(self.first, row).ok()??;
+        let (content, checksum) = value.split_last_chunk()?;
+        (*checksum == self.checksum(row, content)).then(|| content.to_vec())
+    }
+
+    fn write(&self, rows: &Rows, block: &Block) -> Result<(), RowsError> {
+        let checked = block.rows().map(|(row, mut content)| {
+            content.extend(self.checksum(row, &content));
+            (row, content)
+        });
+        rows.insert_term_rows(self.first, checked)
+    }
+}
+
+impl Terms {
+    pub(super) fn new(block_leaves: u64) -> Self {
+        let block_leaves = u32::try_from(block_leaves.min(65_536)).unwrap_or(1);
+        Self { block_leaves, tail: RwLock::new(Block::at(0)), wanted: Mutex::default() }
+    }
+
+    fn block_of(&self, leaf: u64) -> Range<u64> {
+        let first = leaf - leaf % u64::from(self.block_leaves);
+        first..first + u64::from(self.block_leaves)
+    }
+
+    fn stored(&self, files: &View, first: u64) -> Answer<Stored> {
+        let last = files.node(0, self.block_of(first).end - 1)?;
+        Ok(Stored { first, seed: crc32c::crc32c_append(self.block_leaves, &last.0) })
+    }
+
+    fn tail(&self) -> RwLockReadGuard<'_, Block> {
+        self.tail.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn tail_mut(&self) -> RwLockWriteGuard<'_, Block> {
+        self.tail.write().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The candidates from the start of a range on. Where the index cannot tell, every leaf is one.
+    pub(super) fn candidates(
+        &self,
+        (files, rows): (&View, Option<&Rows>),
+        sought: &Sought,
+        range: Range<u64>,
+    ) -> Candidates {
+        let (block, tail) = (self.block_of(range.start), self.tail());
+        let (offsets, until) = if block.start < tail.first {
+            drop(tail);
+            let found = rows.zip(self.stored(files, block.start).ok()).and_then(|(rows, stored)| {
+                sought.offsets_in_rows(self.block_leaves, |row| stored.read(rows, row))
+            });
+            if found.is_none() {
+                lock(&self.wanted).insert(block.start);
+            }
+            (found, block.end)
+        } else if range.start < tail.next() {
+            (tail.offsets(sought), tail.next())
+        } else {
+            (None, block.end)
+        };
+        let range = range.start..range.end.min(until);
+        let leaves = offsets.map_or_else(
+            || range.clone().collect(),
+            |offsets| {
+                offsets
+                    .into_iter()
+                    .map(|at| block.start + u64::from(at))
+                    .filter(|it| range.contains(it))
+                    .collect()
+            },
+        );
+        Candidates { leaves, until: range.end }
+    }
+
+    /// Starts at the newest block, and notes which earlier ones have no rows.
+    pub(super) fn open(&self, files: &View, rows: &Rows, size: u64) {
+        let newest = self.block_of(size).start;
+        let is_stored = |first| self.stored(files, first).is_ok_and(|it| it.read(rows, TIMES_ROW).is_some());
+        let missing: BTreeSet<u64> =
+            (0..newest).step_by(self.block_leaves as usize).filter(|first| !is_stored(*first)).collect();
+        if !missing.is_empty() {
+            tracing::info!(
+                blocks = missing.len(),
+                "indexing terms in the background; queries are slow meanwhile"
+            );
+        }
+        *lock(&self.wanted) = missing;
+        *self.tail_mut() = Block::at(newest);
+    }
+
+    /// The leaves that are indexed.
+    pub(super) fn indexed(&self) -> u64 {
+        let missing = lock(&self.wanted).len() as u64 * u64::from(self.block_leaves);
+        self.tail().next().saturating_sub(missing)
+    }
+
+    /// Indexes some new leaves, and stores the newest block if it is then full. Returns whether more are left.
+    pub(super) fn advance(&self, files: &View, size: u64, store: &mut Store<'_>) -> Answer<bool> {
+        let next = self.tail().next();
+        let block = self.block_of(next);
+        let until = size.clamp(next, block.end.min(next + STEP_LEAVES));
+        if until > next {
+            read_into(&mut self.tail_mut(), files, until)?;
+        }
+        if until == block.end {
+            let stored = self.stored(files, block.start)?;
+            store(&|rows| stored.write(rows, &self.tail()));
+            *self.tail_mut() = Block::at(until);
+        }
+        Ok(until < size)
+    }
+
+    /// Indexes the newest block that is wanted. Returns whether there was one.
+    pub(super) fn rebuild(&self, files: &View, store: &mut Store<'_>) -> Answer<bool> {
+        let Some(first) = lock(&self.wanted).last().copied() else { return Ok(false) };
+        let (mut block, end) = (Block::at(first), self.block_of(first).end);
+        while block.next() < end {
+            let until = end.min(block.next() + STEP_LEAVES);
+            read_into(&mut block, files, until)?;
+        }
+        let stored = self.stored(files, first)?;
+        store(&|rows| stored.write(rows, &block));
+        lock(&self.wanted).remove(&first);
+        Ok(true)
+    }
+}
+
+/// Runs a write of the database under the filler's watch.
+pub(super) type Store<'a> = dyn FnMut(&dyn Fn(&Rows) -> Result<(), RowsError>) + 'a;
+
+/// Adds the leaves up to `until` to a block. After an error, the block ends before the leaf that failed.
+fn read_into(block: &mut Block, files: &View, until: u64) -> Answer<()> {
+    let leaves = LeafIndex(block.next())..LeafIndex(until);
+    let (stubs, mut is_whole) = (files.stubs(leaves.clone())?, true);
+    let mut stubs = stubs.iter();
+    let mut add = |bytes: &[u8]| {
+        let stub = Stub::decode(stubs.next()?).ok()?;
+        let kind = Kind::from_number(stub.kind)?;
+        let record = kind.is_submitted().then(|| v1::Record::decode(bytes)).transpose().ok()?;
+        block.add(&stub, kind, record.as_ref());
+        Some(())
+    };
+    files.each_record(leaves, |_, bytes| is_whole = is_whole && add(bytes).is_some())?;
+    if is_whole { Ok(()) } else { Err(Refused::internal(format!("cannot decode leaf {}", block.next()))) }
+}

@@ -1,0 +1,149 @@
+//! `Query`: one page of matches, with its proofs and the signatures that say it is complete.
+
+use std::sync::Arc;
+
+use muniment_core::answer::{PAGE_RECORDS_MAX, Statement};
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::tree::TreeAt;
+use muniment_core::{LeafIndex, Reason, Tree, TreeSize, v1 as evidence};
+use muniment_ledger::may_ask;
+use muniment_proto::bounds::RECORDS_BYTES_MAX;
+use muniment_proto::field_error::FieldError;
+use muniment_proto::v1;
+use muniment_raft::{LedgerView, Matches, Unsigned};
+use tokio::time::timeout_at;
+use tracing::instrument;
+
+use super::leaf_reader::LeafReader;
+use super::list_records::ScanLimits;
+use super::proofs::{not_cosigned, prove_error, sized};
+use super::search::search;
+use crate::gate::Call;
+use crate::refused::{Answer, Refused};
+use crate::service::Service;
+
+/// Queries that one node works on at a time.
+pub(crate) const QUERIES_MAX: usize = 4;
+
+/// Returns a page.
+#[instrument(name = "record.query", skip_all, fields(bureau = call.caller.bureau.0))]
+pub(crate) async fn query(
+    service: &Arc<Service>,
+    call: &Call,
+    request: v1::QueryRequest,
+) -> Answer<v1::QueryResponse> {
+    let (question, suite) = (checked_question(service, &request)?, service.suite());
+    let (view, size, checkpoint) = pin(service, call, &request).await?;
+    if !may_ask(&question, call.caller.bureau, &view.world) {
+        let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
+                       provider, consumer or submitter, or to authorisations that it is a party to";
+        return Err(Refused::new(Reason::NotPermitted, message));
+    }
+    let from = LeafIndex(request.from_leaf);
+    if from.0 >= size.0 {
+        return Err(FieldError::invalid("from_leaf", format!("is not below the tree size {size}")).into());
+    }
+    let permit = timeout_at(call.deadline.soft, Arc::clone(&service.queries).acquire_owned()).await;
+    let busy = |_| Refused::new(Reason::Overloaded, "this node is busy with other queries");
+    // Shared with the threads, which go on if the caller gives up.
+    let permit = Arc::new(permit.map_err(busy)?);
+    let records = match request.page_size as usize {
+        0 => PAGE_RECORDS_MAX,
+        asked => asked.min(PAGE_RECORDS_MAX),
+    };
+    let tree = TreeAt { suite, tree: Tree::Ledger, size };
+    let (lookups, own, held) = (service.lookups.clone(), Arc::clone(&view), Arc::clone(&permit));
+    let asked = question.clone();
+    let (root, mut matches) = blocking(move || {
+        let (_held, limits) = (held, ScanLimits { records, bytes: RECORDS_BYTES_MAX });
+        let root = tree.root(&own.files).map_err(prove_error)?;
+        Ok((root, search(&lookups, &own, &asked, from..size.next_leaf(), limits)?))
+    })
+    .await?;
+    let (ledger_id, digest) = (service.ledger_id, question.digest(suite));
+    let empty =
+        Statement { ledger_id, size, root, question: digest, range: from..from, count: 0, leaves: root };
+    let mut page = evidence::AnswerPage::default();
+    if !request.unproven {
+        page.signatures = sign(service, call, (&question, &empty), &mut matches).await?;
+    }
+    page.statement = empty.with_matches(suite, matches.until, &matches.leaves).encode();
+    let (header, caller) = (Some(service.header_at(view.size)), call.caller.bureau);
+    let page = blocking(move || {
+        let (_held, reader) = (permit, LeafReader { view: &view, suite, caller, decode: false });
+        page.records =
+            matches.leaves.iter().map(|leaf| reader.answer_record(*leaf)).collect::<Answer<_>>()?;
+        if !matches.leaves.is_empty() {
+            let hashes = tree.multiproof(&view.files, &matches.leaves).map_err(prove_error)?;
+            page.hashes = hashes.iter().map(|hash| hash.0.to_vec()).collect();
+        }
+        Ok(page)
+    });
+    Ok(v1::QueryResponse {
+        header,
+        checkpoint: checkpoint.map(|checkpoint| checkpoint.to_note().into()).unwrap_or_default(),
+        page: Some(page.await?),
+        tree_size: size.0,
+        next_leaf: matches.until.0,
+    })
+}
+
+fn checked_question(service: &Service, request: &v1::QueryRequest) -> Result<evidence::Question, FieldError> {
+    let question = request.question.clone().unwrap_or_default();
+    question.check().map_err(|error| FieldError::invalid(error.field, error.what).within("question"))?;
+    if request.question_digest.is_empty() || request.question_digest[..] == question.digest(service.suite()).0
+    {
+        return Ok(question);
+    }
+    Err(FieldError::invalid("question_digest", "does not match: the question may need a newer member"))
+}
+
+/// A view, the size that the answer goes up to, and on the first page its checkpoint.
+async fn pin(
+    service: &Service,
+    call: &Call,
+    request: &v1::QueryRequest,
+) -> Answer<(Arc<LedgerView>, TreeSize, Option<Arc<Checkpoint>>)> {
+    let mut checkpoint = None;
+    if request.tree_size == 0 {
+        let size = service.view(request.stale_ok.into(), call.deadline).await?.size;
+        if request.stale_ok.is_none() && size.0 > 0 && !service.is_cosigned(size, call.deadline).await {
+            return Err(not_cosigned(size));
+        }
+        let latest = service.node.cosigned().filter(|latest| latest.body.size.0 > 0);
+        checkpoint =
+            Some(latest.ok_or_else(|| Refused::not_found("the ledger has no cosigned records yet"))?);
+    }
+    let asked = checkpoint.as_ref().map_or(request.tree_size, |checkpoint| checkpoint.body.size.0);
+    let (view, size) = sized(service, asked, call.deadline).await?;
+    Ok((view, size, checkpoint))
+}
+
+/// Has a quorum sign the page, which is cut to where a quorum gets.
+async fn sign(
+    service: &Service,
+    call: &Call,
+    (question, empty): (&evidence::Question, &Statement),
+    matches: &mut Matches,
+) -> Answer<Vec<evidence::AnswerSignature>> {
+    loop {
+        let statement = empty.with_matches(service.suite(), matches.until, &matches.leaves);
+        match service.node.member()?.sign_answer(question, &statement, call.deadline.left()).await {
+            Ok(signatures) => return Ok(signatures),
+            Err(Unsigned::Shorter(until)) => {
+                matches.leaves.retain(|leaf| *leaf < until);
+                matches.until = until;
+            }
+            Err(error) => {
+                let remedy =
+                    "Members of release 0.1.0 do not sign answers. An unproven query needs no signatures";
+                return Err(Refused::new(Reason::NoQuorum, error.to_string()).saying(remedy));
+            }
+        }
+    }
+}
+
+async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Answer<T> + Send + 'static) -> Answer<T> {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.map_err(|error| Refused::internal(format!("the query failed: {error}")))?
+}

@@ -1,0 +1,79 @@
+//! Evaluates a question on this node's own copy. The index only proposes candidates; each is checked against its
+//! record.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use muniment_core::answer::PAGE_RECORDS_MAX;
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
+use muniment_proto::bounds::SCAN_LEAVES_MAX;
+use muniment_raft::{Evaluator, LedgerView, Matches};
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::leaf_reader::LeafReader;
+use super::list_records::ScanLimits;
+use super::lookup::{Lookups, Sought};
+use crate::refused::Answer;
+
+/// Reading one block's index counts as examining this many leaves.
+const BLOCK_WORK: u64 = 32;
+
+/// The matches from the start of a range, until the page is full or has taken enough work. It blocks.
+pub(crate) fn search(
+    lookups: &Lookups,
+    view: &LedgerView,
+    question: &v1::Question,
+    range: Range<LeafIndex>,
+    limits: ScanLimits,
+) -> Answer<Matches> {
+    let reader = LeafReader { view, suite: view.world.suite(), caller: BureauNumber(0), decode: false };
+    let v1::Period { from_ms, to_ms } = question.accepted.unwrap_or_default();
+    let start = reader.first_accepted(range.clone(), UnixMillis(from_ms))?;
+    let end =
+        if to_ms == 0 { range.end } else { reader.first_accepted(start..range.end, UnixMillis(to_ms))? };
+    let (sought, mut leaves) = (Sought::of(question), Vec::new());
+    let (mut next, mut work, mut bytes) = (start.0, 0, 0);
+    while next < end.0 {
+        if work >= SCAN_LEAVES_MAX {
+            return Ok(Matches { leaves, until: LeafIndex(next) });
+        }
+        let candidates = lookups.candidates(&view.files, &sought, next..end.0);
+        for leaf in candidates.leaves.into_iter().map(LeafIndex) {
+            if work >= SCAN_LEAVES_MAX || leaves.len() >= limits.records || bytes >= limits.bytes {
+                return Ok(Matches { leaves, until: leaf });
+            }
+            work += 1;
+            let stub = reader.stub(leaf)?;
+            if question.admits(&stub) {
+                let (_, content, record) = reader.decoded(leaf, &stub)?;
+                if question.matches(&stub, record.as_ref()) {
+                    leaves.push(leaf);
+                    bytes += content.len();
+                }
+            }
+        }
+        (next, work) = (candidates.until, work + BLOCK_WORK);
+    }
+    Ok(Matches { leaves, until: range.end })
+}
+
+impl Evaluator for Lookups {
+    fn evaluate(
+        &self,
+        question: v1::Question,
+        view: Arc<LedgerView>,
+        range: Range<LeafIndex>,
+        permit: OwnedSemaphorePermit,
+    ) -> BoxFuture<'static, Option<Matches>> {
+        // The asking member chose the range. One more than a page shows that it has left out a match.
+        let (lookups, limits) =
+            (self.clone(), ScanLimits { records: PAGE_RECORDS_MAX + 1, bytes: usize::MAX });
+        let searched = tokio::task::spawn_blocking(move || {
+            let _permit = permit;
+            search(&lookups, &view, &question, range, limits)
+        });
+        searched.map(|searched| searched.ok()?.ok()).boxed()
+    }
+}

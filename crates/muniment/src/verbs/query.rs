@@ -1,0 +1,217 @@
+//! `muniment query`: a search whose answer is proven complete.
+
+use std::io::{BufWriter, Write as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use clap::Args;
+use muniment_client::{Answer, Client, QueryError, QueryOptions};
+use muniment_core::answer::{AnswerVerifier, file};
+use muniment_core::v1::{Period, Question};
+use muniment_core::{Flag, Kind, UnixMillis};
+use tempfile::NamedTempFile;
+
+use super::bureau::Bureaus;
+use super::listing::Listing;
+use super::record::{flag, hex, kind};
+use super::stale;
+use crate::cli::RowsFormat;
+use crate::console;
+use crate::exit::{Exit, UsageError};
+use crate::typed_time::{first_time, last_time};
+
+/// Arguments of `muniment query`.
+#[derive(Debug, Args)]
+pub(crate) struct QueryArguments {
+    /// Provider, grantor or issuer: SCHEME:VALUE, or a bureau's name.
+    #[arg(long = "provider", value_name = "NAME")]
+    providers: Vec<String>,
+    /// Consumer, applicant, grantee, recipient or relying bureau: SCHEME:VALUE, or a bureau's name.
+    #[arg(long = "consumer", value_name = "NAME")]
+    consumers: Vec<String>,
+    /// Data set, as SCHEME:VALUE.
+    #[arg(long = "data-set", value_name = "CODE", value_parser = identifier)]
+    data_sets: Vec<String>,
+    /// Leaf of a grant. Selects the records that cite or change it, not the grant itself.
+    #[arg(long = "authorisation", value_name = "LEAF")]
+    authorisations: Vec<u64>,
+    /// Licence, as SCHEME:VALUE.
+    #[arg(long = "licence", value_name = "CODE", value_parser = identifier)]
+    licences: Vec<String>,
+    /// Tag of a person concerned: 32 bytes in hexadecimal or base64.
+    #[arg(long = "subject-tag", value_name = "TAG", value_parser = digest)]
+    subject_tags: Vec<[u8; 32]>,
+    /// Tag of a licence's holder, in the same form.
+    #[arg(long = "holder-tag", value_name = "TAG", value_parser = digest)]
+    holder_tags: Vec<[u8; 32]>,
+    /// Exchange ID.
+    #[arg(long = "exchange", value_name = "ID")]
+    exchanges: Vec<String>,
+    /// SHA-256 of a certificate that was used, bound or revoked, in hexadecimal or base64.
+    #[arg(long = "certificate", value_name = "DIGEST", value_parser = digest)]
+    certificates: Vec<[u8; 32]>,
+    /// Flag, such as `A01`.
+    #[arg(long = "flag", value_name = "FLAG", value_parser = flag)]
+    flags: Vec<Flag>,
+    /// Select records with any flag.
+    #[arg(long, conflicts_with = "flags")]
+    flagged: bool,
+    /// Kind, such as `access_executed`.
+    #[arg(long = "kind", value_name = "KIND", value_parser = kind)]
+    kinds: Vec<Kind>,
+    /// Submitting bureau, by name or number.
+    #[arg(long = "submitter", value_name = "BUREAU")]
+    submitters: Vec<String>,
+    /// Select records whose stated time, or any part of it, is at or after TIME.
+    ///
+    /// TIME is local (2026-12, 2026-12-16 or "2026-12-16 09:30") or has an offset (2026-12-16T09:30:00+08:00).
+    /// A month or a day means its start.
+    #[arg(long, value_name = "TIME", value_parser = first_time)]
+    since: Option<UnixMillis>,
+    /// Select records whose stated time begins before TIME.
+    #[arg(long, value_name = "TIME", value_parser = last_time)]
+    until: Option<UnixMillis>,
+    /// Apply --since and --until to the time at which the ledger accepted a record, and sort by leaf.
+    #[arg(long)]
+    accepted: bool,
+    /// Also write the records with their proofs to this file, which `muniment verify` checks offline.
+    #[arg(long, value_name = "FILE")]
+    save: Option<PathBuf>,
+    /// Ask one node only. No other bureau sees the question, but nothing proves that the answer is complete.
+    #[arg(long, conflicts_with = "save")]
+    unproven: bool,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
+    output: RowsFormat,
+}
+
+/// A mistyped value would get an empty answer that is proven complete.
+fn identifier(text: &str) -> Result<String, String> {
+    match text.split_once(':') {
+        Some((scheme, value)) if !scheme.is_empty() && !value.is_empty() && text.trim() == text => {
+            Ok(text.to_owned())
+        }
+        _ => Err("expected SCHEME:VALUE, as in the records".to_owned()),
+    }
+}
+
+pub(super) fn digest(text: &str) -> Result<[u8; 32], String> {
+    let from_base64 = || STANDARD.decode(text).ok()?.try_into().ok();
+    hex(text).or_else(from_base64).ok_or_else(|| "expected 32 bytes in hexadecimal or base64".to_owned())
+}
+
+impl QueryArguments {
+    async fn question(&self, client: &Client, bureaus: &Bureaus) -> anyhow::Result<Question> {
+        let (from_ms, to_ms) = (self.since.map_or(0, |time| time.0), self.until.map_or(0, |time| time.0));
+        if self.until.is_some() && to_ms <= from_ms {
+            return Err(UsageError("--until must be later than --since".to_owned()).into());
+        }
+        let period = self.since.or(self.until).map(|_| Period { from_ms, to_ms });
+        let bytes = |values: &[[u8; 32]]| values.iter().map(|value| value.to_vec()).collect();
+        let any = if self.flagged { u64::MAX } else { 0 };
+        let submitters = self.submitters.iter().map(|name| bureaus.find(name).map(|number| number.0));
+        let question = Question {
+            providers: bureaus.identifiers(client, &self.providers).await?,
+            consumers: bureaus.identifiers(client, &self.consumers).await?,
+            data_sets: self.data_sets.clone(),
+            authorisations: self.authorisations.clone(),
+            licences: self.licences.clone(),
+            subject_tags: bytes(&self.subject_tags),
+            holder_tags: bytes(&self.holder_tags),
+            exchanges: self.exchanges.clone(),
+            certificates: bytes(&self.certificates),
+            flags_any: self.flags.iter().fold(any, |bits, flag| bits | 1 << flag.bit()),
+            kinds: self.kinds.iter().map(|kind| kind.number().into()).collect(),
+            submitters: submitters.collect::<Result<_, _>>()?,
+            occurred: period.filter(|_| !self.accepted),
+            accepted: period.filter(|_| self.accepted),
+        };
+        question.check().map_err(|error| UsageError(format!("the question's {error}")))?;
+        Ok(question)
+    }
+}
+
+/// Prints nothing, and saves nothing, before the whole answer is verified.
+pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::Result<Exit> {
+    let bureaus = Bureaus::read(client).await?;
+    let question = arguments.question(client, &bureaus).await?;
+    let (freshness, unproven) = (stale::freshness(), arguments.unproven);
+    let options = QueryOptions { question, freshness, unproven, page_size: None };
+    let mut answer = Box::pin(client.query(options)).await.map_err(failure)?;
+    let mut saved = match &arguments.save {
+        Some(path) => Some(Saved::begin(path, &answer).await?),
+        None => None,
+    };
+    let mut listing = Listing::new(&bureaus, arguments.output);
+    let (mut count, mut withheld) = (0, 0);
+    while let Some(page) = answer.next_page().await.map_err(failure)? {
+        saved.iter_mut().try_for_each(|saved| saved.write(&file::page_line(&page.evidence)))?;
+        page.records.iter().try_for_each(|record| listing.push(record, !arguments.accepted))?;
+        count += page.records.len();
+        withheld += page.records.iter().filter(|record| record.is_withheld()).count();
+    }
+    saved.map(Saved::finish).transpose()?;
+    listing.print()?;
+    console::note(format_args!("{}, {}", records(count, withheld), extent(answer.verified())))?;
+    if answer.verified().question().misses_confidential() {
+        console::note(CONFIDENTIAL)?;
+    }
+    Ok(Exit::Ok)
+}
+
+/// What an answer by licence or tag leaves out.
+pub(crate) const CONFIDENTIAL: &str =
+    "confidential records are not searched by licence or tag; their disclosures are";
+
+/// A failed call as the error that other commands have, with its advice.
+pub(super) fn failure(error: QueryError) -> anyhow::Error {
+    match error {
+        QueryError::Call(error) => error.into(),
+        refuted @ QueryError::Answer { .. } => refuted.into(),
+    }
+}
+
+pub(crate) fn records(count: usize, withheld: usize) -> String {
+    let withheld = if withheld > 0 { format!(" ({withheld} withheld)") } else { String::new() };
+    format!("{count} record{}{withheld}", if count == 1 { "" } else { "s" })
+}
+
+/// How far a finished answer goes, and who vouches for it.
+pub(crate) fn extent(answer: &AnswerVerifier) -> String {
+    let (size, signers) = (answer.checkpoint().checkpoint.body.size, answer.signers().collect::<Vec<_>>());
+    if signers.is_empty() {
+        return format!("up to tree size {size}; NOT PROVEN COMPLETE");
+    }
+    format!("complete up to tree size {size}, signed by {}", signers.join(", "))
+}
+
+/// A saved answer while it is written. It gets its name only when it is complete.
+struct Saved<'a> {
+    path: &'a Path,
+    file: BufWriter<NamedTempFile>,
+}
+
+impl<'a> Saved<'a> {
+    async fn begin(path: &'a Path, answer: &Answer) -> anyhow::Result<Self> {
+        let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        let file = NamedTempFile::new_in(dir).with_context(|| format!("write {}", path.display()))?;
+        let mut saved = Self { path, file: BufWriter::new(file) };
+        saved.write(&file::head_lines(&answer.head().await?))?;
+        Ok(saved)
+    }
+
+    fn write(&mut self, lines: &str) -> anyhow::Result<()> {
+        self.file.write_all(lines.as_bytes()).with_context(|| format!("write {}", self.path.display()))
+    }
+
+    fn finish(self) -> anyhow::Result<()> {
+        let persist = || -> anyhow::Result<()> {
+            let file = self.file.into_inner()?;
+            file.as_file().sync_all()?;
+            Ok(file.persist(self.path).map(drop)?)
+        };
+        persist().with_context(|| format!("write {}", self.path.display()))
+    }
+}

@@ -1,0 +1,187 @@
+//! `muniment verify` of a saved answer.
+
+use std::fs::File;
+use std::io::{BufRead as _, BufReader, Read as _};
+use std::path::Path;
+
+use anyhow::Context as _;
+use muniment_client::LedgerRecord;
+use muniment_core::answer::file::{FileVerifier, LINE_BYTES_MAX, TITLE_START};
+use muniment_core::answer::{AnswerFailure, AnswerLeaf, AnswerVerifier};
+use muniment_core::mailed::cleaned;
+use muniment_core::trust::TrustFile;
+use muniment_core::v1::{Period, Question};
+use muniment_core::{TreeSize, UnixMillis, Verdict};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{kind_name, lies};
+use crate::cli::{OutputFormat, RowsFormat};
+use crate::exit::Exit;
+use crate::rows::print_one;
+use crate::utc::utc;
+use crate::verbs::bureau::Bureaus;
+use crate::verbs::listing::{Listing, print_json};
+use crate::verbs::{flags, query};
+use crate::{console, proto_json};
+
+/// The bytes in which a saved answer's title is looked for.
+pub(super) const START_BYTES: u64 = 4_096;
+
+/// Whether a file that starts so is a saved answer.
+pub(super) fn is_answer(start: &[u8]) -> bool {
+    cleaned(start).starts_with(TITLE_START.as_bytes())
+}
+
+/// Verifies a saved answer, and visits its records. They count only if the result is `Ok(Ok(_))`.
+///
+/// # Errors
+/// If the file cannot be read, or `visit` fails.
+pub(crate) fn read(
+    path: &Path,
+    trust: &TrustFile,
+    visit: impl FnMut(AnswerLeaf, TreeSize) -> anyhow::Result<()>,
+) -> anyhow::Result<Result<AnswerVerifier, AnswerFailure>> {
+    let file = File::open(path).with_context(|| format!("open {}", path.display()))?;
+    read_from(file, trust, visit).with_context(|| format!("read {}", path.display()))
+}
+
+fn read_from(
+    file: impl std::io::Read,
+    trust: &TrustFile,
+    mut visit: impl FnMut(AnswerLeaf, TreeSize) -> anyhow::Result<()>,
+) -> anyhow::Result<Result<AnswerVerifier, AnswerFailure>> {
+    let (mut file, mut verifier, mut line) = (BufReader::new(file), FileVerifier::new(trust), Vec::new());
+    while file.by_ref().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line)? > 0 {
+        match verifier.line(&line) {
+            Ok(leaves) => leaves.into_iter().try_for_each(|leaf| visit(leaf, verifier.size()))?,
+            Err(failure) => return Ok(Err(failure)),
+        }
+        line.clear();
+    }
+    Ok(verifier.finish())
+}
+
+#[derive(Serialize)]
+struct Report<'a> {
+    outcome: &'a str,
+    failed_step: Option<&'a str>,
+    reason: Option<&'a str>,
+    answer: Option<Value>,
+    records: Option<&'a Listing<'a>>,
+}
+
+/// Prints what a saved answer proves, or the step that fails.
+pub(super) fn run(file: impl std::io::Read, trust: &TrustFile, output: OutputFormat) -> anyhow::Result<Exit> {
+    let (bureaus, is_json) = (Bureaus::of_trust(trust), output == OutputFormat::Json);
+    let mut listing = Listing::new(&bureaus, if is_json { RowsFormat::Json } else { RowsFormat::Table });
+    let (mut count, mut withheld) = (0, 0);
+    let verified = read_from(file, trust, |leaf, size| {
+        let record = LedgerRecord::of_answer(leaf, size);
+        (count, withheld) = (count + 1, withheld + usize::from(record.is_withheld()));
+        listing.push(&record, true)
+    })?;
+    let answer = match verified {
+        Ok(answer) => answer,
+        Err(AnswerFailure { step, outcome, reason }) => {
+            let (failed_step, name) = (Some(step), outcome.name());
+            if is_json {
+                print_json(&Report {
+                    outcome: name,
+                    failed_step,
+                    reason: Some(&reason),
+                    answer: None,
+                    records: None,
+                })?;
+            } else {
+                console::result(format_args!("{step:<14} FAILED: {reason}\n{name} at step {step}"))?;
+            }
+            return Ok(Exit::of_outcome(outcome));
+        }
+    };
+    if is_json {
+        let (answer, records) = (Some(to_json(&answer, count, withheld)?), Some(&listing));
+        print_json(&Report { outcome: "verified", failed_step: None, reason: None, answer, records })?;
+    } else {
+        listing.print()?;
+        console::result("")?;
+        print_one(output, &describe(&answer, &query::records(count, withheld)), &Value::Null)?;
+        console::result("verified")?;
+    }
+    Ok(Exit::Ok)
+}
+
+fn cosigned_by(answer: &AnswerVerifier) -> String {
+    utc(UnixMillis(answer.checkpoint().cosigned.existed_no_later_than_s.saturating_mul(1_000)))
+}
+
+fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String)> {
+    let valid = answer.checkpoint();
+    let body = &valid.checkpoint.body;
+    let mut lines = vec![
+        ("question", in_words(answer.question())),
+        ("answer", format!("{records}, {}", query::extent(answer))),
+        ("ledger", format!("{}, suite {}", body.origin, body.suite)),
+        ("as of", format!("{}; records accepted later are not covered", cosigned_by(answer))),
+        ("tolerance", lies(&valid.members)),
+    ];
+    if answer.question().misses_confidential() {
+        lines.push(("not covered", query::CONFIDENTIAL.to_owned()));
+    }
+    if valid.rests_on_old_keys {
+        let text = "this answer relies on the keys of another epoch than the trust file's latest, and anyone who has \
+                    since obtained them could forge it";
+        lines.push(("old keys", text.to_owned()));
+    }
+    lines
+}
+
+fn to_json(answer: &AnswerVerifier, count: usize, withheld: usize) -> anyhow::Result<Value> {
+    let valid = answer.checkpoint();
+    Ok(json!({
+        "origin": valid.checkpoint.body.origin,
+        "size": valid.checkpoint.body.size.0,
+        "cosigned_at": cosigned_by(answer),
+        "question": proto_json::to_json("muniment.v1.Question", answer.question())?,
+        "count": count,
+        "withheld": withheld,
+        "signed_by": answer.signers().collect::<Vec<_>>(),
+        "signers_needed": valid.members.q,
+        "misses_confidential": answer.question().misses_confidential(),
+        "rests_on_old_keys": valid.rests_on_old_keys,
+    }))
+}
+
+/// Every condition of a question: a reader must see all that narrows it.
+fn in_words(question: &Question) -> String {
+    let Question { providers, consumers, data_sets, authorisations, licences, subject_tags, .. } = question;
+    let Question { holder_tags, exchanges, certificates, flags_any, kinds, submitters, .. } = question;
+    let texts = |values: &[String]| values.iter().map(|text| format!("{text:?}")).collect();
+    let in_hex =
+        |bytes: &Vec<u8>| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
+    let digests = |values: &[Vec<u8>]| values.iter().map(in_hex).collect();
+    let period = |Period { from_ms, to_ms }| {
+        let until = if to_ms == 0 { String::new() } else { format!(" until {}", utc(UnixMillis(to_ms))) };
+        format!("from {}{until}", utc(UnixMillis(from_ms)))
+    };
+    let lists: [(&str, Vec<String>); 14] = [
+        ("provider", texts(providers)),
+        ("consumer", texts(consumers)),
+        ("data set", texts(data_sets)),
+        ("authorisation", authorisations.iter().map(u64::to_string).collect()),
+        ("licence", texts(licences)),
+        ("subject tag", digests(subject_tags)),
+        ("holder tag", digests(holder_tags)),
+        ("exchange", texts(exchanges)),
+        ("certificate", digests(certificates)),
+        ("flag", if *flags_any == u64::MAX { vec!["any".to_owned()] } else { flags(Verdict(*flags_any)) }),
+        ("kind", kinds.iter().map(|kind| kind_name(u8::try_from(*kind).unwrap_or(0)).to_owned()).collect()),
+        ("submitter", submitters.iter().map(u32::to_string).collect()),
+        ("occurred", question.occurred.map(period).into_iter().collect()),
+        ("accepted", question.accepted.map(period).into_iter().collect()),
+    ];
+    let set = lists.iter().filter(|(_, values)| !values.is_empty());
+    let conditions: Vec<String> =
+        set.map(|(name, values)| format!("{name} {}", values.join(" or "))).collect();
+    if conditions.is_empty() { "all records".to_owned() } else { conditions.join("; ") }
+}

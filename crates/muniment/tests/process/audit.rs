@@ -1,0 +1,102 @@
+//! `muniment audit run`, over the network and on data directories.
+
+use std::fs;
+use std::path::Path;
+use std::sync::Arc;
+
+use muniment_core::digest::content_digest;
+use muniment_core::leaf::leaf_terms_digest;
+use muniment_core::{LeafIndex, Stub, Verdict, record};
+use muniment_store::ledger::{AppendBatch, AppendLeaf, SyncPointMeta, open, open_closed, open_to_read};
+use muniment_store::{FileDisk, Identity};
+use serde_json::{Value, json};
+
+use crate::bureaus::{Bureaus, FOUNDERS};
+use crate::ledger::{json, now_ms};
+use crate::muniment::{copy_dir, muniment, played};
+use crate::queries::{audited, report, run};
+
+#[test]
+fn over_the_network_an_auditor_recomputes_all_and_others_are_told_what_they_cannot() {
+    let ledger = audited();
+    report(&ledger, "hefei", ("a", now_ms()), &json!({}));
+    report(&ledger, "hefei", ("b", now_ms()), &json!({"consumer": "org:other"}));
+    run(&ledger, "auditor", "query --exchange b --save answer").expect_code(0);
+    let audit = |context| run(&ledger, context, "audit run --answer answer -o json");
+    let whole = json(&audit("auditor").expect_code(0));
+    assert_eq!([&whole["leaves"], &whole["cosigned"], &whole["verdicts"], &whole["answers"]], [4, 4, 4, 1]);
+    assert!(whole["not_recomputed"].to_string().contains("submitters' signatures"));
+    let part = json(&audit("bozhou").expect_code(5));
+    assert!(part["not_recomputed"][0].as_str().unwrap().contains("from leaf 3 on: it is withheld"), "{part}");
+    let running = run(&ledger, "auditor", "audit run --dir hefei/data --founding founding").expect_code(2);
+    assert!(running.stderr.contains("is in use"), "{}", running.stderr);
+    ledger.end();
+}
+
+#[test]
+fn every_verdict_of_the_demo_is_recomputed_from_a_directory() {
+    let dir = played();
+    let mut found = fs::read_dir(&dir).unwrap().map(|entry| entry.unwrap().path()).collect::<Vec<_>>();
+    found.extend(
+        found.clone().iter().filter_map(|it| fs::read_dir(it).ok()).flatten().map(|it| it.unwrap().path()),
+    );
+    let home = found.iter().find(|path| path.join("founding").is_file()).unwrap_or(&dir);
+    let (data, founding) = (home.join("hefei/data"), home.join("founding"));
+    let copy = tempfile::tempdir().unwrap();
+    copy_dir(&data, copy.path());
+    let options = ["--dir".as_ref(), copy.path().as_os_str(), "--founding".as_ref(), founding.as_os_str()];
+    let audited =
+        json(&muniment(["audit", "run", "-ojson"].map(AsRef::as_ref).iter().chain(&options)).expect_code(0));
+    assert!(
+        audited["verdicts"].as_u64() > Some(3_070) && audited["verdicts"] == audited["leaves"],
+        "{audited}"
+    );
+}
+
+/// Writes a directory's evidence again with one leaf's flags cleared. Every checksum and hash fits the change.
+fn clear_flags(data: &Path, changed: u64) {
+    let identity = Identity::load(&FileDisk, data).unwrap().unwrap();
+    let (suite, dir, honest) = (identity.suite, data.join("ledger"), data.join("honest"));
+    fs::rename(&dir, &honest).unwrap();
+    let (files, _) = open_to_read(&honest, &identity).unwrap();
+    let mut writer = open(Arc::new(FileDisk), &dir, &identity).unwrap().writer;
+    for leaf in (0..files.size().0).map(LeafIndex) {
+        let (mut stub, (blind, bytes)) =
+            (Stub::decode(&files.stub(leaf).unwrap()).unwrap(), files.record(leaf).unwrap());
+        let record_digest = files.place(leaf).unwrap().record_digest;
+        if leaf.0 == changed {
+            stub.verdict = Verdict::NONE;
+            let terms = leaf_terms_digest(suite, &stub, &blind, Some(&record::decode(&bytes, None).unwrap()));
+            stub.content = content_digest(suite, &record_digest, &terms.unwrap());
+        }
+        let (stub, class, kept) =
+            (stub.encode(), stub.class, files.admission(leaf).unwrap().unwrap().kept.encode());
+        let leaf =
+            AppendLeaf { stub, class, blind, record: &bytes, record_digest, admission: Some(0), position: 0 };
+        writer.append(&AppendBatch { admissions: &[&kept], leaves: &[leaf] }).unwrap();
+    }
+    let point = open_closed(Arc::new(FileDisk), &honest, &identity).unwrap().point;
+    let meta = SyncPointMeta { position: point.position.unwrap(), membership: point.membership };
+    writer.prepare_sync_point(meta, None).unwrap().run().unwrap();
+    fs::remove_dir_all(honest).unwrap();
+}
+
+#[test]
+fn a_changed_verdict_is_named_although_all_checksums_were_repaired() {
+    let mut bureaus = Bureaus::found(&FOUNDERS[..1], "");
+    (0..3).for_each(|_| bureaus.write_receipt("hefei", "receipt"));
+    bureaus.stop("hefei");
+    let audit = |options: &str| {
+        bureaus
+            .run("hefei", &format!("muniment audit run --dir hefei/data --founding hefei/founding {options}"))
+    };
+    let honest = json(&audit("--checkpoint receipt -o json").expect_code(0));
+    assert_eq!([&honest["cosigned"], &honest["admissions"], &honest["deviation_count"]], [3, 3, 0]);
+    clear_flags(&bureaus.at("hefei/data"), 1);
+    bureaus.run("hefei", "munimentd fsck hefei/data").expect_code(0);
+    let found = audit("").expect_code(3).stdout;
+    assert!(found.contains("leaf 1: its flags are [], but the rules give [A01]"), "{found}");
+    assert!(found.contains("cosignatures from leaf 0 on: no checkpoint matches"), "{found}");
+    let found: Value = json(&audit("--checkpoint receipt -o json").expect_code(3));
+    assert_eq!(found["deviations"][1], "receipt: the first 3 leaves do not give its cosigned root");
+}

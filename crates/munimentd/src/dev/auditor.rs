@@ -1,0 +1,53 @@
+//! `munimentd dev --auditor`: a majority of the founders makes the last one an auditor.
+
+use anyhow::{Context as _, ensure};
+use muniment_core::record::{self, NewRecord, SCHEMA_VERSION};
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{BureauUpdated, Record, Role, Time};
+use muniment_core::{Blind, RequestId};
+use muniment_ledger::world::entities::Bureau;
+use muniment_raft::{Environment as _, Handle, Submission, SystemEnvironment, Wait};
+
+use crate::secrets;
+
+/// Has one member after another propose the role, until it is in force. `members` are the founders' nodes.
+///
+/// # Errors
+/// If the ledger does not take the proposals.
+pub(super) async fn appoint(members: &[&Handle<SystemEnvironment>], name: &str) -> anyhow::Result<()> {
+    let roster = members.first().context("a member")?.roster();
+    let founding = roster.founding();
+    let number = founding.founders.last().context("a founder")?.number;
+    let state = async || {
+        let view = members[0].read_index().await?;
+        view.world.get::<Bureau>(&number).cloned().context("the last founder's bureau")
+    };
+    let is_auditor = |bureau: &Bureau| bureau.roles.contains(&i32::from(Role::Auditor).unsigned_abs());
+    for (member, founder) in members.iter().zip(&founding.founders) {
+        let bureau = state().await?;
+        if is_auditor(&bureau) {
+            return Ok(());
+        }
+        let mut roles: Vec<i32> = bureau.roles.iter().filter_map(|role| i32::try_from(*role).ok()).collect();
+        roles.push(Role::Auditor.into());
+        roles.sort_unstable();
+        let name = if bureau.name.is_empty() { name.to_owned() } else { bureau.name };
+        let updated =
+            BureauUpdated { number: number.0, name, region: bureau.region, level: bureau.level, roles };
+        let (now, random) = (SystemEnvironment.now(), secrets::random()?);
+        let record = Record {
+            schema_version: SCHEMA_VERSION,
+            ledger_id: founding.ledger_id().0.to_vec(),
+            submitter: founder.number.0,
+            occurred_at: Some(Time::at(now)),
+            body: Some(Body::BureauUpdated(updated)),
+            ..Record::default()
+        };
+        let blind = Blind(std::array::from_fn(|at| random[at]));
+        let request_id = RequestId::new(now, std::array::from_fn(|at| random[16 + at]));
+        let records = vec![NewRecord { blind, bytes: record::encode(&record)?.into() }];
+        member.submit_local(Submission { request_id, records, wait: Wait::Cosigned }).await?;
+    }
+    ensure!(is_auditor(&state().await?), "the founders are no majority of this ledger's members");
+    Ok(())
+}
