@@ -10,22 +10,30 @@ import (
 //
 // It returns false if this version does not know the record's kind or the version of the rules.
 func (l *Leaf) Judged() (Flags, bool) {
-	// Version 2 adds membership changes, and evaluates the same flags as version 1.
-	if rules := l.stub.rules(); rules != 1 && rules != 2 || !isKnown(l.Kind) {
+	rules := l.stub.rules()
+	if rules != 1 && rules != 2 || !isKnown(l.Kind) {
 		return 0, false
 	}
 	if l.Kind >= firstLedgerKind {
 		return 0, true
 	}
+	judged := l.judgedByVersion1()
+	if rules == 2 && !l.Flags.Has(X01) && !isGovernance(l.Kind) {
+		judged |= l.addedByVersion2(judged)
+	}
+	return judged, true
+}
+
+func (l *Leaf) judgedByVersion1() Flags {
 	judged := FlagsOf(X01)
-	if l.Withheld || l.Record.Stream != nil {
+	if l.mayHaveStream() {
 		judged |= FlagsOf(S01, S02)
 	}
 	if l.Record.GetStream() == nil {
 		judged |= FlagsOf(I01)
 	}
 	if l.Flags.Has(X01) || !canonical.IsFact(l.Kind) {
-		return judged, true
+		return judged
 	}
 	judged |= FlagsOf(T01, T02) | l.judgedAgainstAuthorisation()
 	if isTransfer(l.Kind) || l.Kind == munimentv1.Kind_KIND_DELIVERY_ACKNOWLEDGED {
@@ -34,15 +42,21 @@ func (l *Leaf) Judged() (Flags, bool) {
 	if l.stub.has(historicBit) {
 		judged &^= FlagsOf(T01, A04)
 	}
-	return judged, true
+	return judged
 }
 
-func (l *Leaf) judgedAgainstAuthorisation() (judged Flags) {
-	add := func(applies bool, flags ...Flag) {
-		if applies {
-			judged |= FlagsOf(flags...)
-		}
-	}
+func (l *Leaf) addedByVersion2(version1 Flags) Flags {
+	isCurrent := !l.stub.has(historicBit)
+	hasCertificate := l.Withheld || len(l.Record.GetActor().GetCertificate()) > 0
+	return flagsIf(version1.Has(A05), A09, A11) |
+		flagsIf(isTransfer(l.Kind), A10) |
+		flagsIf(isCurrent && hasCertificate, C01) |
+		flagsIf(l.Kind == munimentv1.Kind_KIND_LICENCE_USED, L01, L02) |
+		flagsIf(isCurrent && canonical.IsFact(l.Kind) && l.mayHaveStream(), T03) |
+		flagsIf(l.stub.has(confidentialBit), V01)
+}
+
+func (l *Leaf) judgedAgainstAuthorisation() Flags {
 	isUse := isTransfer(l.Kind) || l.Kind == munimentv1.Kind_KIND_LICENCE_USED
 	isReport := l.Kind == munimentv1.Kind_KIND_USAGE_REPORTED || l.Kind == munimentv1.Kind_KIND_DATA_DESTROYED
 	cites := !l.Flags.Has(A01)
@@ -53,12 +67,28 @@ func (l *Leaf) judgedAgainstAuthorisation() (judged Flags) {
 	hasTerms := cites && isUse && !l.Flags.Has(A02)
 	isAccess, access := l.Kind == munimentv1.Kind_KIND_ACCESS_EXECUTED, l.Record.GetAccessExecuted()
 
-	add(isTransfer(l.Kind), A01)
-	add(cites && (isUse || isReport), A02)
-	add(hasTerms, A03)
-	add(hasTerms && !l.Flags.Has(A03), A04)
-	add(hasTerms && isTransfer(l.Kind), A05, A07)
-	add(hasTerms && isAccess && (l.Withheld || len(access.Items) > 0), A06)
-	add(hasTerms && isAccess && (l.Withheld || access.Purpose != ""), A08)
-	return judged
+	return flagsIf(isTransfer(l.Kind), A01) |
+		flagsIf(cites && (isUse || isReport), A02) |
+		flagsIf(hasTerms, A03) |
+		flagsIf(hasTerms && !l.Flags.Has(A03), A04) |
+		flagsIf(hasTerms && isTransfer(l.Kind), A05, A07) |
+		flagsIf(hasTerms && isAccess && (l.Withheld || len(access.Items) > 0), A06) |
+		flagsIf(hasTerms && isAccess && (l.Withheld || access.Purpose != ""), A08)
+}
+
+// mayHaveStream uses the verdict for a withheld record: only records without a stream get I01.
+func (l *Leaf) mayHaveStream() bool {
+	return l.Record.GetStream() != nil || l.Withheld && !l.Flags.Has(I01)
+}
+
+func isGovernance(kind munimentv1.Kind) bool {
+	return munimentv1.Kind_KIND_BUREAU_REGISTERED <= kind && kind <= munimentv1.Kind_KIND_BUREAU_SUSPENDED ||
+		munimentv1.Kind_KIND_POLICY_ADOPTED <= kind && kind <= munimentv1.Kind_KIND_PROPOSAL_WITHDRAWN
+}
+
+func flagsIf(applies bool, flags ...Flag) Flags {
+	if !applies {
+		return 0
+	}
+	return FlagsOf(flags...)
 }
