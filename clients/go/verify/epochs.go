@@ -47,6 +47,13 @@ func (e epochs) of(c *Checkpoint) (*memberList, error) {
 	return list, nil
 }
 
+// isOtherEpoch reports whether a checkpoint that is valid under known is neither of the trust file's newest
+// epoch nor the last checkpoint of its own.
+func (t *Trust) isOtherEpoch(c *Checkpoint, known epochs) bool {
+	last := known.byNumber(c.Epoch).last
+	return c.Epoch != t.NewestEpoch() && (last == nil || last.Size != c.Size)
+}
+
 // A handover is the member list of a new epoch, with a checkpoint that the old and new members signed.
 type handover struct {
 	members    string

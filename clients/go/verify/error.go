@@ -10,7 +10,7 @@ import (
 type Outcome int
 
 const (
-	// ErrMalformed means that the input is not a receipt, checkpoint or trust file, or not a complete one.
+	// ErrMalformed means that the input is not a well-formed receipt, answer, checkpoint or trust file.
 	ErrMalformed Outcome = 2
 	// ErrTampered means that the parts contradict each other, their signatures or the trust file.
 	ErrTampered Outcome = 3
@@ -47,6 +47,16 @@ const (
 	StepAdmission    Step = "admission"
 	// StepConsistency compares two checkpoints. It is not part of verifying a receipt.
 	StepConsistency Step = "consistency"
+)
+
+// The steps that only answers have.
+const (
+	StepStatement  Step = "statement"
+	StepQuestion   Step = "question"
+	StepRange      Step = "range"
+	StepLeaves     Step = "leaves"
+	StepSignatures Step = "signatures"
+	StepMatch      Step = "match"
 )
 
 // An Error describes the first check that failed.

@@ -1,11 +1,9 @@
 package verify
 
 import (
-	"errors"
 	"strings"
 
 	munimentv1 "muniment.example/muniment/gen/muniment/v1"
-	"muniment.example/muniment/internal/canonical"
 	"muniment.example/muniment/internal/suite"
 )
 
@@ -64,12 +62,11 @@ func (t *Trust) VerifyReceipt(text []byte) (*Receipt, error) {
 	if err := (admissions{t, known, checkpoint}).verify(leaf, extra); err != nil {
 		return nil, at(StepAdmission, err)
 	}
-	last := known.byNumber(checkpoint.Epoch).last
 	return &Receipt{
 		Leaf:           *leaf,
 		Checkpoint:     checkpoint,
 		SignedByClient: extra.Binding != nil,
-		OtherEpoch:     checkpoint.Epoch != t.epochs.newest().epoch && (last == nil || last.Size != checkpoint.Size),
+		OtherEpoch:     t.isOtherEpoch(checkpoint, known),
 		Text:           text,
 	}, nil
 }
@@ -137,10 +134,8 @@ func (p *receiptParts) parseProof(lines []string) ([]byte, error) {
 
 func (p *receiptParts) parseExtra(data []byte) (err error) {
 	extra := p.extra
-	if err := canonical.Unmarshal(data, extra); errors.Is(err, canonical.ErrLaterSchema) {
-		return undecidable("the extra line %v", err)
-	} else if err != nil {
-		return malformed("the extra line %v", err)
+	if err := parseMessage("the extra line", data, extra); err != nil {
+		return err
 	}
 	if err := checkLeafForm(extra.Stub, extra.GetOpen(), extra.GetWithheld()); err != nil {
 		return err

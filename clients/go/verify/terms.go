@@ -65,17 +65,21 @@ func termsDigest(hashes *suite.Suite, s *stub, blind []byte, record *munimentv1.
 		terms.add(termKind, []byte{byte(s.kind())})
 	}
 	if record != nil {
-		terms.add(termStream, []byte(record.Stream.GetId()))
-		terms.add(termCertificate, record.Actor.GetCertificate())
-		terms.addBody(bodyOf(record))
-		if terms.confidential {
-			terms.add(termConfidential, binary.BigEndian.AppendUint32(nil, record.Supervisor))
-		}
+		terms.addRecord(record)
 	}
 	slices.SortFunc(terms.keys, bytes.Compare)
 	keys := slices.CompactFunc(terms.keys, bytes.Equal)
 	salt := hashes.Digest("salt", blind)
 	return hashes.Digest("terms", slices.Insert(keys, 0, salt[:blindBytes])...)
+}
+
+func (t *termSet) addRecord(record *munimentv1.Record) {
+	t.add(termStream, []byte(record.Stream.GetId()))
+	t.add(termCertificate, record.Actor.GetCertificate())
+	t.addBody(bodyOf(record))
+	if t.confidential {
+		t.add(termConfidential, binary.BigEndian.AppendUint32(nil, record.Supervisor))
+	}
 }
 
 func (t *termSet) addBody(body protoreflect.Message) {
@@ -100,8 +104,12 @@ func (t *termSet) add(term byte, value []byte) {
 	if len(value) == 0 || t.confidential && isPersonal {
 		return
 	}
-	key := t.suite.Digest("term", []byte{term}, value)
+	key := termKey(t.suite, term, value)
 	t.keys = append(t.keys, key[:])
+}
+
+func termKey(hashes *suite.Suite, term byte, value []byte) Hash {
+	return hashes.Digest("term", []byte{term}, value)
 }
 
 func termValue(value protoreflect.Value) []byte {

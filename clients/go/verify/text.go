@@ -3,10 +3,14 @@ package verify
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/proto"
+
+	"muniment.example/muniment/internal/canonical"
 	"muniment.example/muniment/internal/suite"
 )
 
@@ -54,6 +58,17 @@ func parseBase64(text string) ([]byte, bool) {
 	data, err := strictBase64.DecodeString(text)
 	// The decoder skips line ends.
 	return data, err == nil && strictBase64.EncodedLen(len(data)) == len(text)
+}
+
+// parseMessage decodes a message in canonical form.
+func parseMessage(what string, data []byte, into proto.Message) error {
+	switch err := canonical.Unmarshal(data, into); {
+	case errors.Is(err, canonical.ErrLaterSchema):
+		return undecidable("%s %v", what, err)
+	case err != nil:
+		return malformed("%s %v", what, err)
+	}
+	return nil
 }
 
 func parseHash(text string) (Hash, bool) {
