@@ -25,12 +25,14 @@ type AccessCheck struct {
 // CheckAccess asks which flags a record would get if it were submitted now. It writes nothing.
 //
 // The body must be an [AccessExecuted], a [DataDelivered] or a [LicenceUsed]; its Exchange may be empty. Of
-// the record's other fields, only the time and the actor are used, and both are optional.
+// the record's other fields, the time, actor, visibility, supervisor, stream and sequence are used, and all are
+// optional. Gaps and reuse in a stream are not checked.
 func (c *Client) CheckAccess(ctx context.Context, record Record, opts ...ReadOption) (AccessCheck, error) {
 	var e encoder
 	message := record.toMessage(&e)
 	request := &munimentv1.CheckAccessRequest{
 		OccurredAt: message.OccurredAt, Actor: message.Actor, StaleOk: staleOK(opts),
+		Visibility: message.Visibility, Supervisor: message.Supervisor, Stream: message.Stream,
 	}
 	switch body := message.Body.(type) {
 	case *munimentv1.Record_AccessExecuted:
