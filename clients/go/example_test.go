@@ -1,6 +1,7 @@
 package muniment_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -109,6 +110,36 @@ func ExampleClient_Watch() {
 		}
 	}
 	// Output: Notaries
+}
+
+func ExampleClient_Query() {
+	ctx, client := context.Background(), exampleClient()
+	defer client.Close()
+	if _, err := client.Submit(ctx, access("exchange-3")); err != nil {
+		log.Fatal(err)
+	}
+	file := new(bytes.Buffer)
+
+	question := muniment.Question{Providers: []string{"bureau:hefei"}, Exchanges: []string{"exchange-3"}}
+	answer, err := client.Query(ctx, question, muniment.SaveTo(file))
+	if err != nil {
+		log.Fatal(err)
+	}
+	for entry, err := range answer.Entries(ctx) {
+		if err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(entry.Kind, entry.Flags)
+	}
+
+	saved, err := client.Trust().VerifyAnswer(file, nil)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("complete:", answer.Complete(), "for", saved.Question.Exchanges)
+	// Output:
+	// KIND_ACCESS_EXECUTED A01 (no authorisation cited)
+	// complete: true for [exchange-3]
 }
 
 func ExampleClient_Resume() {

@@ -63,3 +63,18 @@ func (c *Client) learn(from origin, handovers []*munimentv1.Handover, minEpoch u
 		}
 	}
 }
+
+// handoversTo fetches the handovers up to an epoch after the first.
+func (c *Client) handoversTo(ctx context.Context, epoch uint64) (origin, []*munimentv1.Handover, error) {
+	var response munimentv1.GetMembersResponse
+	from, err := c.read(ctx, methodMembers, &munimentv1.GetMembersRequest{MinEpoch: epoch}, &response)
+	if err != nil {
+		return from, nil, err
+	}
+	for i, handover := range response.Handovers {
+		if c.Trust().EpochOf(handover.GetCheckpoint()) == epoch {
+			return from, response.Handovers[:i+1], nil
+		}
+	}
+	return from, nil, from.invalid("the handover to epoch %d is missing", epoch)
+}

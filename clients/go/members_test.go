@@ -76,6 +76,15 @@ func TestClientsFollowAJoinAndARemovalByProof(t *testing.T) {
 			}
 		}
 	})
+	t.Run("a saved answer verifies with the first trust file", func(t *testing.T) {
+		var file bytes.Buffer
+		answer := must(connect(t, founders).Query(t.Context(), muniment.Question{}, muniment.SaveTo(&file)))(t)
+		must(collect(answer.Entries(t.Context())))(t)
+		saved := must(must(verify.LoadTrust(founders.Trust))(t).VerifyAnswer(&file, nil))(t)
+		if saved.Checkpoint.Epoch != 2 || !saved.OtherEpoch {
+			t.Errorf("epoch %d; OtherEpoch is %v", saved.Checkpoint.Epoch, saved.OtherEpoch)
+		}
+	})
 	t.Run("every call learns the epochs", func(t *testing.T) {
 		for method, call := range calls(after.Index) {
 			for _, config := range []muniment.Config{founders, pinning} {

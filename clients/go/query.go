@@ -3,7 +3,6 @@ package muniment
 import (
 	"context"
 	"sort"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -15,6 +14,7 @@ import (
 //
 // With no conditions but From and Until, the client checks that no record is missing. With any other
 // condition, each record is still proven, but nothing shows that the member left none out.
+// [Client.Query] proves that for a [Question].
 type Query struct {
 	// From is the first leaf. Until is the leaf after the last, or 0 for no limit.
 	From, Until uint64
@@ -32,18 +32,13 @@ func (q *Query) isEmpty() bool { return q.Until != 0 && q.From >= q.Until }
 
 // filter returns nil if the query has only a range.
 func (q *Query) filter() *munimentv1.RecordFilter {
-	millis := func(t time.Time, least int64) uint64 {
-		if t.IsZero() {
-			return 0
-		}
-		return uint64(max(t.UnixMilli(), least))
-	}
+	accepted := q.Accepted.condition()
 	filter := &munimentv1.RecordFilter{
 		Submitter:       q.Submitter,
 		Kinds:           q.Kinds,
 		FlagsAny:        uint64(q.Flags),
-		AcceptedFromMs:  millis(q.Accepted.From, 0),
-		AcceptedUntilMs: millis(q.Accepted.To, 1),
+		AcceptedFromMs:  accepted.GetFromMs(),
+		AcceptedUntilMs: accepted.GetToMs(),
 	}
 	if proto.Size(filter) == 0 {
 		return nil

@@ -44,6 +44,7 @@ type Option func(*options)
 type options struct {
 	members int
 	suite   string
+	auditor bool
 }
 
 // WithMembers sets the number of bureaus, each with a member: 1 to 7. The default is 3.
@@ -51,6 +52,9 @@ func WithMembers(count int) Option { return func(o *options) { o.members = count
 
 // WithSuite sets the hash suite: "blake3", which is the default, "sha256" or "sm3".
 func WithSuite(name string) Option { return func(o *options) { o.suite = name } }
+
+// WithAuditor makes the last bureau an auditor, and adds the context "auditor" for it.
+func WithAuditor() Option { return func(o *options) { o.auditor = true } }
 
 // Start starts a ledger, and stops it when the test ends.
 func Start(t testing.TB, opts ...Option) *Ledger {
@@ -85,6 +89,9 @@ func Launch(ctx context.Context, opts ...Option) (*Ledger, error) {
 	ledger := &Ledger{dir: dir}
 	output := &output{ready: make(chan struct{})}
 	ledger.process = exec.Command(program, "dev", "--data", dir, "--nodes", strconv.Itoa(o.members), "--suite", o.suite)
+	if o.auditor {
+		ledger.process.Args = append(ledger.process.Args, "--auditor")
+	}
 	ledger.process.Stdout, ledger.process.Stderr = output, output
 	if ledger.exited, err = child.Start(ledger.process); err != nil {
 		return nil, errors.Join(fmt.Errorf("munimenttest: %w", err), os.RemoveAll(dir))
