@@ -26,6 +26,11 @@ record Epochs(List<Epoch> all) {
     return all.get(all.size() - 1).members();
   }
 
+  /** Returns whether a checkpoint is neither of the newest epoch nor the last one of its own. */
+  boolean dependsOnOldKeys(Checkpoint checkpoint, Epoch epoch) {
+    return checkpoint.epoch() != newest().epoch() && checkpoint.size() != epoch.lastSize();
+  }
+
   /** Row 29. */
   MemberList inForceAt(long leaf) throws InvalidEvidenceException {
     for (int i = all.size() - 1; i >= 0; i--) {

@@ -5,16 +5,25 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import muniment.v1.Answer.Question;
 import muniment.v1.RecordOuterClass;
 import muniment.v1.RecordOuterClass.Record;
 import muniment.v1.VerdictOuterClass.Kind;
 
-/** Computes the digest of a record's index terms. */
+/** Computes the index terms of records and questions. */
 final class IndexTerms {
+  private static final int AUTHORISATION = 1;
+  private static final int PROVIDER = 2;
+  private static final int CONSUMER = 3;
+  private static final int DATA_SET = 4;
   private static final int SUBJECT_TAG = 5;
+  private static final int LICENCE = 6;
   private static final int HOLDER_TAG = 7;
+  private static final int EXCHANGE = 8;
   private static final int STREAM = 9;
   private static final int CERTIFICATE = 10;
   private static final int FLAG = 11;
@@ -40,6 +49,36 @@ final class IndexTerms {
     }
     ByteString salt = suite.labelled("salt", blind).substring(0, 16);
     return suite.labelled("terms", salt, ByteString.copyFrom(terms.keys));
+  }
+
+  /** Returns the keys of the terms that come from a record. */
+  static Set<ByteString> keysOf(Suite suite, Stub stub, Record record) {
+    IndexTerms terms = new IndexTerms(suite, stub);
+    terms.addRecord(record);
+    return terms.keys;
+  }
+
+  /** Returns the keys of each list of terms that a question sets. */
+  static List<Set<ByteString>> keysOf(Suite suite, Question question) {
+    Map<Integer, List<?>> lists =
+        Map.of(
+            AUTHORISATION, question.getAuthorisationsList(),
+            PROVIDER, question.getProvidersList(),
+            CONSUMER, question.getConsumersList(),
+            DATA_SET, question.getDataSetsList(),
+            SUBJECT_TAG, question.getSubjectTagsList(),
+            LICENCE, question.getLicencesList(),
+            HOLDER_TAG, question.getHolderTagsList(),
+            EXCHANGE, question.getExchangesList(),
+            CERTIFICATE, question.getCertificatesList());
+    return lists.entrySet().stream()
+        .filter(list -> !list.getValue().isEmpty())
+        .map(
+            list ->
+                list.getValue().stream()
+                    .map(value -> key(suite, list.getKey(), bytesOf(value)))
+                    .collect(Collectors.toSet()))
+        .toList();
   }
 
   private void addStub() {
@@ -77,14 +116,14 @@ final class IndexTerms {
   /** Returns the term field of a body's field, or 0 if it is not indexed. */
   private static int termOf(String field) {
     return switch (field) {
-      case "authorisation" -> 1;
-      case "provider", "grantor", "issuer" -> 2;
-      case "consumer", "applicant", "grantee", "recipient", "relying" -> 3;
-      case "data_set", "data_sets" -> 4;
+      case "authorisation" -> AUTHORISATION;
+      case "provider", "grantor", "issuer" -> PROVIDER;
+      case "consumer", "applicant", "grantee", "recipient", "relying" -> CONSUMER;
+      case "data_set", "data_sets" -> DATA_SET;
       case "subject_tags" -> SUBJECT_TAG;
-      case "licence" -> 6;
+      case "licence" -> LICENCE;
       case "holder_tag" -> HOLDER_TAG;
-      case "exchange" -> 8;
+      case "exchange" -> EXCHANGE;
       case "fingerprint" -> CERTIFICATE;
       default -> 0;
     };
@@ -93,13 +132,20 @@ final class IndexTerms {
   private void add(int term, ByteString value) {
     boolean isHidden = stub.has(Stub.CONFIDENTIAL) && term >= SUBJECT_TAG && term <= HOLDER_TAG;
     if (!value.isEmpty() && !isHidden) {
-      keys.add(suite.labelled("term", number(term, 1), value));
+      keys.add(key(suite, term, value));
     }
+  }
+
+  private static ByteString key(Suite suite, int term, ByteString value) {
+    return suite.labelled("term", number(term, 1), value);
   }
 
   private static ByteString bytesOf(Object value) {
     if (value instanceof RecordOuterClass.Leaf leaf) {
       return number(leaf.getIndex(), Long.BYTES);
+    }
+    if (value instanceof Long leaf) {
+      return number(leaf, Long.BYTES);
     }
     return value instanceof String text ? ByteString.copyFromUtf8(text) : (ByteString) value;
   }

@@ -2,7 +2,7 @@ package muniment.verifier;
 
 import java.util.Locale;
 
-/** A receipt, checkpoint, leaf or trust file failed a check. */
+/** A receipt, answer, checkpoint, leaf or trust file failed a check. */
 public final class InvalidEvidenceException extends Exception {
   private static final long serialVersionUID = 1;
 

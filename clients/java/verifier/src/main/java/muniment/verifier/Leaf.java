@@ -199,6 +199,10 @@ public final class Leaf {
     return stubBytes;
   }
 
+  Stub parsedStub() {
+    return stub;
+  }
+
   long acceptedAtMs() {
     return stub.acceptedAtMs();
   }

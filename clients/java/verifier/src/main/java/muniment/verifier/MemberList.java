@@ -105,8 +105,12 @@ record MemberList(
     return members.stream().filter(member -> member.admissionKey().bytes().equals(key)).findFirst();
   }
 
+  Optional<Member> ofBureau(int bureau) {
+    return members.stream().filter(member -> (int) member.bureau() == bureau).findFirst();
+  }
+
   boolean hasBureau(int bureau) {
-    return members.stream().anyMatch(member -> (int) member.bureau() == bureau);
+    return ofBureau(bureau).isPresent();
   }
 
   /** Verifies a checkpoint's signatures. Returns the second in which it existed at the latest. */

@@ -92,7 +92,7 @@ record ReceiptFile(
     }
   }
 
-  private static void checkLength(ByteString bytes, int length, String what)
+  static void checkLength(ByteString bytes, int length, String what)
       throws InvalidEvidenceException {
     if (bytes.size() != length) {
       throw new InvalidEvidenceException(

@@ -65,9 +65,7 @@ public final class ReceiptVerifier {
     long existed = Step.COSIGNATURES.run(() -> epoch.members().verifySignatures(checkpoint, cache));
     boolean byClient =
         Step.ADMISSION.run(() -> new AdmissionCheck(trust, epochs, file, cache).verify(leaf));
-    boolean ofOtherEpoch =
-        checkpoint.epoch() != trust.epochs().newest().epoch()
-            && checkpoint.size() != epoch.lastSize();
+    boolean ofOtherEpoch = trust.epochs().dependsOnOldKeys(checkpoint, epoch);
     return new Receipt(text, leaf, checkpoint, existed, byClient, ofOtherEpoch);
   }
 

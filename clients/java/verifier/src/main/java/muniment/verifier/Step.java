@@ -1,10 +1,10 @@
 package muniment.verifier;
 
-/** The steps of a verification, in their order. */
+/** The steps of a verification: those of a receipt in their order, then those only answers have. */
 public enum Step {
   /** Reading the trust file. */
   TRUST,
-  /** Reading the receipt or checkpoint. */
+  /** Reading the receipt, answer or checkpoint. */
   FORMAT,
   /** Comparing origin and suite with the trust file. */
   LEDGER,
@@ -23,7 +23,19 @@ public enum Step {
   /** Verifying the checkpoint's signatures. */
   COSIGNATURES,
   /** Verifying who signed for the record. */
-  ADMISSION;
+  ADMISSION,
+  /** Comparing a page's statement with the ledger and the checkpoint. */
+  STATEMENT,
+  /** Comparing a page's statement with the question. */
+  QUESTION,
+  /** Checking that the pages cover the tree without a gap. */
+  RANGE,
+  /** Comparing a page's records with its statement. */
+  LEAVES,
+  /** Verifying the signatures of a page's statement. */
+  SIGNATURES,
+  /** Checking that a record matches the question. */
+  MATCH;
 
   /** A check whose failure belongs to a step. */
   interface Check<T> {

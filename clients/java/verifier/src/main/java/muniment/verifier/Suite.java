@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
+import muniment.v1.Answer.Question;
 import org.bouncycastle.crypto.Digest;
 import org.bouncycastle.crypto.digests.Blake3Digest;
 import org.bouncycastle.crypto.digests.SHA256Digest;
@@ -34,6 +35,11 @@ public enum Suite {
   /** Returns the digest that identifies a record with this blind and these canonical bytes. */
   public ByteString recordDigest(ByteString blind, ByteString record) {
     return labelled("record", blind, record);
+  }
+
+  /** Returns the digest by which the pages of an answer name their question. */
+  public ByteString questionDigest(Question question) {
+    return labelled("question", question.toByteString());
   }
 
   /** Returns the hash of {@code "muniment/v1/<label>" 00} followed by the parts. */
