@@ -130,6 +130,10 @@ final class Reads {
     if (record.hasActor()) {
       request.setActor(record.getActor());
     }
+    if (record.hasStream()) {
+      request.setStream(record.getStream());
+    }
+    request.setVisibilityValue(record.getVisibilityValue()).setSupervisor(record.getSupervisor());
     var method = LedgerServiceGrpc.getCheckAccessMethod();
     var response = cluster.read(method, request.build(), CheckAccessResponse::getHeader, deadline);
     CheckAccessResponse check = response.message();

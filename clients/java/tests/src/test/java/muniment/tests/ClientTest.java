@@ -58,6 +58,7 @@ import muniment.client.records.LicenceUse;
 import muniment.client.records.LicenceUsed;
 import muniment.client.records.ShareClass;
 import muniment.client.records.SharingMode;
+import muniment.client.records.Visibility;
 import muniment.junit.MunimentExtension;
 import muniment.v1.RecordOuterClass;
 import muniment.v1.RecordOuterClass.Annotated;
@@ -150,6 +151,20 @@ final class ClientTest {
 
     LedgerRecord later = LedgerRecord.builder(access).occurredAt(now.plusSeconds(1800)).build();
     assertTrue(bozhou.checkAccessAsync(later).join().verdict().has(Flag.A03));
+  }
+
+  @Test
+  void anAccessCheckJudgesTheVisibilityAndTheStream() {
+    LedgerRecord.Builder record = access("checked");
+    assertEquals(List.of(Flag.A01), hefei.checkAccess(record.build()).verdict().flags());
+    record.confidential(Visibility.HIDDEN, 3);
+    assertEquals(List.of(Flag.A01, Flag.V01), hefei.checkAccess(record.build()).verdict().flags());
+
+    Instant now = Instant.now();
+    hefei.submit(access("first").stream("checked", 0).occurredAt(now).build());
+    LedgerRecord earlier =
+        access("second").stream("checked", 1).occurredAt(now.minusSeconds(3600)).build();
+    assertTrue(hefei.checkAccess(earlier).verdict().has(Flag.T03));
   }
 
   private Submitted roundTrip(Body body) {
