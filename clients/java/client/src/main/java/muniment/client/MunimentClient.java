@@ -183,6 +183,18 @@ public final class MunimentClient implements AutoCloseable {
     return StreamSupport.stream(new Pages(session, query, timeout), false);
   }
 
+  /**
+   * Searches the ledger. A quorum of bureaus signs that the answer is complete, so their members
+   * see the question. The answer covers every record that was acknowledged before the call. This
+   * call fetches its first page, and the others are fetched as it is read.
+   *
+   * @throws RefusedException with {@link Reason#NOT_PERMITTED} if this bureau may not ask the
+   *     question, or with {@link Reason#NOT_FOUND} if the ledger is empty
+   */
+  public Answer query(Question question) {
+    return new Answer(session, question, timeout, deadline());
+  }
+
   /** Watches cosigned records, both past and future. The watch connects when it is first read. */
   public Watch watch(Query query) {
     checkOpen();

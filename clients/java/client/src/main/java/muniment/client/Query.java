@@ -12,7 +12,8 @@ import muniment.verifier.Flag;
  * Selects the leaves of a list or a watch. Immutable: each method returns a narrower query.
  *
  * <p>A result that is limited only by leaf numbers is checked to be complete. With any other
- * condition, each record is proven, but nothing shows that none was left out.
+ * condition, each record is proven, but nothing shows that none was left out. The answer to a
+ * {@link Question} does show that.
  */
 public final class Query {
   private static final Query ALL = new Query(0, Long.MAX_VALUE, RecordFilter.getDefaultInstance());

@@ -50,6 +50,14 @@ class Ledger implements AutoCloseable {
     return ledger;
   }
 
+  /** Returns a running ledger of three members in one process. Wuhu is the auditor. */
+  static Ledger withAuditor(Path directory) throws IOException, InterruptedException {
+    Ledger ledger = new Ledger(directory);
+    ProcessBuilder dev = command("munimentd", "dev", "--auditor", "--data", directory.toString());
+    ledger.launch("dev", dev, directory.resolveSibling("dev.log"), "members is up");
+    return ledger;
+  }
+
   Path file(String name) {
     return directory.resolve(name);
   }
@@ -70,14 +78,18 @@ class Ledger implements AutoCloseable {
   /** Starts members, and waits until they listen. */
   void start(String... bureaus) throws IOException, InterruptedException {
     for (String bureau : bureaus) {
-      Path log = file(bureau + ".log");
       ProcessBuilder serve =
           command("munimentd", "serve", "--config", file(bureau + "/munimentd.toml").toString());
-      Process member = serve.redirectOutput(log.toFile()).start();
-      members.put(bureau, member);
-      await(bureau, () -> !member.isAlive() || read(log).contains("serving"));
-      assertTrue(member.isAlive(), () -> read(log));
+      launch(bureau, serve, file(bureau + ".log"), "serving");
     }
+  }
+
+  private void launch(String name, ProcessBuilder command, Path log, String ready)
+      throws IOException, InterruptedException {
+    Process process = command.redirectOutput(log.toFile()).start();
+    members.put(name, process);
+    await(name, () -> !process.isAlive() || read(log).contains(ready));
+    assertTrue(process.isAlive(), () -> read(log));
   }
 
   private static String read(Path log) {

@@ -19,14 +19,18 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import muniment.client.Answer;
 import muniment.client.ClientBuilder;
 import muniment.client.ConfigurationException;
 import muniment.client.Entry;
 import muniment.client.MunimentClient;
 import muniment.client.Query;
+import muniment.client.Question;
 import muniment.client.VerificationException;
 import muniment.client.Watch;
 import muniment.v1.Members.GetMembersResponse;
+import muniment.verifier.AnswerFile;
+import muniment.verifier.AnswerVerifier;
 import muniment.verifier.Receipt;
 import muniment.verifier.ReceiptVerifier;
 import muniment.verifier.TrustFile;
@@ -108,6 +112,17 @@ final class MembersTest {
   }
 
   @Test
+  void aSavedAnswerVerifiesWithTheFirstTrustFile(@TempDir Path directory) throws Exception {
+    Path file = directory.resolve("fuyang.answer");
+    client.query(Question.all().submitters(4).kinds(joined.leaf().kind())).save(file);
+    List<Long> leaves = new ArrayList<>();
+    AnswerVerifier answer = AnswerFile.verify(founders, file, leaf -> leaves.add(leaf.index()));
+    assertTrue(leaves.contains(joined.leaf().index()), leaves::toString);
+    assertEquals(2, answer.checkpoint().epoch());
+    assertTrue(answer.dependsOnOldKeys());
+  }
+
+  @Test
   void everyCallLearnsTheEpochsWithOrWithoutALaterPin() {
     for (Consumer<MunimentClient> call : calls()) {
       for (String state : List.of("empty-" + UUID.randomUUID(), "shared")) {
@@ -171,6 +186,14 @@ final class MembersTest {
         assertTrue(deceived.trustFile().endsBefore(joined.checkpoint()));
       }
 
+      // A saved answer needs the handovers, even if the client already knows their epochs.
+      proxy.responses.clear();
+      Answer answer = deceived.query(Question.all());
+      for (var change : changes) {
+        proxy.responses.put("GetMembers", rewrite(change));
+        assertThrows(VerificationException.class, () -> answer.save(bureaus.file("answer")));
+      }
+
       // The later pin makes GetMembers the first read, which goes to the first endpoint.
       long asked = proxy.calls("GetMembers");
       List<String> endpoints = List.of(proxy.endpoints().get(0), bureaus.address("hefei"));
@@ -203,6 +226,7 @@ final class MembersTest {
     return List.of(
         fresh -> submit(fresh, 2),
         fresh -> fresh.get(leaf),
+        fresh -> fresh.query(Question.all()).stream().toList(),
         fresh -> fresh.receipt(leaf),
         fresh -> fresh.list(Query.all()).toList(),
         fresh -> {

@@ -311,8 +311,7 @@ final class ProxyTest {
     return message;
   }
 
-  private static <M extends Message> UnaryOperator<byte[]> edit(
-      Parser<M> parser, UnaryOperator<M> change) {
+  static <M extends Message> UnaryOperator<byte[]> edit(Parser<M> parser, UnaryOperator<M> change) {
     return message -> {
       try {
         return change.apply(parser.parseFrom(message)).toByteArray();

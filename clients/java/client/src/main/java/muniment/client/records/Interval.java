@@ -34,7 +34,8 @@ public record Interval(Instant start, Optional<Instant> end) {
         Instant.ofEpochMilli(period.getFromMs()), Convert.instantIfSet(period.getToMs()));
   }
 
-  RecordOuterClass.Period toMessage() {
+  /** Returns the generated message. */
+  public RecordOuterClass.Period toMessage() {
     return RecordOuterClass.Period.newBuilder()
         .setFromMs(Convert.millis(start))
         .setToMs(end.map(Convert::millis).orElse(0L))
