@@ -217,6 +217,7 @@ fn the_real_xroad_records_are_in_force_under_the_grant_for_resttest_and_a01_else
     let mapping = Path::new(env!("CARGO_MANIFEST_DIR")).join("../mappings/xroad-opmon.toml");
     let mapping = Mapping::read(&mapping).expect("the project's own mapping");
     let import = Import {
+        grants: Default::default(),
         ledger_id: driver.founding.ledger_id(),
         submitter: BureauNumber(3),
         citations: BTreeMap::from([("resttest".to_owned(), grant)]),

@@ -36,6 +36,10 @@ impl ImportKey {
     /// It changes `record`: its place in a stream is taken out, and an id that an importer made is cut back to [`MADE`].
     pub(crate) fn event(&self, record: &mut Record) -> Name {
         record.stream = None;
+        if event::is_registered(record) {
+            let body = Record { body: record.body.clone(), ..Record::default() };
+            return self.name(b"event", &body.encode_to_vec());
+        }
         if let Some(exchange) = event::exchange(record).filter(|exchange| exchange.starts_with(MADE)) {
             exchange.truncate(MADE.len());
         }

@@ -6,6 +6,7 @@
 //! The engine prints nothing, and `muniment-intake` does all parsing.
 
 mod answers;
+mod grants;
 mod key;
 mod known;
 mod moments;
@@ -25,6 +26,7 @@ use std::path::PathBuf;
 use muniment_intake::{Import, Mapping};
 use thiserror::Error;
 
+pub use self::grants::grants;
 pub use self::known::insist_on_key;
 pub use self::problems::check_rejects;
 pub use self::reader::{Counts, without_row};

@@ -45,6 +45,8 @@ pub(crate) struct Recogniser {
     pub(crate) key: ImportKey,
     /// Tells this mapping's logs from those of other servers, which may read alike.
     server: Name,
+    /// Whether the mapping looks up authorisations: a row may then have been imported before its authorisation was.
+    needs_grants: bool,
     file: u32,
     /// Rows that were kept, by their place in their log.
     kept: Tally<1>,
@@ -113,6 +115,7 @@ impl Recogniser {
             next: HashMap::new(),
             answers: Answers::open(dir)?,
             server: key.name(b"server", &server_name::encode(&mapping.constants())),
+            needs_grants: mapping.needs_grants(),
             key,
             file: 0,
             kept: Tally::temporary(dir)?,
@@ -212,7 +215,10 @@ impl Recogniser {
         let presence = Presence::Absent;
         let is_of_another = false;
         let former = former.map(|mut it| (event::has_id(&mut it.record), self.key.event(&mut it.record)));
-        let is_known = has_id && self.has(&event)?;
+        let uncited = self.needs_grants.then(|| event::uncited(&record)).flatten();
+        let uncited = uncited.map(|mut record| self.key.event(&mut record));
+        let former = former.or(uncited.filter(|_| !has_id).map(|uncited| (false, uncited)));
+        let is_known = has_id && (self.has(&event)? || uncited.map_or(Ok(false), |it| self.has(&it))?);
         if is_known {
             self.stands_for(&event, &event)?;
         }

@@ -20,10 +20,29 @@ pub fn exchange(record: &mut Record) -> Option<&mut String> {
     }
 }
 
-/// Whether a record reports an exchange by an id that its log gave.
+/// Whether a record is a catalogue entry or an authorisation. Its body alone identifies it, whenever it was logged.
+#[must_use]
+pub const fn is_registered(record: &Record) -> bool {
+    matches!(record.body, Some(Body::CataloguePublished(_) | Body::AuthorisationGranted(_)))
+}
+
+/// The record without the authorisation that it cites; `None` if it cites none.
+#[must_use]
+pub fn uncited(record: &Record) -> Option<Record> {
+    let mut record = record.clone();
+    match record.body.as_mut()? {
+        Body::AccessExecuted(access) => access.authorisation.take(),
+        Body::DataDelivered(delivery) => delivery.authorisation.take(),
+        Body::LicenceUsed(used) => used.authorisation.take(),
+        _ => None,
+    }?;
+    Some(record)
+}
+
+/// Whether equal records are one event: it reports an exchange by an ID that its log gave, or [`is_registered`].
 #[must_use]
 pub fn has_id(record: &mut Record) -> bool {
-    exchange(record).is_some_and(|exchange| !exchange.starts_with(MADE))
+    is_registered(record) || exchange(record).is_some_and(|exchange| !exchange.starts_with(MADE))
 }
 
 /// The id that a log gave, if it begins as those that importers make: whoever chose it may want it to pass for one of those.

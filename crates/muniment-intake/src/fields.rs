@@ -25,6 +25,17 @@ impl Fields {
         find(&self.0, path).filter(|value| !value.is_null() && value.as_str() != Some(""))
     }
 
+    /// The row once for each item of the list at `path`, with that item in the list's place. A value that is no
+    /// list counts as a list of one.
+    pub(crate) fn each<'a>(&'a self, path: &'a str) -> Result<impl Iterator<Item = Self> + 'a, RowFault> {
+        let items = items(self.get(path).ok_or(RowFault::Missing)?)?;
+        let others = self.0.as_object().into_iter().flatten().filter(move |(name, _)| *name != path);
+        Ok(items.iter().map(move |item| {
+            let others = others.clone().map(|(name, value)| (name.clone(), value.clone()));
+            others.chain([(path.to_owned(), item.clone())]).collect()
+        }))
+    }
+
     /// Whether the texts at these paths have no sign that was lost.
     pub(crate) fn are_whole(&self, paths: &[String]) -> bool {
         paths.iter().filter_map(|path| self.get(path)?.as_str()).all(|text| !text.contains(LOST))
@@ -33,6 +44,16 @@ impl Fields {
     /// Whether the texts at these paths are the same in almost every encoding.
     pub(crate) fn are_ascii(&self, paths: &[String]) -> bool {
         paths.iter().filter_map(|path| self.get(path)?.as_str()).all(str::is_ascii)
+    }
+}
+
+/// The items of a list, or the value alone. An empty list is absent.
+pub(crate) fn items(value: &Value) -> Result<&[Value], RowFault> {
+    let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+    match items.len() {
+        0 => Err(RowFault::Missing),
+        1..=256 => Ok(items),
+        _ => Err(RowFault::OutOfRange { expected: "1 to 256 items" }),
     }
 }
 

@@ -77,6 +77,8 @@ pub struct Mapping {
     joined: Option<Regex>,
     /// Which rows are meant: those of which one holds; none = all.
     only: Vec<Condition>,
+    /// The list for each of whose items a row gives a record.
+    pub(crate) each: Option<String>,
     rules: Vec<Rule>,
     fields: Vec<String>,
     /// What is said in the place of a text that the ledger refuses, where its source says nothing that it takes.
@@ -166,12 +168,19 @@ impl Mapping {
         sources
             .filter_map(|source| match &source.origin {
                 Origin::Citation(name) => Some(name.as_str()),
-                Origin::Constant(_) | Origin::Field(_) | Origin::Template(_) => None,
+                Origin::Constant(_) | Origin::Field(_) | Origin::Template(_) | Origin::GrantedTo(_) => None,
             })
             .collect()
     }
 
-    /// Those of them without which no file is read.
+    /// Whether it cites authorisations by their grantee, and so needs [`Import::grants`].
+    #[must_use]
+    pub fn needs_grants(&self) -> bool {
+        let mut sources = self.rules.iter().flat_map(|rule| &rule.sources);
+        sources.any(|source| matches!(source.origin, Origin::GrantedTo(_)))
+    }
+
+    /// The citations without which no file is read.
     pub(crate) fn required_citations(&self) -> impl Iterator<Item = &str> {
         let sources = self.rules.iter().flat_map(|rule| &rule.sources).filter(|source| !source.optional);
         sources.filter_map(
@@ -188,7 +197,7 @@ impl Mapping {
             let constant = match &source.origin {
                 Origin::Constant(value) => value.to_string(),
                 Origin::Template(template) => template.literals(),
-                Origin::Field(_) | Origin::Citation(_) => return None,
+                Origin::Field(_) | Origin::Citation(_) | Origin::GrantedTo(_) => return None,
             };
             Some((rule.target.path, constant))
         };

@@ -36,8 +36,23 @@ pub struct Import {
     pub submitter: BureauNumber,
     /// Leaves for the names that the mapping cites.
     pub citations: BTreeMap<String, LeafIndex>,
+    /// The leaves of the bureau's authorisations, by grantee.
+    pub grants: BTreeMap<String, Vec<LeafIndex>>,
     /// The importer's clock: what lies ahead of it is questioned. It is read for each row, since an import may run for days.
     pub now: fn() -> UnixMillis,
+}
+
+impl Import {
+    /// An import that knows no authorisations by their grantee.
+    #[must_use]
+    pub fn new(
+        ledger_id: LedgerId,
+        submitter: BureauNumber,
+        citations: BTreeMap<String, LeafIndex>,
+        now: fn() -> UnixMillis,
+    ) -> Self {
+        Self { ledger_id, submitter, citations, grants: BTreeMap::new(), now }
+    }
 }
 
 /// How a line begins that is no row, in a file of kept rows: 32 letters from a to p follow, which say where the next row stood.
@@ -117,6 +132,8 @@ pub struct Rows {
     /// Of the row read last.
     refused_id: Option<Vec<u8>>,
     former: Option<Box<Former>>,
+    /// The further records of the row read last, last one first, if the mapping has `each`.
+    further: Vec<Record>,
     ended: bool,
 }
 
@@ -174,6 +191,7 @@ impl Rows {
             withheld: 0,
             refused_id: None,
             former: None,
+            further: Vec::new(),
             ended: false,
         })
     }
@@ -437,6 +455,15 @@ impl Rows {
             self.untold += u64::from(is_untold);
             return Ok(None);
         }
+        if let Some(list) = &self.mapping.each {
+            let items = fields.each(list).map_err(|fault| (Some(list.clone()), fault))?;
+            let mapped = items.map(|item| self.mapped(&self.mapping, &item, is_garbled));
+            for (record, _, withheld) in mapped.collect::<Result<Vec<_>, _>>()?.into_iter().rev() {
+                self.withheld += withheld;
+                self.further.push(record);
+            }
+            return Ok(self.further.pop());
+        }
         let (record, refused_id, withheld) = self.mapped(&self.mapping, fields, is_garbled)?;
         let differs = |former: &Former| former.record != record || former.refused_id != refused_id;
         self.former = self.former(fields, is_garbled).filter(differs).map(Box::new);
@@ -486,6 +513,11 @@ impl Iterator for Rows {
     type Item = Result<Row, IntakeError>;
 
     fn next(&mut self) -> Option<Self::Item> {
+        if let Some(record) = self.further.pop() {
+            // No row is read behind an unfinished one.
+            let (number, at, is_unfinished) = (self.number, self.texts.at, self.ended);
+            return Some(Ok(Row { number, at, is_unfinished, record, refused_id: None, former: None }));
+        }
         let mut remark = Vec::new();
         while !self.ended {
             let found = match self.texts.advance() {

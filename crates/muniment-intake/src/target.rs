@@ -1,10 +1,10 @@
 //! The fields of a record that a mapping file may fill, and how each is set.
 //!
-//! Only facts that foreign systems log are imported; decisions are made in the ledger. A new kind is one more table here.
+//! A new kind is one more table here.
 
 use muniment_core::v1::{
-    AccessExecuted, Actor, DataDelivered, Leaf, LicenceUse, LicenceUsed, Outcome, Record, Side, Time,
-    Visibility, record::Body,
+    AccessExecuted, Actor, AuthorisationGranted, CataloguePublished, DataDelivered, Item, Leaf, LicenceUse,
+    LicenceUsed, Outcome, Record, ShareClass, Side, Time, Visibility, record::Body,
 };
 use muniment_core::{Kind, LeafIndex};
 
@@ -13,6 +13,8 @@ use muniment_core::{Kind, LeafIndex};
 pub(crate) enum Slot {
     /// Text.
     Text(fn(&mut Record, String)),
+    /// Texts, ascending and each once.
+    Texts(fn(&mut Record, Vec<String>)),
     /// A whole number from 0.
     Number(fn(&mut Record, u64)),
     /// A time.
@@ -33,7 +35,18 @@ pub(crate) struct Target {
 }
 
 /// Fields that hold scheme-qualified identifiers.
-const IDENTIFIERS: [&str; 6] = ["actor.system", "provider", "consumer", "data_set", "issuer", "relying"];
+const IDENTIFIERS: &[&str] = &[
+    "actor.system",
+    "provider",
+    "consumer",
+    "data_set",
+    "data_sets",
+    "issuer",
+    "relying",
+    "grantor",
+    "grantee",
+    "processor",
+];
 
 impl Target {
     /// Whether the ledger takes nothing there but an identifier.
@@ -52,6 +65,13 @@ macro_rules! body {
         |record, value| {
             if let Some(Body::$kind(body)) = &mut record.body {
                 body.$field = value;
+            }
+        }
+    };
+    ($kind:ident |$body:ident, $value:ident| $set:expr) => {
+        |record, $value| {
+            if let Some(Body::$kind($body)) = &mut record.body {
+                $set;
             }
         }
     };
@@ -100,6 +120,59 @@ const LICENCE_USES: &[(&str, i32)] = &[
     ("fetched", LicenceUse::Fetched as i32),
     ("checked", LicenceUse::Checked as i32),
 ];
+const SHARE_CLASSES: &[(&str, i32)] = &[
+    ("unconditional", ShareClass::Unconditional as i32),
+    ("conditional", ShareClass::Conditional as i32),
+    ("not_shared", ShareClass::NotShared as i32),
+];
+const TRUTHS: &[(&str, i32)] = &[("false", 0), ("true", 1)];
+
+const CATALOGUE_PUBLISHED: &[Target] = &[
+    target("data_set", Slot::Text(body!(CataloguePublished data_set))),
+    target("provider", Slot::Text(body!(CataloguePublished provider))),
+    target("title", Slot::Text(body!(CataloguePublished title))),
+    target("items", Slot::Texts(body!(CataloguePublished | body, codes | body.items = items(codes)))),
+    target("share_class", Slot::Choice(SHARE_CLASSES, body!(CataloguePublished share_class))),
+    target("condition", Slot::Text(body!(CataloguePublished condition))),
+    target(
+        "personal_data",
+        Slot::Choice(TRUTHS, body!(CataloguePublished | body, truth | body.personal_data = truth != 0)),
+    ),
+];
+
+fn items(codes: Vec<String>) -> Vec<Item> {
+    codes.into_iter().map(|code| Item { code, ..Item::default() }).collect()
+}
+
+const AUTHORISATION_GRANTED: &[Target] = &[
+    target("grantor", Slot::Text(body!(AuthorisationGranted grantor))),
+    target("grantee", Slot::Text(body!(AuthorisationGranted grantee))),
+    target("processor", Slot::Text(body!(AuthorisationGranted processor))),
+    target("data_sets", Slot::Texts(body!(AuthorisationGranted data_sets))),
+    target("items", Slot::Texts(body!(AuthorisationGranted items))),
+    target("purposes", Slot::Texts(body!(AuthorisationGranted purposes))),
+    target("legal_basis", Slot::Text(body!(AuthorisationGranted legal_basis))),
+    target(
+        "valid.from",
+        Slot::Time(body!(
+            AuthorisationGranted | body,
+            time | body.valid.get_or_insert_default().from_ms = time.from_ms
+        )),
+    ),
+    // A day or a month counts to its end.
+    target(
+        "valid.to",
+        Slot::Time(body!(
+            AuthorisationGranted | body,
+            time | body.valid.get_or_insert_default().to_ms = time.until_ms.max(time.from_ms)
+        )),
+    ),
+    target("quota_rows", Slot::Number(body!(AuthorisationGranted quota_rows))),
+    target(
+        "onward_allowed",
+        Slot::Choice(TRUTHS, body!(AuthorisationGranted | body, truth | body.onward_allowed = truth != 0)),
+    ),
+];
 
 const ACCESS_EXECUTED: &[Target] = &[
     target("side", Slot::Choice(SIDES, body!(AccessExecuted side))),
@@ -138,7 +211,13 @@ const LICENCE_USED: &[Target] = &[
 ];
 
 /// Kinds that can be imported.
-pub(crate) const KINDS: &[Kind] = &[Kind::AccessExecuted, Kind::DataDelivered, Kind::LicenceUsed];
+pub(crate) const KINDS: &[Kind] = &[
+    Kind::AccessExecuted,
+    Kind::DataDelivered,
+    Kind::LicenceUsed,
+    Kind::CataloguePublished,
+    Kind::AuthorisationGranted,
+];
 
 /// The fields of a kind's body; none when it can't be imported.
 pub(crate) const fn body_targets(kind: Kind) -> &'static [Target] {
@@ -146,6 +225,8 @@ pub(crate) const fn body_targets(kind: Kind) -> &'static [Target] {
         Kind::AccessExecuted => ACCESS_EXECUTED,
         Kind::DataDelivered => DATA_DELIVERED,
         Kind::LicenceUsed => LICENCE_USED,
+        Kind::CataloguePublished => CATALOGUE_PUBLISHED,
+        Kind::AuthorisationGranted => AUTHORISATION_GRANTED,
         _ => &[],
     }
 }
@@ -156,6 +237,10 @@ pub(crate) fn empty_body(kind: Kind) -> Option<Body> {
         Kind::AccessExecuted => Some(Body::AccessExecuted(AccessExecuted::default())),
         Kind::DataDelivered => Some(Body::DataDelivered(DataDelivered::default())),
         Kind::LicenceUsed => Some(Body::LicenceUsed(LicenceUsed::default())),
+        Kind::CataloguePublished => {
+            Some(Body::CataloguePublished(CataloguePublished { version: 1, ..CataloguePublished::default() }))
+        }
+        Kind::AuthorisationGranted => Some(Body::AuthorisationGranted(AuthorisationGranted::default())),
         _ => None,
     }
 }
@@ -172,6 +257,7 @@ mod tests {
                 let mut filled = empty.clone();
                 match target.slot {
                     Slot::Text(set) => set(&mut filled, "text".to_owned()),
+                    Slot::Texts(set) => set(&mut filled, vec!["text".to_owned()]),
                     Slot::Number(set) => set(&mut filled, 7),
                     Slot::Time(set) => set(&mut filled, Time { from_ms: 7, until_ms: 0 }),
                     Slot::Choice(names, set) => set(&mut filled, names[names.len() - 1].1),

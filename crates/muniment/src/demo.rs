@@ -112,7 +112,7 @@ fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
         for (position, input) in inputs.iter().enumerate() {
             let citations = sent::any_citations(&mapping);
             let (ledger_id, submitter) = (LedgerId([0; 32]), importer(position));
-            let import = Import { ledger_id, submitter, citations, now };
+            let import = Import::new(ledger_id, submitter, citations, now);
             drop(Rows::open(input, &mapping, import)?);
         }
         Source::Files { inputs, mapping: file }

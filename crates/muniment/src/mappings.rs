@@ -14,8 +14,17 @@ macro_rules! built_in {
 }
 
 /// Name and text of every file in `mappings/`.
-const BUILT_IN: &[(&str, &str)] =
-    built_in!("cloudevents", "fhir-audit-event", "kubernetes-audit", "nginx", "nhs-register", "xroad-opmon");
+const BUILT_IN: &[(&str, &str)] = built_in!(
+    "cloudevents",
+    "fhir-audit-event",
+    "kubernetes-audit",
+    "nginx",
+    "nhs-agreements",
+    "nhs-catalogue",
+    "nhs-register",
+    "nhs-releases",
+    "xroad-opmon"
+);
 
 /// The provider that mappings name where a log does not.
 const EXAMPLE_PROVIDER: &str = "org:example";

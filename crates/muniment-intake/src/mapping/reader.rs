@@ -2,8 +2,8 @@
 
 use chrono::FixedOffset;
 use encoding_rs::Encoding;
-use muniment_core::Kind;
 use muniment_core::identifier::Identifier;
+use muniment_core::{Kind, Nature};
 use regex::bytes::Regex;
 use serde_json::Value as Json;
 use toml::Spanned;
@@ -29,6 +29,7 @@ const KEYS: &[&str] = &[
     "encoding",
     "encoding_is_certain",
     "only",
+    "each",
     "quotes",
     "container",
     "stream",
@@ -44,7 +45,7 @@ const KEYS: &[&str] = &[
 ];
 const TIME_KEYS: &[&str] = &["unit", "pattern", "precision", "offset", "unlikely"];
 const SOURCE_KEYS: &[&str] =
-    &["constant", "field", "template", "cite", "optional", "refused", "when", "values"];
+    &["constant", "field", "template", "cite", "granted_to", "each", "optional", "refused", "when", "values"];
 const PRECISIONS: &[(&str, Precision)] = &[
     ("millisecond", Precision::Millisecond),
     ("second", Precision::Second),
@@ -89,6 +90,8 @@ fn mapping(table: &DeTable<'_>, end: usize) -> Located<Mapping> {
     let mut fields: Vec<String> =
         rules.iter().chain(&former).flat_map(|rule| &rule.sources).flat_map(Source::reads).collect();
     fields.extend(only.iter().map(|condition| condition.field.clone()));
+    let each = table.get("each").map(|value| each(value, kind)).transpose()?;
+    fields.extend(each.clone());
     fields.sort_unstable();
     fields.dedup();
     let (stream, container) = (table.get("stream"), table.get("container"));
@@ -121,11 +124,22 @@ fn mapping(table: &DeTable<'_>, end: usize) -> Located<Mapping> {
         row_bytes_max: table.get("row_bytes_max").map_or(Ok(ROW_BYTES_MAX), row_bytes_max)?,
         refused: table.get("refused").map(refused).transpose()?,
         only,
+        each,
         rules,
         fields,
         former: None,
     };
     Ok(with_former(mapping, former))
+}
+
+/// The list for each of whose items a record is made. Rows without IDs are recognised by their position in the
+/// file, which items would share, so this is only for kinds that are recognised by their content.
+fn each(value: &Value<'_>, kind: Kind) -> Located<String> {
+    if kind.row().nature != Nature::Decision {
+        let what = "`each` at the top of a mapping is for catalogue entries and authorisations".to_owned();
+        return Err((value.span().start, MappingFault::Contradiction(what)));
+    }
+    text_of("each", value).map(str::to_owned)
 }
 
 /// The rules of the tables `record` and `body` in a table.
@@ -250,7 +264,13 @@ fn source(target: &Target, value: &Value<'_>) -> Located<Source> {
         let what = format!("`{}`: `refused` belongs to texts", target.path);
         return Err((at, MappingFault::Contradiction(what)));
     }
+    let each = table.get("each").map(|value| text_of("each", value)).transpose()?;
+    if each.is_some() && !matches!(target.slot, Slot::Texts(_)) {
+        let what = format!("`{}`: `each` belongs to lists", target.path);
+        return Err((at, MappingFault::Contradiction(what)));
+    }
     Ok(Source {
+        each: each.map(str::to_owned),
         refused: refused.transpose()?,
         when: table.get("when").map(condition).transpose()?,
         optional: table.get("optional").map_or(Ok(false), |value| boolean_of("optional", value))?,
@@ -274,29 +294,39 @@ fn origin(target: &Target, table: &DeTable<'_>, at: usize) -> Located<Origin> {
         origins.push(Origin::Field(text_of("field", value)?.to_owned()));
     }
     if let Some(value) = table.get("template") {
-        let template =
-            Template::parse(text_of("template", value)?).map_err(|fault| (value.span().start, fault))?;
+        let template = template("template", value)?;
         if !template.has_field() {
             let what = "a template without a field; say `constant`".to_owned();
             return Err((value.span().start, MappingFault::Contradiction(what)));
         }
         origins.push(Origin::Template(template));
     }
+    if let Some(value) = table.get("granted_to") {
+        origins.push(Origin::GrantedTo(template("granted_to", value)?));
+    }
     if let Some(value) = table.get("cite") {
         origins.push(Origin::Citation(text_of("cite", value)?.to_owned()));
     }
-    let cites = matches!(origins.first(), Some(Origin::Citation(_)));
+    let cites = matches!(origins.first(), Some(Origin::Citation(_) | Origin::GrantedTo(_)));
     match origins.pop() {
         Some(origin) if origins.is_empty() && cites == matches!(target.slot, Slot::Leaf(_)) => Ok(origin),
         Some(_) if origins.is_empty() => {
-            let what = format!("`{}`: `cite` gives a leaf, and a leaf comes from `cite` only", target.path);
+            let what = format!(
+                "`{}`: `cite` gives a leaf, and a leaf comes from `cite` or `granted_to` only",
+                target.path
+            );
             Err((at, MappingFault::Contradiction(what)))
         }
         _ => {
-            let what = format!("`{}` needs exactly one of constant, field, template, cite", target.path);
+            let what =
+                format!("`{}` needs exactly one of constant, field, template, cite, granted_to", target.path);
             Err((at, MappingFault::Contradiction(what)))
         }
     }
+}
+
+fn template(key: &str, value: &Value<'_>) -> Located<Template> {
+    Template::parse(text_of(key, value)?).map_err(|fault| (value.span().start, fault))
 }
 
 fn conversion(target: &Target, table: &DeTable<'_>, at: usize) -> Located<Conversion> {

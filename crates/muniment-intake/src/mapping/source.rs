@@ -1,6 +1,7 @@
 //! Where the value of one field comes from, and how it gets there.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use muniment_core::v1::{Record, Time};
 use muniment_core::{LeafIndex, record};
@@ -9,7 +10,7 @@ use serde_json::Value;
 use super::template::{NOTHING, Template, Unfilled};
 use super::time::TimeRule;
 use crate::error::RowFault;
-use crate::fields::{Fields, plain};
+use crate::fields::{Fields, items, plain};
 use crate::rows::Import;
 use crate::target::{EXCHANGE, Slot, Target};
 
@@ -27,6 +28,8 @@ pub(super) struct Source {
     pub(super) when: Option<Condition>,
     /// Whether it is passed over when its field is absent.
     pub(super) optional: bool,
+    /// The list for each of whose items it gives a value.
+    pub(super) each: Option<String>,
     pub(super) origin: Origin,
     pub(super) conversion: Conversion,
     /// What is said where the ledger refuses the value.
@@ -47,6 +50,8 @@ pub(super) enum Origin {
     Field(String),
     Template(Template),
     Citation(String),
+    /// The leaf of the authorisation that has this grantee.
+    GrantedTo(Template),
 }
 
 /// How the bare value is read.
@@ -85,6 +90,7 @@ impl Rule {
             sources: vec![Source {
                 when: None,
                 optional: false,
+                each: None,
                 origin,
                 conversion: Conversion::Plain,
                 refused: None,
@@ -135,7 +141,7 @@ impl Rule {
             Origin::Template(template) => {
                 HARMLESS.iter().all(|harmless| is_refused(source, template, harmless))
             }
-            Origin::Field(_) | Origin::Citation(_) => false,
+            Origin::Field(_) | Origin::Citation(_) | Origin::GrantedTo(_) => false,
         })
     }
 
@@ -155,7 +161,7 @@ impl Rule {
             let instead =
                 substitute.and_then(|(number, default)| source.substitutes(self.target, default).nth(number));
             let value = match (source.value(fields, import), instead) {
-                (missing @ Err((_, RowFault::Missing)), _) => missing,
+                (missing @ Err((_, RowFault::Missing | RowFault::NoGrant)), _) => missing,
                 (_, Some(template)) => filled(template, fields).map(Cow::Owned),
                 (value, None) => value,
             };
@@ -165,7 +171,7 @@ impl Rule {
                         .set(self.target.slot, &value, import, record)
                         .map_err(|fault| (source.field(), fault));
                 }
-                Err((_, RowFault::Missing)) if source.optional => {}
+                Err((_, RowFault::Missing | RowFault::NoGrant)) if source.optional => {}
                 Err(fault) => return Err(fault),
             }
         }
@@ -203,7 +209,7 @@ impl Source {
     fn field(&self) -> Option<String> {
         match &self.origin {
             Origin::Field(field) => Some(field.clone()),
-            Origin::Constant(_) | Origin::Template(_) | Origin::Citation(_) => None,
+            Origin::Constant(_) | Origin::Template(_) | Origin::Citation(_) | Origin::GrantedTo(_) => None,
         }
     }
 
@@ -219,14 +225,29 @@ impl Source {
         let condition = self.when.iter().map(|condition| condition.field.clone());
         let origin: Vec<String> = match &self.origin {
             Origin::Field(field) => vec![field.clone()],
-            Origin::Template(template) => template.fields().map(str::to_owned).collect(),
+            Origin::Template(template) | Origin::GrantedTo(template) => {
+                template.fields().map(str::to_owned).collect()
+            }
             Origin::Constant(_) | Origin::Citation(_) => Vec::new(),
         };
         let refused = self.refused.iter().flat_map(Template::fields).map(str::to_owned);
-        condition.chain(origin).chain(refused).collect()
+        condition.chain(origin).chain(refused).chain(self.each.clone()).collect()
     }
 
     fn value<'a>(&'a self, fields: &'a Fields, import: &Import) -> Result<Cow<'a, Value>, Fault> {
+        let Some(list) = &self.each else { return self.single(fields, import) };
+        let items = fields.each(list).map_err(|fault| (Some(list.clone()), fault))?;
+        // Skipping an optional list for one bad item would widen an authorisation: no items means all items.
+        let value = |item| match self.single(&item, import) {
+            Err((field, RowFault::Missing)) => {
+                Err((field, RowFault::WrongType { expected: "in every item" }))
+            }
+            value => value.map(Cow::into_owned),
+        };
+        items.map(value).collect::<Result<_, _>>().map(Cow::Owned)
+    }
+
+    fn single<'a>(&'a self, fields: &'a Fields, import: &Import) -> Result<Cow<'a, Value>, Fault> {
         match &self.origin {
             Origin::Constant(value) => Ok(Cow::Borrowed(value)),
             Origin::Field(field) => {
@@ -238,12 +259,24 @@ impl Source {
                 let leaf = import.citations.get(name).ok_or((None, RowFault::Missing))?;
                 Ok(Cow::Owned(Value::from(leaf.0)))
             }
+            Origin::GrantedTo(template) => {
+                let fault = |fault| (template.fields().next().map(str::to_owned), fault);
+                let grantee = filled(template, fields)?;
+                match grantee.as_str().and_then(|grantee| import.grants.get(grantee)).map(Vec::as_slice) {
+                    Some([leaf]) => Ok(Cow::Owned(Value::from(leaf.0))),
+                    Some([first, second, ..]) => {
+                        Err(fault(RowFault::SeveralGrants { first: first.0, second: second.0 }))
+                    }
+                    Some([]) | None => Err(fault(RowFault::NoGrant)),
+                }
+            }
         }
     }
 
     fn set(&self, slot: Slot, value: &Value, import: &Import, record: &mut Record) -> Result<(), RowFault> {
         match slot {
             Slot::Text(set) => set(record, text(value)?.into_owned()),
+            Slot::Texts(set) => set(record, texts(value)?),
             Slot::Number(set) => set(record, number(value)?),
             Slot::Leaf(set) => set(record, LeafIndex(number(value)?)),
             Slot::Time(set) => set(record, self.time(value, import)?),
@@ -285,6 +318,12 @@ fn filled(template: &Template, fields: &Fields) -> Result<Value, Fault> {
 fn text(value: &Value) -> Result<Cow<'_, str>, RowFault> {
     let text = plain(value).ok_or(RowFault::WrongType { expected: "text, a number, true or false" })?;
     if text.contains('\u{fffd}') { Err(RowFault::LostCharacter) } else { Ok(text) }
+}
+
+fn texts(value: &Value) -> Result<Vec<String>, RowFault> {
+    let items = if value.as_array().is_some_and(Vec::is_empty) { &[] } else { items(value)? };
+    let texts = items.iter().map(|item| text(item).map(Cow::into_owned));
+    Ok(texts.collect::<Result<BTreeSet<_>, _>>()?.into_iter().collect())
 }
 
 fn number(value: &Value) -> Result<u64, RowFault> {

@@ -50,7 +50,7 @@ fn an_unknown_key_is_named_with_its_line() {
 fn a_value_that_means_nothing_is_named_with_its_line() {
     let name = |fault: &MappingFault| matches!(fault, MappingFault::UnknownName { .. });
     check(2, "format = \"xml\"", name);
-    check(3, "kind = \"authorisation_granted\"", name);
+    check(3, "kind = \"authorisation_revoked\"", name);
     check(6, "occurred_at = { field = \"time\", unit = \"minutes\" }", name);
     check(9, "side = { constant = \"both\" }", name);
     check(9, "side = { field = \"s\", values = { P = \"providers\" } }", name);

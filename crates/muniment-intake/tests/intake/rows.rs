@@ -38,6 +38,7 @@ outcome = { field = "ok", values = { yes = "succeeded", no = "refused" } }
 
 pub(crate) fn import() -> Import {
     Import {
+        grants: BTreeMap::new(),
         ledger_id: LedgerId([9; 32]),
         submitter: BureauNumber(2),
         citations: BTreeMap::from([("resttest".to_owned(), LeafIndex(3))]),

@@ -68,7 +68,7 @@ async fn import_files(
     for (position, input) in inputs.iter().enumerate() {
         let submitter = importer(position);
         let citations = BTreeMap::from([(CITATION.to_owned(), grant)]);
-        let import = Import { ledger_id, submitter, citations, now };
+        let import = Import::new(ledger_id, submitter, citations, now);
         let rows = Rows::open(input, &mapping, import)?;
         streams.entry(submitter).or_default().push((scenario::stream(position), rows));
     }

@@ -44,7 +44,7 @@ fn sent_files(inputs: &[PathBuf], mapping_file: Option<&Path>, ledger_id: Ledger
     for (position, input) in inputs.iter().enumerate() {
         let submitter = importer(position);
         let citations = any_citations(&mapping);
-        let rows = Rows::open(input, &mapping, Import { ledger_id, submitter, citations, now })?;
+        let rows = Rows::open(input, &mapping, Import::new(ledger_id, submitter, citations, now))?;
         let stream = stream(position);
         for row in rows {
             sent.rows += 1;

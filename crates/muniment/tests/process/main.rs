@@ -51,6 +51,8 @@ mod records;
 #[cfg(test)]
 mod recovery;
 #[cfg(test)]
+mod registers;
+#[cfg(test)]
 mod replicas;
 #[cfg(test)]
 mod setup;

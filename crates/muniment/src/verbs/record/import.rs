@@ -35,7 +35,10 @@ pub(super) async fn import(
         UsageError("the context has no bureau: run `muniment context set NAME --bureau NUMBER`".to_owned())
     })?;
     let citations = arguments.citations.iter().cloned().collect();
-    let import = Import { ledger_id: client.trust().ledger_id, submitter, citations, now };
+    let mut import = Import::new(client.trust().ledger_id, submitter, citations, now);
+    if mapping.needs_grants() {
+        import.grants = Box::pin(muniment_import::grants(client, submitter)).await?;
+    }
     if arguments.dry_run {
         return preview::preview(&arguments.files, arguments.complete, &mapping, &import);
     }
