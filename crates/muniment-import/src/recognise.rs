@@ -15,9 +15,11 @@ use std::path::Path;
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{Blind, Hash};
 use muniment_intake::event::{self, MADE};
-use muniment_intake::{Mapping, Position, Row};
+use muniment_intake::{Position, Row};
 
+use crate::Job;
 use crate::answers::Answers;
+use crate::grants::EarlierCitations;
 use crate::key::{ImportKey, Name};
 use crate::known::Events;
 use crate::moments::{Beside, Moments, Presence};
@@ -45,8 +47,7 @@ pub(crate) struct Recogniser {
     pub(crate) key: ImportKey,
     /// Tells this mapping's logs from those of other servers, which may read alike.
     server: Name,
-    /// Whether the mapping looks up authorisations: a row may then have been imported before its authorisation was.
-    needs_grants: bool,
+    citations: EarlierCitations,
     file: u32,
     /// Rows that were kept, by their place in their log.
     kept: Tally<1>,
@@ -106,7 +107,7 @@ pub(crate) struct ReadBack {
 }
 
 impl Recogniser {
-    pub(crate) fn new(events: Events, key: ImportKey, mapping: &Mapping, dir: &Path) -> io::Result<Self> {
+    pub(crate) fn new(events: Events, key: ImportKey, job: &Job, dir: &Path) -> io::Result<Self> {
         Ok(Self {
             events,
             met: Tally::temporary(dir)?,
@@ -114,8 +115,8 @@ impl Recogniser {
             firsts: Tally::temporary(dir)?,
             next: HashMap::new(),
             answers: Answers::open(dir)?,
-            server: key.name(b"server", &server_name::encode(&mapping.constants())),
-            needs_grants: mapping.needs_grants(),
+            server: key.name(b"server", &server_name::encode(&job.mapping.constants())),
+            citations: EarlierCitations::new(&job.import.grants),
             key,
             file: 0,
             kept: Tally::temporary(dir)?,
@@ -215,10 +216,9 @@ impl Recogniser {
         let presence = Presence::Absent;
         let is_of_another = false;
         let former = former.map(|mut it| (event::has_id(&mut it.record), self.key.event(&mut it.record)));
-        let uncited = self.needs_grants.then(|| event::uncited(&record)).flatten();
-        let uncited = uncited.map(|mut record| self.key.event(&mut record));
-        let former = former.or(uncited.filter(|_| !has_id).map(|uncited| (false, uncited)));
-        let is_known = has_id && (self.has(&event)? || uncited.map_or(Ok(false), |it| self.has(&it))?);
+        let earlier = self.cited_otherwise(&mut record)?;
+        let former = former.or(earlier.filter(|_| !has_id).map(|earlier| (false, earlier)));
+        let is_known = has_id && (earlier.is_some() || self.has(&event)?);
         if is_known {
             self.stands_for(&event, &event)?;
         }
@@ -241,6 +241,17 @@ impl Recogniser {
             self.unjudged.push_back((found, Fingerprint::default()));
         }
         Ok(())
+    }
+
+    /// The event that the ledger has of this record with another citation, if any.
+    fn cited_otherwise(&self, record: &mut Record) -> io::Result<Option<Name>> {
+        for mut earlier in self.citations.of(record) {
+            let event = self.key.event(&mut earlier);
+            if self.events.get(&event)? != [0] {
+                return Ok(Some(event));
+            }
+        }
+        Ok(None)
     }
 
     /// Whether release 0.1.0 wrote the event `former`, and it stands for the row that is `event` now. It stands for

@@ -54,7 +54,7 @@ pub async fn run(client: &Client, job: Job, observer: Arc<dyn Observer>) -> anyh
     let (sent, sent_rows) = std::sync::mpsc::channel();
     let reader = Reader {
         client: client.clone(),
-        recogniser: Recogniser::new(events, key, &job.mapping, dir).with_context(making)?,
+        recogniser: Recogniser::new(events, key, &job, dir).with_context(making)?,
         job,
         held: Vec::new(),
         observer: Arc::clone(&observer),

@@ -264,17 +264,6 @@ pub enum RowFault {
          true` in the mapping to record the row without one"
     )]
     NoGrant,
-    /// A row that cites a grantee with more than one authorisation.
-    #[error(
-        "leaves {first} and {second} are both authorisations for that grantee; import the row with a \
-         mapping that uses `cite` to name one"
-    )]
-    SeveralGrants {
-        /// The first one's leaf.
-        first: u64,
-        /// The second one's leaf.
-        second: u64,
-    },
     /// A row without the time of its event.
     #[error(
         "missing, and a record needs a time; add it in the `--rejects` file, or give `occurred_at` in the \

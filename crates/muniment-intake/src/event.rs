@@ -3,7 +3,7 @@
 //! Where a log gives its exchanges ids, two equal rows are one event. Where it gives none, each row is an event of its own, and
 //! needs an id that nobody else gives: the importer makes one that says so by how it begins.
 
-use muniment_core::v1::{Record, record::Body};
+use muniment_core::v1::{Leaf, Record, record::Body};
 
 /// How the id of an exchange begins that an importer made.
 pub const MADE: &str = "import-row:";
@@ -26,17 +26,15 @@ pub const fn is_registered(record: &Record) -> bool {
     matches!(record.body, Some(Body::CataloguePublished(_) | Body::AuthorisationGranted(_)))
 }
 
-/// The record without the authorisation that it cites; `None` if it cites none.
+/// The field in which a record cites an authorisation; `None` for kinds without.
 #[must_use]
-pub fn uncited(record: &Record) -> Option<Record> {
-    let mut record = record.clone();
+pub fn citation(record: &mut Record) -> Option<&mut Option<Leaf>> {
     match record.body.as_mut()? {
-        Body::AccessExecuted(access) => access.authorisation.take(),
-        Body::DataDelivered(delivery) => delivery.authorisation.take(),
-        Body::LicenceUsed(used) => used.authorisation.take(),
+        Body::AccessExecuted(access) => Some(&mut access.authorisation),
+        Body::DataDelivered(delivery) => Some(&mut delivery.authorisation),
+        Body::LicenceUsed(used) => Some(&mut used.authorisation),
         _ => None,
-    }?;
-    Some(record)
+    }
 }
 
 /// Whether equal records are one event: it reports an exchange by an ID that its log gave, or [`is_registered`].

@@ -17,6 +17,7 @@ mod error;
 pub mod event;
 mod fields;
 pub mod generator;
+mod grant;
 mod gzip;
 mod input;
 mod lines;
@@ -33,6 +34,7 @@ mod texts;
 mod tidy;
 
 pub use error::{FileError, IntakeError, Position, RowError, RowFault};
+pub use grant::Grant;
 pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
 pub use mapping::{Mapping, MappingError, MappingFault};
 pub use rows::{Former, Import, PLACE, Row, Rows};

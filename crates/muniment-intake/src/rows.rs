@@ -21,6 +21,7 @@ use crate::digests::Digests;
 use crate::error::{FileError, IntakeError, Position, RowError, RowFault};
 use crate::event;
 use crate::fields::{Fields, captures, object};
+use crate::grant::Grant;
 use crate::input::{self, Kept, Opened, Writing};
 use crate::lines::without_end;
 use crate::mapping::{Fault, Format, Mapping};
@@ -36,8 +37,8 @@ pub struct Import {
     pub submitter: BureauNumber,
     /// Leaves for the names that the mapping cites.
     pub citations: BTreeMap<String, LeafIndex>,
-    /// The leaves of the bureau's authorisations, by grantee.
-    pub grants: BTreeMap<String, Vec<LeafIndex>>,
+    /// The bureau's authorisations by grantee, each list ascending by leaf.
+    pub grants: BTreeMap<String, Vec<Grant>>,
     /// The importer's clock: what lies ahead of it is questioned. It is read for each row, since an import may run for days.
     pub now: fn() -> UnixMillis,
 }

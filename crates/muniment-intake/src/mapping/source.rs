@@ -11,6 +11,7 @@ use super::template::{NOTHING, Template, Unfilled};
 use super::time::TimeRule;
 use crate::error::RowFault;
 use crate::fields::{Fields, items, plain};
+use crate::grant::Grant;
 use crate::rows::Import;
 use crate::target::{EXCHANGE, Slot, Target};
 
@@ -50,7 +51,7 @@ pub(super) enum Origin {
     Field(String),
     Template(Template),
     Citation(String),
-    /// The leaf of the authorisation that has this grantee.
+    /// The leaf of an authorisation that has this grantee.
     GrantedTo(Template),
 }
 
@@ -260,15 +261,11 @@ impl Source {
                 Ok(Cow::Owned(Value::from(leaf.0)))
             }
             Origin::GrantedTo(template) => {
-                let fault = |fault| (template.fields().next().map(str::to_owned), fault);
                 let grantee = filled(template, fields)?;
-                match grantee.as_str().and_then(|grantee| import.grants.get(grantee)).map(Vec::as_slice) {
-                    Some([leaf]) => Ok(Cow::Owned(Value::from(leaf.0))),
-                    Some([first, second, ..]) => {
-                        Err(fault(RowFault::SeveralGrants { first: first.0, second: second.0 }))
-                    }
-                    Some([]) | None => Err(fault(RowFault::NoGrant)),
+                if grantee.as_str().is_some_and(|grantee| import.grants.contains_key(grantee)) {
+                    return Ok(Cow::Owned(grantee));
                 }
+                Err((template.fields().next().map(str::to_owned), RowFault::NoGrant))
             }
         }
     }
@@ -278,6 +275,11 @@ impl Source {
             Slot::Text(set) => set(record, text(value)?.into_owned()),
             Slot::Texts(set) => set(record, texts(value)?),
             Slot::Number(set) => set(record, number(value)?),
+            Slot::Leaf(set) if matches!(self.origin, Origin::GrantedTo(_)) => {
+                let grants = import.grants.get(&*text(value)?).map_or(&[][..], Vec::as_slice);
+                let leaf = Grant::cited_at(grants, record.occurred_at).ok_or(RowFault::NoGrant)?;
+                set(record, leaf);
+            }
             Slot::Leaf(set) => set(record, LeafIndex(number(value)?)),
             Slot::Time(set) => set(record, self.time(value, import)?),
             Slot::Choice(names, set) => set(record, self.choice(names, value)?),

@@ -82,9 +82,16 @@ fn a_register_is_recorded_once_however_it_grows() {
         "a release that cited nothing is not written again"
     );
 
-    write(&[agreement("two", "2018-01-01", &["a"]), release("two", "2019-05")]);
+    let mut renewed = agreement("one", "2020-03-15", &["a"]);
+    renewed["end_date"] = "2020-12-31".into();
+    write(&[
+        renewed,
+        release("one", "2020-01"),
+        release("one", "2020-03"),
+        release("one", "2020-04"),
+        release("one", "2020-05"),
+    ]);
     assert_eq!(import(&ledger, "agreements"), [1, 0, 0, 0]);
-    let ambiguous = run(&ledger, "hefei", "record import rows --mapping nhs-releases").expect_code(2);
-    assert!(ambiguous.stderr.contains("are both authorisations for that grantee"), "{}", ambiguous.stderr);
+    assert_eq!(import(&ledger, "releases"), [2, 2, 0, 0], "new rows cite the grant that was valid then");
     ledger.end();
 }
