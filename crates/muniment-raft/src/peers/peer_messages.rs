@@ -348,7 +348,7 @@ mod tests {
         let known: Vec<u8> =
             (0..=u8::MAX).filter(|byte| Kind::read(&mut Reader::new(&[*byte])).is_ok()).collect();
         assert_eq!(known, KINDS.map(|kind| kind as u8));
-        assert_eq!(known, [1, 2, 3, 4, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
+        assert_eq!(known, [1, 2, 3, 4, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20]);
         for kind in KINDS {
             assert_eq!(Kind::read(&mut Reader::new(&kind.message())), Ok(kind));
         }

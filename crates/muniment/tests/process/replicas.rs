@@ -181,7 +181,10 @@ fn a_replica_comes_back_from_a_kill_a_purged_log_damage_and_the_absence_of_its_m
     let mut bytes = fs::read(&stubs).unwrap();
     bytes[70] ^= 1;
     fs::write(&stubs, bytes).unwrap();
-    bureaus.ask_replica("muniment --deadline 2 record get 1").expect_code(5);
+    // The replica answers DAMAGED and stops. The client's last attempt may come before or after it has stopped.
+    let refused = bureaus.ask_replica("muniment --deadline 2 record get 1");
+    let code = if refused.stderr.contains("DAMAGED: this node's copy") { 1 } else { 5 };
+    assert_eq!(refused.expect_code(code).stdout, "");
     assert!(bureaus.wait_exit("replica").contains("a restart fetches it again"));
     start(&mut bureaus);
     assert_eq!(assert_same_records(&bureaus), count);

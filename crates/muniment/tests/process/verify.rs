@@ -152,7 +152,10 @@ fn programs_get_json_with_the_failing_step_or_the_window_of_time() {
     assert_eq!(found["proven"]["kind"], "licence_used");
     // No flag, and it is said which ones could have been raised.
     assert_eq!((&found["proven"]["flags"], &found["proven"]["rules"]), (&json!([]), &json!(2)));
-    assert_eq!(found["proven"]["flags_judged"], json!(["A02", "A03", "A04", "T01", "T02", "I01", "X01"]));
+    assert_eq!(
+        found["proven"]["flags_judged"],
+        json!(["A02", "A03", "A04", "T01", "T02", "I01", "L01", "L02", "X01"])
+    );
     // What was recorded, and about whom.
     assert!(found["proven"]["record"]["licence_used"]["relying"].is_string(), "{found}");
     assert!(!found["proven"]["parties"].as_array().unwrap().is_empty(), "{found}");
