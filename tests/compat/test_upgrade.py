@@ -98,6 +98,8 @@ class RollingUpgrade(unittest.TestCase):
             verified = (cluster.json("hefei", "verify", f"{name}.txt", "--trust", "first.json") for name, _ in written)
             # Three members need two signatures, and four need three.
             self.assertEqual({found["proven"]["cosigners_needed"] for found in verified}, {2, 3})
+        found = cluster.json("hefei", "query", "--submitter", "hefei", "--data-set", "dataset:c", "--accepted")
+        self.assertEqual([row["leaf"] for row in found], [answer["leaf"] for _, answer in self.written["hefei"]])
         self.check_replica()
         leaves = len(cluster.records("hefei"))
         cluster.stop_all()
@@ -109,8 +111,9 @@ class RollingUpgrade(unittest.TestCase):
         cluster, own = self.cluster, self.cluster.home / "ledger/fuyang"
         context = ["context", "set", "replica", "--endpoint", cluster.start_replica("fuyang"), "--bureau", "4"]
         context += ["--ca", own / "ca.pem", "--certificate", own / "client.pem", "--key", own / "client.key"]
-        cluster.programs = RELEASED
-        cluster.muniment("hefei", *context, "--trust", own / "trust.json", "--state", own / "state/replica")
+        # The released client needs the trust file that was updated after the join.
+        cluster.programs, trust = RELEASED, cluster.home / "ledger/trust.json"
+        cluster.muniment("hefei", *context, "--trust", trust, "--state", own / "state/replica")
         body = {"side": "SIDE_PROVIDER", "exchange": "x", "provider": "org:a", "consumer": "org:b", "data_set": "id:c"}
         leaf = cluster.submit("replica", event("access_executed", body), "--receipt", "replica.txt")["leaf"]
         cluster.muniment("hefei", "verify", "replica.txt", "--trust", "first.json")
