@@ -16,7 +16,7 @@ fn pages(dir: &Path) -> Vec<PathBuf> {
         let entry = entry.expect("the directory is readable");
         let path = entry.path();
         if entry.file_type().expect("the entry has a type").is_dir() {
-            if !["target", ".git"].iter().any(|skipped| entry.file_name() == *skipped) {
+            if !["target", ".git", "node_modules"].iter().any(|skipped| entry.file_name() == *skipped) {
                 found.extend(pages(&path));
             }
         } else if is_markdown(&path) {

@@ -1,0 +1,14 @@
+import { defineConfig } from "@playwright/test";
+
+export default defineConfig({
+  outputDir: "../target/explorer/results",
+  reporter: [["list"], ["junit", { outputFile: "../target/explorer/junit.xml" }]],
+  forbidOnly: true,
+  workers: 1,
+  timeout: 180_000,
+  expect: { timeout: 30_000 },
+  projects: [
+    { name: "verifier", testDir: "tests/verifier" },
+    { name: "browser", testDir: "tests/browser" },
+  ],
+});
