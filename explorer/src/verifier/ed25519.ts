@@ -1,0 +1,37 @@
+// Ed25519 verification without the cofactor. Noble's own `verify` multiplies by it, and so accepts signatures
+// that the format rejects.
+
+import type { EdwardsPoint } from "@noble/curves/abstract/edwards.js";
+import { ed25519 } from "@noble/curves/ed25519.js";
+import { bytesToNumberLE } from "@noble/curves/utils.js";
+import { sha512 } from "@noble/hashes/sha2.js";
+
+import { concat, equal } from "./bytes";
+
+const { Point } = ed25519;
+
+function decodeKey(key: Uint8Array): EdwardsPoint | undefined {
+  try {
+    const point = Point.fromBytes(key, false);
+    return point.isSmallOrder() ? undefined : point;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether a public key is a canonical point that is not of small order. */
+export function isAcceptableKey(key: Uint8Array): boolean {
+  return decodeKey(key) !== undefined;
+}
+
+export function isSigned(key: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
+  const point = decodeKey(key);
+  if (!point || signature.length !== 64) return false;
+  const r = signature.subarray(0, 32);
+  const s = bytesToNumberLE(signature.subarray(32));
+  if (s >= Point.Fn.ORDER) return false;
+  const k = bytesToNumberLE(sha512(concat(r, key, message))) % Point.Fn.ORDER;
+  // "Unsafe" means variable time, which is harmless for public values.
+  const computed = Point.BASE.multiplyUnsafe(s).subtract(point.multiplyUnsafe(k));
+  return !computed.isSmallOrder() && equal(computed.toBytes(), r);
+}
