@@ -57,7 +57,7 @@ function refuse(step: Step, reason: string): never {
 }
 
 /**
- * The head of a live answer: the question that was asked, the checkpoint of the first `QueryResponse`, and the
+ * The head of a live answer: the question, the checkpoint of the first `QueryResponse`, and the
  * handovers of `GetMembers`. Those after the checkpoint's epoch are left out.
  */
 export function answerHead(

@@ -83,7 +83,7 @@ export function cosignedAt(
   return isValid ? timeS : undefined;
 }
 
-/** Checks that a quorum of the list signed, and that no signature of its keys fails. Other keys are skipped. */
+/** Checks that a quorum of the list signed, and that no signature of its keys fails. */
 export function checkCosignatures(checkpoint: Checkpoint, list: MemberList): Cosigner[] {
   const { suite, note } = checkpoint;
   const cosigners: Cosigner[] = [];

@@ -17,7 +17,7 @@ export const RECEIPT_STEPS = [
   "admission",
 ] as const;
 
-/** The steps of an answer's verification, in order. Each page repeats `format` and all from `statement` on. */
+/** The steps for an answer, in order. Each page repeats `format` and all from `statement` on. */
 export const ANSWER_STEPS = [
   ...CHECKPOINT_STEPS,
   "statement",

@@ -13,7 +13,7 @@ import type { Trust } from "./trust";
 /** The bytes in which a title is looked for. */
 const START_BYTES = 4096;
 
-/** `trust` is any JSON object. `utf-16` is a text in an encoding that `muniment verify` does not read either. */
+/** `trust` is any JSON object. `utf-16` is an encoding that `muniment verify` does not read either. */
 export type FileKind = "receipt" | "answer" | "trust" | "conflict" | "utf-16" | "unknown";
 
 const DESCRIPTIONS: Readonly<Record<Exclude<FileKind, "unknown">, string>> = {

@@ -1,7 +1,7 @@
 /**
- * Verifies Muniment's evidence as docs/reference/data-format.md specifies it. It shares no code with the ledger.
+ * Verifies Muniment's evidence as docs/reference/data-format.md specifies it.
  *
- * Everything is synchronous, and needs neither Node nor WebCrypto. Bad input never throws: a `Result` has either
+ * It is synchronous, and needs neither Node nor WebCrypto. Bad input never throws: a `Result` has either
  * the proven value or the step that failed. 64-bit values are `bigint`.
  *
  * ```ts

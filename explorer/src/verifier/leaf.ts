@@ -39,7 +39,7 @@ export interface Leaf {
   readonly content: Content;
   readonly recordDigest: Uint8Array;
   readonly leafHash: Uint8Array;
-  /** Whether a cosigned checkpoint contains the leaf. If not, it is only the word of the node that sent it. */
+  /** Whether a cosigned checkpoint contains the leaf. If not, it is only its sender's word. */
   readonly proven: boolean;
 }
 

@@ -20,8 +20,8 @@ const PROPOSALS = kinds(
 const ABOUT_OWN_RECORDS = kinds("corrected", "disclosed");
 
 /**
- * A condition for a record's effect that no receipt shows. `proposal`: a majority of the members' bureaus must
- * submit the same body within 30 days. `own-target`: its submitter must also have submitted its target.
+ * A condition for a record's effect that no receipt shows. `proposal`: a majority of the members' bureaus
+ * must submit the same body within 30 days. `own-target`: its submitter must also have submitted its target.
  */
 export type Reservation = "proposal" | "own-target";
 

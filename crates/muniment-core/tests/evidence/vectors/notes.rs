@@ -150,6 +150,10 @@ const NOT_CANONICAL: [&str; 4] = [
     "0200000000000000000000000000000000000000000000000000000000000000",
 ];
 
+/// Made with the secret scalar: R = r * B + T, where T has order 8, and s = r + h * a.
+const MIXED_ORDER_R: &str = "7d2d9059c72bed0cd6b4437331e082739d7feb6a02ec7c516f1b9b54ebf936bb\
+                             45027cbcb43b67bbcde97f3d4f7bd9accf2fc3e248a4a574e7ae6f384d666005";
+
 /// Made with the secret scalar: R is the identity and s = h * a, so that the group equation holds all the same.
 const SMALL_ORDER_R: [(&str, &str); 2] = [
     (
@@ -175,6 +179,7 @@ pub(super) fn ed25519() -> Value {
     assert_eq!(public_key.verify(message, &good), Ok(()));
     let mut refused: Vec<(&str, Vec<u8>)> =
         SMALL_ORDER_R.iter().map(|(name, text)| (*name, unhex(text))).collect();
+    refused.push(("R of mixed order, equation holds only with the cofactor", unhex(MIXED_ORDER_R)));
     refused.push(("s + L instead of s", plus_order(&good)));
     refused.push(("s = L", [&good[..32], &unhex(ORDER)].concat()));
     refused.push(("all zero", vec![0; 64]));
