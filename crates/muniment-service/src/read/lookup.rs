@@ -26,7 +26,7 @@ use muniment_store::ledger::View;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-pub(crate) use self::counts::Counts;
+pub(crate) use self::counts::{Counts, DAY_MS};
 use self::filler::Filler;
 pub(crate) use self::postings::Sought;
 use self::rows::Rows;

@@ -4,7 +4,7 @@ use muniment_core::Flag;
 use muniment_proto::v1;
 
 use crate::gate::Call;
-use crate::read::lookup::Counts;
+use crate::read::lookup::{Counts, DAY_MS};
 use crate::refused::Answer;
 use crate::service::Service;
 
@@ -16,7 +16,7 @@ pub(crate) async fn get_statistics(
 ) -> Answer<v1::GetStatisticsResponse> {
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let (size, counts) = service.lookups.counts(view.size, call.deadline).await?;
-    let Counts { kinds, flags, submitters, flagged } = counts;
+    let Counts { kinds, flags, submitters, flagged, days } = counts;
     let by_kind = kinds.into_iter().map(|(kind, count)| v1::KindCount { kind: i32::from(kind), count });
     let by_flag = Flag::ALL.iter().filter_map(|flag| {
         let count = flags.get(&flag.bit()).copied().filter(|count| *count > 0)?;
@@ -24,11 +24,14 @@ pub(crate) async fn get_statistics(
     });
     let by_submitter =
         submitters.into_iter().map(|(submitter, count)| v1::SubmitterCount { submitter: submitter.0, count });
+    let by_day =
+        days.into_iter().map(|(day, [count, flagged])| v1::DayCount { day_ms: day * DAY_MS, count, flagged });
     Ok(v1::GetStatisticsResponse {
         header: Some(service.header_at(size)),
         by_kind: by_kind.collect(),
         by_flag: by_flag.collect(),
         by_submitter: by_submitter.collect(),
         flagged,
+        by_day: by_day.collect(),
     })
 }

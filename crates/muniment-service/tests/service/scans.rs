@@ -173,6 +173,8 @@ async fn counts_add_up_to_the_tree() {
         assert_eq!(counts.header.expect("it has one").tree_size, 3);
         assert_eq!(counts.by_kind, [v1::KindCount { kind: 48, count: 3 }]);
         assert_eq!(counts.by_flag, [v1::FlagCount { flag: v1::Flag::A01.into(), count: 3 }]);
+        let days = counts.by_day.iter().map(|day| (day.day_ms % 86_400_000, day.count, day.flagged));
+        assert_eq!(days.reduce(|a, b| (a.0 + b.0, a.1 + b.1, a.2 + b.2)), Some((0, 3, 3)));
         let of = |submitter, count| v1::SubmitterCount { submitter, count };
         assert_eq!((counts.by_submitter, counts.flagged), (vec![of(1, 2), of(2, 1)], 3));
     }

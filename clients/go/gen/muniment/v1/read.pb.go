@@ -917,7 +917,10 @@ type GetStatisticsResponse struct {
 	// Leaves by submitter, ascending, those that occur.
 	BySubmitter []*SubmitterCount `protobuf:"bytes,4,rep,name=by_submitter,json=bySubmitter,proto3" json:"by_submitter,omitempty"`
 	// Leaves with at least one flag.
-	Flagged       uint64 `protobuf:"varint,5,opt,name=flagged,proto3" json:"flagged,omitempty"`
+	Flagged uint64 `protobuf:"varint,5,opt,name=flagged,proto3" json:"flagged,omitempty"`
+	// Leaves by day, ascending, those days that have any. Covers the 366 days that end with the last leaf's acceptance.
+	// Empty from members of release 0.1.0.
+	ByDay         []*DayCount `protobuf:"bytes,6,rep,name=by_day,json=byDay,proto3" json:"by_day,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -987,6 +990,77 @@ func (x *GetStatisticsResponse) GetFlagged() uint64 {
 	return 0
 }
 
+func (x *GetStatisticsResponse) GetByDay() []*DayCount {
+	if x != nil {
+		return x.ByDay
+	}
+	return nil
+}
+
+// Leaves of one UTC day. A leaf counts where its claimed time begins, or on the day of its acceptance if that is earlier.
+type DayCount struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Start of the day, milliseconds since 1970 UTC.
+	DayMs uint64 `protobuf:"varint,1,opt,name=day_ms,json=dayMs,proto3" json:"day_ms,omitempty"`
+	// Leaves.
+	Count uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// Those with at least one flag.
+	Flagged       uint64 `protobuf:"varint,3,opt,name=flagged,proto3" json:"flagged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DayCount) Reset() {
+	*x = DayCount{}
+	mi := &file_muniment_v1_read_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DayCount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DayCount) ProtoMessage() {}
+
+func (x *DayCount) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_read_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DayCount.ProtoReflect.Descriptor instead.
+func (*DayCount) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *DayCount) GetDayMs() uint64 {
+	if x != nil {
+		return x.DayMs
+	}
+	return 0
+}
+
+func (x *DayCount) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *DayCount) GetFlagged() uint64 {
+	if x != nil {
+		return x.Flagged
+	}
+	return 0
+}
+
 // Leaves of one kind.
 type KindCount struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1000,7 +1074,7 @@ type KindCount struct {
 
 func (x *KindCount) Reset() {
 	*x = KindCount{}
-	mi := &file_muniment_v1_read_proto_msgTypes[11]
+	mi := &file_muniment_v1_read_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1012,7 +1086,7 @@ func (x *KindCount) String() string {
 func (*KindCount) ProtoMessage() {}
 
 func (x *KindCount) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[11]
+	mi := &file_muniment_v1_read_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1025,7 +1099,7 @@ func (x *KindCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindCount.ProtoReflect.Descriptor instead.
 func (*KindCount) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{11}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *KindCount) GetKind() Kind {
@@ -1055,7 +1129,7 @@ type FlagCount struct {
 
 func (x *FlagCount) Reset() {
 	*x = FlagCount{}
-	mi := &file_muniment_v1_read_proto_msgTypes[12]
+	mi := &file_muniment_v1_read_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1067,7 +1141,7 @@ func (x *FlagCount) String() string {
 func (*FlagCount) ProtoMessage() {}
 
 func (x *FlagCount) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[12]
+	mi := &file_muniment_v1_read_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1080,7 +1154,7 @@ func (x *FlagCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlagCount.ProtoReflect.Descriptor instead.
 func (*FlagCount) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{12}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FlagCount) GetFlag() Flag {
@@ -1110,7 +1184,7 @@ type SubmitterCount struct {
 
 func (x *SubmitterCount) Reset() {
 	*x = SubmitterCount{}
-	mi := &file_muniment_v1_read_proto_msgTypes[13]
+	mi := &file_muniment_v1_read_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1122,7 +1196,7 @@ func (x *SubmitterCount) String() string {
 func (*SubmitterCount) ProtoMessage() {}
 
 func (x *SubmitterCount) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[13]
+	mi := &file_muniment_v1_read_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1135,7 +1209,7 @@ func (x *SubmitterCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitterCount.ProtoReflect.Descriptor instead.
 func (*SubmitterCount) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{13}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SubmitterCount) GetSubmitter() uint32 {
@@ -1170,7 +1244,7 @@ type GetAuthorisationRequest struct {
 
 func (x *GetAuthorisationRequest) Reset() {
 	*x = GetAuthorisationRequest{}
-	mi := &file_muniment_v1_read_proto_msgTypes[14]
+	mi := &file_muniment_v1_read_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1182,7 +1256,7 @@ func (x *GetAuthorisationRequest) String() string {
 func (*GetAuthorisationRequest) ProtoMessage() {}
 
 func (x *GetAuthorisationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[14]
+	mi := &file_muniment_v1_read_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1195,7 +1269,7 @@ func (x *GetAuthorisationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuthorisationRequest.ProtoReflect.Descriptor instead.
 func (*GetAuthorisationRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{14}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetAuthorisationRequest) GetLeafIndex() uint64 {
@@ -1241,7 +1315,7 @@ type GetAuthorisationResponse struct {
 
 func (x *GetAuthorisationResponse) Reset() {
 	*x = GetAuthorisationResponse{}
-	mi := &file_muniment_v1_read_proto_msgTypes[15]
+	mi := &file_muniment_v1_read_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1253,7 +1327,7 @@ func (x *GetAuthorisationResponse) String() string {
 func (*GetAuthorisationResponse) ProtoMessage() {}
 
 func (x *GetAuthorisationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[15]
+	mi := &file_muniment_v1_read_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1266,7 +1340,7 @@ func (x *GetAuthorisationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuthorisationResponse.ProtoReflect.Descriptor instead.
 func (*GetAuthorisationResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{15}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetAuthorisationResponse) GetHeader() *ResponseHeader {
@@ -1313,7 +1387,7 @@ type AuthorisationState struct {
 
 func (x *AuthorisationState) Reset() {
 	*x = AuthorisationState{}
-	mi := &file_muniment_v1_read_proto_msgTypes[16]
+	mi := &file_muniment_v1_read_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1325,7 +1399,7 @@ func (x *AuthorisationState) String() string {
 func (*AuthorisationState) ProtoMessage() {}
 
 func (x *AuthorisationState) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[16]
+	mi := &file_muniment_v1_read_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1338,7 +1412,7 @@ func (x *AuthorisationState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorisationState.ProtoReflect.Descriptor instead.
 func (*AuthorisationState) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{16}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AuthorisationState) GetLeafIndex() uint64 {
@@ -1417,7 +1491,7 @@ type AuthorisationVersion struct {
 
 func (x *AuthorisationVersion) Reset() {
 	*x = AuthorisationVersion{}
-	mi := &file_muniment_v1_read_proto_msgTypes[17]
+	mi := &file_muniment_v1_read_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1429,7 +1503,7 @@ func (x *AuthorisationVersion) String() string {
 func (*AuthorisationVersion) ProtoMessage() {}
 
 func (x *AuthorisationVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[17]
+	mi := &file_muniment_v1_read_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1442,7 +1516,7 @@ func (x *AuthorisationVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorisationVersion.ProtoReflect.Descriptor instead.
 func (*AuthorisationVersion) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{17}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AuthorisationVersion) GetLeafIndex() uint64 {
@@ -1521,7 +1595,7 @@ type Suspension struct {
 
 func (x *Suspension) Reset() {
 	*x = Suspension{}
-	mi := &file_muniment_v1_read_proto_msgTypes[18]
+	mi := &file_muniment_v1_read_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1533,7 +1607,7 @@ func (x *Suspension) String() string {
 func (*Suspension) ProtoMessage() {}
 
 func (x *Suspension) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[18]
+	mi := &file_muniment_v1_read_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1546,7 +1620,7 @@ func (x *Suspension) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspension.ProtoReflect.Descriptor instead.
 func (*Suspension) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{18}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Suspension) GetLeafIndex() uint64 {
@@ -1576,7 +1650,7 @@ type GetBureauRequest struct {
 
 func (x *GetBureauRequest) Reset() {
 	*x = GetBureauRequest{}
-	mi := &file_muniment_v1_read_proto_msgTypes[19]
+	mi := &file_muniment_v1_read_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1588,7 +1662,7 @@ func (x *GetBureauRequest) String() string {
 func (*GetBureauRequest) ProtoMessage() {}
 
 func (x *GetBureauRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[19]
+	mi := &file_muniment_v1_read_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1601,7 +1675,7 @@ func (x *GetBureauRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBureauRequest.ProtoReflect.Descriptor instead.
 func (*GetBureauRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{19}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetBureauRequest) GetNumber() uint32 {
@@ -1641,7 +1715,7 @@ type GetBureauResponse struct {
 
 func (x *GetBureauResponse) Reset() {
 	*x = GetBureauResponse{}
-	mi := &file_muniment_v1_read_proto_msgTypes[20]
+	mi := &file_muniment_v1_read_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1653,7 +1727,7 @@ func (x *GetBureauResponse) String() string {
 func (*GetBureauResponse) ProtoMessage() {}
 
 func (x *GetBureauResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[20]
+	mi := &file_muniment_v1_read_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1666,7 +1740,7 @@ func (x *GetBureauResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBureauResponse.ProtoReflect.Descriptor instead.
 func (*GetBureauResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{20}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetBureauResponse) GetHeader() *ResponseHeader {
@@ -1729,7 +1803,7 @@ type ListProposalsRequest struct {
 
 func (x *ListProposalsRequest) Reset() {
 	*x = ListProposalsRequest{}
-	mi := &file_muniment_v1_read_proto_msgTypes[21]
+	mi := &file_muniment_v1_read_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1741,7 +1815,7 @@ func (x *ListProposalsRequest) String() string {
 func (*ListProposalsRequest) ProtoMessage() {}
 
 func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[21]
+	mi := &file_muniment_v1_read_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1754,7 +1828,7 @@ func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsRequest.ProtoReflect.Descriptor instead.
 func (*ListProposalsRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{21}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListProposalsRequest) GetStaleOk() *StaleOk {
@@ -1779,7 +1853,7 @@ type ListProposalsResponse struct {
 
 func (x *ListProposalsResponse) Reset() {
 	*x = ListProposalsResponse{}
-	mi := &file_muniment_v1_read_proto_msgTypes[22]
+	mi := &file_muniment_v1_read_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1865,7 @@ func (x *ListProposalsResponse) String() string {
 func (*ListProposalsResponse) ProtoMessage() {}
 
 func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[22]
+	mi := &file_muniment_v1_read_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1878,7 @@ func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsResponse.ProtoReflect.Descriptor instead.
 func (*ListProposalsResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{22}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListProposalsResponse) GetHeader() *ResponseHeader {
@@ -1841,7 +1915,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_muniment_v1_read_proto_msgTypes[23]
+	mi := &file_muniment_v1_read_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1853,7 +1927,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[23]
+	mi := &file_muniment_v1_read_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1866,7 +1940,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{23}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Proposal) GetApprovals() []*Approval {
@@ -1898,7 +1972,7 @@ type Approval struct {
 
 func (x *Approval) Reset() {
 	*x = Approval{}
-	mi := &file_muniment_v1_read_proto_msgTypes[24]
+	mi := &file_muniment_v1_read_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1910,7 +1984,7 @@ func (x *Approval) String() string {
 func (*Approval) ProtoMessage() {}
 
 func (x *Approval) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[24]
+	mi := &file_muniment_v1_read_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1923,7 +1997,7 @@ func (x *Approval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Approval.ProtoReflect.Descriptor instead.
 func (*Approval) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{24}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Approval) GetBureau() uint32 {
@@ -2025,13 +2099,18 @@ const file_muniment_v1_read_proto_rawDesc = "" +
 	"sealedSize\x12,\n" +
 	"\x05proof\x18\x05 \x01(\v2\x16.muniment.v1.PageProofR\x05proof\"G\n" +
 	"\x14GetStatisticsRequest\x12/\n" +
-	"\bstale_ok\x18\x01 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\"\x88\x02\n" +
+	"\bstale_ok\x18\x01 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\"\xb6\x02\n" +
 	"\x15GetStatisticsResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12/\n" +
 	"\aby_kind\x18\x02 \x03(\v2\x16.muniment.v1.KindCountR\x06byKind\x12/\n" +
 	"\aby_flag\x18\x03 \x03(\v2\x16.muniment.v1.FlagCountR\x06byFlag\x12>\n" +
 	"\fby_submitter\x18\x04 \x03(\v2\x1b.muniment.v1.SubmitterCountR\vbySubmitter\x12\x18\n" +
-	"\aflagged\x18\x05 \x01(\x04R\aflagged\"H\n" +
+	"\aflagged\x18\x05 \x01(\x04R\aflagged\x12,\n" +
+	"\x06by_day\x18\x06 \x03(\v2\x15.muniment.v1.DayCountR\x05byDay\"Q\n" +
+	"\bDayCount\x12\x15\n" +
+	"\x06day_ms\x18\x01 \x01(\x04R\x05dayMs\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x18\n" +
+	"\aflagged\x18\x03 \x01(\x04R\aflagged\"H\n" +
 	"\tKindCount\x12%\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x11.muniment.v1.KindR\x04kind\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x04R\x05count\"H\n" +
@@ -2117,7 +2196,7 @@ func file_muniment_v1_read_proto_rawDescGZIP() []byte {
 	return file_muniment_v1_read_proto_rawDescData
 }
 
-var file_muniment_v1_read_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_muniment_v1_read_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_muniment_v1_read_proto_goTypes = []any{
 	(*StoredRecord)(nil),             // 0: muniment.v1.StoredRecord
 	(*SubmissionName)(nil),           // 1: muniment.v1.SubmissionName
@@ -2130,78 +2209,80 @@ var file_muniment_v1_read_proto_goTypes = []any{
 	(*WatchRecordsResponse)(nil),     // 8: muniment.v1.WatchRecordsResponse
 	(*GetStatisticsRequest)(nil),     // 9: muniment.v1.GetStatisticsRequest
 	(*GetStatisticsResponse)(nil),    // 10: muniment.v1.GetStatisticsResponse
-	(*KindCount)(nil),                // 11: muniment.v1.KindCount
-	(*FlagCount)(nil),                // 12: muniment.v1.FlagCount
-	(*SubmitterCount)(nil),           // 13: muniment.v1.SubmitterCount
-	(*GetAuthorisationRequest)(nil),  // 14: muniment.v1.GetAuthorisationRequest
-	(*GetAuthorisationResponse)(nil), // 15: muniment.v1.GetAuthorisationResponse
-	(*AuthorisationState)(nil),       // 16: muniment.v1.AuthorisationState
-	(*AuthorisationVersion)(nil),     // 17: muniment.v1.AuthorisationVersion
-	(*Suspension)(nil),               // 18: muniment.v1.Suspension
-	(*GetBureauRequest)(nil),         // 19: muniment.v1.GetBureauRequest
-	(*GetBureauResponse)(nil),        // 20: muniment.v1.GetBureauResponse
-	(*ListProposalsRequest)(nil),     // 21: muniment.v1.ListProposalsRequest
-	(*ListProposalsResponse)(nil),    // 22: muniment.v1.ListProposalsResponse
-	(*Proposal)(nil),                 // 23: muniment.v1.Proposal
-	(*Approval)(nil),                 // 24: muniment.v1.Approval
-	(Kind)(0),                        // 25: muniment.v1.Kind
-	(*Verdict)(nil),                  // 26: muniment.v1.Verdict
-	(*NewRecord)(nil),                // 27: muniment.v1.NewRecord
-	(*Record)(nil),                   // 28: muniment.v1.Record
-	(*StaleOk)(nil),                  // 29: muniment.v1.StaleOk
-	(*ResponseHeader)(nil),           // 30: muniment.v1.ResponseHeader
-	(*InclusionProof)(nil),           // 31: muniment.v1.InclusionProof
-	(*PageProof)(nil),                // 32: muniment.v1.PageProof
-	(Flag)(0),                        // 33: muniment.v1.Flag
-	(*Period)(nil),                   // 34: muniment.v1.Period
-	(Role)(0),                        // 35: muniment.v1.Role
+	(*DayCount)(nil),                 // 11: muniment.v1.DayCount
+	(*KindCount)(nil),                // 12: muniment.v1.KindCount
+	(*FlagCount)(nil),                // 13: muniment.v1.FlagCount
+	(*SubmitterCount)(nil),           // 14: muniment.v1.SubmitterCount
+	(*GetAuthorisationRequest)(nil),  // 15: muniment.v1.GetAuthorisationRequest
+	(*GetAuthorisationResponse)(nil), // 16: muniment.v1.GetAuthorisationResponse
+	(*AuthorisationState)(nil),       // 17: muniment.v1.AuthorisationState
+	(*AuthorisationVersion)(nil),     // 18: muniment.v1.AuthorisationVersion
+	(*Suspension)(nil),               // 19: muniment.v1.Suspension
+	(*GetBureauRequest)(nil),         // 20: muniment.v1.GetBureauRequest
+	(*GetBureauResponse)(nil),        // 21: muniment.v1.GetBureauResponse
+	(*ListProposalsRequest)(nil),     // 22: muniment.v1.ListProposalsRequest
+	(*ListProposalsResponse)(nil),    // 23: muniment.v1.ListProposalsResponse
+	(*Proposal)(nil),                 // 24: muniment.v1.Proposal
+	(*Approval)(nil),                 // 25: muniment.v1.Approval
+	(Kind)(0),                        // 26: muniment.v1.Kind
+	(*Verdict)(nil),                  // 27: muniment.v1.Verdict
+	(*NewRecord)(nil),                // 28: muniment.v1.NewRecord
+	(*Record)(nil),                   // 29: muniment.v1.Record
+	(*StaleOk)(nil),                  // 30: muniment.v1.StaleOk
+	(*ResponseHeader)(nil),           // 31: muniment.v1.ResponseHeader
+	(*InclusionProof)(nil),           // 32: muniment.v1.InclusionProof
+	(*PageProof)(nil),                // 33: muniment.v1.PageProof
+	(Flag)(0),                        // 34: muniment.v1.Flag
+	(*Period)(nil),                   // 35: muniment.v1.Period
+	(Role)(0),                        // 36: muniment.v1.Role
 }
 var file_muniment_v1_read_proto_depIdxs = []int32{
-	25, // 0: muniment.v1.StoredRecord.kind:type_name -> muniment.v1.Kind
-	26, // 1: muniment.v1.StoredRecord.verdict:type_name -> muniment.v1.Verdict
-	27, // 2: muniment.v1.StoredRecord.content:type_name -> muniment.v1.NewRecord
-	28, // 3: muniment.v1.StoredRecord.record:type_name -> muniment.v1.Record
+	26, // 0: muniment.v1.StoredRecord.kind:type_name -> muniment.v1.Kind
+	27, // 1: muniment.v1.StoredRecord.verdict:type_name -> muniment.v1.Verdict
+	28, // 2: muniment.v1.StoredRecord.content:type_name -> muniment.v1.NewRecord
+	29, // 3: muniment.v1.StoredRecord.record:type_name -> muniment.v1.Record
 	1,  // 4: muniment.v1.GetRecordRequest.submission:type_name -> muniment.v1.SubmissionName
-	29, // 5: muniment.v1.GetRecordRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	30, // 6: muniment.v1.GetRecordResponse.header:type_name -> muniment.v1.ResponseHeader
+	30, // 5: muniment.v1.GetRecordRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	31, // 6: muniment.v1.GetRecordResponse.header:type_name -> muniment.v1.ResponseHeader
 	0,  // 7: muniment.v1.GetRecordResponse.record:type_name -> muniment.v1.StoredRecord
-	31, // 8: muniment.v1.GetRecordResponse.proof:type_name -> muniment.v1.InclusionProof
-	25, // 9: muniment.v1.RecordFilter.kinds:type_name -> muniment.v1.Kind
+	32, // 8: muniment.v1.GetRecordResponse.proof:type_name -> muniment.v1.InclusionProof
+	26, // 9: muniment.v1.RecordFilter.kinds:type_name -> muniment.v1.Kind
 	4,  // 10: muniment.v1.ListRecordsRequest.filter:type_name -> muniment.v1.RecordFilter
-	29, // 11: muniment.v1.ListRecordsRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	30, // 12: muniment.v1.ListRecordsResponse.header:type_name -> muniment.v1.ResponseHeader
+	30, // 11: muniment.v1.ListRecordsRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	31, // 12: muniment.v1.ListRecordsResponse.header:type_name -> muniment.v1.ResponseHeader
 	0,  // 13: muniment.v1.ListRecordsResponse.records:type_name -> muniment.v1.StoredRecord
-	32, // 14: muniment.v1.ListRecordsResponse.proof:type_name -> muniment.v1.PageProof
+	33, // 14: muniment.v1.ListRecordsResponse.proof:type_name -> muniment.v1.PageProof
 	4,  // 15: muniment.v1.WatchRecordsRequest.filter:type_name -> muniment.v1.RecordFilter
-	30, // 16: muniment.v1.WatchRecordsResponse.header:type_name -> muniment.v1.ResponseHeader
+	31, // 16: muniment.v1.WatchRecordsResponse.header:type_name -> muniment.v1.ResponseHeader
 	0,  // 17: muniment.v1.WatchRecordsResponse.records:type_name -> muniment.v1.StoredRecord
-	32, // 18: muniment.v1.WatchRecordsResponse.proof:type_name -> muniment.v1.PageProof
-	29, // 19: muniment.v1.GetStatisticsRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	30, // 20: muniment.v1.GetStatisticsResponse.header:type_name -> muniment.v1.ResponseHeader
-	11, // 21: muniment.v1.GetStatisticsResponse.by_kind:type_name -> muniment.v1.KindCount
-	12, // 22: muniment.v1.GetStatisticsResponse.by_flag:type_name -> muniment.v1.FlagCount
-	13, // 23: muniment.v1.GetStatisticsResponse.by_submitter:type_name -> muniment.v1.SubmitterCount
-	25, // 24: muniment.v1.KindCount.kind:type_name -> muniment.v1.Kind
-	33, // 25: muniment.v1.FlagCount.flag:type_name -> muniment.v1.Flag
-	29, // 26: muniment.v1.GetAuthorisationRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	30, // 27: muniment.v1.GetAuthorisationResponse.header:type_name -> muniment.v1.ResponseHeader
-	16, // 28: muniment.v1.GetAuthorisationResponse.authorisation:type_name -> muniment.v1.AuthorisationState
-	17, // 29: muniment.v1.AuthorisationState.versions:type_name -> muniment.v1.AuthorisationVersion
-	18, // 30: muniment.v1.AuthorisationState.suspensions:type_name -> muniment.v1.Suspension
-	34, // 31: muniment.v1.AuthorisationVersion.valid:type_name -> muniment.v1.Period
-	34, // 32: muniment.v1.Suspension.period:type_name -> muniment.v1.Period
-	29, // 33: muniment.v1.GetBureauRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	30, // 34: muniment.v1.GetBureauResponse.header:type_name -> muniment.v1.ResponseHeader
-	35, // 35: muniment.v1.GetBureauResponse.roles:type_name -> muniment.v1.Role
-	29, // 36: muniment.v1.ListProposalsRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	30, // 37: muniment.v1.ListProposalsResponse.header:type_name -> muniment.v1.ResponseHeader
-	23, // 38: muniment.v1.ListProposalsResponse.proposals:type_name -> muniment.v1.Proposal
-	24, // 39: muniment.v1.Proposal.approvals:type_name -> muniment.v1.Approval
-	40, // [40:40] is the sub-list for method output_type
-	40, // [40:40] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	33, // 18: muniment.v1.WatchRecordsResponse.proof:type_name -> muniment.v1.PageProof
+	30, // 19: muniment.v1.GetStatisticsRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	31, // 20: muniment.v1.GetStatisticsResponse.header:type_name -> muniment.v1.ResponseHeader
+	12, // 21: muniment.v1.GetStatisticsResponse.by_kind:type_name -> muniment.v1.KindCount
+	13, // 22: muniment.v1.GetStatisticsResponse.by_flag:type_name -> muniment.v1.FlagCount
+	14, // 23: muniment.v1.GetStatisticsResponse.by_submitter:type_name -> muniment.v1.SubmitterCount
+	11, // 24: muniment.v1.GetStatisticsResponse.by_day:type_name -> muniment.v1.DayCount
+	26, // 25: muniment.v1.KindCount.kind:type_name -> muniment.v1.Kind
+	34, // 26: muniment.v1.FlagCount.flag:type_name -> muniment.v1.Flag
+	30, // 27: muniment.v1.GetAuthorisationRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	31, // 28: muniment.v1.GetAuthorisationResponse.header:type_name -> muniment.v1.ResponseHeader
+	17, // 29: muniment.v1.GetAuthorisationResponse.authorisation:type_name -> muniment.v1.AuthorisationState
+	18, // 30: muniment.v1.AuthorisationState.versions:type_name -> muniment.v1.AuthorisationVersion
+	19, // 31: muniment.v1.AuthorisationState.suspensions:type_name -> muniment.v1.Suspension
+	35, // 32: muniment.v1.AuthorisationVersion.valid:type_name -> muniment.v1.Period
+	35, // 33: muniment.v1.Suspension.period:type_name -> muniment.v1.Period
+	30, // 34: muniment.v1.GetBureauRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	31, // 35: muniment.v1.GetBureauResponse.header:type_name -> muniment.v1.ResponseHeader
+	36, // 36: muniment.v1.GetBureauResponse.roles:type_name -> muniment.v1.Role
+	30, // 37: muniment.v1.ListProposalsRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	31, // 38: muniment.v1.ListProposalsResponse.header:type_name -> muniment.v1.ResponseHeader
+	24, // 39: muniment.v1.ListProposalsResponse.proposals:type_name -> muniment.v1.Proposal
+	25, // 40: muniment.v1.Proposal.approvals:type_name -> muniment.v1.Approval
+	41, // [41:41] is the sub-list for method output_type
+	41, // [41:41] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_muniment_v1_read_proto_init() }
@@ -2220,15 +2301,15 @@ func file_muniment_v1_read_proto_init() {
 		(*GetRecordRequest_Submission)(nil),
 	}
 	file_muniment_v1_read_proto_msgTypes[4].OneofWrappers = []any{}
-	file_muniment_v1_read_proto_msgTypes[16].OneofWrappers = []any{}
-	file_muniment_v1_read_proto_msgTypes[23].OneofWrappers = []any{}
+	file_muniment_v1_read_proto_msgTypes[17].OneofWrappers = []any{}
+	file_muniment_v1_read_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_muniment_v1_read_proto_rawDesc), len(file_muniment_v1_read_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   25,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2,6 +2,8 @@
 //!
 //! Keys are 32-bit checksums of terms. A collision only adds a candidate, which is then checked against its record.
 
+use std::ops::Range;
+
 use muniment_core::question::overlaps;
 use muniment_core::terms::{Term, terms_of};
 use muniment_core::{Kind, Stub, Verdict, v1};
@@ -52,20 +54,29 @@ impl Sought {
         &self,
         leaves: u32,
         times: impl FnOnce() -> Option<[u64; 2]>,
-        mut with_key: impl FnMut(u32, &mut Vec<u32>) -> Option<()>,
+        mut with_key: impl FnMut(u32, &mut Vec<Range<u32>>) -> Option<()>,
     ) -> Option<Vec<u32>> {
         if self.occurred.is_some() && !times().map(|[from, until]| overlaps(self.occurred, from, until))? {
             return Some(Vec::new());
         }
         let mut common: Option<Vec<u32>> = None;
         for keys in &self.lists {
-            let mut any = Vec::new();
-            keys.iter().try_for_each(|key| with_key(*key, &mut any))?;
-            any.sort_unstable();
-            any.dedup();
-            if let Some(common) = &common {
-                any.retain(|offset| common.binary_search(offset).is_ok());
-            }
+            let mut runs = Vec::new();
+            keys.iter().try_for_each(|key| with_key(*key, &mut runs))?;
+            // Runs are expanded only for the first list: a submitter's or a kind's may cover the whole block.
+            let any = if let Some(mut any) = common.take() {
+                let mut is_listed = vec![false; leaves as usize];
+                for run in runs {
+                    is_listed.get_mut(run.start as usize..run.end as usize)?.fill(true);
+                }
+                any.retain(|offset| is_listed.get(*offset as usize) == Some(&true));
+                any
+            } else {
+                let mut any: Vec<u32> = runs.into_iter().flatten().collect();
+                any.sort_unstable();
+                any.dedup();
+                any
+            };
             if common.insert(any).is_empty() {
                 break;
             }
@@ -83,7 +94,7 @@ impl Sought {
             ([from, until], []) => Some([*from, *until].map(u64::from_be_bytes)),
             _ => None,
         };
-        self.offsets(leaves, times, |key, offsets| read_list(&row(row_of(key))?, key, offsets))
+        self.offsets(leaves, times, |key, runs| read_list(&row(row_of(key))?, key, runs))
     }
 }
 
@@ -124,9 +135,9 @@ impl Block {
 
     /// The offsets that may match, ascending.
     pub(super) fn offsets(&self, sought: &Sought) -> Option<Vec<u32>> {
-        let with_key = |key, offsets: &mut Vec<u32>| {
+        let with_key = |key, runs: &mut Vec<Range<u32>>| {
             let bucket = self.buckets[usize::from(row_of(key))].iter();
-            offsets.extend(bucket.filter(|(found, _)| *found == key).map(|(_, offset)| offset));
+            runs.extend(bucket.filter(|(found, _)| *found == key).map(|(_, offset)| *offset..offset + 1));
             Some(())
         };
         sought.offsets(self.leaves, || Some(self.times), with_key)
@@ -161,8 +172,8 @@ fn encode(mut bucket: Vec<(u32, u32)>) -> Vec<u8> {
     row
 }
 
-/// Appends the offsets of one key in a row; `None` if the row is malformed.
-fn read_list(mut row: &[u8], key: u32, offsets: &mut Vec<u32>) -> Option<()> {
+/// Appends the runs of one key in a row; `None` if the row is malformed.
+fn read_list(mut row: &[u8], key: u32, runs: &mut Vec<Range<u32>>) -> Option<()> {
     let number = |bytes: &mut &[u8]| u32::try_from(decode_varint(bytes).ok()?).ok();
     while let Some((found, rest)) = row.split_first_chunk() {
         row = rest;
@@ -175,7 +186,7 @@ fn read_list(mut row: &[u8], key: u32, offsets: &mut Vec<u32>) -> Option<()> {
             let first = next.checked_add(head >> 1)?;
             let more = if head & 1 == 1 { u16::try_from(number(&mut list)?).ok()? } else { 0 };
             next = first.checked_add(u32::from(more) + 1)?;
-            offsets.extend(first..next);
+            runs.push(first..next);
         }
     }
     row.is_empty().then_some(())
@@ -202,7 +213,8 @@ mod tests {
             for key in 0..4 {
                 let mut found = Vec::new();
                 assert_eq!(read_list(&row, key, &mut found), Some(()));
-                assert!(found.iter().eq(bucket.iter().filter(|it| it.0 == key).map(|it| &it.1)), "{seed}");
+                let expected = bucket.iter().filter(|it| it.0 == key).map(|it| it.1);
+                assert!(found.into_iter().flatten().eq(expected), "{seed}");
             }
             assert_eq!(read_list(&row[..row.len() - 1], 0, &mut Vec::new()), None);
             let at = seed as usize % row.len();

@@ -37,7 +37,7 @@ const WATERMARKS_MAX: usize = 256;
 /// Bytes that the database may keep in memory.
 const CACHE_BYTES: u64 = 16 * 1024 * 1024;
 /// Format of the rows; another one is rebuilt.
-const FORMAT: &[u8] = b"muniment/lookup/2";
+const FORMAT: &[u8] = b"muniment/lookup/3";
 
 /// Why the database is of no use; it is moved aside and rebuilt.
 #[derive(Debug, Error)]
