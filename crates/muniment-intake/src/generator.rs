@@ -13,6 +13,7 @@ mod clock;
 mod place;
 mod plan;
 mod reports;
+mod sample;
 mod violation;
 
 use muniment_core::v1::record::Body;
@@ -21,9 +22,11 @@ use muniment_core::{BureauNumber, LeafIndex, LedgerId, UnixMillis};
 
 use crate::random::Random;
 pub use cases::Case;
+use clock::{SPAN_HOURS, WorkingHours};
 pub use place::{CITIES, City, credit_code};
 use plan::Plan;
 use reports::{Cited, Report};
+pub use sample::sample;
 pub use violation::{Injected, Violation};
 
 /// What the traffic follows from.
@@ -76,9 +79,14 @@ impl Traffic {
     /// Makes up the traffic.
     #[must_use]
     pub fn new(options: Options) -> Self {
-        let mut random = Random::new(options.seed);
+        Self::over(SPAN_HOURS, options)
+    }
+
+    /// Traffic that fills the given hours before its end.
+    fn over(hours: u64, options: Options) -> Self {
+        let (mut random, hours) = (Random::new(options.seed), WorkingHours::before(options.until, hours));
         let plan = Plan::draw(&options, &mut random);
-        let mut reports = reports::draw(&options, &plan, &mut random);
+        let mut reports = reports::draw(&options, &plan, &hours, &mut random);
         let injected = violation::inject(&options, &plan, &mut reports, &mut random);
         Self { options, plan, reports, injected }
     }

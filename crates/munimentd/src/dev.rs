@@ -6,6 +6,8 @@
 mod auditor;
 mod bureau;
 mod contexts;
+mod sample;
+mod submit;
 
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -45,6 +47,9 @@ pub(crate) struct Arguments {
     /// Make the last bureau an auditor, by a majority's records, and add the context `auditor` for it.
     #[arg(long, conflicts_with = "files_only")]
     auditor: bool,
+    /// Fill an empty ledger with a month of synthetic traffic, some of it misuse. Implies --auditor.
+    #[arg(long, conflicts_with = "files_only")]
+    sample: bool,
 }
 
 /// Runs a ledger until the process is told to stop.
@@ -80,12 +85,13 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     }
     let runtime =
         tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start threads")?;
-    let done = runtime.block_on(serve(dir, &bureaus, arguments.auditor));
+    let done = runtime.block_on(serve(dir, &bureaus, arguments));
     runtime.shutdown_timeout(std::time::Duration::from_secs(1));
     done
 }
 
-async fn serve(dir: &Path, bureaus: &[Bureau], has_auditor: bool) -> anyhow::Result<()> {
+async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow::Result<()> {
+    let has_auditor = arguments.auditor || arguments.sample;
     let mut signals = Signals::listen()?;
     let mut members = Vec::with_capacity(bureaus.len());
     for bureau in bureaus {
@@ -103,8 +109,12 @@ async fn serve(dir: &Path, bureaus: &[Bureau], has_auditor: bool) -> anyhow::Res
     }
     if let Some(last) = bureaus.last().filter(|_| has_auditor) {
         let nodes: Vec<_> = members.iter().map(Running::handle).collect();
+        let has_sample = arguments.sample && sample::may_fill(&nodes).await?;
         auditor::appoint(&nodes, last.about.name).await.context("cannot appoint the auditor")?;
         contexts::add_auditor(dir, last.about.code)?;
+        if has_sample {
+            sample::fill(&nodes).await.context("cannot add the sample")?;
+        }
     }
     introduce(dir, bureaus, &members, has_auditor).context("cannot print the ledger's addresses")?;
     while signals.next().await != Signal::Stop {
@@ -136,6 +146,7 @@ fn introduce(root: &Path, bureaus: &[Bureau], members: &[Running], has_auditor: 
     writeln!(out, "  {muniment} --context {}-admin cluster status", first.about.code)?;
     writeln!(out, "  {muniment} --context {}-admin proposal --help", first.about.code)?;
     if has_auditor {
+        writeln!(out, "  {muniment} --context auditor explore")?;
         writeln!(out, "  {muniment} --context auditor query --flagged")?;
     }
     writeln!(out, "\nOr, with grpcurl:\n")?;

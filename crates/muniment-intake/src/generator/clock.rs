@@ -16,7 +16,7 @@ const BY_HOUR: [u64; 24] =
 /// Saturday and Sunday carry one part in this many.
 const WEEKEND_DIVISOR: u64 = 4;
 
-/// Draws times in the last [`SPAN_HOURS`] hours before an end.
+/// Draws times in the last hours before an end.
 #[derive(Clone, Debug)]
 pub(super) struct WorkingHours {
     start_ms: u64,
@@ -24,9 +24,9 @@ pub(super) struct WorkingHours {
 }
 
 impl WorkingHours {
-    pub(super) fn before(until: UnixMillis) -> Self {
-        let start_ms = until.0.saturating_sub(SPAN_HOURS * HOUR_MS);
-        let weights = (0..SPAN_HOURS).map(|hour| weight(start_ms + hour * HOUR_MS));
+    pub(super) fn before(until: UnixMillis, hours: u64) -> Self {
+        let start_ms = until.0.saturating_sub(hours * HOUR_MS);
+        let weights = (0..hours).map(|hour| weight(start_ms + hour * HOUR_MS));
         Self { start_ms, sums: running_sums(weights) }
     }
 
@@ -61,7 +61,7 @@ mod tests {
     #[test]
     fn times_lie_within_the_span() {
         let until = UnixMillis(1_700_000_000_000);
-        let (hours, mut random) = (WorkingHours::before(until), Random::new(7));
+        let (hours, mut random) = (WorkingHours::before(until, SPAN_HOURS), Random::new(7));
         for _ in 0..1_000 {
             let time = hours.draw(&mut random);
             assert!(time < until && time.0 >= until.0 - SPAN_HOURS * HOUR_MS, "{time}");

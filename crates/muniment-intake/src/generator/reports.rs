@@ -42,8 +42,7 @@ pub(super) struct Report {
 }
 
 /// Draws the reports, by time.
-pub(super) fn draw(options: &Options, plan: &Plan, random: &mut Random) -> Vec<Report> {
-    let hours = WorkingHours::before(options.until);
+pub(super) fn draw(options: &Options, plan: &Plan, hours: &WorkingHours, random: &mut Random) -> Vec<Report> {
     let sets = u64::try_from(plan.data_sets.len()).expect("at most 32 bits");
     let by_rank = running_sums((1..=sets).map(|rank| ZIPF_WEIGHT / rank));
     let mut reports = Vec::new();

@@ -1,14 +1,13 @@
 //! `munimentd dev --auditor`: a majority of the founders makes the last one an auditor.
 
 use anyhow::{Context as _, ensure};
-use muniment_core::record::{self, NewRecord, SCHEMA_VERSION};
+use muniment_core::record::SCHEMA_VERSION;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{BureauUpdated, Record, Role, Time};
-use muniment_core::{Blind, RequestId};
 use muniment_ledger::world::entities::Bureau;
-use muniment_raft::{Environment as _, Handle, Submission, SystemEnvironment, Wait};
+use muniment_raft::{Environment as _, Handle, SystemEnvironment};
 
-use crate::secrets;
+use super::submit::submit;
 
 /// Has one member after another propose the role, until it is in force. `members` are the founders' nodes.
 ///
@@ -34,19 +33,15 @@ pub(super) async fn appoint(members: &[&Handle<SystemEnvironment>], name: &str) 
         let name = if bureau.name.is_empty() { name.to_owned() } else { bureau.name };
         let updated =
             BureauUpdated { number: number.0, name, region: bureau.region, level: bureau.level, roles };
-        let (now, random) = (SystemEnvironment.now(), secrets::random()?);
         let record = Record {
             schema_version: SCHEMA_VERSION,
             ledger_id: founding.ledger_id().0.to_vec(),
             submitter: founder.number.0,
-            occurred_at: Some(Time::at(now)),
+            occurred_at: Some(Time::at(SystemEnvironment.now())),
             body: Some(Body::BureauUpdated(updated)),
             ..Record::default()
         };
-        let blind = Blind(std::array::from_fn(|at| random[at]));
-        let request_id = RequestId::new(now, std::array::from_fn(|at| random[16 + at]));
-        let records = vec![NewRecord { blind, bytes: record::encode(&record)?.into() }];
-        member.submit_local(Submission { request_id, records, wait: Wait::Cosigned }).await?;
+        submit(member, &[record]).await?;
     }
     ensure!(is_auditor(&state().await?), "the founders are no majority of this ledger's members");
     Ok(())

@@ -1,0 +1,44 @@
+//! `munimentd dev --sample`: a month of synthetic traffic.
+
+use std::io::{self, Write as _};
+
+use anyhow::Context as _;
+use muniment_core::LeafIndex;
+use muniment_intake::generator::{self, Submission};
+use muniment_raft::{Environment as _, Handle, SystemEnvironment};
+
+use super::submit::submit;
+
+/// The bureaus take turns after this many records, so that leaves are roughly in order of time.
+const ROUND: usize = 200;
+
+/// Whether the ledger is empty. Synthetic records are never mixed into a ledger that has others.
+pub(super) async fn may_fill(members: &[&Handle<SystemEnvironment>]) -> anyhow::Result<bool> {
+    let size = members.first().context("a member")?.read_index().await?.size;
+    if size.0 > 0 {
+        writeln!(io::stderr(), "The ledger already has {size} records, so no sample is added.")?;
+    }
+    Ok(size.0 == 0)
+}
+
+/// Submits each record through its bureau's member. `members` are the founders' nodes.
+pub(super) async fn fill(members: &[&Handle<SystemEnvironment>]) -> anyhow::Result<()> {
+    let ledger_id = members.first().context("a member")?.roster().founding().ledger_id();
+    let append = async |submissions: Vec<Submission>| {
+        let mut leaves = vec![LeafIndex(0); submissions.len()];
+        for (round, leaves) in submissions.chunks(ROUND).zip(leaves.chunks_mut(ROUND)) {
+            for (member, bureau) in members.iter().zip(1..) {
+                let own = round.iter().zip(&mut *leaves).filter(|(it, _)| it.bureau.0 == bureau);
+                let (records, places): (Vec<_>, Vec<_>) =
+                    own.map(|(it, leaf)| (it.record.clone(), leaf)).unzip();
+                if !records.is_empty() {
+                    for (place, leaf) in places.into_iter().zip(submit(member, &records).await?) {
+                        *place = leaf;
+                    }
+                }
+            }
+        }
+        anyhow::Ok(leaves)
+    };
+    generator::sample(ledger_id, u32::try_from(members.len())?, || SystemEnvironment.now(), append).await
+}
