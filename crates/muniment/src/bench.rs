@@ -6,6 +6,7 @@ mod copies;
 mod disk;
 mod load;
 mod processes_cost;
+mod queries;
 mod records;
 mod report;
 mod tree;
@@ -58,6 +59,9 @@ pub(crate) struct BenchArguments {
     /// Then also measure backing up and restoring that ledger, and for one window the lag of a read replica.
     #[arg(long)]
     copies: bool,
+    /// Then also measure a query with 100 matches in that ledger, and rebuilding a member's index.
+    #[arg(long)]
+    queries: bool,
     /// Size of each record, in bytes.
     #[arg(long, value_name = "NUMBER", default_value_t = 512, value_parser = clap::value_parser!(u64).range(400..=2_000))]
     record_bytes: u64,
@@ -74,6 +78,9 @@ pub(crate) fn run(arguments: &BenchArguments) -> anyhow::Result<Exit> {
     let parent = arguments.dir.clone().unwrap_or_else(std::env::temp_dir);
     let device = disk::insist_on_a_disk(&parent)?;
     arguments.insist_on_names()?;
+    if arguments.queries && arguments.leaves == 0 {
+        return Err(UsageError("--queries needs a filled ledger: set --leaves above 0".to_owned()).into());
+    }
     let loads: Vec<&Load> = LOADS.iter().filter(|load| arguments.wants(load.name)).collect();
     let scratch = disk::Scratch::make(&parent)?;
     let runtime =
@@ -135,6 +142,9 @@ async fn measure(
     }
     if arguments.leaves > 0 {
         report.tree = Some(tree::measure(processes, leader, arguments.leaves, record_bytes).await?);
+    }
+    if arguments.queries {
+        report.queries = Some(queries::measure(processes, leader).await?);
     }
     if arguments.copies {
         report.copies = Some(copies::measure(processes, leader, record_bytes, window).await?);

@@ -54,6 +54,17 @@ pub(super) fn rss(processes: &Processes) -> anyhow::Result<Vec<u64>> {
     pids(processes)?.into_iter().map(of).collect()
 }
 
+/// The most memory that each member has had in use since its start, bytes.
+pub(super) fn peak_rss(processes: &Processes) -> anyhow::Result<Vec<u64>> {
+    let of = |pid: String| {
+        let status = read(&pid, "status")?;
+        let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
+        let peak = peak.and_then(|kibibytes| kibibytes.trim().parse::<u64>().ok());
+        Ok(peak.with_context(|| format!("read the peak memory of process {pid}"))? * 1_024)
+    };
+    pids(processes)?.into_iter().map(of).collect()
+}
+
 fn pids(processes: &Processes) -> anyhow::Result<Vec<String>> {
     let of = |member| processes.pid(member).map(|pid| pid.to_string()).context("a member is not running");
     (0..processes.len()).map(of).collect()

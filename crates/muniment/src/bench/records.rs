@@ -11,6 +11,9 @@ use crate::utc::now;
 
 /// Characters of an item.
 const ITEM_LENGTH: usize = 48;
+const DATA_SET: &str = "catalogue:307009001/15";
+/// The data set that a query looks for. It is as long as the usual one.
+pub(super) const RARE_DATA_SET: &str = "catalogue:307009001/16";
 
 /// Makes accesses that one bureau reports.
 pub(super) struct Records {
@@ -21,6 +24,8 @@ pub(super) struct Records {
     padding: usize,
     run: u64,
     serial: AtomicU64,
+    /// The distance between records of the rare data set, and their number.
+    rare: (u64, u64),
 }
 
 impl Records {
@@ -33,6 +38,7 @@ impl Records {
             padding: 0,
             run,
             serial: AtomicU64::new(0),
+            rare: (1, 0),
         };
         // A further item has a tag and a length of its own, so that it takes a few steps to the size.
         for _ in 0..8 {
@@ -40,6 +46,11 @@ impl Records {
             records.padding = (records.padding + bytes).saturating_sub(length);
         }
         Ok(records)
+    }
+
+    /// Gives `count` of the next `among` records the rare data set, evenly spread.
+    pub(super) fn with_rare(self, count: u64, among: u64) -> Self {
+        Self { serial: AtomicU64::new(0), rare: ((among / count).max(1), count), ..self }
     }
 
     /// The next record, outside every stream or in one.
@@ -54,12 +65,14 @@ impl Records {
 
     fn at(&self, stream: Option<Stream>) -> Record {
         let serial = self.serial.fetch_add(1, Ordering::Relaxed);
+        let (distance, count) = self.rare;
+        let is_rare = serial.is_multiple_of(distance) && serial / distance < count;
         let body = AccessExecuted {
             side: Side::Provider.into(),
             exchange: format!("bench-{:016x}-{serial:016x}", self.run),
             provider: "uscc:91350100M000100Y43".to_owned(),
             consumer: "uscc:91350100M000100Y43".to_owned(),
-            data_set: "catalogue:307009001/15".to_owned(),
+            data_set: if is_rare { RARE_DATA_SET } else { DATA_SET }.to_owned(),
             outcome: Outcome::Succeeded.into(),
             rows: 1,
             items: self.items(),

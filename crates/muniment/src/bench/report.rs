@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::copies::CopiesRow;
 use super::disk::{self, FlushTime};
 use super::load::Row;
+use super::queries::QueriesRow;
 use super::tree::{TreeRow, mib};
 
 /// A run's figures.
@@ -25,6 +26,8 @@ pub(super) struct Report {
     pub(super) tree: Option<TreeRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) copies: Option<CopiesRow>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) queries: Option<QueriesRow>,
 }
 
 impl Report {
@@ -41,6 +44,7 @@ impl Report {
             loads: Vec::new(),
             tree: None,
             copies: None,
+            queries: None,
         })
     }
 
@@ -64,6 +68,9 @@ impl Report {
         }
         if let Some(tree) = &self.tree {
             put_tree(&mut text, tree);
+        }
+        if let Some(queries) = &self.queries {
+            line(&mut text, format_args!("\n{queries}"));
         }
         if let Some(copies) = &self.copies {
             line(&mut text, format_args!("\n{copies}"));

@@ -16,6 +16,7 @@ use tokio::task::JoinSet;
 use super::disk::ms;
 use super::load::{as_f64, quantile, tenths};
 use super::processes_cost as cost;
+use super::queries::MATCHES;
 use super::records::Records;
 use crate::processes::Processes;
 
@@ -67,6 +68,7 @@ pub(super) async fn measure(
 ) -> anyhow::Result<TreeRow> {
     let client = processes.client(leader, &[leader])?;
     let records = Records::new(&client, &processes.founding.founders[leader].region, record_bytes, leaves)?;
+    let records = records.with_rare(MATCHES, leaves.saturating_sub(tree_size(&client).await?));
     let size = fill(&client, Arc::new(records), leaves).await?;
     let rss_bytes = cost::rss(processes)?;
     settle(processes).await?;
@@ -91,10 +93,13 @@ pub(super) async fn measure(
     })
 }
 
+pub(super) async fn tree_size(client: &Client) -> anyhow::Result<u64> {
+    Ok(client.statistics(Freshness::Linearizable).await?.header.map_or(0, |header| header.tree_size))
+}
+
 async fn fill(client: &Client, records: Arc<Records>, leaves: u64) -> anyhow::Result<u64> {
     loop {
-        let size =
-            client.statistics(Freshness::Linearizable).await?.header.map_or(0, |header| header.tree_size);
+        let size = tree_size(client).await?;
         if size >= leaves {
             return Ok(size);
         }
@@ -168,7 +173,7 @@ async fn restart(processes: &mut Processes, member: usize) -> anyhow::Result<(f6
 }
 
 /// Where a member serves its metrics.
-fn internal_address(processes: &Processes, member: usize) -> anyhow::Result<String> {
+pub(super) fn internal_address(processes: &Processes, member: usize) -> anyhow::Result<String> {
     let file = processes.bureau_dir(member).join("munimentd.toml");
     let text = std::fs::read_to_string(&file).with_context(|| format!("read {}", file.display()))?;
     let table: toml::Table = text.parse().with_context(|| format!("read {}", file.display()))?;
@@ -228,7 +233,7 @@ impl Timed {
 }
 
 /// Reads a member's metrics.
-fn metrics(address: &str) -> anyhow::Result<String> {
+pub(super) fn metrics(address: &str) -> anyhow::Result<String> {
     let mut stream = TcpStream::connect(address).with_context(|| format!("connect to {address}"))?;
     write!(stream, "GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n")?;
     let mut text = String::new();

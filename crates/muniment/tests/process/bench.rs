@@ -25,7 +25,8 @@ fn number(of: &Value, name: &str) -> f64 {
 fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory beside the build");
     let path = dir.path().to_str().expect("UTF-8");
-    let run = || bench(&["--dir", path, "--only", "single-1", "--leaves", "2000", "--copies", "-o", "json"]);
+    let parts = ["--only", "single-1", "--leaves", "3000", "--copies", "--queries"];
+    let run = || bench(&[&["--dir", path, "-o", "json"], &parts[..]].concat());
     let mut runs = (0..TRIES).map(|_| run());
     let ended = runs.find(|ended| !ended.stderr.contains("too busy to measure"));
     let report = json(&ended.expect("a run on a quiet machine").expect_code(0));
@@ -55,14 +56,20 @@ fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
     assert!(number(load, "node_cpu_us") > 1.0 && number(load, "load_cpu_us") > 1.0, "{load}");
     assert!(number(load, "written_ratio") >= 1.0, "every byte is written at least once: {load}");
     let tree = &report["tree"];
-    assert!(number(tree, "leaves") >= 2_000.0, "{tree}");
+    assert!(number(tree, "leaves") >= 3_000.0, "{tree}");
     // A receipt is made within its call, and the call is answered before the client has verified it.
     let times = ["receipt_making_us", "receipt_call_us"].map(|name| number(tree, name));
     assert!(times[0] > 0.0 && times.is_sorted(), "{tree}");
     assert!(number(tree, "receipt_p99_ms") >= number(tree, "receipt_p50_ms"), "{tree}");
     assert!(number(tree, "restart_ms") > 0.0, "{tree}");
+    let queries = &report["queries"];
+    assert_eq!(queries["matches"], 100);
+    assert!(number(queries, "p50_ms") > 0.0 && number(queries, "p50_ms") <= number(queries, "max_ms"));
+    for name in ["filling_peak_rss_bytes", "rebuild_peak_rss_bytes"] {
+        assert!((4e6..512e6).contains(&number(queries, name)), "{name}: {queries}");
+    }
     let copies = &report["copies"];
-    assert!(number(copies, "bytes") > 2_000.0 * 512.0, "{copies}");
+    assert!(number(copies, "bytes") > 3_000.0 * 512.0, "{copies}");
     for name in ["copy_and_hash_s", "create_s", "verify_s", "restore_s", "lag_records"] {
         assert!(number(copies, name) > 0.0, "{name}: {copies}");
     }
