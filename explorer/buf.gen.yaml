@@ -4,6 +4,7 @@ clean: true
 inputs:
   - directory: ../proto
     paths:
+      - ../proto/google
       - ../proto/muniment/v1
 plugins:
   - local: protoc-gen-es

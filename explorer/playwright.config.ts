@@ -10,5 +10,6 @@ export default defineConfig({
   projects: [
     { name: "verifier", testDir: "tests/verifier" },
     { name: "browser", testDir: "tests/browser" },
+    { name: "bench", testDir: "tests/bench", timeout: 1_200_000 },
   ],
 });

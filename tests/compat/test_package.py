@@ -28,6 +28,7 @@ class Archive(unittest.TestCase):
                 self.assertIn(program, (top / "share" / script.format(program)).read_text())
         for path in ("share/man/man1/munimentd-serve.1", "deploy/kustomize/base/member.yaml", "docs/tutorial.md"):
             self.assertTrue((top / path).is_file(), path)
+        self.assertIn("Content-Security-Policy", (top / "verifier.html").read_text(encoding="utf-8"))
         shown = run([top / "bin/muniment", "mapping", "show", "nginx"], home).stdout
         self.assertEqual(shown, (top / "mappings/nginx.toml").read_text())
 

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::clients::Language;
-use crate::{files, part, tools};
+use crate::{explorer, files, part, tools};
 
 /// Files and directories of the repository that the archive holds at the same paths.
 const SHIPPED: [&str; 9] = [
@@ -55,6 +55,8 @@ pub(crate) fn pack(programs: &Path, out: &Path) -> Result<PathBuf, String> {
         }
     }
     copy_tracked(&SHIPPED, &staged)?;
+    let verifier = tools::root().join(explorer::ASSETS).join("verifier.html");
+    files::copy(&verifier, &staged.join("verifier.html"))?;
     Language::ALL.into_iter().try_for_each(|language| stage_library(language, &staged))?;
     let archive = out.join(format!("{name}.tar.gz"));
     let mut tar = Command::new("tar");

@@ -11,6 +11,7 @@ mod compat;
 mod dev_ledger;
 mod dist;
 mod example;
+mod explorer;
 mod files;
 mod format_8001;
 mod image;
@@ -35,10 +36,12 @@ const USAGE: &str = "usage: cargo xtask <command>
   test [PART...]   install what the checks need, and run them all or the parts named (try --help)
   example go|java  build a library's example outside the checkout, and run it against a new ledger
   bench-clients    compare the Rust, Go and Java libraries, with release programs
+  bench-explorer   measure the explorer's first view of a ledger with a million records
   dist             build an archive with the programs, client libraries, man pages, mappings and manifests
   image [--debug]  build the container image, with release or unoptimised programs
   release COMMIT   build the programs of an earlier commit from git history, and print their directory
   format-8001 ...  export a ledger of disk format 8001, or verify its receipts (try --help)
+  explorer         rebuild the web pages that `muniment` embeds, from explorer/ (needs Node.js)
   generate         regenerate the Go code in clients/go/gen from proto/";
 
 fn main() -> ExitCode {
@@ -56,6 +59,8 @@ fn main() -> ExitCode {
         ["example", "go"] => example::run(Language::Go).map(|()| ExitCode::SUCCESS),
         ["example", "java"] => example::run(Language::Java).map(|()| ExitCode::SUCCESS),
         ["bench-clients"] => client_bench::run().map(|()| ExitCode::SUCCESS),
+        ["bench-explorer"] => explorer::bench(&tools::root()).map(|()| ExitCode::SUCCESS),
+        ["explorer"] => explorer::rebuild(&tools::root()).map(|()| ExitCode::SUCCESS),
         ["dist"] => print(dist::build()),
         ["image"] => print(image::build(image::Build::Release)),
         ["image", "--debug"] => print(image::build(image::Build::Debug)),

@@ -113,8 +113,8 @@ pub(crate) fn output(command: &mut Command) -> Result<String, String> {
     }
 }
 
-/// `cargo nextest`: counts its JUnit report, and repeats what tests that passed said they SKIPPED.
-pub(crate) fn nextest(command: &mut Command, report: &Path) -> Outcome {
+/// nextest or Playwright: counts its JUnit report, and repeats what tests that passed said they SKIPPED.
+pub(crate) fn junit(command: &mut Command, report: &Path) -> Outcome {
     // A report of an earlier run must not count.
     drop(fs::remove_file(report));
     let success = check(command).is_green();

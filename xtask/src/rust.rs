@@ -41,7 +41,7 @@ fn run(root: &Path, profile: &str, filter: &str, variables: &[(&str, &str)]) -> 
             let mut nextest = tools::like_cargo(program);
             nextest.args(["nextest", "run", "--workspace", "--profile", profile, "--filterset", filter]);
             nextest.envs(variables.iter().copied());
-            part::nextest(&mut nextest, &root.join("target/nextest").join(profile).join("junit.xml"))
+            part::junit(&mut nextest, &root.join("target/nextest").join(profile).join("junit.xml"))
         }
         Err(error) => Outcome::broken(&error),
     }

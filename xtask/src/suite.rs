@@ -10,7 +10,7 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::part::Outcome;
-use crate::{clients, compat, files, kubernetes, lints, rust, tools, verifier};
+use crate::{clients, compat, explorer, files, kubernetes, lints, rust, tools, verifier};
 
 /// A part that can be run by its name.
 struct Part {
@@ -41,6 +41,17 @@ const PARTS: &[Part] = &[
     part("c2sp", verifier::c2sp, "checkpoints and proofs under Go's transparency log libraries"),
     part("go", clients::go, "the Go library against real members"),
     part("java", clients::java, "the Java library against real members, and javac -Xlint"),
+    part(
+        "web-sources",
+        explorer::sources,
+        "Prettier, tsc and ESLint, and the embedded pages against their sources",
+    ),
+    part(
+        "web-verifier",
+        explorer::verifier,
+        "the TypeScript verifier on the vectors and against the Rust one",
+    ),
+    part("web", explorer::browser, "the explorer and the offline verifier in Chromium, against real members"),
     part("archive", compat::archive, "the archive's contents, and its examples against its libraries"),
     part("compilers", clients::compile_ahead, "compile what the Go and Java parts need"),
     part("lab", kubernetes::prepare, "install what the Kubernetes part needs"),
@@ -56,13 +67,13 @@ type Lane = (u8, &'static [&'static str]);
 
 /// The full run. A stage starts when all lanes of the one before have ended.
 const STAGES: &[&[Lane]] = &[
-    &[(0, &["build"]), (0, &["tools", "format", "lab"])],
+    &[(0, &["build"]), (0, &["tools", "format", "lab", "web-sources"])],
     &[
         (0, &["rust"]),
-        (0, &["kubernetes", "compat", "verifier"]),
+        (0, &["kubernetes", "compat", "verifier", "web-verifier"]),
         (19, &["proto", "licences", "scripts", "compilers", "c2sp"]),
     ],
-    &[(0, &["rust-alone"]), (19, &["doctests", "lints"])],
+    &[(0, &["rust-alone"]), (19, &["doctests", "lints", "web"])],
     &[(0, &["go", "archive"]), (0, &["java"])],
 ];
 

@@ -65,9 +65,8 @@ pub(crate) fn python_tool(root: &Path, program: &str) -> Result<PathBuf, String>
 /// Installs what later parts need, since two that run side by side must not install at the same time.
 pub(crate) fn install_all(root: &Path) -> Outcome {
     // Parts that need these fail or say SKIPPED by themselves.
-    for installed in
-        [debian_packages(&[("faketime", "faketime"), ("strip", "binutils")], "faketime and binutils"), java()]
-    {
+    let basics = debian_packages(&[("faketime", "faketime"), ("strip", "binutils")], "faketime and binutils");
+    for installed in [basics, java(), crate::explorer::chromium()] {
         installed.unwrap_or_else(|error| println!("{error}"));
     }
     let packages = PYTHON_TOOLS.map(|(_, package)| package);

@@ -7,6 +7,7 @@ use futures::future::join_all;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_proto::admin::v1 as admin;
 use muniment_proto::admin::v1::cluster_service_client::ClusterServiceClient;
+use muniment_proto::header::Header;
 use muniment_proto::v1;
 use tokio::time::Instant;
 
@@ -67,13 +68,23 @@ impl Client {
     pub async fn compare_checkpoints(&self) -> Vec<MemberCheckpoint> {
         let mut found = Vec::with_capacity(self.caller().members.len());
         for member in &self.caller().members {
-            let checkpoint = self.checkpoint_of(member).await;
+            let checkpoint = self.checkpoint_of(member).await.map(|(_, checkpoint)| checkpoint);
             found.push(MemberCheckpoint { endpoint: member.address.clone(), checkpoint });
         }
         found
     }
 
-    async fn checkpoint_of(&self, member: &Member) -> Result<Checkpoint, Error> {
+    /// Asks every endpoint for its newest checkpoint, side by side, and compares each with the pin. The header is
+    /// that node's own word. Unlike [`Self::status`], this needs no administrator's certificate.
+    pub async fn progress(&self) -> Vec<(String, Result<(Header, Checkpoint), Error>)> {
+        let mut asked = Vec::new();
+        for member in &self.caller().members {
+            asked.push(async move { (member.address.clone(), self.checkpoint_of(member).await) });
+        }
+        join_all(asked).await
+    }
+
+    async fn checkpoint_of(&self, member: &Member) -> Result<(Header, Checkpoint), Error> {
         const CALL: &str = "GetCheckpoint";
         let (caller, began) = (self.caller(), Instant::now());
         let request = v1::GetCheckpointRequest { min_size: 0 };
@@ -81,11 +92,11 @@ impl Client {
             ledger(channel).get_checkpoint(request).await
         });
         let answer = answered.await.map_err(|fault| Self::alone(CALL, member, fault, began.elapsed()))?;
-        self.header(CALL, &member.address, answer.header)?;
+        let header = self.header(CALL, &member.address, answer.header)?;
         let offered = Checkpoint::parse(&answer.checkpoint);
         let offered = offered.map_err(|error| refuted(CALL, &member.address, error.into()))?;
         self.take(CALL, &member.address, offered.clone(), Asked::Newest).await?;
-        Ok(offered)
+        Ok((header, offered))
     }
 
     /// The error of a call to one member only.

@@ -18,7 +18,7 @@
 //! Fetched, listed and watched records are verified against a cosigned checkpoint; each page of a list carries
 //! its own proof. A record that no checkpoint covers yet has no [`LedgerRecord::included_in`]. Nothing proves
 //! that a filtered list is complete; [`Client::query`] does. Statistics, access checks, authorisations and cluster status have no
-//! proof: they rely on the member that responded.
+//! proof: they rely on the member that responded. [`Client::read_raw`] verifies nothing, and leaves that to its caller.
 
 mod call;
 mod client;
@@ -34,6 +34,7 @@ mod options;
 mod pin;
 mod prepared;
 mod query;
+mod raw;
 mod reads;
 mod record;
 mod signer;
@@ -52,6 +53,7 @@ pub use options::{Authority, IdentityFiles, Options, OptionsError, RetryPolicy};
 pub use pin::StateError;
 pub use prepared::{Batch, Prepared};
 pub use query::{Answer, Page, QueryError, QueryOptions};
+pub use raw::RawRead;
 pub use reads::VerifiedReceipt;
 pub use record::LedgerRecord;
 pub use submit::Submitted;

@@ -15,6 +15,7 @@ use crate::verbs::bureau::BureauVerb;
 use crate::verbs::checkpoint::CheckpointVerb;
 use crate::verbs::cluster::ClusterVerb;
 use crate::verbs::context::ContextVerb;
+use crate::verbs::explore::ExploreArguments;
 use crate::verbs::flag::FlagVerb;
 use crate::verbs::key::KeyVerb;
 use crate::verbs::licence::LicenceVerb;
@@ -81,6 +82,11 @@ pub(crate) enum Command {
     /// supervisors may ask anything. Other bureaus must name themselves as provider, consumer or submitter, or an
     /// authorisation of their own, unless they ask only by flag, kind, submitter and --accepted time.
     Query(Box<QueryArguments>),
+    /// Browse and search the ledger in a web browser, which verifies the evidence itself.
+    ///
+    /// Prints an address on this machine, and serves the page there until it is interrupted. The page reads with
+    /// this context's certificate, and cannot write. Whoever has the address can read what the context may read.
+    Explore(ExploreArguments),
     /// Reconcile both sides of each exchange, or compare two periods.
     #[command(subcommand)]
     Report(ReportVerb),

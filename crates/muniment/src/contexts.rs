@@ -132,6 +132,12 @@ pub(crate) fn resolve(file: &Path, path: &Path) -> PathBuf {
     file.parent().unwrap_or(Path::new(".")).join(path)
 }
 
+/// The name of the context in use.
+pub(crate) fn name(connection: &Connection) -> anyhow::Result<String> {
+    let file = file(connection)?;
+    Ok(Contexts::read(&file)?.chosen(connection.context.as_deref(), &file)?.0.to_owned())
+}
+
 /// A client for the chosen context, and where its import key is.
 pub(crate) fn client(connection: &Connection) -> anyhow::Result<(Client, PathBuf)> {
     let file = file(connection)?;

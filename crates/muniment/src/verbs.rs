@@ -7,6 +7,7 @@ pub(crate) mod bureau;
 pub(crate) mod checkpoint;
 pub(crate) mod cluster;
 pub(crate) mod context;
+pub(crate) mod explore;
 pub(crate) mod flag;
 pub(crate) mod key;
 pub(crate) mod licence;
@@ -97,6 +98,7 @@ async fn verb(
     match command {
         Command::Record(verb) => record::run(client, import_key, verb).await,
         Command::Query(arguments) => Box::pin(query::run(client, &arguments)).await,
+        Command::Explore(arguments) => explore::run(connection, client, &arguments).await,
         Command::Report(verb) => Box::pin(report::run(client, verb)).await,
         Command::Audit(AuditVerb::Run(arguments)) => Box::pin(audit::of_network(client, &arguments)).await,
         Command::Access(verb) => access::run(client, verb).await,

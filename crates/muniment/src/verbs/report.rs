@@ -2,7 +2,7 @@
 
 mod effectiveness;
 mod exchanges;
-mod reconcile;
+pub(super) mod reconcile;
 
 use clap::Subcommand;
 use futures::TryStreamExt as _;

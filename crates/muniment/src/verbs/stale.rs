@@ -22,6 +22,7 @@ pub(super) const fn applies_to(command: &Command) -> bool {
         command,
         Command::Record(Get(_) | List(_) | Watch(_) | Explain(_))
             | Command::Query(_)
+            | Command::Explore(_)
             | Command::Report(_)
             | Command::Audit(_)
             | Command::Access(_)

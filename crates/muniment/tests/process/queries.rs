@@ -39,6 +39,29 @@ pub(crate) fn report(ledger: &Ledger, bureau: &str, (exchange, from_ms): (&str, 
 }
 
 #[test]
+fn the_sample_has_a_month_of_traffic_and_every_outcome_of_a_reconciliation() {
+    let ledger = Ledger::of_members("3 --sample");
+    let report = json(&run(&ledger, "auditor", "report reconcile -o json").expect_code(0));
+    for status in ["matched", "mismatched", "one_sided", "ambiguous"] {
+        assert!(report["counts"][status].as_u64().unwrap() > 0, "{status}: {}", report["counts"]);
+    }
+    let flags = |options: &str| {
+        let records = json(&run(&ledger, "auditor", &format!("query {options} -o json")).expect_code(0));
+        records
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|record| record["flags"].to_string())
+            .collect::<Vec<_>>()
+            .join("")
+    };
+    let licence = flags("--licence licence:food-business/0417");
+    assert_eq!(licence, "[]".repeat(7) + r#"["L01"]"#, "issued, five uses, revoked, and one more");
+    let accesses = flags("--data-set dataset:insurance-status --kind access_executed");
+    assert_eq!(accesses, "[]".repeat(10) + &r#"["A03"]"#.repeat(2));
+}
+
+#[test]
 fn a_query_is_answered_completely_saved_and_verified_offline() {
     let ledger = audited();
     let (november, december) = (1_699_000_000_000, 1_701_388_800_000);

@@ -1,12 +1,15 @@
 //! `muniment report reconcile`.
 
+use std::collections::BTreeMap;
+use std::ops::Range;
+
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use serde_json::{Map, Value, json};
 
 use super::exchanges::{Exchange, Exchanges, KINDS, Name, Status, now};
-use super::read;
+use super::{Basis, read};
 use crate::cli::RowsFormat;
 use crate::console;
 use crate::exit::{Exit, UsageError};
@@ -52,25 +55,18 @@ pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Resul
     if period.is_empty() {
         return Err(UsageError("--until must be later than --since".to_owned()).into());
     }
-    let (mut exchanges, now) = (Exchanges::default(), now());
-    let basis = read(client, (&KINDS, period.start), arguments.unproven, |it| exchanges.add(it)).await?;
-    let selected = exchanges.0.iter().filter(|(_, exchange)| period.contains(&exchange.from));
-    let mut all: Vec<_> = selected.map(|(name, exchange)| (exchange.status(now), name, exchange)).collect();
-    all.sort_by_key(|(.., exchange)| exchange.from);
-    let counts = Status::ALL.map(|status| (status.name(), all.iter().filter(|it| it.0 == status).count()));
-    let is_paired = |status| matches!(status, Status::Matched | Status::Mismatched);
-    let dependent = all.iter().filter(|(status, _, it)| is_paired(*status) && !it.is_independent()).count();
-    all.retain(|(status, ..)| arguments.all || *status != Status::Matched);
+    let mut report = Reconciliation::of(client, period, arguments.unproven).await?;
+    report.listed.retain(|(status, ..)| arguments.all || *status != Status::Matched);
     if arguments.output == RowsFormat::Json {
-        let counts: Map<String, Value> =
-            counts.iter().map(|(name, count)| ((*name).into(), json!(count))).collect();
-        let listed: Vec<Value> = all.iter().map(|(status, name, it)| to_json(*status, name, it)).collect();
-        print_json(
-            &json!({"basis": basis, "counts": counts, "not_independent": dependent, "exchanges": listed}),
-        )?;
+        print_json(&report.to_json())?;
         return Ok(Exit::Ok);
     }
-    sheet::print(COLUMNS, all.iter().map(|(status, name, it)| cells(*status, name, it)), arguments.output)?;
+    let Reconciliation { basis, counts, dependent, listed } = report;
+    sheet::print(
+        COLUMNS,
+        listed.iter().map(|(status, name, it)| cells(*status, name, it)),
+        arguments.output,
+    )?;
     let counts = counts.map(|(name, count)| format!("{count} {}", name.replace('_', "-")));
     console::note(counts.join(", "))?;
     if dependent > 0 {
@@ -80,6 +76,58 @@ pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Resul
     }
     console::note(format_args!("from {basis}"))?;
     Ok(Exit::Ok)
+}
+
+/// The exchanges that began in a period.
+pub(crate) struct Reconciliation {
+    basis: Basis,
+    /// Exchanges by the name of their status.
+    counts: [(&'static str, usize); Status::ALL.len()],
+    /// Pairs of which one bureau submitted both sides.
+    dependent: usize,
+    /// Ascending by time.
+    listed: Vec<(Status, Name, Exchange)>,
+}
+
+impl Reconciliation {
+    pub(crate) async fn of(
+        client: &Client,
+        period: Range<UnixMillis>,
+        unproven: bool,
+    ) -> anyhow::Result<Self> {
+        let (mut exchanges, now) = (Exchanges::default(), now());
+        let basis = read(client, (&KINDS, period.start), unproven, |it| exchanges.add(it)).await?;
+        let selected = exchanges.0.into_iter().filter(|(_, exchange)| period.contains(&exchange.from));
+        let mut all: Vec<_> =
+            selected.map(|(name, exchange)| (exchange.status(now), name, exchange)).collect();
+        all.sort_by_key(|(.., exchange)| exchange.from);
+        let counts =
+            Status::ALL.map(|status| (status.name(), all.iter().filter(|it| it.0 == status).count()));
+        let is_paired = |status| matches!(status, Status::Matched | Status::Mismatched);
+        let dependent =
+            all.iter().filter(|(status, _, it)| is_paired(*status) && !it.is_independent()).count();
+        Ok(Self { basis, counts, dependent, listed: all })
+    }
+
+    /// Lists only the latest `count` exchanges of each status. The totals stay.
+    pub(crate) fn keep_latest(&mut self, count: usize) {
+        let mut surplus = BTreeMap::from(self.counts.map(|(name, all)| (name, all.saturating_sub(count))));
+        self.listed.retain(|(status, ..)| match surplus.get_mut(status.name()) {
+            Some(left @ 1..) => {
+                *left -= 1;
+                false
+            }
+            _ => true,
+        });
+    }
+
+    pub(crate) fn to_json(&self) -> Value {
+        let Self { basis, counts, dependent, listed } = self;
+        let counts: Map<String, Value> =
+            counts.iter().map(|(name, count)| ((*name).into(), json!(count))).collect();
+        let listed: Vec<Value> = listed.iter().map(|(status, name, it)| to_json(*status, name, it)).collect();
+        json!({"basis": basis, "counts": counts, "not_independent": dependent, "exchanges": listed})
+    }
 }
 
 fn leaves(exchange: &Exchange) -> [Vec<u64>; 2] {

@@ -1,0 +1,37 @@
+//! The explorer's files. `cargo xtask explorer` builds them from `explorer/`.
+
+use std::io::{self, Read as _};
+
+use axum::Router;
+use axum::http::{HeaderMap, header};
+use axum::response::IntoResponse as _;
+use axum::routing::get;
+use bytes::Bytes;
+use flate2::Compression;
+use flate2::read::GzEncoder;
+
+/// Path, media type and content. The offline verifier is a download: it has its own content security policy.
+const FILES: [(&str, &str, &[u8]); 4] = [
+    ("/", "text/html; charset=utf-8", include_bytes!("../../../assets/index.html")),
+    ("/app.js", "text/javascript; charset=utf-8", include_bytes!("../../../assets/app.js")),
+    ("/app.css", "text/css; charset=utf-8", include_bytes!("../../../assets/app.css")),
+    ("/verifier.html", "application/octet-stream", include_bytes!("../../../assets/verifier.html")),
+];
+
+pub(super) fn routes() -> io::Result<Router> {
+    FILES.into_iter().try_fold(Router::new(), |router, (path, media_type, content)| {
+        let mut compressed = Vec::new();
+        GzEncoder::new(content, Compression::default()).read_to_end(&mut compressed)?;
+        let compressed = Bytes::from(compressed);
+        let serve = move |headers: HeaderMap| async move {
+            let accepted = headers.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
+            let media_type = [(header::CONTENT_TYPE, media_type)];
+            if accepted.is_some_and(|accepted| accepted.split(',').any(|coding| coding.trim() == "gzip")) {
+                (media_type, [(header::CONTENT_ENCODING, "gzip")], compressed).into_response()
+            } else {
+                (media_type, content).into_response()
+            }
+        };
+        Ok(router.route(path, get(serve)))
+    })
+}

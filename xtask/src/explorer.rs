@@ -1,0 +1,111 @@
+//! The web explorer in `explorer/`: building the files that `muniment` embeds, and its checks.
+
+use std::ffi::OsString;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::part::{self, Outcome};
+use crate::{files, tools, verifier};
+
+/// The built files. They are committed, so that building Muniment needs no Node.
+pub(crate) const ASSETS: &str = "crates/muniment/assets";
+
+/// Builds the embedded files anew.
+pub(crate) fn rebuild(root: &Path) -> Result<(), String> {
+    prepare(root)?;
+    part::succeed(&mut npm(root, &["run", "build"]))
+}
+
+/// Prettier, tsc and ESLint find nothing, and the embedded files are what the sources give.
+pub(crate) fn sources(root: &Path) -> Outcome {
+    let check = || {
+        prepare(root)?;
+        let (built, embedded) = (root.join("target/explorer/assets"), root.join(ASSETS));
+        files::empty_dir(&built)?;
+        part::succeed(npm(root, &["run", "build", "--"]).arg(&built))?;
+        let is_current = if contents(&built)? == contents(&embedded)? {
+            Outcome::PASSED
+        } else {
+            Outcome::broken(&format!("{ASSETS} does not match its sources: run `cargo xtask explorer`"))
+        };
+        Ok(is_current.and(part::check(&mut npm(root, &["run", "lint"]))))
+    };
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
+/// The TypeScript verifier on the vectors and on mutated receipts.
+pub(crate) fn verifier(root: &Path) -> Outcome {
+    let test = || {
+        let mut playwright = playwright(root, "verifier")?;
+        Ok(counted(root, playwright.env("MUNIMENT_CASES", verifier::mutated_receipts(root)?)))
+    };
+    test().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
+/// The pages in Chromium, against real ledgers.
+pub(crate) fn browser(root: &Path) -> Outcome {
+    let test = || Ok(counted(root, &mut with_programs(root, "browser", tools::tests()?)?));
+    test().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
+/// Measures the first view of a ledger with a million records, with release programs.
+pub(crate) fn bench(root: &Path) -> Result<(), String> {
+    part::succeed(&mut with_programs(root, "bench", tools::release_programs()?)?)
+}
+
+/// Installs Chromium, unless `MUNIMENT_CHROMIUM` names a browser.
+pub(crate) fn chromium() -> Result<(), String> {
+    if std::env::var_os("MUNIMENT_CHROMIUM").is_some() {
+        return Ok(());
+    }
+    tools::debian_packages(&[("chromium", "chromium")], "Chromium, or set MUNIMENT_CHROMIUM to its path")
+}
+
+/// Installs the locked packages and generates the protobuf code.
+fn prepare(root: &Path) -> Result<(), String> {
+    let options =
+        ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline", "--loglevel=error"];
+    part::succeed(&mut npm(root, &options))
+        .map_err(|error| format!("{error}: the explorer's checks need Node.js 20.19 or newer, with npm"))?;
+    part::succeed(&mut npm(root, &["run", "generate"]))
+}
+
+fn npm(root: &Path, arguments: &[&str]) -> Command {
+    let mut npm = Command::new("npm");
+    npm.arg("--no-update-notifier").args(arguments).current_dir(root.join("explorer"));
+    npm
+}
+
+fn playwright(root: &Path, project: &str) -> Result<Command, String> {
+    // In a full run, an earlier part has done this.
+    if std::env::var_os(tools::IS_BUILT).is_none() {
+        prepare(root)?;
+    }
+    Ok(npm(root, &["test", "--", "--project", project]))
+}
+
+fn with_programs(root: &Path, project: &str, programs: PathBuf) -> Result<Command, String> {
+    chromium()?;
+    let mut path = OsString::from(programs);
+    path.push(":");
+    path.push(std::env::var_os("PATH").unwrap_or_default());
+    let mut playwright = playwright(root, project)?;
+    playwright.env("PATH", path);
+    Ok(playwright)
+}
+
+fn counted(root: &Path, playwright: &mut Command) -> Outcome {
+    part::junit(playwright, &root.join("target/explorer/junit.xml"))
+}
+
+/// The names and contents of a directory's files, by name.
+fn contents(dir: &Path) -> Result<Vec<(OsString, Vec<u8>)>, String> {
+    let read = |entry: std::io::Result<fs::DirEntry>| {
+        entry.and_then(|it| Ok((it.file_name(), fs::read(it.path())?)))
+    };
+    let mut all: Vec<_> =
+        fs::read_dir(dir).and_then(|entries| entries.map(read).collect()).map_err(files::at(dir))?;
+    all.sort_unstable();
+    Ok(all)
+}
