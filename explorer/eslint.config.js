@@ -4,24 +4,20 @@ import ts from "typescript-eslint";
 
 const MARKUP = "/^(innerHTML|outerHTML|insertAdjacentHTML|dangerouslySetInnerHTML|srcdoc)$/";
 
-export default defineConfig(
-  { ignores: ["src/gen"] },
-  js.configs.recommended,
-  ts.configs.strict,
-  {
-    files: ["src/**"],
-    extends: [ts.configs.strictTypeChecked],
-    languageOptions: { parserOptions: { projectService: true } },
-    rules: {
-      "@typescript-eslint/explicit-function-return-type": ["error", { allowExpressions: true }],
-      "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
-      "no-restricted-syntax": [
-        "error",
-        {
-          selector: `:matches(Identifier, JSXIdentifier)[name=${MARKUP}]`,
-          message: "Record text must stay text: build elements instead of markup.",
-        },
-      ],
-    },
+export default defineConfig({ ignores: ["src/gen"] }, js.configs.recommended, ts.configs.strict, {
+  files: ["src/**"],
+  extends: [ts.configs.strictTypeChecked],
+  languageOptions: { parserOptions: { projectService: true } },
+  rules: {
+    "@typescript-eslint/explicit-function-return-type": ["error", { allowExpressions: true }],
+    "@typescript-eslint/no-confusing-void-expression": ["error", { ignoreArrowShorthand: true }],
+    "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
+    "no-restricted-syntax": [
+      "error",
+      {
+        selector: `:matches(Identifier, JSXIdentifier)[name=${MARKUP}]`,
+        message: "Record text must stay text: build elements instead of markup.",
+      },
+    ],
   },
-);
+});

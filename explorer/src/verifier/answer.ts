@@ -6,9 +6,8 @@ import { AnswerHeadSchema, QuestionSchema } from "../gen/muniment/v1/answer_pb";
 import type { AnswerHead, AnswerPage, Question } from "../gen/muniment/v1/answer_pb";
 import type { Handover } from "../gen/muniment/v1/evidence_pb";
 import { ascends, equal, HASH_BYTES, requireLength, u64, utf8, view } from "./bytes";
-import { parseCheckpoint } from "./checkpoint";
 import { isSigned } from "./ed25519";
-import { checkNote } from "./epochs";
+import { checkNote, claimedEpoch } from "./epochs";
 import type { VerifiedCheckpoint } from "./epochs";
 import { attempt, inStep, malformed, tampered, undecidable } from "./failure";
 import type { Result, Step } from "./failure";
@@ -65,8 +64,7 @@ export function answerHead(
   checkpoint: Uint8Array,
   handovers: readonly Handover[],
 ): AnswerHead {
-  const parsed = attempt(() => parseCheckpoint(checkpoint));
-  const epoch = parsed.ok ? Number(parsed.value.epoch) : 0;
+  const epoch = Number(claimedEpoch(checkpoint));
   return create(AnswerHeadSchema, { question, checkpoint, handovers: handovers.slice(0, epoch) });
 }
 

@@ -128,3 +128,9 @@ export function followHandovers(trust: Trust, messages: readonly HandoverMessage
     return inStep("handover", () => follow(trust, handovers, U64_MAX));
   });
 }
+
+/** The epoch that a note states, unverified; 0 if it is malformed. It tells which handovers to fetch. */
+export function claimedEpoch(note: Uint8Array): bigint {
+  const parsed = attempt(() => parseCheckpoint(note));
+  return parsed.ok ? parsed.value.epoch : 0n;
+}

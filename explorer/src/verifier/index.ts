@@ -34,7 +34,7 @@ export type { AnswerProgress, VerifiedAnswer } from "./answer-file";
 
 // Trust and checkpoints.
 export { bureauCode, parseTrust, TRUST_BYTES_MAX, type Trust } from "./trust";
-export { followHandovers, verifyCheckpoint, type VerifiedCheckpoint } from "./epochs";
+export { claimedEpoch, followHandovers, verifyCheckpoint, type VerifiedCheckpoint } from "./epochs";
 export type { Cosigner } from "./checkpoint";
 export type { Member, MemberList } from "./members";
 export type { SuiteName } from "./suite";

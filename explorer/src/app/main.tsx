@@ -1,0 +1,15 @@
+import { render } from "preact";
+
+import { LanguageProvider } from "../ui/preferences";
+import "../ui/styles/index.css";
+import "./app.css";
+import "./overview/overview.css";
+import "./pages/pages.css";
+import { Shell } from "./shell";
+
+render(
+  <LanguageProvider>
+    <Shell />
+  </LanguageProvider>,
+  document.body.appendChild(document.createElement("div")),
+);

@@ -1,0 +1,58 @@
+import type { JSX } from "preact";
+
+import { OVERVIEW_TEXT } from "../../text/overview";
+import { SHELL_TEXT } from "../../text/shell";
+import { Card, Title } from "../../ui/layout";
+import { LeafTable } from "../../ui/leaf-table";
+import { useText } from "../../ui/preferences";
+import { Unproven, Verified } from "../../ui/status";
+import { useLoad } from "../../ui/use-load";
+import { callLocal, relay } from "../data/api";
+import { METHODS, useLedger } from "../data/ledger";
+import { Loaded } from "../loaded";
+import { Activity, FlagCounts } from "./activity";
+import { Conflicts, MembersCard } from "./members";
+import type { Endpoint } from "./members";
+
+const LATEST = 10n;
+
+function LatestCard(): JSX.Element {
+  const [text, ledger] = [useText(OVERVIEW_TEXT), useLedger()];
+  const load = useLoad((signal) => ledger.latest(LATEST, signal), { poll: true });
+  const isVerified =
+    load.state === "ready" && load.value.length > 0 && load.value.every(({ proven }) => proven);
+  return (
+    <Card title={text.latest} aside={isVerified && <Verified />}>
+      <Loaded load={load}>
+        {(leaves) =>
+          leaves.length > 0 ? <LeafTable leaves={leaves} byAcceptance /> : <p class="empty">{text.empty}</p>
+        }
+      </Loaded>
+    </Card>
+  );
+}
+
+/** Each part loads by itself, so that a member that is down delays no other part. */
+export function OverviewPage(): JSX.Element {
+  const [text, ledger] = [useText(OVERVIEW_TEXT), useLedger()];
+  const statistics = useLoad((signal) => relay(METHODS.getStatistics, ledger.freshness, signal), {
+    poll: true,
+  });
+  const endpoints = useLoad((signal) => callLocal<Endpoint[]>("members", {}, signal), { poll: true });
+  return (
+    <>
+      <Title text={useText(SHELL_TEXT).overview} />
+      {endpoints.state === "ready" && <Conflicts endpoints={endpoints.value} />}
+      <Card title={text.activity} aside={<Unproven />}>
+        <Loaded load={statistics}>{(value) => <Activity statistics={value} />}</Loaded>
+      </Card>
+      <div class="columns">
+        <MembersCard endpoints={endpoints} />
+        {statistics.state === "ready" && statistics.value.byFlag.length > 0 && (
+          <FlagCounts counts={statistics.value.byFlag} />
+        )}
+      </div>
+      <LatestCard />
+    </>
+  );
+}

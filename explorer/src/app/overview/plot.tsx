@@ -1,0 +1,83 @@
+// A bar for each day, drawn in pixels so that its labels keep their size on any screen.
+
+import type { JSX } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+
+import { OVERVIEW_TEXT } from "../../text/overview";
+import { grouped } from "../../text/table";
+import { useText } from "../../ui/preferences";
+
+const HEIGHT = 160;
+const [TOP, BASE, RIGHT] = [10, HEIGHT - 24, 14];
+const DIGIT_WIDTH = 7;
+const DATE_WIDTH = 72;
+
+interface Props {
+  title: string;
+  series: "traffic" | "flagged";
+  dates: readonly string[];
+  values: readonly number[];
+}
+
+/** At most five round values from 0, of which the last is at least `peak`. */
+function ticksUpTo(peak: number): number[] {
+  const least = Math.max(peak / 4, 1);
+  const magnitude = 10 ** Math.floor(Math.log10(least));
+  const step = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= least) ?? 10);
+  return Array.from({ length: Math.max(Math.ceil(peak / step), 1) + 1 }, (_, position) => position * step);
+}
+
+export function Plot({ title, series, dates, values }: Props): JSX.Element {
+  const text = useText(OVERVIEW_TEXT);
+  const figure = useRef<HTMLElement>(null);
+  const [width, setWidth] = useState(300);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(([entry]) => setWidth(Math.max(entry?.contentRect.width ?? 0, 200)));
+    if (figure.current) observer.observe(figure.current);
+    return () => observer.disconnect();
+  }, []);
+
+  const [peak, total] = [Math.max(...values), values.reduce((sum, value) => sum + value, 0)];
+  const ticks = ticksUpTo(peak);
+  const top = Math.max(...ticks);
+  const left = grouped(top).length * DIGIT_WIDTH + 12;
+  const slot = (width - left - RIGHT) / values.length;
+  const daysPerLabel = Math.ceil(DATE_WIDTH / slot);
+  const y = (value: number): number => BASE - (value / top) * (BASE - TOP);
+
+  const gridLine = (tick: number): JSX.Element => (
+    <g key={tick}>
+      <line x1={left} x2={width - RIGHT} y1={y(tick)} y2={y(tick)} />
+      <text x={left - 8} y={y(tick) + 4} text-anchor="end">
+        {grouped(tick)}
+      </text>
+    </g>
+  );
+  const bar = (date: string, position: number): JSX.Element => {
+    const value = values[position] ?? 0;
+    // A small count must not look like none.
+    const height = value > 0 ? Math.max(BASE - y(value), 1.5) : 0;
+    return (
+      <g key={date}>
+        <rect x={left + (position + 0.14) * slot} y={BASE - height} width={0.72 * slot} height={height}>
+          <title>{`${date}: ${grouped(value)}`}</title>
+        </rect>
+        {(dates.length - 1 - position) % daysPerLabel === 0 && (
+          <text x={left + (position + 0.5) * slot} y={HEIGHT - 6} text-anchor="middle">
+            {date.slice(5)}
+          </text>
+        )}
+      </g>
+    );
+  };
+  const summary = `${title}: ${text.plot(dates[0] ?? "", dates.at(-1) ?? "", total, peak)}`;
+  return (
+    <figure ref={figure} class={`plot ${series}`}>
+      <figcaption>{title}</figcaption>
+      <svg role="img" aria-label={summary} width="100%" height={HEIGHT}>
+        {ticks.map(gridLine)}
+        {dates.map(bar)}
+      </svg>
+    </figure>
+  );
+}

@@ -1,0 +1,88 @@
+// The pages of an authorisation and of a licence.
+
+import { create } from "@bufbuild/protobuf";
+import type { JSX } from "preact";
+
+import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
+import { COMMON_TEXT } from "../../text/common";
+import { RECORD_TEXT } from "../../text/record";
+import { Kind } from "../../gen/muniment/v1/verdict_pb";
+import { BodyRows } from "../../ui/fields";
+import { Quoted } from "../../ui/inline";
+import { Card, Facts, Title } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { Sentence } from "../../ui/sentence";
+import { Notice, Verified } from "../../ui/status";
+import { useLoad } from "../../ui/use-load";
+import type { Leaf } from "../../verifier";
+import { ask } from "../data/answer";
+import { useLedger } from "../data/ledger";
+import { useSearch } from "../data/use-search";
+import { Loaded } from "../loaded";
+import { targetHref } from "../route";
+import { SearchOutcome } from "../search/outcome";
+import { Timeline } from "./timeline";
+
+const GRANT: number = Kind.AUTHORISATION_GRANTED;
+
+function GrantHistory({ grant }: { grant: Leaf }): JSX.Element {
+  const [text, ledger] = [useText(RECORD_TEXT), useLedger()];
+  const question = create(QuestionSchema, { authorisations: [grant.index] });
+  const search = useSearch((options) => ask(ledger, question, options));
+  return (
+    <>
+      <Card title={text.terms} aside={<Verified />}>
+        <p class="statement">
+          <Sentence leaf={grant} />
+        </p>
+        <Facts>{grant.record && <BodyRows record={grant.record} />}</Facts>
+      </Card>
+      <Card title={text.timeline}>
+        <SearchOutcome search={search}>
+          {({ leaves, gap }) => (
+            <Timeline leaves={[grant, ...leaves]} isComplete={!gap} revocation="authorisationRevoked" />
+          )}
+        </SearchOutcome>
+      </Card>
+    </>
+  );
+}
+
+export function AuthorisationPage({ index }: { index: bigint }): JSX.Element {
+  const [text, common, ledger] = [useText(RECORD_TEXT), useText(COMMON_TEXT), useLedger()];
+  const load = useLoad((signal) => ledger.receipt(index, signal));
+  const notGrant = (
+    <Notice tone="warning" title={text.notGrant}>
+      <a href={targetHref("record", String(index))}>{common.recordNumber(index)}</a>
+    </Notice>
+  );
+  return (
+    <>
+      <Title text={text.authorisation(index)} />
+      <Loaded load={load}>
+        {({ leaf }) => (leaf.stub.kind === GRANT ? <GrantHistory grant={leaf} /> : notGrant)}
+      </Loaded>
+    </>
+  );
+}
+
+export function LicencePage({ licence }: { licence: string }): JSX.Element {
+  const [text, ledger] = [useText(RECORD_TEXT), useLedger()];
+  const search = useSearch((options) =>
+    ask(ledger, create(QuestionSchema, { licences: [licence] }), options),
+  );
+  return (
+    <>
+      <Title text={text.licence}>
+        <Quoted text={licence} />
+      </Title>
+      <Card title={text.timeline}>
+        <SearchOutcome search={search}>
+          {({ leaves, gap }) =>
+            leaves.length > 0 && <Timeline leaves={leaves} isComplete={!gap} revocation="licenceRevoked" />
+          }
+        </SearchOutcome>
+      </Card>
+    </>
+  );
+}

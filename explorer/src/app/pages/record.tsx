@@ -1,0 +1,85 @@
+import type { JSX } from "preact";
+
+import { COMMON_TEXT } from "../../text/common";
+import { RECORD_TEXT } from "../../text/record";
+import { RecordFields } from "../../ui/fields";
+import { Card, Title } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { ReceiptFacts, Reservations, Verdict } from "../../ui/receipt";
+import { Sentence } from "../../ui/sentence";
+import { Verified } from "../../ui/status";
+import { Steps } from "../../ui/steps";
+import { useLoad } from "../../ui/use-load";
+import type { Leaf } from "../../verifier";
+import { FETCHED_RECEIPT_STEPS, useLedger } from "../data/ledger";
+import type { FetchedReceipt } from "../data/ledger";
+import { Download } from "../download";
+import { Loaded } from "../loaded";
+import { pageHref, targetHref } from "../route";
+
+function Related({ leaf: { index, record } }: { leaf: Leaf }): JSX.Element | null {
+  const text = useText(RECORD_TEXT);
+  const body = record?.body.value;
+  if (!body) return null;
+  const cited = "authorisation" in body ? body.authorisation?.index : undefined;
+  const grant = record.body.case === "authorisationGranted" ? index : cited;
+  const link = (href: string, label: string): JSX.Element => (
+    <a class="button" href={href}>
+      {label}
+    </a>
+  );
+  return (
+    <p class="actions">
+      {grant !== undefined &&
+        link(targetHref("authorisation", String(grant)), text.authorisationTimeline(grant))}
+      {"licence" in body && body.licence && link(targetHref("licence", body.licence), text.licenceTimeline)}
+      {"exchange" in body && link(targetHref("exchange", body.exchange), text.exchange)}
+      {"dataSet" in body &&
+        body.dataSet &&
+        link(pageHref("search", { data_set: body.dataSet }), text.dataSet)}
+    </p>
+  );
+}
+
+function ReceiptView({ receipt }: { receipt: FetchedReceipt }): JSX.Element {
+  const [text, common] = [useText(RECORD_TEXT), useText(COMMON_TEXT)];
+  const { leaf } = receipt;
+  return (
+    <div class="with-aside">
+      <div class="stack">
+        <Card title={common.what} aside={<Verified />}>
+          <p class="statement">
+            <Sentence leaf={leaf} />
+          </p>
+          <Reservations receipt={receipt} />
+          <ReceiptFacts receipt={receipt} />
+          <Related leaf={leaf} />
+        </Card>
+        <Card title={common.flags}>
+          <Verdict receipt={receipt} />
+        </Card>
+        {leaf.record && (
+          <Card title={common.details}>
+            <RecordFields record={leaf.record} />
+          </Card>
+        )}
+      </div>
+      <Card title={common.steps}>
+        <Steps steps={FETCHED_RECEIPT_STEPS} />
+        <p class="muted">{text.meaning}</p>
+        <Download name={`record-${leaf.index}.receipt`} label={text.download} content={() => receipt.file} />
+      </Card>
+    </div>
+  );
+}
+
+export function RecordPage({ index }: { index: bigint }): JSX.Element {
+  const ledger = useLedger();
+  const load = useLoad((signal) => ledger.receipt(index, signal));
+  return (
+    <>
+      <Title text={useText(COMMON_TEXT).recordNumber(index)} />
+      <Loaded load={load}>{(receipt) => <ReceiptView receipt={receipt} />}</Loaded>
+    </>
+  );
+}

@@ -1,0 +1,58 @@
+// Reads the conditions in a route's parameters. A mistyped value would get an empty answer that is proven
+// complete, so whatever cannot occur in a record is refused.
+
+import type { SEARCH_TEXT } from "../../text/search";
+import { formatTime } from "../../ui/time";
+
+export type FieldName = keyof typeof SEARCH_TEXT.en.fields;
+export type Form = keyof typeof SEARCH_TEXT.en.forms;
+
+export class InputError extends Error {
+  constructor(
+    readonly field: FieldName,
+    readonly value: string,
+    readonly form: Form,
+  ) {
+    super(`invalid ${field}`);
+  }
+}
+
+/** All values of a field. `parse` gives `undefined` for one that does not have the `form`. */
+export function readValues<T>(
+  params: URLSearchParams,
+  field: FieldName,
+  form: Form,
+  parse: (text: string) => T | undefined,
+): T[] {
+  return params.getAll(field).map((text) => {
+    const value = parse(text);
+    if (value === undefined) throw new InputError(field, text, form);
+    return value;
+  });
+}
+
+export function parseIdentifier(text: string): string | undefined {
+  return /^[^:\s]+:.*\S$/.test(text) ? text : undefined;
+}
+
+/** 32 bytes in hexadecimal or base64. */
+export function parseDigest(text: string): Uint8Array | undefined {
+  if (/^[0-9a-f]{64}$/i.test(text))
+    return Uint8Array.from(text.match(/../g) ?? [], (pair) => parseInt(pair, 16));
+  return /^[A-Za-z0-9+/]{43}=$/.test(text)
+    ? Uint8Array.from(atob(text), (char) => char.charCodeAt(0))
+    : undefined;
+}
+
+export function parseTime(text: string): number | undefined {
+  const ms = /^\d{4}-\d\d/.test(text) ? Date.parse(text) : NaN;
+  return ms >= 0 ? ms : undefined;
+}
+
+export function readPeriod(params: URLSearchParams): { sinceMs?: number; untilMs?: number } {
+  const [sinceMs] = readValues(params, "since", "time", parseTime);
+  const [untilMs] = readValues(params, "until", "time", parseTime);
+  if (untilMs !== undefined && untilMs <= (sinceMs ?? 0))
+    throw new InputError("until", formatTime(untilMs), "later");
+  return { sinceMs, untilMs };
+}

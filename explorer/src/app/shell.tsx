@@ -1,0 +1,123 @@
+// The frame of every page.
+
+import type { JSX } from "preact";
+import { useLayoutEffect } from "preact/hooks";
+
+import { COMMON_TEXT } from "../text/common";
+import { SHELL_TEXT } from "../text/shell";
+import { Icon } from "../ui/icon";
+import { Quoted, SurroundingsContext } from "../ui/inline";
+import { Fact, Facts, Masthead, Title } from "../ui/layout";
+import { useText } from "../ui/preferences";
+import { Notice, Unproven } from "../ui/status";
+import { useLoad } from "../ui/use-load";
+import { bureauCode, toHex } from "../verifier";
+import { Ledger, LedgerContext } from "./data/ledger";
+import { Download } from "./download";
+import { Loaded } from "./loaded";
+import { Navigation } from "./navigation";
+import { OverviewPage } from "./overview/page";
+import { AuthorisationPage, LicencePage } from "./pages/history";
+import { ReconciliationPage } from "./pages/reconciliation";
+import { RecordPage } from "./pages/record";
+import { parseLeafIndex, targetHref, useRoute } from "./route";
+import type { Route } from "./route";
+import { SearchPage } from "./search/page";
+
+function Page({ route: { page, subject, params, visit } }: { route: Route }): JSX.Element {
+  const text = useText(SHELL_TEXT);
+  useLayoutEffect(() => {
+    if (visit === 0) return;
+    scrollTo(0, 0);
+    (document.querySelector<HTMLElement>("[data-result]") ?? document.querySelector("h1"))?.focus();
+  }, []);
+  const index = parseLeafIndex(subject);
+  if (page === "") return <OverviewPage />;
+  if (page === "search") return <SearchPage params={params} />;
+  if (page === "reconciliation") return <ReconciliationPage params={params} />;
+  if (page === "record" && index !== undefined) return <RecordPage index={index} />;
+  if (page === "authorisation" && index !== undefined) return <AuthorisationPage index={index} />;
+  if (page === "licence" && subject) return <LicencePage licence={subject} />;
+  return <Title text={text.noPage}>{text.noPageDetail}</Title>;
+}
+
+function Footer({ ledger: { trust, context } }: { ledger: Ledger }): JSX.Element {
+  const [text, common] = [useText(SHELL_TEXT), useText(COMMON_TEXT)];
+  return (
+    <footer>
+      <Facts>
+        <Fact name={common.ledgerId}>
+          <code>{toHex(trust.ledgerId)}</code>
+        </Fact>
+      </Facts>
+      <p>
+        <Unproven /> {text.legend}
+      </p>
+      <p class="actions">
+        <Download name="trust.json" content={() => context.trust} label={text.trustFile} />
+        <a class="button" href="/verifier.html" download="muniment-verifier.html">
+          <Icon name="download" /> {text.offlineVerifier}
+        </a>
+      </p>
+    </footer>
+  );
+}
+
+function Identity({ ledger: { trust, context } }: { ledger: Ledger }): JSX.Element {
+  const [text, common] = [useText(SHELL_TEXT), useText(COMMON_TEXT)];
+  return (
+    <>
+      <p class="identity">
+        <span>
+          {common.ledger} <Quoted text={trust.origin} />
+        </span>{" "}
+        <span>
+          {text.context} <Quoted text={context.name} />
+        </span>
+      </p>
+      {context.stale && (
+        <Notice tone="warning" title={text.stale}>
+          <p>{text.staleDetail}</p>
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Session({ route }: { route: Route }): JSX.Element {
+  const { product } = useText(SHELL_TEXT);
+  const load = useLoad((signal) => Ledger.open(signal));
+  if (load.state !== "ready") {
+    return (
+      <main id="content">
+        <Title text={product} />
+        <Loaded load={load}>{() => null}</Loaded>
+      </main>
+    );
+  }
+  const ledger = load.value;
+  const surroundings = { bureauCode: (bureau: number) => bureauCode(ledger.trust, bureau), href: targetHref };
+  return (
+    <LedgerContext.Provider value={ledger}>
+      <SurroundingsContext.Provider value={surroundings}>
+        <main id="content">
+          <Identity ledger={ledger} />
+          <Page key={route.visit} route={route} />
+        </main>
+        <Footer ledger={ledger} />
+      </SurroundingsContext.Provider>
+    </LedgerContext.Provider>
+  );
+}
+
+export function Shell(): JSX.Element {
+  const route = useRoute();
+  return (
+    <>
+      <Masthead product={useText(SHELL_TEXT).product}>
+        <Navigation current={route.page} />
+      </Masthead>
+      <Session key={route.session} route={route} />
+    </>
+  );
+}

@@ -1,0 +1,95 @@
+// The explorer's frame, and its errors.
+
+import { table } from "./table";
+
+export const SHELL_TEXT = table(
+  {
+    product: "Explorer",
+    navigation: "Main",
+    overview: "Overview",
+    search: "Search",
+    reconciliation: "Reconciliation",
+    goTo: "Record number",
+    go: "Go",
+    context: "Reading as",
+    trustFile: "Download the trust file",
+    offlineVerifier: "Download the offline verifier",
+    legend: "marks what is only the word of a member or of the local program. This browser checked the rest.",
+    stale: "Reading one node’s own copy",
+    staleDetail: "The explorer was started with --stale, so the latest records may be missing.",
+    noPage: "No such page",
+    noPageDetail: "The address is incomplete or mistyped. Start again from the overview.",
+    retry: "Try again",
+  },
+  {
+    product: "账本浏览器",
+    navigation: "主导航",
+    overview: "总览",
+    search: "查询",
+    reconciliation: "对账",
+    goTo: "记录编号",
+    go: "转到",
+    context: "当前身份",
+    trustFile: "下载信任文件",
+    offlineVerifier: "下载离线验证器",
+    legend: "表示该内容仅来自某个成员或本机程序的陈述。其余内容均已由本浏览器核验。",
+    stale: "正在读取单个节点的副本",
+    staleDetail: "浏览器以 --stale 方式启动，可能缺少最新的记录。",
+    noPage: "页面不存在",
+    noPageDetail: "地址不完整或有误。请从总览重新开始。",
+    retry: "重试",
+  },
+);
+
+/** For each class of a failed call: a headline, and what to do. */
+export const PROBLEM_TEXT = table(
+  {
+    token: [
+      "This address has no valid access token",
+      "Open the whole address that “muniment explore” printed. It changes each time the program starts.",
+    ],
+    gone: [
+      "The local program does not respond",
+      "Start “muniment explore” again, and open the address that it prints.",
+    ],
+    unavailable: [
+      "The ledger cannot answer now",
+      "Too few members are reachable. Try again later, or tell the ledger’s operator.",
+    ],
+    not_permitted: [
+      "Your bureau may not ask this",
+      "Any bureau may search by flag, kind, submitter and time of acceptance. For other conditions, name " +
+        "only your own bureau as provider, consumer or submitter, or only authorisations that it is a party " +
+        "to. Auditors and supervisors may ask anything.",
+    ],
+    not_found: ["Not in the ledger", "Check the number. The ledger may also still be empty."],
+    malformed: ["The request is not valid", "Correct it and try again."],
+    tampered: [
+      "The ledger contradicts itself",
+      "A member’s evidence is invalid, or conflicts with a state that this computer verified earlier: a fork " +
+        "or a rollback. Keep this computer’s files, and tell the ledger’s operator and supervisor at once.",
+    ],
+    other: ["The request failed", "Try again. If it keeps failing, tell the ledger’s operator."],
+  },
+  {
+    token: [
+      "此地址没有有效的访问令牌",
+      "请打开“muniment explore”输出的完整地址。该地址在每次启动时都会改变。",
+    ],
+    gone: ["本机程序没有响应", "请重新运行“muniment explore”，并打开其输出的地址。"],
+    unavailable: ["账本暂时无法响应", "可连接的成员不足。请稍后重试，或告知账本运维单位。"],
+    not_permitted: [
+      "本单位无权进行此查询",
+      "任何单位均可按异常标记、类型、提交单位和入账时间查询。使用其他条件时，须仅以本单位作为提供方、使用方或" +
+        "提交单位，或仅查询本单位作为当事方的授权。审计单位和监督单位不受此限。",
+    ],
+    not_found: ["账本中没有此内容", "请核对编号。账本也可能尚无记录。"],
+    malformed: ["请求无效", "请修改后重试。"],
+    tampered: [
+      "账本出现矛盾",
+      "某个成员的证据无效，或与本机此前验证过的状态冲突，即出现分叉或回滚。请保留本机文件，并立即告知账本" +
+        "运维单位和监督单位。",
+    ],
+    other: ["请求失败", "请重试。如持续失败，请告知账本运维单位。"],
+  },
+);

@@ -1,0 +1,111 @@
+// What was asked, and how far the answer is proven.
+
+import type { ComponentChildren, JSX } from "preact";
+
+import type { Question } from "../gen/muniment/v1/answer_pb";
+import { COMMON_TEXT } from "../text/common";
+import { SCHEMA_TEXT } from "../text/schema";
+import { grouped } from "../text/table";
+import { flagCodes, toHex } from "../verifier";
+import type { AnswerVerifier, Leaf } from "../verifier";
+import { Bureau, Fill, Joined, Kind, Members, Period, Quoted, Time } from "./inline";
+import { Fact, Facts } from "./layout";
+import { useText } from "./preferences";
+import { checkpointMs, OldKeysWarning } from "./receipt";
+import { Notice } from "./status";
+
+export const ANY_FLAG = 2n ** 64n - 1n;
+
+type Condition = readonly [name: string, values: readonly ComponentChildren[]];
+
+/** The conditions that a question sets. */
+export function useConditions(question: Question): Condition[] {
+  const [text, { field }] = [useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
+  const quoted = (values: readonly (string | bigint)[]): JSX.Element[] =>
+    values.map((value) => <Quoted text={String(value)} />);
+  const hex = (values: readonly Uint8Array[]): JSX.Element[] =>
+    values.map((value) => <code>{toHex(value)}</code>);
+  const period = (value: Question["occurred"]): JSX.Element[] =>
+    value ? [<Period fromMs={value.fromMs} toMs={value.toMs} />] : [];
+  const all: Condition[] = [
+    [field("provider"), quoted(question.providers)],
+    [field("consumer"), quoted(question.consumers)],
+    [field("data_set"), quoted(question.dataSets)],
+    [field("authorisation"), quoted(question.authorisations)],
+    [field("licence"), quoted(question.licences)],
+    [field("subject_tags"), hex(question.subjectTags)],
+    [field("holder_tag"), hex(question.holderTags)],
+    [field("exchange"), quoted(question.exchanges)],
+    [field("certificate"), hex(question.certificates)],
+    [text.flags, question.flagsAny === ANY_FLAG ? [text.anyFlag] : flagCodes(question.flagsAny)],
+    [text.kind, question.kinds.map((number) => <Kind number={number} />)],
+    [text.submitter, question.submitters.map((number) => <Bureau number={number} />)],
+    [text.occurred, period(question.occurred)],
+    [text.accepted, period(question.accepted)],
+  ];
+  return all.filter(([, values]) => values.length > 0);
+}
+
+export function QuestionFacts(props: { question: Question; valuesMax?: number }): JSX.Element {
+  const { question, valuesMax = Infinity } = props;
+  const [text, conditions] = [useText(COMMON_TEXT), useConditions(question)];
+  return (
+    <Facts>
+      {conditions.length === 0 && <Fact name={text.question}>{text.everything}</Fact>}
+      {conditions.map(([name, values]) => (
+        <Fact key={name} name={name}>
+          <Joined items={values.slice(0, valuesMax)} />
+          {values.length > valuesMax && ` ${text.more(values.length - valuesMax)}`}
+        </Fact>
+      ))}
+    </Facts>
+  );
+}
+
+export function LeafCount({ leaves }: { leaves: readonly Leaf[] }): JSX.Element {
+  const text = useText(COMMON_TEXT);
+  const withheld = leaves.filter(({ form }) => form === "withheld").length;
+  return <>{text.records(leaves.length) + (withheld > 0 ? text.withheldCount(withheld) : "")}</>;
+}
+
+interface CompleteProps {
+  answer: AnswerVerifier;
+  leaves: readonly Leaf[];
+  children?: ComponentChildren;
+}
+
+/** For an answer that is `provenComplete`. */
+export function ProvenComplete({ answer, leaves, children }: CompleteProps): JSX.Element {
+  const text = useText(COMMON_TEXT);
+  const { checkpoint, signers } = answer;
+  const values = {
+    size: grouped(checkpoint.size),
+    time: <Time ms={checkpointMs(checkpoint)} />,
+    signers: <Members members={signers} />,
+  };
+  return (
+    <Notice tone="good" title={[text.complete, " · ", <LeafCount leaves={leaves} />]}>
+      <p>
+        <Fill text={text.extent} values={values} />
+      </p>
+      {children}
+    </Notice>
+  );
+}
+
+export function AnswerReservations({
+  answer: { question, checkpoint },
+}: {
+  answer: AnswerVerifier;
+}): JSX.Element {
+  const { confidential } = useText(COMMON_TEXT);
+  const missesSome = [question.licences, question.subjectTags, question.holderTags].some(
+    ({ length }) => length > 0,
+  );
+  return (
+    <>
+      {missesSome && <p class="muted">{confidential}</p>}
+      <OldKeysWarning checkpoint={checkpoint} />
+    </>
+  );
+}

@@ -1,0 +1,37 @@
+import type { JSX } from "preact";
+
+import { COMMON_TEXT } from "../text/common";
+import { flagCodes } from "../verifier";
+import type { Leaf } from "../verifier";
+import { FlagCodes } from "./flags";
+import { Bureau, Kind, Reference, Time } from "./inline";
+import { useText } from "./preferences";
+import { Sentence } from "./sentence";
+import { Unproven } from "./status";
+import { Table } from "./table";
+import type { Column } from "./table";
+
+export function LeafTable({
+  leaves,
+  byAcceptance,
+}: {
+  leaves: readonly Leaf[];
+  byAcceptance?: boolean;
+}): JSX.Element {
+  const text = useText(COMMON_TEXT);
+  const columns: Column<Leaf>[] = [
+    {
+      name: text.record,
+      cell: ({ index, proven }) => [<Reference to="record" value={index} />, !proven && <Unproven />],
+    },
+    {
+      name: byAcceptance ? text.accepted : text.occurred,
+      cell: ({ stub }) => <Time ms={byAcceptance ? stub.acceptedAtMs : stub.occurredAtMs} />,
+    },
+    { name: text.kind, cell: ({ stub }) => <Kind number={stub.kind} /> },
+    { name: text.what, cell: (leaf) => <Sentence leaf={leaf} />, isWide: true },
+    { name: text.submitter, cell: ({ stub }) => <Bureau number={stub.submitter} /> },
+    { name: text.flags, cell: ({ stub }) => <FlagCodes codes={flagCodes(stub.verdict)} isRaised /> },
+  ];
+  return <Table columns={columns} rows={leaves} rowKey={({ index }) => index} />;
+}

@@ -1,0 +1,33 @@
+import type { JSX } from "preact";
+
+import { Outcome } from "../gen/muniment/v1/record_pb";
+import type { Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
+import { COMMON_TEXT } from "../text/common";
+import { SENTENCES } from "../text/sentences";
+import type { Leaf } from "../verifier";
+import { bodyOf, FieldValue } from "./fields";
+import { Bureau, Fill, fill, Kind } from "./inline";
+import { useText } from "./preferences";
+
+function sentenceName({ body }: LedgerRecord): string {
+  if (body.case === "accessExecuted" && body.value.outcome === Outcome.REFUSED) return "accessRefused";
+  if (body.case === "accessExecuted" && body.value.outcome === Outcome.FAILED) return "accessFailed";
+  return body.case ?? "";
+}
+
+/** What a leaf says, in plain words. */
+export function Sentence({ leaf: { form, record, stub } }: { leaf: Leaf }): JSX.Element {
+  const text = useText(COMMON_TEXT);
+  const sentences: Partial<Record<string, string>> = useText(SENTENCES);
+  if (!record) return <span class="muted">{form === "ledger" ? text.ofLedger : text.withheld}</span>;
+  const [template, body] = [sentences[sentenceName(record)], bodyOf(record)];
+  if (!template || !body) {
+    const values = { submitter: <Bureau number={stub.submitter} />, kind: <Kind number={stub.kind} /> };
+    return <Fill text={text.otherKind} values={values} />;
+  }
+  const value = (name: string): JSX.Element | undefined => {
+    const field = body.desc.field[name];
+    return field && <FieldValue field={field} value={body.get(field)} />;
+  };
+  return <span class="sentence">{fill(template, value)}</span>;
+}

@@ -1,0 +1,21 @@
+// Times in the browser's zone.
+
+const MINUTE_MS = 60_000;
+const YEAR_10000_MS = Date.UTC(10_000, 0, 1);
+
+/** As in an input of type `datetime-local`: `2026-12-16T09:30:00`. */
+export function localTime(ms: number): string {
+  return new Date(ms - new Date(ms).getTimezoneOffset() * MINUTE_MS).toISOString().replace(/\.\d+Z$/, "");
+}
+
+/** Such as `UTC`, `UTC+8` or `UTC-3:30`. */
+export function zoneAt(ms: number): string {
+  const offset = -Math.round(new Date(ms).getTimezoneOffset());
+  if (offset === 0) return "UTC";
+  const [hours, minutes] = [Math.floor(Math.abs(offset) / 60), Math.abs(offset) % 60];
+  return `UTC${offset > 0 ? "+" : "-"}${hours}${minutes ? `:${String(minutes).padStart(2, "0")}` : ""}`;
+}
+
+export function formatTime(ms: number): string {
+  return ms < YEAR_10000_MS ? `${localTime(ms).replace("T", " ")} ${zoneAt(ms)}` : `${ms} ms`;
+}
