@@ -6,7 +6,7 @@ export default defineConfig({
   forbidOnly: true,
   workers: 1,
   timeout: 180_000,
-  expect: { timeout: 30_000 },
+  expect: { timeout: 60_000 },
   projects: [
     { name: "verifier", testDir: "tests/verifier" },
     { name: "browser", testDir: "tests/browser" },

@@ -20,7 +20,7 @@ export function ProblemNotice({ problem, retry }: { problem: Problem; retry?: ()
   const [title, remedy] = useText(PROBLEM_TEXT)[problem.class];
   const text = useText(SHELL_TEXT);
   return (
-    <Notice tone="bad" title={title}>
+    <Notice tone={problem.class === "empty" ? "plain" : "bad"} title={title}>
       <p>{remedy}</p>
       {problem.message && <Reason text={problem.message} />}
       {retry && TRANSIENT.includes(problem.class) && (

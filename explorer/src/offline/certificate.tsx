@@ -14,27 +14,41 @@ import { useText } from "../ui/preferences";
 import { ReceiptFacts, Reservations, Verdict } from "../ui/receipt";
 import { Sentence } from "../ui/sentence";
 import { Notice } from "../ui/status";
-import { toHex } from "../verifier";
-import type { VerifiedAnswer, VerifiedReceipt } from "../verifier";
+import { flagCodes, toHex } from "../verifier";
+import type { Leaf, VerifiedAnswer, VerifiedReceipt } from "../verifier";
 import type { Circumstances } from "./check";
 
 /** The lines that an answer's conditions, its records and the members share. */
 const SHARED_LINES = 38;
-const [CONDITION_LINES, RECORD_LINES] = [2, 2.5];
+const CONDITION_LINES = 2;
 const VALUES_MAX = 3;
+/** With more members and flags than this, a receipt's certificate is printed smaller. */
+const ROOMY_LINES_MAX = 6;
+
+/** The first records that fit into so many lines. A record has two, or one for each flag, and a margin. */
+function fitting(leaves: readonly Leaf[], lines: number): readonly Leaf[] {
+  let used = 0;
+  const end = leaves.findIndex(({ stub }) => {
+    used += Math.max(flagCodes(stub.verdict).length, 2) + 0.5;
+    return used > lines;
+  });
+  return end < 0 ? leaves : leaves.slice(0, end);
+}
 
 interface FrameProps {
   circumstances: Circumstances;
+  isDense: boolean;
   children: ComponentChildren;
 }
 
 function Frame({
   circumstances: { trust, fileName, sha256, checkedAtMs },
+  isDense,
   children,
 }: FrameProps): JSX.Element {
   const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
   return (
-    <article class="certificate" aria-label={text.certificate}>
+    <article class={isDense ? "certificate dense" : "certificate"} aria-label={text.certificate}>
       <h2>
         <Icon name="seal" /> {text.certificate}
       </h2>
@@ -78,8 +92,9 @@ export function ReceiptCertificate(props: {
   const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
   const { receipt, circumstances } = props;
   const { leaf } = receipt;
+  const lines = circumstances.trust.newest.members.length + flagCodes(leaf.stub.verdict).length;
   return (
-    <Frame circumstances={circumstances}>
+    <Frame circumstances={circumstances} isDense={lines > ROOMY_LINES_MAX}>
       <Notice tone="good" title={text.receiptValid}>
         <p>{text.receiptMeaning}</p>
       </Notice>
@@ -106,17 +121,15 @@ export function AnswerCertificate(props: {
   const { answer, leaves } = props.answer;
   const { members } = props.circumstances.trust.newest;
   const spare = SHARED_LINES - CONDITION_LINES * useConditions(answer.question).length - members.length;
-  const shown = leaves.slice(0, Math.max(Math.floor(spare / RECORD_LINES), 0));
+  const shown = fitting(leaves, spare);
   return (
-    <Frame circumstances={props.circumstances}>
+    <Frame circumstances={props.circumstances} isDense={spare < 0}>
       <ProvenComplete answer={answer} leaves={leaves}>
         <p>{text.answerMeaning}</p>
       </ProvenComplete>
       <AnswerReservations answer={answer} />
       <h3>{common.question}</h3>
-      <div class="question">
-        <QuestionFacts question={answer.question} valuesMax={VALUES_MAX} />
-      </div>
+      <QuestionFacts question={answer.question} valuesMax={VALUES_MAX} />
       <div class="print-only">
         {shown.length > 0 && <LeafTable leaves={shown} />}
         {leaves.length > shown.length && <p>{text.moreRecords(leaves.length - shown.length)}</p>}

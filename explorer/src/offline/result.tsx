@@ -20,6 +20,13 @@ import { AnswerCertificate, ReceiptCertificate } from "./certificate";
 import { check, FileError, MIB } from "./check";
 import type { Slot } from "./check";
 
+interface RefusedProps {
+  text: string;
+  file: File;
+  bytesMax?: number;
+  reason?: string;
+}
+
 function Refused({ text, file, bytesMax = 0, reason }: RefusedProps): JSX.Element {
   const { refused, notCertificate } = useText(OFFLINE_TEXT);
   return (
@@ -31,13 +38,6 @@ function Refused({ text, file, bytesMax = 0, reason }: RefusedProps): JSX.Elemen
       <p>{notCertificate}</p>
     </Notice>
   );
-}
-
-interface RefusedProps {
-  text: string;
-  file: File;
-  bytesMax?: number;
-  reason?: string;
 }
 
 interface ValidProps {

@@ -40,7 +40,7 @@ export const OFFLINE_TEXT = table(
     compareDetail: "This result is valid only if the ledger ID and the members’ keys are the real ones.",
     check: "This check",
     sha256: "SHA-256 of the file",
-    checkedAt: "Checked, by this computer’s clock",
+    checkedAt: "Time, by the local clock",
     shortened: "Long values are shortened with “…”. The evidence file has them in full.",
   },
   {

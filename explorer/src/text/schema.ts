@@ -6,7 +6,7 @@ import { table } from "./table";
 type Body = Exclude<pb.Record["body"], { case: undefined }>;
 export type BodyName = Body["case"];
 
-type KeysOf<T> = T extends unknown ? Exclude<keyof T, `$${string}` | "body"> : never;
+type KeysOf<T> = T extends unknown ? Exclude<keyof T, `$${string}` | "body" | "anchored"> : never;
 type FieldName = KeysOf<Body["value"] | pb.Record | pb.Actor | pb.Stream | pb.Item | pb.Word>;
 type ValueName = KeysOf<
   | typeof pb.AuthenticationMethod
@@ -46,7 +46,7 @@ const KINDS: Record<BodyName | "derived" | "prune", string> = {
 };
 
 // prettier-ignore
-const FIELDS: Record<FieldName, string> = {
+const FIELDS: Record<FieldName | "timestampToken", string> = {
   accesses: "访问次数", actor: "操作方", admissionKey: "提交签名公钥", answer: "答复", applicant: "申请方",
   application: "申请", assuranceLevel: "认证等级", authentication: "认证方式", authorisation: "授权",
   basis: "依据", build: "软件版本", bureau: "单位", bytes: "字节数", case: "案件", caseTag: "办件标识",
@@ -71,7 +71,7 @@ const FIELDS: Record<FieldName, string> = {
   sensitivity: "敏感级别", sequence: "序号", shareClass: "共享类型", side: "报告方", stream: "记录流",
   subjectSet: "主体集合摘要", subjectTags: "主体标识", subjects: "涉及人数", submitter: "提交单位",
   supervisor: "监督单位", system: "系统", tag: "人员标识", target: "所涉记录", terminal: "终端",
-  terms: "授权条款", tier: "层级", title: "名称", type: "类型", valid: "有效期", value: "更正值",
+  terms: "授权条款", tier: "层级", timestampToken: "可信时间戳", title: "名称", type: "类型", valid: "有效期", value: "更正值",
   version: "版本", visibility: "可见性", words: "词条", year: "年份",
 };
 

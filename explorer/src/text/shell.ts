@@ -62,7 +62,8 @@ export const PROBLEM_TEXT = table(
         "only your own bureau as provider, consumer or submitter, or only authorisations that it is a party " +
         "to. Auditors and supervisors may ask anything.",
     ],
-    not_found: ["Not in the ledger", "Check the number. The ledger may also still be empty."],
+    not_found: ["Not in the ledger", "Check the number."],
+    empty: ["The ledger has no records yet", "There is nothing to search until a bureau submits one."],
     malformed: ["The request is not valid", "Correct it and try again."],
     tampered: [
       "The ledger contradicts itself",
@@ -83,7 +84,8 @@ export const PROBLEM_TEXT = table(
       "任何单位均可按异常标记、类型、提交单位和入账时间查询。使用其他条件时，须仅以本单位作为提供方、使用方或" +
         "提交单位，或仅查询本单位作为当事方的授权。审计单位和监督单位不受此限。",
     ],
-    not_found: ["账本中没有此内容", "请核对编号。账本也可能尚无记录。"],
+    not_found: ["账本中没有此内容", "请核对编号。"],
+    empty: ["账本尚无记录", "待有单位提交记录后即可查询。"],
     malformed: ["请求无效", "请修改后重试。"],
     tampered: [
       "账本出现矛盾",

@@ -20,7 +20,7 @@ export function Steps({ steps, failed }: { steps: readonly Step[]; failed?: Step
     return (
       <li key={step} class={state}>
         <b>{name}</b> <Status tone={TONES[state]}>{text.stepState[state]}</Status>
-        <p>{meaning}</p>
+        <p>{state === "passed" ? meaning : text.notConfirmed + meaning}</p>
       </li>
     );
   };

@@ -13,7 +13,7 @@ import {
   writeAnswerFile,
 } from "../../verifier";
 import type { Leaf } from "../../verifier";
-import { relay, verified } from "./api";
+import { notFoundIsEmpty, relay, verified } from "./api";
 import { METHODS } from "./ledger";
 import type { Ledger } from "./ledger";
 
@@ -47,7 +47,9 @@ export interface Progress {
 export async function ask(ledger: Ledger, question: Question, options: AskOptions): Promise<Answer> {
   const { signal, unproven = false, cancel, onProgress } = options;
   const request = { question, questionDigest: questionDigest(question, ledger.trust.suite), unproven };
-  const first = await relay(METHODS.query, { ...request, ...ledger.freshness }, signal);
+  const first = await relay(METHODS.query, { ...request, ...ledger.freshness }, signal).catch(
+    notFoundIsEmpty,
+  );
   const handovers = await ledger.follow(claimedEpoch(first.checkpoint), signal);
   const head = answerHead(question, first.checkpoint, handovers);
   const verifier = verified(AnswerVerifier.open(head, ledger.trust, { unproven }), ANSWER_STEPS);

@@ -44,6 +44,12 @@ export function ifNotFound(error: unknown): undefined {
   throw error;
 }
 
+/** For `catch` after a search, which finds nothing at all only in an empty ledger. */
+export function notFoundIsEmpty(error: unknown): never {
+  ifNotFound(error);
+  throw new CallError({ class: "empty", message: "" });
+}
+
 function gone(): never {
   throw new CallError({ class: "gone", message: "" });
 }

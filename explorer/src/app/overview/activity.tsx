@@ -12,6 +12,7 @@ import { useText } from "../../ui/preferences";
 import { Unproven } from "../../ui/status";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
+import { utcDate } from "../../ui/time";
 import { FLAGS } from "../../verifier";
 import { pageHref } from "../route";
 import { Plot } from "./plot";
@@ -34,7 +35,7 @@ function lastDays(counts: readonly DayCount[], span: number): Day[] {
   return Array.from({ length: span }, (_, position) => {
     const ms = lastMs - (span - 1 - position) * DAY_MS;
     const { count = 0n, flagged = 0n } = byDay.get(ms) ?? {};
-    return { date: new Date(ms).toJSON().slice(0, 10), count: Number(count), flagged: Number(flagged) };
+    return { date: utcDate(ms), count: Number(count), flagged: Number(flagged) };
   });
 }
 

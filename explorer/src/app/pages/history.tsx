@@ -4,9 +4,10 @@ import { create } from "@bufbuild/protobuf";
 import type { JSX } from "preact";
 
 import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
+import { Kind } from "../../gen/muniment/v1/verdict_pb";
 import { COMMON_TEXT } from "../../text/common";
 import { RECORD_TEXT } from "../../text/record";
-import { Kind } from "../../gen/muniment/v1/verdict_pb";
+import { SCHEMA_TEXT } from "../../text/schema";
 import { BodyRows } from "../../ui/fields";
 import { Quoted } from "../../ui/inline";
 import { Card, Facts, Title } from "../../ui/layout";
@@ -16,6 +17,7 @@ import { Notice, Verified } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import type { Leaf } from "../../verifier";
 import { ask } from "../data/answer";
+import type { Answer } from "../data/answer";
 import { useLedger } from "../data/ledger";
 import { useSearch } from "../data/use-search";
 import { Loaded } from "../loaded";
@@ -66,6 +68,32 @@ export function AuthorisationPage({ index }: { index: bigint }): JSX.Element {
   );
 }
 
+function issuerOf({ record }: Leaf): string | undefined {
+  return record?.body.value && "issuer" in record.body.value ? record.body.value.issuer : undefined;
+}
+
+/** A number names a licence only together with its issuer. A disclosure names no issuer, and is in each. */
+function LicenceTimelines({ answer: { leaves, gap } }: { answer: Answer }): JSX.Element {
+  const schema = useText(SCHEMA_TEXT);
+  const named = new Set(leaves.flatMap((leaf) => issuerOf(leaf) ?? []));
+  const issuers = named.size === 0 && leaves.length > 0 ? [undefined] : [...named];
+  const timeline = (issuer: string | undefined): JSX.Element => (
+    <div key={issuer} class="stack">
+      {issuer && (
+        <h3>
+          {schema.field("issuer")} · <Quoted text={issuer} />
+        </h3>
+      )}
+      <Timeline
+        leaves={leaves.filter((leaf) => (issuerOf(leaf) ?? issuer) === issuer)}
+        isComplete={!gap}
+        revocation="licenceRevoked"
+      />
+    </div>
+  );
+  return <>{issuers.map(timeline)}</>;
+}
+
 export function LicencePage({ licence }: { licence: string }): JSX.Element {
   const [text, ledger] = [useText(RECORD_TEXT), useLedger()];
   const search = useSearch((options) =>
@@ -77,11 +105,7 @@ export function LicencePage({ licence }: { licence: string }): JSX.Element {
         <Quoted text={licence} />
       </Title>
       <Card title={text.timeline}>
-        <SearchOutcome search={search}>
-          {({ leaves, gap }) =>
-            leaves.length > 0 && <Timeline leaves={leaves} isComplete={!gap} revocation="licenceRevoked" />
-          }
-        </SearchOutcome>
+        <SearchOutcome search={search}>{(answer) => <LicenceTimelines answer={answer} />}</SearchOutcome>
       </Card>
     </>
   );

@@ -8,7 +8,7 @@ import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice, Unproven } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
-import { callLocal } from "../data/api";
+import { callLocal, notFoundIsEmpty } from "../data/api";
 import { Loaded } from "../loaded";
 import { pageHref } from "../route";
 import { Option, PeriodInputs, RouteForm } from "../search/inputs";
@@ -82,7 +82,7 @@ export function ReconciliationPage({ params }: { params: URLSearchParams }): JSX
   const load = useLoad(async (signal) => {
     const { sinceMs, untilMs } = readPeriod(params);
     const request = { since_ms: sinceMs, until_ms: untilMs, unproven: params.has("unproven") };
-    return callLocal<Report>("reconcile", request, signal);
+    return callLocal<Report>("reconcile", request, signal).catch(notFoundIsEmpty);
   });
   return (
     <>

@@ -26,11 +26,9 @@ function isUse({ record }: Leaf): boolean {
 
 /** When a change takes effect: never before the ledger accepted it. A record with X01 has no effect. */
 function effectiveMs({ record, stub }: Leaf): bigint | undefined {
-  if (!record?.body.value || flagCodes(stub.verdict).includes("X01")) return undefined;
-  const { body } = record;
-  const ofBody = "effectiveMs" in body.value ? body.value.effectiveMs : undefined;
-  const stated = body.case === "licenceSuspended" ? body.value.period?.fromMs : ofBody;
-  return stated !== undefined && stated < stub.acceptedAtMs ? stub.acceptedAtMs : stated;
+  const body = record?.body.value;
+  if (!body || !("effectiveMs" in body) || flagCodes(stub.verdict).includes("X01")) return undefined;
+  return body.effectiveMs < stub.acceptedAtMs ? stub.acceptedAtMs : body.effectiveMs;
 }
 
 function timeOf(leaf: Leaf): bigint {
