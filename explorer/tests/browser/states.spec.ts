@@ -1,0 +1,120 @@
+// Ledgers other than the sample: empty, with hostile text, with other members, and down.
+
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import type { DevLedger } from "../support/programs";
+import { muniment } from "../support/programs";
+import { card, choose, download, expect, listed, printedPages, test } from "./fixtures";
+
+const MARKUP = '<img src="x" onerror="alert(1)"><script>alert(2)</script> {note} &amp;';
+
+async function submit(ledger: DevLedger, body: object): Promise<void> {
+  const file = join(ledger.dir, "record.json");
+  const envelope = { actor: { system: "system:test" }, occurred_at: { from_ms: Date.now() } };
+  await writeFile(file, JSON.stringify({ ...envelope, ...body }));
+  await ledger.run("hefei", "record", "submit", file);
+}
+
+function access(exchange: string): object {
+  const parties = { provider: "bureau:hefei", consumer: "bureau:bozhou" };
+  return { access_executed: { side: "SIDE_PROVIDER", exchange, data_set: "dataset:test", ...parties } };
+}
+
+test("an empty ledger says so, and its first record appears without moving the focus", async ({
+  page,
+  open,
+  newLedger,
+}) => {
+  const ledger = await newLedger();
+  const hefei = await ledger.explore("hefei");
+  await open("search?provider=hefei", hefei);
+  await expect(page.getByText("The ledger has no records yet")).toBeVisible();
+  await open("reconciliation", hefei);
+  await expect(card(page, "Exchanges by status")).toContainText(/no records yet|based on 0 records/);
+  await open("", hefei);
+  await expect(card(page, "Latest records")).toContainText("The ledger has no records yet");
+  await expect(listed(card(page, "Members"))).toHaveText(["hefei", "bozhou", "wuhu"]);
+  await expect(page.getByRole("alert")).toHaveCount(0);
+
+  await page.getByLabel("Record number").focus();
+  await submit(ledger, access("first"));
+  await expect(card(page, "Latest records")).toContainText("bureau:bozhou accessed dataset:test");
+  await expect(page.getByLabel("Record number")).toBeFocused();
+});
+
+test("markup in a record of an sm3 ledger stays text, online and offline", async ({
+  page,
+  open,
+  sample,
+  newLedger,
+}) => {
+  const ledger = await newLedger("--suite", "sm3");
+  const note = `${MARKUP} ${"A long remark. ".repeat(120)}`.trim();
+  await submit(ledger, access("first"));
+  await submit(ledger, { annotated: { target: {}, note } });
+  const expectText = async (): Promise<void> => {
+    await expect(page.locator(".sentence bdi", { hasText: MARKUP })).toHaveText(note);
+    await expect(page.locator("main :is(img, script)")).toHaveCount(0);
+  };
+  const hefei = await ledger.explore("hefei");
+  for (const route of ["", "search?kind=annotated", "record/1"]) {
+    await open(route, hefei);
+    await expectText();
+  }
+  const receipt = await download(page, "Download the receipt");
+  await page.goto(sample.offline);
+  await choose(page, receipt, ledger.trustFile);
+  await expectText();
+  expect(await printedPages(page)).toBe(1);
+});
+
+test("a stale context, members that are down and a program that is gone are each explained", async ({
+  page,
+  open,
+  newLedger,
+}) => {
+  const ledger = await newLedger("--auditor");
+  await open("", await ledger.explore("auditor", ["--stale", "--deadline", "120"]));
+  await expect(page.getByText("Reading one node’s own copy")).toBeVisible();
+  await expect(card(page, "Latest records")).toContainText("Verified in this browser");
+
+  const impatient = await ledger.explore("auditor", ["--deadline", "1"]);
+  await ledger.members.stop();
+  await open("", impatient);
+  await expect(card(page, "Members").getByText("Unreachable", { exact: true })).toHaveCount(3);
+  await expect(card(page, "Latest records")).toContainText("The ledger cannot answer now");
+  await impatient.stop();
+  await card(page, "Latest records").getByRole("button", { name: "Try again" }).click();
+  await expect(card(page, "Latest records")).toContainText("The local program does not respond");
+});
+
+test("a licence number that two issuers use has two timelines", async ({ page, open, newLedger }) => {
+  const ledger = await newLedger("--auditor");
+  const [licence, digest] = ["licence:7", Buffer.alloc(32, 1).toString("base64")];
+  for (const issuer of ["org:east", "org:west"]) {
+    const terms = { type: "trade", holder_tag: digest, digest, valid: { from_ms: 1 } };
+    await submit(ledger, { licence_issued: { licence, issuer, ...terms } });
+  }
+  await submit(ledger, { licence_revoked: { licence, issuer: "org:west", effective_ms: 1 } });
+  await open(`licence/${licence}`, await ledger.explore("auditor"));
+  await expect(page.getByRole("heading", { level: 3 })).toHaveText([/org:east/, /org:west/]);
+  await expect(page.locator(".figure", { hasText: "Revocation" })).toHaveText([/None recorded/, /UTC/]);
+});
+
+test("the page follows a membership change that its trust file lacks", async ({ page, open, newLedger }) => {
+  const ledger = await newLedger();
+  const hefei = await ledger.explore("hefei");
+  const removal = ["member", "remove", "wuhu", "--reason", "It has merged"];
+  // Both are refused until the members have exchanged health reports.
+  await expect(() => ledger.run("hefei-admin", ...removal)).toPass();
+  await expect(() => ledger.run("bozhou-admin", "proposal", "approve", "0")).toPass();
+  await open("", hefei);
+  await expect(listed(card(page, "Members"))).toHaveText(["hefei", "bozhou"]);
+  await expect(card(page, "Latest records")).toContainText("Verified in this browser");
+  await open("record/0", hefei);
+  await expect(card(page, "What happened")).toContainText("This is a proposal");
+  await open("search?run=1", hefei);
+  const answer = await download(page, "Download the evidence file");
+  await expect(muniment("verify", answer, "--trust", ledger.trustFile)).resolves.toContain("member_removed");
+});

@@ -1,0 +1,12 @@
+import { existsSync } from "node:fs";
+import { delimiter, join } from "node:path";
+
+import type { LaunchOptions } from "@playwright/test";
+
+const ON_PATH = (process.env.PATH ?? "").split(delimiter).map((dir) => join(dir, "chromium"));
+
+/** The system's Chromium, kept off the network. */
+export const CHROMIUM: LaunchOptions = {
+  executablePath: process.env.MUNIMENT_CHROMIUM ?? ON_PATH.find(existsSync) ?? "chromium",
+  args: ["--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update"],
+};

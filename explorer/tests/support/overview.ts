@@ -1,0 +1,20 @@
+import type { Page } from "@playwright/test";
+
+/** Waits until the overview shows its members, plots and verified latest records. */
+export async function overviewShown(page: Page): Promise<void> {
+  await page.waitForFunction(() =>
+    [".plot.traffic rect", ".plot.flagged rect", "td .status.good", ".card-head .status.good"].every(
+      (selector) => document.querySelector(selector),
+    ),
+  );
+}
+
+/** The bytes that the page has transferred so far, with headers. */
+export function transferredBytes(page: Page): Promise<number> {
+  return page.evaluate(() =>
+    [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")].reduce(
+      (sum, entry) => sum + (entry as PerformanceResourceTiming).transferSize,
+      0,
+    ),
+  );
+}

@@ -1,0 +1,108 @@
+// Runs the real programs, which must be on PATH.
+
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
+export interface Running {
+  /** What matched the pattern that was waited for. */
+  readonly announced: string;
+  readonly stop: () => Promise<void>;
+}
+
+/** Starts a program, and waits until its output matches `ready`. */
+async function start(program: string, args: string[], ready: RegExp): Promise<Running> {
+  const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
+  const closed = once(child, "close");
+  const kill = (): void => void child.kill("SIGKILL");
+  process.once("exit", kill);
+  let output = "";
+  const announced = await new Promise<string>((resolve, reject) => {
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on("data", (chunk) => {
+        output += chunk;
+        const match = ready.exec(output);
+        if (match) resolve(match[0]);
+      });
+    }
+    closed.then(() => reject(new Error(`${program} exited:\n${output}`)), reject);
+  });
+  const stop = async (): Promise<void> => {
+    process.off("exit", kill);
+    kill();
+    await closed;
+  };
+  return { announced, stop };
+}
+
+export async function muniment(...args: string[]): Promise<string> {
+  return (await promisify(execFile)("muniment", args, { maxBuffer: 2 ** 28 })).stdout;
+}
+
+export interface Explorer {
+  readonly origin: string;
+  readonly token: string;
+  readonly stop: () => Promise<void>;
+}
+
+/** A record as the command line prints it. */
+export interface Listed {
+  leaf: number;
+  flags: string[];
+  withheld: boolean;
+  record_digest: string;
+}
+
+/** A development ledger of three members, in a temporary directory. */
+export class DevLedger {
+  private readonly explorers: Explorer[] = [];
+
+  private constructor(
+    readonly dir: string,
+    /** The process of all members. */
+    readonly members: Running,
+  ) {}
+
+  static async start(...options: string[]): Promise<DevLedger> {
+    const dir = await mkdtemp(join(tmpdir(), "muniment-explorer-"));
+    const args = ["dev", "--data", join(dir, "ledger"), ...options];
+    return new DevLedger(dir, await start("munimentd", args, /Ctrl-C ends it/));
+  }
+
+  get trustFile(): string {
+    return join(this.dir, "ledger", "trust.json");
+  }
+
+  private connection(context: string): string[] {
+    return ["--config", join(this.dir, "ledger", "contexts.toml"), "--context", context];
+  }
+
+  run(context: string, ...args: string[]): Promise<string> {
+    return muniment(...this.connection(context), "--deadline", "120", ...args);
+  }
+
+  async json<T>(context: string, ...args: string[]): Promise<T> {
+    return JSON.parse(await this.run(context, ...args, "-o", "json"));
+  }
+
+  query(...conditions: string[]): Promise<Listed[]> {
+    return this.json("auditor", "query", ...conditions);
+  }
+
+  /** By default calls have a long deadline, so that a loaded machine does not look like a lost quorum. */
+  async explore(context: string, options = ["--deadline", "120"]): Promise<Explorer> {
+    const args = [...this.connection(context), ...options, "explore"];
+    const { announced, stop } = await start("muniment", args, /http:\S+#token=[0-9a-f]{64}/);
+    const explorer = { origin: new URL(announced).origin, token: announced.slice(-64), stop };
+    this.explorers.push(explorer);
+    return explorer;
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.members, ...this.explorers].map(({ stop }) => stop()));
+    await rm(this.dir, { recursive: true });
+  }
+}
