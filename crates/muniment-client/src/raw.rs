@@ -12,8 +12,7 @@ use crate::client::Client;
 use crate::error::Error;
 
 /// The methods that a [`RawRead`] can name. None of them writes.
-const PATHS: [&str; 8] = [
-    "/muniment.v1.LedgerService/GetAuthorisation",
+const PATHS: [&str; 7] = [
     "/muniment.v1.LedgerService/GetBureau",
     "/muniment.v1.LedgerService/GetCheckpoint",
     "/muniment.v1.LedgerService/GetMembers",
@@ -31,8 +30,8 @@ pub struct RawRead {
 }
 
 impl RawRead {
-    /// The method of this name: `GetAuthorisation`, `GetBureau`, `GetCheckpoint`, `GetMembers`, `GetReceipt`,
-    /// `GetStatistics`, `ListRecords` or `Query`.
+    /// The method of this name: `GetBureau`, `GetCheckpoint`, `GetMembers`, `GetReceipt`, `GetStatistics`,
+    /// `ListRecords` or `Query`.
     ///
     /// ```
     /// use muniment_client::RawRead;
