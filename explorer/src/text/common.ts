@@ -44,6 +44,7 @@ export const COMMON_TEXT = table(
     judgedIfStated: "Also, if the record states what they concern",
     judgedUnknown: "This verifier does not know which rules judged the record.",
     withheld: "The content is withheld: the reader is not entitled to it, or it was pruned.",
+    takesEffectLater: " This takes effect on {time}.",
     ofLedger: "The ledger wrote this record itself, as part of its bookkeeping.",
     otherKind: "{submitter} submitted a record of the kind “{kind}”.",
     reservation: {
@@ -107,6 +108,7 @@ export const COMMON_TEXT = table(
     judgedIfStated: "记录载明相关内容时还检查",
     judgedUnknown: "本验证器无法确定该记录经过了哪些规则的检查。",
     withheld: "未提供正文：查阅方无权查看，或正文已到期清理。",
+    takesEffectLater: "自 {time} 起生效。",
     ofLedger: "此记录由账本自动生成，用于内部管理。",
     otherKind: "{submitter} 提交了一条“{kind}”记录。",
     reservation: {

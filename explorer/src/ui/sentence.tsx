@@ -4,9 +4,10 @@ import { Outcome } from "../gen/muniment/v1/record_pb";
 import type { Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
 import { COMMON_TEXT } from "../text/common";
 import { SENTENCES } from "../text/sentences";
+import { effectiveMs } from "../verifier";
 import type { Leaf } from "../verifier";
 import { bodyOf, FieldValue } from "./fields";
-import { Bureau, Fill, fill, Kind } from "./inline";
+import { Bureau, Fill, fill, Kind, Time } from "./inline";
 import { useText } from "./preferences";
 
 function sentenceName({ body }: LedgerRecord): string {
@@ -16,7 +17,8 @@ function sentenceName({ body }: LedgerRecord): string {
 }
 
 /** What a leaf says, in plain words. */
-export function Sentence({ leaf: { form, record, stub } }: { leaf: Leaf }): JSX.Element {
+export function Sentence({ leaf }: { leaf: Leaf }): JSX.Element {
+  const { form, record, stub } = leaf;
   const text = useText(COMMON_TEXT);
   const sentences: Partial<Record<string, string>> = useText(SENTENCES);
   if (!record) return <span class="muted">{form === "ledger" ? text.ofLedger : text.withheld}</span>;
@@ -29,5 +31,13 @@ export function Sentence({ leaf: { form, record, stub } }: { leaf: Leaf }): JSX.
     const field = body.desc.field[name];
     return field && <FieldValue field={field} value={body.get(field)} />;
   };
-  return <span class="sentence">{fill(template, value)}</span>;
+  const from = effectiveMs(leaf) ?? 0n;
+  return (
+    <span class="sentence">
+      {fill(template, value)}
+      {from > stub.acceptedAtMs && (
+        <Fill text={text.takesEffectLater} values={{ time: <Time ms={from} /> }} />
+      )}
+    </span>
+  );
 }

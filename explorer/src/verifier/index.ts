@@ -51,5 +51,5 @@ export { occurredUntilMs, type Leaf } from "./leaf";
 export type { Stub } from "./stub";
 export { FLAG_BITS, flagCodes, FLAGS, judgedFlags, type FlagCode, type Judged } from "./flags";
 export { KIND_NAMES } from "./kinds";
-export { partiesOf, reservationOf, type Reservation } from "./meaning";
+export { effectiveMs, partiesOf, reservationOf, type Reservation } from "./meaning";
 export { toBase64, toHex } from "./bytes";

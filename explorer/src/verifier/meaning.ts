@@ -2,6 +2,7 @@
 
 import type { Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
 import { fromUtf8, startsWith, U32_MAX } from "./bytes";
+import { flagCodes } from "./flags";
 import { kinds } from "./kinds";
 import type { Leaf } from "./leaf";
 import { TermField, termsOfRecord } from "./terms";
@@ -47,4 +48,11 @@ export function partiesOf(record: LedgerRecord): { providers: string[]; consumer
   const named = (field: number): string[] =>
     terms.flatMap((term) => (term.field === field ? (fromUtf8(term.value) ?? []) : []));
   return { providers: named(TermField.provider), consumers: named(TermField.consumer) };
+}
+
+/** When a change takes effect: never before the ledger accepted it. A record with X01 has no effect. */
+export function effectiveMs({ record, stub }: Leaf): bigint | undefined {
+  const body = record?.body.value;
+  if (!body || !("effectiveMs" in body) || flagCodes(stub.verdict).includes("X01")) return undefined;
+  return body.effectiveMs < stub.acceptedAtMs ? stub.acceptedAtMs : body.effectiveMs;
 }

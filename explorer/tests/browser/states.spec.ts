@@ -82,14 +82,18 @@ test("a stale context, members that are down and a program that is gone are each
   const impatient = await ledger.explore("auditor", ["--deadline", "1"]);
   await ledger.members.stop();
   await open("", impatient);
-  await expect(card(page, "Members").getByText("Unreachable", { exact: true })).toHaveCount(3);
+  await expect(card(page, "Members").getByText("Not reached", { exact: true })).toHaveCount(3);
   await expect(card(page, "Latest records")).toContainText("The ledger cannot answer now");
   await impatient.stop();
   await card(page, "Latest records").getByRole("button", { name: "Try again" }).click();
   await expect(card(page, "Latest records")).toContainText("The local program does not respond");
 });
 
-test("a licence number that two issuers use has two timelines", async ({ page, open, newLedger }) => {
+test("a licence number that two issuers use has two timelines, and a later revocation says when", async ({
+  page,
+  open,
+  newLedger,
+}) => {
   const ledger = await newLedger("--auditor");
   const [licence, digest] = ["licence:7", Buffer.alloc(32, 1).toString("base64")];
   for (const issuer of ["org:east", "org:west"]) {
@@ -100,6 +104,12 @@ test("a licence number that two issuers use has two timelines", async ({ page, o
   await open(`licence/${licence}`, await ledger.explore("auditor"));
   await expect(page.getByRole("heading", { level: 3 })).toHaveText([/org:east/, /org:west/]);
   await expect(page.locator(".figure", { hasText: "Revocation" })).toHaveText([/None recorded/, /UTC/]);
+  await expect(page.locator(".timeline .sentence").last()).toHaveText("org:west revoked licence:7.");
+
+  const effective_ms = Date.UTC(2200, 5, 15, 12);
+  await submit(ledger, { licence_revoked: { licence, issuer: "org:east", effective_ms } });
+  await page.reload();
+  await expect(page.getByText("This takes effect on")).toContainText("2200-06-1");
 });
 
 test("the page follows a membership change that its trust file lacks", async ({ page, open, newLedger }) => {

@@ -13,7 +13,7 @@ import { Fact, Facts, Figure } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Sentence } from "../../ui/sentence";
 import { Paged } from "../../ui/table";
-import { flagCodes } from "../../verifier";
+import { effectiveMs } from "../../verifier";
 import type { Leaf } from "../../verifier";
 import { targetHref } from "../route";
 
@@ -22,13 +22,6 @@ const SHOWN_FIELDS = ["side", "rows", "purpose", "mode", "valid", "period", "rea
 
 function isUse({ record }: Leaf): boolean {
   return USES.includes(record?.body.case);
-}
-
-/** When a change takes effect: never before the ledger accepted it. A record with X01 has no effect. */
-function effectiveMs({ record, stub }: Leaf): bigint | undefined {
-  const body = record?.body.value;
-  if (!body || !("effectiveMs" in body) || flagCodes(stub.verdict).includes("X01")) return undefined;
-  return body.effectiveMs < stub.acceptedAtMs ? stub.acceptedAtMs : body.effectiveMs;
 }
 
 function timeOf(leaf: Leaf): bigint {
