@@ -4,6 +4,7 @@
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line speaks on its streams")]
 
+mod bench;
 mod client_bench;
 mod clients;
 mod codegen;
@@ -35,6 +36,7 @@ const USAGE: &str = "usage: cargo xtask <command>
   dev [OPTIONS]    build and run `munimentd dev`, a local ledger of three bureaus (try --help)
   test [PART...]   install what the checks need, and run them all or the parts named (try --help)
   example go|java  build a library's example outside the checkout, and run it against a new ledger
+  bench            compare Muniment with etcd, with release programs, and draw docs/etcd.svg (needs Go)
   bench-clients    compare the Rust, Go and Java libraries, with release programs
   bench-explorer   measure the explorer's first view of a ledger with a million records
   dist             build an archive with the programs, client libraries, man pages, mappings and manifests
@@ -58,6 +60,7 @@ fn main() -> ExitCode {
         ["test", ref parts @ ..] => suite::run(parts),
         ["example", "go"] => example::run(Language::Go).map(|()| ExitCode::SUCCESS),
         ["example", "java"] => example::run(Language::Java).map(|()| ExitCode::SUCCESS),
+        ["bench"] => bench::run().map(|()| ExitCode::SUCCESS),
         ["bench-clients"] => client_bench::run().map(|()| ExitCode::SUCCESS),
         ["bench-explorer"] => explorer::bench(&tools::root()).map(|()| ExitCode::SUCCESS),
         ["explorer"] => explorer::rebuild(&tools::root()).map(|()| ExitCode::SUCCESS),
