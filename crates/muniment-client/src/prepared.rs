@@ -3,7 +3,7 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
-use muniment_core::digest::record_digest;
+use muniment_core::digest::{record_digest, record_digests};
 use muniment_core::record::NewRecord;
 use muniment_core::record::SCHEMA_VERSION;
 use muniment_core::{Blind, Hash, RequestId, UnixMillis, record, v1};
@@ -49,7 +49,8 @@ impl Client {
     /// # Errors
     /// As [`Self::prepare`].
     pub fn prepare_with(&self, record: v1::Record, blind: Blind) -> Result<Prepared, Error> {
-        let (record, digest) = self.encode(record, blind)?;
+        let record = NewRecord { blind, bytes: self.encode(record)? };
+        let digest = record_digest(self.trust().suite, &blind, &record.bytes);
         Ok(Prepared { request_id: self.request_id()?, record, digest })
     }
 
@@ -58,12 +59,19 @@ impl Client {
     /// # Errors
     /// As [`Self::prepare`]; the first bad record's.
     pub fn prepare_batch(&self, records: impl IntoIterator<Item = v1::Record>) -> Result<Batch, Error> {
-        let encoded = records.into_iter().map(|record| self.encode(record, self.blind()?));
-        let (records, digests) = encoded.collect::<Result<Vec<_>, _>>()?.into_iter().unzip();
+        let encoded = records.into_iter().map(|record| self.encode(record)).collect::<Result<Vec<_>, _>>()?;
+        let mut blinds = vec![[0; 16]; encoded.len()];
+        getrandom::fill(blinds.as_flattened_mut()).map_err(Error::Random)?;
+        let records: Vec<NewRecord> = encoded
+            .into_iter()
+            .zip(blinds)
+            .map(|(bytes, blind)| NewRecord { blind: Blind(blind), bytes })
+            .collect();
+        let digests = record_digests(self.trust().suite, records.iter().map(|it| (&it.blind, &it.bytes[..])));
         Ok(Batch { request_id: self.request_id()?, records, digests })
     }
 
-    fn encode(&self, mut record: v1::Record, blind: Blind) -> Result<(NewRecord, Hash), Error> {
+    fn encode(&self, mut record: v1::Record) -> Result<Bytes, Error> {
         if record.schema_version == 0 {
             record.schema_version = SCHEMA_VERSION;
         }
@@ -73,9 +81,7 @@ impl Client {
         if record.submitter == 0 {
             record.submitter = self.bureau().map_or(0, |bureau| bureau.0);
         }
-        let bytes = Bytes::from(record::encode_for(&record, Some(&self.trust().ledger_id))?);
-        let digest = record_digest(self.trust().suite, &blind, &bytes);
-        Ok((NewRecord { blind, bytes }, digest))
+        Ok(record::encode_for(&record, Some(&self.trust().ledger_id))?.into())
     }
 
     fn blind(&self) -> Result<Blind, Error> {

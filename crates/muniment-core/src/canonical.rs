@@ -4,10 +4,12 @@
 //! defaults, no groups, no unknown fields. prost's encoder writes exactly this form for messages without maps and
 //! floats (the schema has none), so bytes are canonical when encoding what they decode to gives them back.
 
-use bytes::Bytes;
+mod fields;
+
 use prost::Message;
 use thiserror::Error;
 
+pub(crate) use self::fields::Fields;
 use crate::schema::{self, Schema};
 
 /// Why bytes are not the canonical encoding of a message.
@@ -36,19 +38,33 @@ pub enum CanonicalError {
 /// # Errors
 /// [`CanonicalError`].
 pub fn decode<M: Schema>(bytes: &[u8]) -> Result<M, CanonicalError> {
-    // prost copies the byte fields of a slice twice, each time into memory of its own, and those of `Bytes` once.
-    let fault = match M::decode(Bytes::copy_from_slice(bytes)) {
+    let mut message = M::default();
+    decode_into(&mut message, bytes)?;
+    Ok(message)
+}
+
+/// As [`decode`], but reuses the memory of an earlier message. After an error, its content is unspecified.
+///
+/// # Errors
+/// [`CanonicalError`].
+pub fn decode_into<M: Schema>(message: &mut M, bytes: &[u8]) -> Result<(), CanonicalError> {
+    message.read(bytes).ok_or_else(|| fault::<M>(bytes))
+}
+
+/// Finds out what is wrong with bytes that are not canonical.
+#[cold]
+fn fault<M: Schema>(bytes: &[u8]) -> CanonicalError {
+    if let Some(number) = schema::unknown_field::<M>(bytes) {
+        return CanonicalError::UnknownField(number);
+    }
+    match M::decode(bytes) {
         Ok(message) => {
             let canonical = message.encode_to_vec();
-            if canonical == bytes {
-                return Ok(message);
-            }
             let same = canonical.iter().zip(bytes).take_while(|(ours, theirs)| ours == theirs).count();
             CanonicalError::NotCanonical { at: same }
         }
         Err(error) => CanonicalError::Malformed(error.to_string()),
-    };
-    Err(schema::unknown_field::<M>(bytes).map_or(fault, CanonicalError::UnknownField))
+    }
 }
 
 /// Encodes a message canonically.

@@ -1,5 +1,6 @@
 //! The digests that bind a record to its leaf. H is the suite's plain hash; 00 ends each label.
 
+use crate::leaf::TOGETHER;
 use crate::{Blind, Hash, HashInputs, Suite};
 
 const RECORD: &[u8] = b"muniment/v1/record\0";
@@ -11,6 +12,23 @@ const CONTENT: &[u8] = b"muniment/v1/content\0";
 #[must_use]
 pub fn record_digest(suite: Suite, blind: &Blind, record: &[u8]) -> Hash {
     suite.hash(&[RECORD, &blind.0, record])
+}
+
+/// The [`record_digest`] of each record, in order. This is faster than hashing them one by one.
+pub fn record_digests<'a>(
+    suite: Suite,
+    records: impl IntoIterator<Item = (&'a Blind, &'a [u8])>,
+) -> Vec<Hash> {
+    let (mut digests, mut inputs) = (Vec::new(), HashInputs::new());
+    for (blind, bytes) in records {
+        push_record(&mut inputs, blind, bytes);
+        if inputs.len() == TOGETHER {
+            digests.extend(suite.hash_each(&inputs));
+            inputs.clear();
+        }
+    }
+    digests.extend(suite.hash_each(&inputs));
+    digests
 }
 
 /// Adds the input of [`record_digest`].

@@ -22,6 +22,8 @@ const USCC_VALUES: [u8; 256] = {
     values
 };
 
+/// Weights of the first 17 characters: 3^i mod 31.
+const USCC_WEIGHTS: [usize; 17] = [1, 3, 9, 27, 19, 26, 16, 17, 20, 29, 25, 13, 8, 24, 10, 30, 28];
 /// Characters of a unified social credit code.
 const USCC_LENGTH: usize = 18;
 /// First two digits of the regions of GB/T 2260: provinces, autonomous regions, municipalities, special regions.
@@ -145,7 +147,8 @@ impl<'a> Identifier<'a> {
         if text.len() > IDENTIFIER_BYTES_MAX {
             return Err(IdentifierError::TooLong { bytes: text.len() });
         }
-        let (scheme, value) = text.split_once(':').ok_or(IdentifierError::NoScheme)?;
+        let colon = text.bytes().position(|byte| byte == b':').ok_or(IdentifierError::NoScheme)?;
+        let (scheme, value) = (&text[..colon], &text[colon + 1..]);
         if value.is_empty() {
             return Err(IdentifierError::NoValue);
         }
@@ -177,12 +180,11 @@ impl<'a> Identifier<'a> {
 /// `(31 - sum(c_i * 3^(i-1)) mod 31) mod 31`. None when a character is outside the alphabet.
 #[must_use]
 pub fn credit_code_check(first_17: &[u8; USCC_LENGTH - 1]) -> Option<char> {
-    let (mut sum, mut weight) = (0, 1);
-    for character in first_17 {
-        sum = (sum + credit_code_value(*character)? * weight) % 31;
-        weight = weight * 3 % 31;
+    let mut sum = 0;
+    for (character, weight) in first_17.iter().zip(USCC_WEIGHTS) {
+        sum += credit_code_value(*character)? * weight;
     }
-    Some(char::from(USCC_ALPHABET[(31 - sum) % 31]))
+    Some(char::from(USCC_ALPHABET[(31 - sum % 31) % 31]))
 }
 
 /// Whether a text is a unified social credit code with the right check character.
@@ -229,7 +231,7 @@ fn check_catalogue_code(value: &str, offset: usize) -> Result<(), IdentifierErro
     if let Some(at) = value.bytes().position(|byte| !byte.is_ascii_digit() && byte != b'/') {
         return Err(IdentifierError::Character { scheme: SchemeName::Catalogue, at: offset + at });
     }
-    let parts = value.split('/');
+    let parts = value.as_bytes().split(|byte| *byte == b'/');
     let well_formed = CATALOGUE_PARTS.contains(&parts.clone().count())
         && parts.into_iter().all(|part| CATALOGUE_PART_DIGITS.contains(&part.len()));
     if well_formed { Ok(()) } else { Err(IdentifierError::CatalogueCode) }

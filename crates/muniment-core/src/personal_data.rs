@@ -87,8 +87,15 @@ fn look(text: &str) -> Option<PersonalData> {
 /// touches them. One long number in ten passes a bank card's check, and digests are full of digits.
 #[must_use]
 pub fn find_in_code(text: &str) -> Option<PersonalData> {
+    // Most codes end here. Without an early exit from the loop, the compiler handles many bytes at a time.
+    let (digits, is_plain) = text.bytes().fold((0_u8, true), |(digits, is_plain), byte| {
+        (digits.wrapping_add(byte.is_ascii_digit().into()), is_plain & byte.is_ascii() & (byte != b'%'))
+    });
+    if is_plain && text.len() <= u8::MAX.into() && usize::from(digits) < MOBILE_DIGITS {
+        return None;
+    }
     let found = |text: &str| may_hold_a_number(text).then(|| look_in_code(text)).flatten();
-    found(text).or_else(|| unescaped(text).find_map(|text| found(&text)))
+    found(text).or_else(|| if is_plain { None } else { unescaped(text).find_map(|text| found(&text)) })
 }
 
 /// A text with the signs that its escapes (`%20`, RFC 3986) stand for, once, twice and so on, if it has any: identifiers have them, and a number behind one
@@ -308,8 +315,12 @@ fn mobile_groups(groups: &[DigitGroup<'_>]) -> Option<usize> {
 
 /// What may be the beginning of a mobile number: the text itself, or what follows the country code.
 fn mobile_starts(text: &[u8]) -> impl Iterator<Item = &[u8]> {
-    let after = |code: &[u8]| text.strip_prefix(code);
-    let without_code = after(b"0086").or_else(|| after(b"086")).or_else(|| after(b"86"));
+    let without_code = match text {
+        [b'0', b'0', b'8', b'6', rest @ ..] | [b'0', b'8', b'6', rest @ ..] | [b'8', b'6', rest @ ..] => {
+            Some(rest)
+        }
+        _ => None,
+    };
     let is_start = |start: &&[u8]| matches!(start, [b'1', b'3'..=b'9', ..]);
     std::iter::once(text).chain(without_code).filter(is_start)
 }

@@ -97,10 +97,19 @@ pub fn read(bytes: &[u8], ledger: &LedgerId) -> Result<Record, ReadError> {
 /// [`RecordError`] with reason RECORD_TOO_LARGE, INVALID_RECORD, NOT_CANONICAL, INVALID_IDENTIFIER, PERSONAL_DATA or
 /// LEDGER_ID_MISMATCH.
 pub fn decode(bytes: &[u8], ledger: Option<&LedgerId>) -> Result<Record, RecordError> {
-    within_size(bytes.len())?;
-    let record: Record = canonical::decode(bytes)?;
-    check(&record, ledger)?;
+    let mut record = Record::default();
+    decode_into(&mut record, bytes, ledger)?;
     Ok(record)
+}
+
+/// As [`decode`], but reuses the memory of an earlier record. After an error, its content is unspecified.
+///
+/// # Errors
+/// As [`decode`].
+pub fn decode_into(record: &mut Record, bytes: &[u8], ledger: Option<&LedgerId>) -> Result<(), RecordError> {
+    within_size(bytes.len())?;
+    canonical::decode_into(record, bytes)?;
+    check(record, ledger)
 }
 
 /// Encodes a record canonically, after the same checks as [`decode`] does: the client library's side.

@@ -5,10 +5,16 @@
 
 use prost::Message;
 
+use crate::canonical::Fields;
+
 /// A message of the schema, with its place in the table of fields.
 pub trait Schema: Message + Default {
     /// Place in the table.
     const PLACE: usize;
+
+    /// Replaces this message with the one in `bytes`; `None` if they are not canonical. Use [`crate::canonical`], which
+    /// also says what is wrong.
+    fn read(&mut self, bytes: &[u8]) -> Option<()>;
 }
 
 include!(concat!(env!("OUT_DIR"), "/schema.rs"));
@@ -50,7 +56,7 @@ fn look_through(mut bytes: &[u8], place: usize, unknown: &mut Option<u64>) -> Op
 }
 
 /// Takes a base-128 number of at most 64 bits.
-fn varint(bytes: &mut &[u8]) -> Option<u64> {
+pub(crate) fn varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut value = 0_u64;
     for shift in (0..64).step_by(7) {
         let (byte, rest) = bytes.split_first()?;

@@ -72,19 +72,22 @@ trait At {
 }
 
 impl At for Checked {
+    #[inline]
     fn at(self, field: &'static str) -> Self {
-        self.map_err(|mut fault| {
-            fault.path.push(Step::Field(field));
-            fault
-        })
+        self.map_err(|fault| within(fault, Step::Field(field)))
     }
 
+    #[inline]
     fn at_position(self, position: usize) -> Self {
-        self.map_err(|mut fault| {
-            fault.path.push(Step::Position(position));
-            fault
-        })
+        self.map_err(|fault| within(fault, Step::Position(position)))
     }
+}
+
+#[cold]
+#[inline(never)]
+fn within(mut fault: Box<Fault>, step: Step) -> Box<Fault> {
+    fault.path.push(step);
+    fault
 }
 
 /// A message whose fields have bounds.

@@ -149,7 +149,12 @@ impl Verdict {
 
     /// The numbers of all bits raised, ascending, known to this build or not.
     pub fn bits(self) -> impl Iterator<Item = u8> {
-        (0..64).filter(move |bit| self.0 & (1 << bit) != 0)
+        let mut left = self.0;
+        std::iter::from_fn(move || {
+            let bit = u8::try_from(left.trailing_zeros()).ok().filter(|_| left != 0)?;
+            left &= left - 1;
+            Some(bit)
+        })
     }
 }
 

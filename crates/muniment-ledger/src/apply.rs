@@ -50,6 +50,7 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
                 };
                 run.applied.parts.push(outcome);
             }
+            run.hash_contents();
             run.end(header);
         }
     }

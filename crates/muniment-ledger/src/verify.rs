@@ -3,7 +3,7 @@
 //! Decoding, canonical form, digests, terms and signatures, each part by itself, so that a node may spread parts over
 //! its cores. Pure: the same bytes give the same result on every node. A panic is a refusal, the same on every node.
 
-mod digests;
+mod sides;
 
 use std::any::Any;
 use std::ops::Range;
@@ -13,12 +13,15 @@ use std::sync::Arc;
 use muniment_core::admission::{Admission, GroupRoots, Submission};
 use muniment_core::batch::{Batch, BatchError, BatchHeader, Part};
 use muniment_core::derived::DerivedStatement;
+use muniment_core::digest::record_digests;
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
+use muniment_core::leaf::TOGETHER;
 use muniment_core::terms::{TermMemo, terms_of};
-use muniment_core::{Blind, Hash, Kind, LedgerId, Reason, RequestId, Suite, Verdict, record, v1};
+use muniment_core::{Blind, Hash, HashInputs, Kind, LedgerId, Reason, RequestId, Suite, Verdict, record, v1};
 
-use self::digests::{Digests, digest_all, record_digests};
+use self::sides::find_sides;
 use crate::applied::{RecordBytes, Rejection};
+use crate::world::exchanges::SideUse;
 use crate::world::stream::short_digest;
 
 /// What the verify stage needs to know of the ledger.
@@ -96,8 +99,8 @@ pub(crate) struct CheckedRecord {
     pub(crate) kind: Kind,
     /// Keys of its terms besides flags, strictly ascending.
     pub(crate) term_keys: Vec<Hash>,
-    /// What follows from it by hashing, computed for many records at a time.
-    pub(crate) digests: Digests,
+    /// The side of an exchange that it reports.
+    pub(crate) side: Option<SideUse>,
 }
 
 #[derive(Clone, Debug)]
@@ -212,7 +215,7 @@ impl DecodedBatch {
         };
         let mut is_fault = false;
         let mut memo = TermMemo::new(context.suite);
-        let records = records.iter().zip(digests).map(|((blind, range), record_digest)| {
+        let mut checked = records.iter().zip(digests).map(|((blind, range), record_digest)| {
             let bytes = RecordBytes::within(Arc::clone(&self.bytes), range.clone());
             let content = guarded(|| check_record(context, &mut memo, &bytes)).unwrap_or_else(|_| {
                 is_fault = true;
@@ -220,14 +223,17 @@ impl DecodedBatch {
             });
             VerifiedRecord { blind: *blind, bytes, record_digest, content }
         });
-        let mut records: Vec<VerifiedRecord> = records.collect();
-        match guarded(|| digest_all(context.suite, &mut records)) {
-            Ok(()) => {
-                let content = Ok(SignedRecords { name, records, groups });
-                VerifiedAdmission { admission: admission.clone(), content, fault: is_fault }
+        let (mut records, mut inputs) = (Vec::with_capacity(checked.len()), HashInputs::new());
+        // In steps, so that records are hashed while they are still in the processor's cache.
+        while checked.len() > 0 {
+            let first = records.len();
+            records.extend(checked.by_ref().take(TOGETHER));
+            if guarded(|| find_sides(context.suite, &mut records[first..], &mut inputs)).is_err() {
+                return VerifiedAdmission::dropped(admission, fault(), true);
             }
-            Err(_) => VerifiedAdmission::dropped(admission, fault(), true),
         }
+        let content = Ok(SignedRecords { name, records, groups });
+        VerifiedAdmission { admission: admission.clone(), content, fault: is_fault }
     }
 }
 
@@ -286,7 +292,7 @@ fn check_record(
     let record = record::decode(bytes, Some(&context.ledger_id))?;
     let kind = record::kind(&record).ok_or_else(fault)?;
     let term_keys = memo.keys(&terms_of(&record, kind), Verdict::NONE);
-    Ok(Box::new(CheckedRecord { record, kind, term_keys, digests: Digests::PENDING }))
+    Ok(Box::new(CheckedRecord { record, kind, term_keys, side: None }))
 }
 
 fn verify_derived(context: &VerifyContext, statement: DerivedStatement) -> VerifiedDerived {

@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use muniment_core::admission::Admission;
 use muniment_core::batch::{Part, SubmittedRecord, encode_admission_part};
-use muniment_core::digest::record_digest;
+use muniment_core::digest::record_digests;
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
 use muniment_core::{BureauNumber, Kind, Nature, Reason, RequestId, UnixMillis, record, v1 as records};
@@ -51,18 +50,19 @@ impl Candidates {
 ///
 /// # Errors
 /// The record's own reasons; NOT_PERMITTED for another bureau's record, and for a service's that takes an administrator.
-pub(crate) fn decode(
+pub(crate) fn decode_into(
+    record: &mut records::Record,
     service: &Service,
     caller: &Caller,
-    bytes: &Bytes,
-) -> Result<records::Record, FieldError> {
-    let record = record::decode(bytes, Some(&service.ledger_id)).map_err(FieldError::from);
-    let record = record.map_err(|error| error.within("record"))?;
+    bytes: &[u8],
+) -> Result<(), FieldError> {
+    let decoded = record::decode_into(record, bytes, Some(&service.ledger_id));
+    decoded.map_err(|error| FieldError::from(error).within("record"))?;
     if record.submitter != caller.bureau.0 {
         let detail = format!("is not bureau {}, to which the caller's certificate belongs", caller.bureau);
         return Err(FieldError::new(Reason::NotPermitted, "record.submitter", detail));
     }
-    let kind = record::kind(&record);
+    let kind = record::kind(record);
     if caller.role != Role::Admin && kind.is_some_and(is_for_administrators) {
         let name = kind.map_or("body", |kind| kind.row().name);
         let detail =
@@ -74,7 +74,7 @@ pub(crate) fn decode(
         let name = kind.map_or("body", |kind| kind.row().name);
         return Err(FieldError::new(Reason::UnsafeMembershipChange, format!("record.{name}"), objection));
     }
-    Ok(record)
+    Ok(())
 }
 
 /// What a service has no business with, so that its stolen certificate can't do it.
@@ -83,7 +83,7 @@ fn is_for_administrators(kind: Kind) -> bool {
         || matches!(kind, Kind::CertificateBound | Kind::CertificateRevoked)
 }
 
-/// Checks every record of a request; `path` names a record by its position.
+/// Checks every record of a request, and returns whether any has no stream. `path` names a record by its position.
 ///
 /// # Errors
 /// All that are malformed, by their paths.
@@ -92,15 +92,15 @@ pub(crate) fn decode_all<'a>(
     caller: &Caller,
     records: impl IntoIterator<Item = &'a NewRecord>,
     path: impl Fn(usize) -> String,
-) -> Result<Vec<records::Record>, RequestError> {
-    let (mut decoded, mut errors) = (Vec::new(), Vec::new());
+) -> Result<bool, RequestError> {
+    let (mut decoded, mut lacks_stream, mut errors) = (records::Record::default(), false, Vec::new());
     for (position, record) in records.into_iter().enumerate() {
-        match decode(service, caller, &record.bytes) {
-            Ok(record) => decoded.push(record),
+        match decode_into(&mut decoded, service, caller, &record.bytes) {
+            Ok(()) => lacks_stream |= decoded.stream.is_none(),
             Err(error) => errors.push(error.within(path(position))),
         }
     }
-    RequestError::of(errors).map_or(Ok(decoded), Err)
+    RequestError::of(errors).map_or(Ok(lacks_stream), Err)
 }
 
 /// By this node's clock or the ledger's, whichever is later, so that a node whose clock is behind refuses nothing.
@@ -108,11 +108,8 @@ fn ledger_time(service: &Service) -> UnixMillis {
     service.node.view().map_or(Service::now(), |view| view.world.head().accepted_at.max(Service::now()))
 }
 
-/// Refuses at ingress what apply would refuse for the client's clock: ids from the future, of records without a stream.
-pub(crate) fn check_clock(service: &Service, id: RequestId, record: &records::Record) -> Answer<()> {
-    if record.stream.is_some() {
-        return Ok(());
-    }
+/// Refuses at ingress what apply would refuse for the client's clock: an id from the future. Records of a stream are exempt.
+pub(crate) fn check_clock(service: &Service, id: RequestId) -> Answer<()> {
     let ledger_time = ledger_time(service);
     if id.time().0 > ledger_time.0.saturating_add(REQUEST_ID_WINDOW_MS) {
         let detail = "is more than 2 minutes ahead of the ledger's time; fix the client's clock";
@@ -170,7 +167,8 @@ fn check_signature(
     let suite = service.suite();
     let signed = admission.verify_signature(suite, &service.founding.origin);
     signed.map_err(|error| bad(error.to_string()))?;
-    let digests = candidates.records().map(|record| record_digest(suite, &record.blind, &record.bytes));
+    let digests =
+        record_digests(suite, candidates.records().map(|record| (&record.blind, &record.bytes[..])));
     if Admission::root_over(suite, digests) != admission.root {
         return Err(bad(
             "was signed over different records, or a different order, than the request has".to_owned()

@@ -1,11 +1,10 @@
 //! What the node last said about itself, and its newest cosigned checkpoint: asked for once, for all who need it.
 
-use std::sync::mpsc::SyncSender;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use muniment_core::TreeSize;
 use muniment_core::checkpoint::Checkpoint;
-use muniment_core::{LogIndex, TreeSize};
 use muniment_raft::{Following, LedgerView, NodeState, ReadError, Status};
 use tokio::sync::watch;
 
@@ -13,7 +12,7 @@ use crate::node::Node;
 
 /// Between two looks at the node's status.
 const PERIOD: Duration = Duration::from_millis(100);
-/// Between two looks at its views: a burst of small entries must not wake everybody for each.
+/// Between two looks at its checkpoints: a burst of them must not wake everybody for each.
 const PAUSE: Duration = Duration::from_millis(5);
 
 /// How long a replica may lag before it says so.
@@ -93,31 +92,7 @@ pub(crate) struct Sealed {
     pub(crate) view: Arc<LedgerView>,
 }
 
-/// Rings `doorbell` for each view of the node that is new. Ends with the node, or when `stop` says so.
-pub(crate) async fn follow(node: Node, doorbell: SyncSender<()>, mut stop: watch::Receiver<bool>) {
-    let mut next = LogIndex(0);
-    loop {
-        let applied = tokio::select! {
-            applied = node.wait_applied(next) => applied,
-            _ = stop.wait_for(|stop| *stop) => return,
-        };
-        // A node that recovers shows older views than it showed before it stopped: nobody is told of them.
-        match applied.and_then(|_| node.view()) {
-            Ok(view) => {
-                next = LogIndex(view.log_index.map_or(0, |index| index.0 + 1));
-                // Full = it was rung already.
-                doorbell.try_send(()).ok();
-                if stopped_within(&mut stop, PAUSE).await {
-                    return;
-                }
-            }
-            Err(error) if !goes_on(&node, &error, &mut stop).await => return,
-            Err(_) => {}
-        }
-    }
-}
-
-/// Hands on each checkpoint of the node that is newer, with a view that covers it. Ends as [`follow`] does.
+/// Hands on each checkpoint of the node that is newer, with a view that covers it. Ends with the node, or when `stop` says so.
 pub(crate) async fn follow_seals(
     node: Node,
     sealed: watch::Sender<Option<Sealed>>,

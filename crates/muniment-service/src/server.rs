@@ -33,7 +33,7 @@ use crate::ledger_service::LedgerApi;
 use crate::metrics::Metrics;
 use crate::node::Node;
 use crate::options::{ObservedPort, ServerOptions, ServiceLimits};
-use crate::pulse::{Pulse, follow, follow_seals};
+use crate::pulse::{Pulse, follow_seals};
 use crate::read::lookup::Lookups;
 use crate::readiness::{holds, readiness};
 use crate::restart::Restart;
@@ -151,7 +151,6 @@ impl Server {
             watched.watch_over();
         };
         let tasks = vec![
-            spawn(&node, "following views", follow(node.clone(), lookups.doorbell(), stopping_seen.clone())),
             spawn(&node, "following seals", follow_seals(node.clone(), sealed, stopping_seen.clone())),
             spawn(&node, "watching the status", pulse.run(node.clone(), stopping_seen, look)),
             spawn(&node, "reporting health", report_health(reporter, ready_seen)),

@@ -86,9 +86,8 @@ async fn write(
     // Before all that costs time: what is refused for its rate would take that from the other bureaus.
     let in_flight = service.rates.admit(caller.bureau, records.len(), bytes);
     let in_flight = in_flight.inspect_err(|_| service.metrics.rate_limited(caller.bureau))?;
-    let decoded = admit::decode_all(service, caller, &records, path)?;
-    if let Some(record) = decoded.iter().find(|record| record.stream.is_none()) {
-        admit::check_clock(service, request_id, record)?;
+    if admit::decode_all(service, caller, &records, path)? {
+        admit::check_clock(service, request_id)?;
     }
     let late = admit::may_expire(service, request_id).then(|| records.clone());
     let candidates = Candidates { submissions: vec![(request_id, records)], admission, wait_for };

@@ -80,7 +80,7 @@ impl Run<'_> {
             }
         };
         let holding = records.iter().filter_map(|record| record.content.as_ref().ok());
-        self.ledger.world.exchanges.fetch(holding.filter_map(|checked| checked.digests.side.as_ref()));
+        self.ledger.world.exchanges.fetch(holding.filter_map(|checked| checked.side.as_ref()));
         let leaves_before = self.applied.leaves.len();
         let mut outcomes = Vec::with_capacity(records.len());
         for (submission, range) in admission.submissions() {
@@ -229,7 +229,7 @@ impl Run<'_> {
             leaf: world.head.size.next_leaf(),
             accepted_at: self.applied.accepted_at,
             occurred: Period::claimed(checked.record.occurred_at.as_ref()),
-            side: checked.digests.side,
+            side: checked.side,
         };
         // Judging changes nothing, so unwinding out of it leaves the state as it was.
         let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.rules().judge(world, &candidate)));

@@ -1,14 +1,19 @@
 //! Commit: carries out what was judged, and makes the leaf. It decides nothing.
 
 use muniment_core::digest::{self, Salt};
+use muniment_core::leaf::TOGETHER;
 use muniment_core::{
-    Blind, BureauNumber, Hash, Kind, LeafIndex, Nature, Stub, TreeSize, UnixMillis, Verdict, record,
+    Blind, BureauNumber, Hash, HashInputs, Kind, LeafIndex, Nature, Stub, TreeSize, UnixMillis, Verdict,
+    record,
 };
 
 use super::Run;
 use crate::applied::{Leaf, RecordBytes};
 use crate::judge::Effects;
 use crate::verify::{CheckedRecord, VerifiedRecord};
+
+/// A stub's content until [`Run::hash_contents`] has run.
+const PENDING: Hash = Hash([0; 32]);
 
 /// A record that is to become a leaf.
 pub(super) struct Admitted<'a> {
@@ -26,10 +31,6 @@ impl Run<'_> {
         let Admitted { record, checked, submitter, verdict, part, position } = *admitted;
         self.ledger.world.carry_out(effects);
         let term_keys = self.with_flags(&checked.term_keys, verdict);
-        let content = match verdict {
-            Verdict::NONE => checked.digests.content,
-            _ => self.content(&record.record_digest, checked.digests.salt, &term_keys),
-        };
         let kind = checked.kind;
         let time = checked.record.occurred_at.unwrap_or_default();
         let stub = Stub {
@@ -43,7 +44,7 @@ impl Run<'_> {
             accepted_at: self.applied.accepted_at,
             verdict,
             occurred_at: UnixMillis(time.from_ms),
-            content,
+            content: PENDING,
         };
         // A member or governance record is signed by the members without the leader's mark.
         self.applied.seal |= kind.row().nature == Nature::Governance;
@@ -76,7 +77,7 @@ impl Run<'_> {
             accepted_at,
             verdict: Verdict::NONE,
             occurred_at: accepted_at,
-            content: self.content(&record_digest, Salt::of(suite, &Blind::ZERO), &term_keys),
+            content: PENDING,
         };
         self.append(Leaf {
             stub,
@@ -118,8 +119,25 @@ impl Run<'_> {
         keys
     }
 
-    fn content(&self, record_digest: &Hash, salt: Salt, term_keys: &[Hash]) -> Hash {
-        let suite = self.ledger.world.suite;
-        digest::content_digest(suite, record_digest, &digest::terms_digest(suite, salt, term_keys))
+    /// Completes the stubs of the batch. Their content depends on the verdicts, and is hashed for many leaves at a time.
+    pub(super) fn hash_contents(&mut self) {
+        let (suite, mut inputs) = (self.ledger.world.suite, HashInputs::new());
+        for leaves in self.applied.leaves.chunks_mut(TOGETHER) {
+            inputs.clear();
+            leaves.iter().for_each(|leaf| digest::push_salt(&mut inputs, &leaf.blind));
+            let salts = suite.hash_each(&inputs);
+            inputs.clear();
+            for (leaf, salt) in leaves.iter().zip(&salts) {
+                digest::push_terms(&mut inputs, Salt::from_hash(salt), &leaf.term_keys);
+            }
+            let terms_digests = suite.hash_each(&inputs);
+            inputs.clear();
+            for (leaf, terms_digest) in leaves.iter().zip(&terms_digests) {
+                digest::push_content(&mut inputs, &leaf.record_digest, terms_digest);
+            }
+            for (leaf, content) in leaves.iter_mut().zip(suite.hash_each(&inputs)) {
+                leaf.stub.content = content;
+            }
+        }
     }
 }

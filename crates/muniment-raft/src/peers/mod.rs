@@ -1,6 +1,7 @@
 //! What nodes say to each other, and what each of them remembers of the others.
 
 pub(crate) mod carriers;
+pub(crate) mod commit_notices;
 pub(crate) mod contact;
 pub(crate) mod lags;
 pub(crate) mod membership;

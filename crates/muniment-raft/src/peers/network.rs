@@ -26,6 +26,7 @@ use crate::environment::Environment;
 use crate::log::codec::{self, CodecError};
 use crate::log::snapshot::{RaftSnapshot, SnapshotData};
 use crate::log::type_config::{RaftVote, TypeConfig};
+use crate::peers::commit_notices;
 use crate::peers::lags::{Lags, Report};
 use crate::peers::peer_messages::Kind;
 use crate::peers::point_leases::PointLeases;
@@ -260,7 +261,7 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
             let leader_term = first.vote.leader_id.term;
             let (gate, shut) = oneshot::channel::<Infallible>();
             let exchange = Arc::new(Exchange::default());
-            let requests = exchange.counted(futures::stream::iter([first]).chain(input)).map(|request| {
+            let requests = exchange.counted(commit_notices::merged(first, input)).map(|request| {
                 let mut bytes = Kind::Append.message();
                 messages::put_append(&mut bytes, &request);
                 Bytes::from(bytes)

@@ -8,7 +8,7 @@ use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use muniment_core::admission::{self, Admission};
 use muniment_core::batch::{BATCH_HEADER_LENGTH, SubmittedRecord, encode_admission_part};
-use muniment_core::digest::record_digest;
+use muniment_core::digest::record_digests;
 use muniment_core::keys::SigningKey;
 use muniment_core::limits::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX, RECORD_BYTES_MAX};
 use muniment_core::{Reason, UnixMillis};
@@ -162,7 +162,7 @@ fn sign<R: Environment>(core: &Core<R>, key: &SigningKey, now: UnixMillis, group
         })
         .collect();
     let (suite, origin) = (core.membership.suite(), core.membership.origin());
-    let digests = records.iter().map(|record| record_digest(suite, &record.blind, record.bytes));
+    let digests = record_digests(suite, records.iter().map(|record| (&record.blind, record.bytes)));
     let admission = Admission::sign(suite, origin, key, now, submissions, digests);
     let wait = in_order().map(|submission| submission.wait).max().unwrap_or(Wait::Committed);
     SignedPart {

@@ -147,11 +147,6 @@ impl Lookups {
         Self { shared }
     }
 
-    /// What the filler listens to: ring when there may be new leaves.
-    pub(crate) fn doorbell(&self) -> SyncSender<()> {
-        self.shared.doorbell.clone()
-    }
-
     /// Leaves that the look-ups know.
     pub(crate) fn size(&self) -> TreeSize {
         *self.shared.size.borrow()
@@ -251,7 +246,7 @@ impl Lookups {
 
     async fn wait(&self, size: TreeSize, deadline: Deadline) -> Answer<()> {
         let mut reached = self.shared.size.subscribe();
-        // It is rung from time to time; somebody waits now. Full = it was rung already.
+        // The filler looks from time to time; somebody waits now. Full = it was rung already.
         self.shared.doorbell.try_send(()).ok();
         let wait = timeout(deadline.left().min(CATCH_UP), reached.wait_for(|reached| *reached >= size)).await;
         match wait {

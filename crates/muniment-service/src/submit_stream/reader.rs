@@ -176,10 +176,12 @@ impl Reader {
 
     fn checked(&self, position: u64, index: u64, item: StreamItem) -> Result<Item, Refused> {
         let StreamItem { request_id, record } = item;
-        let decoded = admit::decode(&self.service, &self.caller, &record.bytes);
-        let decoded =
-            decoded.map_err(|error| at(position, error.within(format_args!("items[{index}].record"))))?;
-        admit::check_clock(&self.service, request_id, &decoded).map_err(|refused| at(position, refused))?;
+        let mut decoded = muniment_core::v1::Record::default();
+        admit::decode_into(&mut decoded, &self.service, &self.caller, &record.bytes)
+            .map_err(|error| at(position, error.within(format_args!("items[{index}].record"))))?;
+        if decoded.stream.is_none() {
+            admit::check_clock(&self.service, request_id).map_err(|refused| at(position, refused))?;
+        }
         Ok(Item { position, request_id, record, goes_alone: goes_alone(&decoded) })
     }
 

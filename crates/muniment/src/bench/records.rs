@@ -20,8 +20,8 @@ pub(super) struct Records {
     ledger_id: LedgerId,
     submitter: u32,
     region: String,
-    /// Characters that bring a record to its size.
-    padding: usize,
+    /// They bring a record to its size.
+    items: Vec<String>,
     run: u64,
     serial: AtomicU64,
     /// The distance between records of the rare data set, and their number.
@@ -35,15 +35,17 @@ impl Records {
             ledger_id: client.trust().ledger_id,
             submitter: client.bureau().map_or(0, |bureau| bureau.0),
             region: region.to_owned(),
-            padding: 0,
+            items: Vec::new(),
             run,
             serial: AtomicU64::new(0),
             rare: (1, 0),
         };
         // A further item has a tag and a length of its own, so that it takes a few steps to the size.
+        let mut padding = 0;
         for _ in 0..8 {
             let length = record::encode(&records.at(None))?.len();
-            records.padding = (records.padding + bytes).saturating_sub(length);
+            padding = (padding + bytes).saturating_sub(length);
+            records.items = items(padding);
         }
         Ok(records)
     }
@@ -75,7 +77,7 @@ impl Records {
             data_set: if is_rare { RARE_DATA_SET } else { DATA_SET }.to_owned(),
             outcome: Outcome::Succeeded.into(),
             rows: 1,
-            items: self.items(),
+            items: self.items.clone(),
             request_digest: vec![0x51; 32],
             response_digest: vec![0x52; 32],
             ..AccessExecuted::default()
@@ -94,17 +96,15 @@ impl Records {
     }
 }
 
-impl Records {
-    /// Items that have `padding` characters together.
-    fn items(&self) -> Vec<String> {
-        let mut items = Vec::new();
-        let mut left = self.padding;
-        while left > 0 {
-            // The last one takes its number along, and so may be a little longer.
-            let length = if left < ITEM_LENGTH + 8 { left.max(3) } else { ITEM_LENGTH };
-            items.push(format!("{:03}{}", items.len(), "i".repeat(length.saturating_sub(3))));
-            left = left.saturating_sub(length);
-        }
-        items
+/// Items that have `padding` characters together.
+fn items(padding: usize) -> Vec<String> {
+    let mut items = Vec::new();
+    let mut left = padding;
+    while left > 0 {
+        // The last one takes its number along, and so may be a little longer.
+        let length = if left < ITEM_LENGTH + 8 { left.max(3) } else { ITEM_LENGTH };
+        items.push(format!("{:03}{}", items.len(), "i".repeat(length.saturating_sub(3))));
+        left = left.saturating_sub(length);
     }
+    items
 }

@@ -22,7 +22,7 @@ use crate::read::proofs::prove_error;
 use crate::refused::{Answer, Refused};
 
 /// Longest time between two looks at the node.
-const LOOK: Duration = Duration::from_millis(200);
+const LOOK: Duration = Duration::from_millis(100);
 /// After leaves that can't be read: they may be repaired.
 const REST: Duration = Duration::from_secs(5);
 /// Leaves that are read before those who wait hear of it.
@@ -108,16 +108,15 @@ impl Filler {
 
     /// Does some of all that is to do; whether more may be left. New leaves come before old blocks.
     fn step(&mut self) -> Answer<bool> {
-        let has_read = self.fill()?;
-        let (shared, size) = (Arc::clone(&self.shared), self.size);
-        let Some(view) = self.node.view().ok().filter(|_| self.rows.is_some()) else { return Ok(has_read) };
-        let is_behind = view.size.0.saturating_sub(size.0) >= PROGRESS_LEAVES;
+        let is_behind = self.fill()?;
+        let shared = Arc::clone(&self.shared);
+        let Some(view) = self.node.view().ok().filter(|_| self.rows.is_some()) else { return Ok(is_behind) };
         let store = &mut |write: &dyn Fn(&Rows) -> _| self.on_rows("insert terms", write);
         let has_more = shared.terms.advance(&view.files, view.size.0, store)? || is_behind;
-        Ok(has_more || shared.terms.rebuild(&view.files, store)? || has_read)
+        Ok(has_more || shared.terms.rebuild(&view.files, store)?)
     }
 
-    /// Reads what is new, up to some thousand leaves; whether there was any.
+    /// Reads what is new, up to some thousand leaves; returns whether more are left.
     fn fill(&mut self) -> Answer<bool> {
         let Ok(view) = self.node.view() else { return Ok(false) };
         if view.size <= self.size {
@@ -147,7 +146,7 @@ impl Filler {
             self.end_block(&view)?;
         }
         self.publish();
-        Ok(true)
+        Ok(self.size < view.size)
     }
 
     /// Moves the tail into the database and says so by a watermark.

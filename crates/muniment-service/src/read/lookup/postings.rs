@@ -98,13 +98,21 @@ impl Sought {
     }
 }
 
+/// Consecutive leaves that have a key. A block has at most 2^16 leaves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Run {
+    key: u32,
+    first: u16,
+    last: u16,
+}
+
 /// A block while it is being indexed.
 #[derive(Clone, Debug)]
 pub(super) struct Block {
     pub(super) first: u64,
     pub(super) leaves: u32,
-    /// Keys with their offsets, in the order of the leaves.
-    buckets: Vec<Vec<(u32, u32)>>,
+    /// In the order of the leaves.
+    buckets: Vec<Vec<Run>>,
     /// The earliest start and the latest end of the claimed times.
     times: [u64; 2],
 }
@@ -122,10 +130,11 @@ impl Block {
     /// Adds the next leaf. `record` is `None` if the ledger wrote it.
     pub(super) fn add(&mut self, stub: &Stub, kind: Kind, record: Option<&v1::Record>) {
         let terms = record.map(|record| terms_of(record, kind)).unwrap_or_default();
-        let flags = stub.verdict.bits().take(stub.verdict.0.count_ones() as usize).map(Term::flag);
+        let flags = stub.verdict.bits().map(Term::flag);
         let keys = terms.into_iter().chain(flags).chain([Term::kind(kind)]).map(|term| key_of(&term));
+        let offset = u16::try_from(self.leaves).expect("a full block is not added to");
         for key in keys.chain([key(SUBMITTER, &stub.submitter.0.to_be_bytes())]) {
-            self.buckets[usize::from(row_of(key))].push((key, self.leaves));
+            push(&mut self.buckets[usize::from(row_of(key))], key, offset);
         }
         let from = stub.occurred_at.0;
         let until = record.and_then(|record| record.occurred_at).map_or(0, |time| time.end().0);
@@ -137,7 +146,9 @@ impl Block {
     pub(super) fn offsets(&self, sought: &Sought) -> Option<Vec<u32>> {
         let with_key = |key, runs: &mut Vec<Range<u32>>| {
             let bucket = self.buckets[usize::from(row_of(key))].iter();
-            runs.extend(bucket.filter(|(found, _)| *found == key).map(|(_, offset)| *offset..offset + 1));
+            runs.extend(
+                bucket.filter(|run| run.key == key).map(|run| run.first.into()..u32::from(run.last) + 1),
+            );
             Some(())
         };
         sought.offsets(self.leaves, || Some(self.times), with_key)
@@ -150,22 +161,29 @@ impl Block {
     }
 }
 
+/// Notes that the newest leaf has a key. Neighbours share most of their keys, so this usually extends a run.
+fn push(bucket: &mut Vec<Run>, key: u32, offset: u16) {
+    match bucket.last_mut() {
+        Some(run) if run.key == key && offset - run.last <= 1 => run.last = offset,
+        _ => bucket.push(Run { key, first: offset, last: offset }),
+    }
+}
+
 /// For each key: its four bytes, the length of its list, and the list. A list has runs of consecutive offsets.
-fn encode(mut bucket: Vec<(u32, u32)>) -> Vec<u8> {
+fn encode(mut bucket: Vec<Run>) -> Vec<u8> {
     bucket.sort_unstable();
-    bucket.dedup();
     let (mut row, mut list) = (Vec::new(), Vec::new());
-    for postings in bucket.chunk_by(|a, b| a.0 == b.0) {
+    for postings in bucket.chunk_by(|a, b| a.key == b.key) {
         let mut next = 0;
-        for run in postings.chunk_by(|a, b| a.1 + 1 == b.1) {
-            let (first, last) = (run[0].1, run[run.len() - 1].1);
+        for runs in postings.chunk_by(|a, b| b.first - a.last <= 1) {
+            let (first, last) = (u32::from(runs[0].first), u32::from(runs[runs.len() - 1].last));
             encode_varint(u64::from(first - next) << 1 | u64::from(last > first), &mut list);
             if last > first {
                 encode_varint((last - first).into(), &mut list);
             }
             next = last + 1;
         }
-        row.extend_from_slice(&postings[0].0.to_be_bytes());
+        row.extend_from_slice(&postings[0].key.to_be_bytes());
         encode_varint(list.len() as u64, &mut row);
         row.append(&mut list);
     }
@@ -203,17 +221,21 @@ mod tests {
         for seed in 0_u32..200 {
             let random = Suite::Blake3.hash(&[&seed.to_be_bytes()]).0;
             let runs = random.as_chunks::<4>().0.iter().flat_map(|[key, high, low, length]| {
-                let first = u32::from(u16::from_be_bytes([*high, *low]));
-                (first..=first + u32::from(length % 3) * 100).map(|offset| (u32::from(*key % 3), offset))
+                let first = u16::from_be_bytes([*high, *low]);
+                (first..=first.saturating_add(u16::from(length % 3) * 100))
+                    .map(|offset| (u32::from(*key % 3), offset))
             });
-            let mut bucket: Vec<(u32, u32)> = runs.collect();
-            let mut row = encode(bucket.clone());
+            let mut bucket: Vec<(u32, u16)> = runs.flat_map(|posting| [posting; 2]).collect();
+            bucket.sort_by_key(|(_, offset)| *offset);
+            let mut pushed = Vec::new();
+            bucket.iter().for_each(|(key, offset)| push(&mut pushed, *key, *offset));
+            let mut row = encode(pushed);
             bucket.sort_unstable();
             bucket.dedup();
             for key in 0..4 {
                 let mut found = Vec::new();
                 assert_eq!(read_list(&row, key, &mut found), Some(()));
-                let expected = bucket.iter().filter(|it| it.0 == key).map(|it| it.1);
+                let expected = bucket.iter().filter(|it| it.0 == key).map(|it| u32::from(it.1));
                 assert!(found.into_iter().flatten().eq(expected), "{seed}");
             }
             assert_eq!(read_list(&row[..row.len() - 1], 0, &mut Vec::new()), None);

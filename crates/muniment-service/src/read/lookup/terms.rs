@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-use muniment_core::{Kind, LeafIndex, Stub, v1};
+use muniment_core::{Kind, LeafIndex, Stub, canonical, v1};
 use muniment_store::ledger::View;
-use prost::Message as _;
 
 use super::lock;
 use super::postings::{Block, Sought, TIMES_ROW};
@@ -144,8 +143,9 @@ impl Terms {
 
     /// Indexes some new leaves, and stores the newest block if it is then full. Returns whether more are left.
     pub(super) fn advance(&self, files: &View, size: u64, store: &mut Store<'_>) -> Answer<bool> {
+        // The block may be full already, if storing it failed.
+        let block = self.block_of(self.tail().first);
         let next = self.tail().next();
-        let block = self.block_of(next);
         let until = size.clamp(next, block.end.min(next + STEP_LEAVES));
         if until > next {
             read_into(&mut self.tail_mut(), files, until)?;
@@ -180,12 +180,14 @@ pub(super) type Store<'a> = dyn FnMut(&dyn Fn(&Rows) -> Result<(), RowsError>) +
 fn read_into(block: &mut Block, files: &View, until: u64) -> Answer<()> {
     let leaves = LeafIndex(block.next())..LeafIndex(until);
     let (stubs, mut is_whole) = (files.stubs(leaves.clone())?, true);
-    let mut stubs = stubs.iter();
+    let (mut stubs, mut record) = (stubs.iter(), v1::Record::default());
     let mut add = |bytes: &[u8]| {
         let stub = Stub::decode(stubs.next()?).ok()?;
         let kind = Kind::from_number(stub.kind)?;
-        let record = kind.is_submitted().then(|| v1::Record::decode(bytes)).transpose().ok()?;
-        block.add(&stub, kind, record.as_ref());
+        if kind.is_submitted() {
+            canonical::decode_into(&mut record, bytes).ok()?;
+        }
+        block.add(&stub, kind, kind.is_submitted().then_some(&record));
         Some(())
     };
     files.each_record(leaves, |_, bytes| is_whole = is_whole && add(bytes).is_some())?;
