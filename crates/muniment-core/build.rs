@@ -73,7 +73,8 @@ fn reader(message: &DescriptorProto) -> String {
         }
         source += "_ => *slot = None,\n}\n";
     }
-    format!("fn read(&mut self, bytes: &[u8]) -> Option<()> {{\n{source}fields.end()\n}}")
+    let lints = "#[allow(clippy::too_many_lines, reason = \"generated\")]";
+    format!("{lints}\nfn read(&mut self, bytes: &[u8]) -> Option<()> {{\n{source}fields.end()\n}}")
 }
 
 /// The method of `Fields` that reads a field outside a `oneof`.

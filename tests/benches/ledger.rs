@@ -95,7 +95,7 @@ struct Member {
 
 impl Member {
     /// Verifies, applies and stores one entry; answers the CPU time that it took this thread.
-    fn apply(&mut self, batch: Arc<[u8]>) -> Outcome<Stages> {
+    fn apply(&mut self, batch: bytes::Bytes) -> Outcome<Stages> {
         let start = thread_cpu_time()?;
         self.log_index += 1;
         let verified = verify_batch(&self.ledger.context(), batch);
@@ -255,7 +255,7 @@ fn run_syncs(due: &Receiver<Sync>) -> Result<(), StorageError> {
     })
 }
 
-fn batch(scene: &mut Scene, bureau: u32, records: &[Record]) -> Arc<[u8]> {
+fn batch(scene: &mut Scene, bureau: u32, records: &[Record]) -> bytes::Bytes {
     let id = scene.id();
     let part = scene.part(&admission_key(bureau), &[(id, records)]);
     muniment_core::batch::encode_batch(&scene.header(), &[part]).into()

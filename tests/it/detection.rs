@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use muniment_core::admission::{Admission, Submission};
 use muniment_core::batch::{BatchHeader, SealMark, SubmittedRecord, encode_admission_part, encode_batch};
@@ -89,7 +88,7 @@ impl Driver {
             root_prefix: [0; 8],
         };
         let batch = encode_batch(&header, &[encode_admission_part(&admission, &submitted)]);
-        let verified = verify_batch(&self.ledger.context(), Arc::from(batch));
+        let verified = verify_batch(&self.ledger.context(), batch.into());
         let at = EntryPosition { log_index: LogIndex(self.entries), raft_term: RaftTerm(1) };
         let applied = self.ledger.apply(at, &verified).expect("the rules are known");
         let outcomes = applied.parts.iter().flat_map(outcomes_of);

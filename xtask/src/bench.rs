@@ -68,7 +68,8 @@ pub(crate) fn run() -> Result<(), String> {
     println!("\nWaiting for receipts adds {} ms to the median of 64 callers.", Spread::of(waits));
     for leaves in LEAVES {
         let report = bench.muniment(&["--only", "single-1", "--window", "1", "--leaves", leaves])?;
-        println!("Making a receipt at {leaves} leaves takes {} µs.", number(&report, "receipt_making_us")?);
+        let (first, again) = (number(&report, "receipt_making_us")?, number(&report, "receipt_remaking_us")?);
+        println!("Making a receipt at {leaves} leaves takes {first} µs, and {again} µs from the page cache.");
     }
     files::write(&root.join(PLOT), plot::draw(&LOADS, &results))?;
     println!("The plot is in {PLOT}.");

@@ -212,7 +212,10 @@ impl Part<'_> {
     pub fn encode(&self) -> Vec<u8> {
         match self {
             Self::Admission { admission, records } => encode_admission_part(admission, records),
-            Self::Derived(statement) => part(PART_DERIVED, &statement.encode()),
+            Self::Derived(statement) => {
+                let content = statement.encode();
+                [part_header(PART_DERIVED, content.len()), content].concat()
+            }
         }
     }
 }
@@ -220,14 +223,16 @@ impl Part<'_> {
 /// Writes an admission and its records as one part.
 #[must_use]
 pub fn encode_admission_part(admission: &Admission, records: &[SubmittedRecord<'_>]) -> Vec<u8> {
-    let mut content = admission.encode();
-    content.reserve(records.iter().map(|record| 20 + record.bytes.len()).sum());
+    let admission = admission.encode();
+    let record_bytes: usize = records.iter().map(|record| 20 + record.bytes.len()).sum();
+    let mut bytes = part_header(PART_ADMISSION, admission.len() + record_bytes);
+    bytes.extend_from_slice(&admission);
     for record in records {
-        content.extend_from_slice(&record.blind.0);
-        content.extend_from_slice(&length(record.bytes).to_be_bytes());
-        content.extend_from_slice(record.bytes);
+        bytes.extend_from_slice(&record.blind.0);
+        bytes.extend_from_slice(&length(record.bytes.len()).to_be_bytes());
+        bytes.extend_from_slice(record.bytes);
     }
-    part(PART_ADMISSION, &content)
+    bytes
 }
 
 /// Writes a batch of parts that are encoded already, so that a leader never re-encodes what a follower sent.
@@ -252,16 +257,16 @@ pub fn encode_batch(header: &BatchHeader, parts: &[impl AsRef<[u8]>]) -> Vec<u8>
 /// Bytes of a batch before its first part.
 pub const BATCH_HEADER_LENGTH: usize = 1 + 1 + 32 + 8 + 1 + 8 + 8 + 4;
 
-fn part(kind: u8, content: &[u8]) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(5 + content.len());
+/// The start of a part, with room for its content.
+fn part_header(kind: u8, content_bytes: usize) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(5 + content_bytes);
     bytes.push(kind);
-    bytes.extend_from_slice(&length(content).to_be_bytes());
-    bytes.extend_from_slice(content);
+    bytes.extend_from_slice(&length(content_bytes).to_be_bytes());
     bytes
 }
 
-fn length(bytes: &[u8]) -> u32 {
-    u32::try_from(bytes.len()).expect("records and batches are far below 4 GiB")
+fn length(bytes: usize) -> u32 {
+    u32::try_from(bytes).expect("records and batches are far below 4 GiB")
 }
 
 fn read_header(reader: &mut Reader<'_>) -> Result<BatchHeader, BatchError> {

@@ -4,7 +4,6 @@
 //! digests, terms, signature, deduplication, rules, stubs. A view is held all the time, as in a node.
 
 use std::hint::black_box;
-use std::sync::Arc;
 
 use criterion::measurement::{Measurement, ValueFormatter};
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
@@ -112,7 +111,7 @@ fn access_record(scene: &Scene, number: u64, authorisation: LeafIndex, identity:
     record
 }
 
-fn batch(scene: &mut Scene, first: u64, authorisation: LeafIndex, identity: Identity) -> Arc<[u8]> {
+fn batch(scene: &mut Scene, first: u64, authorisation: LeafIndex, identity: Identity) -> bytes::Bytes {
     let numbers = first..first + RECORDS;
     let records: Vec<Record> =
         numbers.map(|number| access_record(scene, number, authorisation, identity)).collect();
@@ -137,10 +136,10 @@ fn apply_batches(criterion: &mut Criterion<CpuTime>) {
             let context = scene.ledger.context();
             let fresh = scene.ledger.clone();
             group.bench_function(format!("{suite}/{name}/verify"), |bencher| {
-                bencher.iter(|| black_box(verify_batch(&context, Arc::clone(&batches[0]))));
+                bencher.iter(|| black_box(verify_batch(&context, batches[0].clone())));
             });
             let verified: Vec<_> =
-                batches.iter().map(|batch| verify_batch(&context, Arc::clone(batch))).collect();
+                batches.iter().map(|batch| verify_batch(&context, batch.clone())).collect();
             group.throughput(Throughput::Elements(RECORDS * 8));
             group.bench_function(format!("{suite}/{name}/apply"), |bencher| {
                 let apply = |(mut ledger, mut view): (Ledger, _)| {

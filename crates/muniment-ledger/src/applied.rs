@@ -1,9 +1,9 @@
 //! What applying one batch answers: leaves for the store, outcomes for the submitters, alarms for the operators.
 
 use std::fmt;
-use std::ops::{Deref, Range};
-use std::sync::Arc;
+use std::ops::Deref;
 
+use bytes::Bytes;
 use muniment_core::batch::BatchError;
 use muniment_core::record::RecordError;
 use muniment_core::{
@@ -21,40 +21,17 @@ pub struct EntryPosition {
     pub raft_term: RaftTerm,
 }
 
-/// Bytes of a record, shared with the batch that they came in.
-#[derive(Clone)]
-pub struct RecordBytes {
-    batch: Arc<[u8]>,
-    range: Range<usize>,
-}
-
-impl RecordBytes {
-    /// A part of a batch. `range` lies inside.
-    pub(crate) const fn within(batch: Arc<[u8]>, range: Range<usize>) -> Self {
-        Self { batch, range }
-    }
-
-    /// Bytes of their own.
-    pub(crate) fn owned(bytes: &[u8]) -> Self {
-        Self { batch: bytes.into(), range: 0..bytes.len() }
-    }
-}
+/// Bytes of a record, shared with the batch that they came in. `Debug` does not show them.
+#[derive(Clone, PartialEq, Eq)]
+pub struct RecordBytes(pub(crate) Bytes);
 
 impl Deref for RecordBytes {
     type Target = [u8];
 
     fn deref(&self) -> &[u8] {
-        &self.batch[self.range.clone()]
+        &self.0
     }
 }
-
-impl PartialEq for RecordBytes {
-    fn eq(&self, other: &Self) -> bool {
-        **self == **other
-    }
-}
-
-impl Eq for RecordBytes {}
 
 impl fmt::Debug for RecordBytes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -10,6 +10,7 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
+use bytes::Bytes;
 use muniment_core::admission::{Admission, GroupRoots, Submission};
 use muniment_core::batch::{Batch, BatchError, BatchHeader, Part};
 use muniment_core::derived::DerivedStatement;
@@ -39,7 +40,7 @@ pub struct VerifyContext {
 #[derive(Clone, Debug)]
 pub struct DecodedBatch {
     header: BatchHeader,
-    bytes: Arc<[u8]>,
+    bytes: Bytes,
     parts: Vec<DecodedPart>,
 }
 
@@ -115,7 +116,7 @@ type CheckRecord = fn(&VerifyContext, &mut TermMemo, &[u8]) -> Result<Box<Checke
 
 /// Verifies a whole batch on this thread.
 #[must_use]
-pub fn verify_batch(context: &VerifyContext, bytes: Arc<[u8]>) -> VerifiedBatch {
+pub fn verify_batch(context: &VerifyContext, bytes: Bytes) -> VerifiedBatch {
     match DecodedBatch::decode(bytes) {
         Ok(batch) => {
             let parts = (0..batch.part_count()).map(|part| batch.verify_part(context, part)).collect();
@@ -139,7 +140,7 @@ impl DecodedBatch {
     ///
     /// # Errors
     /// [`BatchError`]: the entry applies to nothing ([`VerifiedBatch::refused`]).
-    pub fn decode(bytes: Arc<[u8]>) -> Result<Self, BatchError> {
+    pub fn decode(bytes: Bytes) -> Result<Self, BatchError> {
         let Batch { header, parts } = Batch::decode(&bytes)?;
         let start = bytes.as_ptr().addr();
         let range = |record: &[u8]| {
@@ -216,7 +217,7 @@ impl DecodedBatch {
         let mut is_fault = false;
         let mut memo = TermMemo::new(context.suite);
         let mut checked = records.iter().zip(digests).map(|((blind, range), record_digest)| {
-            let bytes = RecordBytes::within(Arc::clone(&self.bytes), range.clone());
+            let bytes = RecordBytes(self.bytes.slice(range.clone()));
             let content = guarded(|| check_record(context, &mut memo, &bytes)).unwrap_or_else(|_| {
                 is_fault = true;
                 Err(fault())
@@ -289,10 +290,13 @@ fn check_record(
     memo: &mut TermMemo,
     bytes: &[u8],
 ) -> Result<Box<CheckedRecord>, Rejection> {
-    let record = record::decode(bytes, Some(&context.ledger_id))?;
-    let kind = record::kind(&record).ok_or_else(fault)?;
-    let term_keys = memo.keys(&terms_of(&record, kind), Verdict::NONE);
-    Ok(Box::new(CheckedRecord { record, kind, term_keys, side: None }))
+    // A record is large, so it is decoded where it stays.
+    let (record, term_keys) = (v1::Record::default(), Vec::new());
+    let mut checked = Box::new(CheckedRecord { record, kind: Kind::AccessExecuted, term_keys, side: None });
+    record::decode_into(&mut checked.record, bytes, Some(&context.ledger_id))?;
+    checked.kind = record::kind(&checked.record).ok_or_else(fault)?;
+    checked.term_keys = memo.keys(&terms_of(&checked.record, checked.kind), Verdict::NONE);
+    Ok(checked)
 }
 
 fn verify_derived(context: &VerifyContext, statement: DerivedStatement) -> VerifiedDerived {
@@ -334,7 +338,7 @@ mod tests {
             ledger_id: LedgerId([1; 32]),
         };
         let records = [(Blind([0; 16]), 0..1), (Blind([0; 16]), 1..2)];
-        let bytes: Arc<[u8]> = b"ab"[..].into();
+        let bytes: Bytes = b"ab"[..].into();
         let digests =
             records.clone().map(|(blind, range)| digest::record_digest(context.suite, &blind, &bytes[range]));
         let submissions = vec![Submission { request_id: RequestId::new(UnixMillis(0), [0; 10]), count: 2 }];

@@ -4,6 +4,7 @@ mod bounds;
 mod canonical;
 mod draw;
 mod free_text;
+mod mutated;
 mod numbering;
 mod round_trip;
 mod vectors;

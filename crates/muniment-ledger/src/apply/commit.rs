@@ -82,7 +82,7 @@ impl Run<'_> {
         self.append(Leaf {
             stub,
             blind: Blind::ZERO,
-            record: RecordBytes::owned(bytes),
+            record: RecordBytes(bytes.to_vec().into()),
             record_digest,
             term_keys,
             admission: self.next_admission(),

@@ -1,7 +1,5 @@
 //! The same log gives the same leaves, outcomes and state, whatever views are held and wherever it was restored.
 
-use std::sync::Arc;
-
 use muniment_core::batch::{BatchHeader, Part, SealMark, encode_batch};
 use muniment_core::derived::DerivedStatement;
 use muniment_core::founding::Founding;
@@ -115,7 +113,7 @@ fn change_of(authorisation: Option<v1::Leaf>, change: u8, effective_ms: u64) -> 
 }
 
 /// The entries of a made-up log: each a batch of some steps. `guide` knows the state that derived statements speak of.
-fn entries(suite: Suite, log: &[Vec<Submitted>]) -> (Founding, Vec<Arc<[u8]>>) {
+fn entries(suite: Suite, log: &[Vec<Submitted>]) -> (Founding, Vec<bytes::Bytes>) {
     let mut guide = Scene::new(suite);
     let mut entries = Vec::new();
     for (number, batch) in (0_u32..).zip(log) {
@@ -154,9 +152,9 @@ fn derived(guide: &Scene, signers: u8) -> Vec<u8> {
     Part::Derived(DerivedStatement { derived, signatures }).encode()
 }
 
-fn apply(ledger: &mut Ledger, log_index: u64, entry: &Arc<[u8]>) -> muniment_ledger::Applied {
+fn apply(ledger: &mut Ledger, log_index: u64, entry: &bytes::Bytes) -> muniment_ledger::Applied {
     let at = EntryPosition { log_index: LogIndex(log_index), raft_term: RaftTerm(1) };
-    ledger.apply(at, &verify_batch(&ledger.context(), Arc::clone(entry))).unwrap()
+    ledger.apply(at, &verify_batch(&ledger.context(), entry.clone())).unwrap()
 }
 
 fn dump(founding: &Founding, view: &WorldView) -> Vec<u8> {

@@ -228,9 +228,9 @@ fn parts_may_be_verified_in_any_order() {
     let records = [scene.record(BOZHOU, access("a", None))];
     let other = [scene.record(WUHU, access("b", None))];
     let parts = [part_of(&mut scene, BOZHOU, &records), part_of(&mut scene, WUHU, &other)];
-    let bytes: Arc<[u8]> = encode_batch(&scene.header(), &parts).into();
+    let bytes: bytes::Bytes = encode_batch(&scene.header(), &parts).into();
     let context = scene.ledger.context();
-    let decoded = DecodedBatch::decode(Arc::clone(&bytes)).unwrap();
+    let decoded = DecodedBatch::decode(bytes.clone()).unwrap();
     let mut verified: Vec<_> =
         (0..decoded.part_count()).rev().map(|part| decoded.verify_part(&context, part)).collect();
     verified.reverse();

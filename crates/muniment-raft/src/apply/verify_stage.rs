@@ -1,7 +1,6 @@
 //! The verify stage before apply: what needs no state is checked batch by batch, side by side.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 
 use bytes::Bytes;
 use muniment_ledger::{VerifiedBatch, VerifyContext, verify_batch};
@@ -96,5 +95,5 @@ impl Verifying {
 
 /// Verifies one batch.
 pub(crate) fn verify(context: &VerifyContext, bytes: &Bytes) -> VerifiedBatch {
-    verify_batch(context, Arc::from(&bytes[..]))
+    verify_batch(context, bytes.clone())
 }

@@ -44,3 +44,53 @@ fn last_urgent<Rt: AsyncRuntime>(request: &Request<Rt>) -> Option<RaftLogId> {
     };
     request.entries.iter().rfind(|entry| !can_wait(entry)).map(|entry| entry.log_id)
 }
+
+#[cfg(test)]
+mod tests {
+    use muniment_core::batch::{BatchHeader, encode_batch};
+    use muniment_core::{LedgerId, RulesVersion, TreeSize, UnixMillis};
+    use openraft_rt_tokio::TokioRuntime;
+
+    use super::*;
+    use crate::log::type_config::{EntryData, RaftLogLeader, RaftVote};
+
+    /// A request with at most one entry, given by its index and mark, and a commit index.
+    fn request(entry: Option<(u64, SealMark)>, committed: u64) -> Request<TokioRuntime> {
+        let log_id = |index| RaftLogId { leader_id: RaftLogLeader::new(1), index };
+        let entry = entry.map(|(index, seal)| {
+            let header = BatchHeader {
+                rules: RulesVersion::NEWEST,
+                ledger_id: LedgerId([1; 32]),
+                proposed_at: UnixMillis(0),
+                seal,
+                applied_size: TreeSize(0),
+                root_prefix: [0; 8],
+            };
+            let data = EntryData(encode_batch(&header, &[[0; 0]; 0]).into());
+            RaftEntry { log_id: log_id(index), payload: RaftPayload::Normal(data) }
+        });
+        let (vote, leader_commit) = (RaftVote::new_committed(1, 1), Some(log_id(committed)));
+        Request { vote, prev_log_id: None, entries: entry.into_iter().collect(), leader_commit }
+    }
+
+    #[tokio::test]
+    async fn a_commit_goes_with_the_next_entry_unless_it_is_of_a_seal_or_none_follows() {
+        let rest = || {
+            futures::stream::iter([
+                request(None, 1),
+                request(Some((2, SealMark::Seal)), 1),
+                request(None, 2),
+                request(Some((3, SealMark::None)), 2),
+                request(None, 3),
+                request(Some((4, SealMark::None)), 3),
+                request(None, 4),
+            ])
+        };
+        // A stream that ends, and one that stays open.
+        for rest in [rest().boxed(), rest().chain(futures::stream::pending()).boxed()] {
+            let sent = merged(request(Some((1, SealMark::None)), 0), rest).take(6);
+            let sent = sent.map(|it| (it.entries.len(), it.leader_commit.map_or(0, |id| id.index)));
+            assert_eq!(sent.collect::<Vec<_>>().await, [(1, 0), (1, 1), (0, 2), (1, 2), (1, 3), (0, 4)]);
+        }
+    }
+}

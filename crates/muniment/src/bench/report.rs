@@ -117,6 +117,9 @@ fn put_loads(text: &mut String, loads: &[Row]) {
 
 fn put_tree(text: &mut String, tree: &TreeRow) {
     line(text, format_args!("\nat {} leaves", tree.leaves));
+    if tree.fill_records_per_s > 0.0 {
+        line(text, format_args!("second half of the fill: {:.0} records/s", tree.fill_records_per_s));
+    }
     line(text, format_args!("memory of a member: {}", mebibytes(&tree.rss_bytes)));
     line(
         text,
@@ -133,6 +136,7 @@ fn put_tree(text: &mut String, tree: &TreeRow) {
             tree.receipt_making_p50_us, tree.receipt_making_us, tree.receipt_call_us
         ),
     );
+    line(text, format_args!("the same receipts again: mean {:.1} us to build one", tree.receipt_remaking_us));
     line(
         text,
         format_args!(

@@ -41,6 +41,8 @@ const AGAIN: Duration = Duration::from_millis(20);
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct TreeRow {
     pub(super) leaves: u64,
+    /// Batches, while the second half of the missing leaves was written; 0 if none were missing.
+    pub(super) fill_records_per_s: f64,
     pub(super) rss_bytes: Vec<u64>,
     /// A receipt as the client sees it: the call, and its verification.
     pub(super) receipt_p50_ms: f64,
@@ -49,6 +51,8 @@ pub(super) struct TreeRow {
     pub(super) receipt_making_us: f64,
     /// Half of them took no longer: the upper end of a bucket of the member's histogram.
     pub(super) receipt_making_p50_us: f64,
+    /// The mean for the same receipts again, when the files that they need are in the page cache.
+    pub(super) receipt_remaking_us: f64,
     /// From the call's head to that of its answer, by the member's own count: the mean.
     pub(super) receipt_call_us: f64,
     /// From the start of the process to its first linearizable answer.
@@ -68,8 +72,12 @@ pub(super) async fn measure(
 ) -> anyhow::Result<TreeRow> {
     let client = processes.client(leader, &[leader])?;
     let records = Records::new(&client, &processes.founding.founders[leader].region, record_bytes, leaves)?;
-    let records = records.with_rare(MATCHES, leaves.saturating_sub(tree_size(&client).await?));
-    let size = fill(&client, Arc::new(records), leaves).await?;
+    let missing = leaves.saturating_sub(tree_size(&client).await?);
+    let records = Arc::new(records.with_rare(MATCHES, missing));
+    let halfway = fill(&client, Arc::clone(&records), leaves - missing / 2).await?;
+    let begun = Instant::now();
+    let size = fill(&client, records, leaves).await?;
+    let fill_records_per_s = (as_f64(size.saturating_sub(halfway)) / begun.elapsed().as_secs_f64()).round();
     let rss_bytes = cost::rss(processes)?;
     settle(processes).await?;
     let internal = internal_address(processes, leader)?;
@@ -78,15 +86,19 @@ pub(super) async fn measure(
     let after = metrics(&internal)?;
     let making = Timed::between(&before, &after, "muniment_receipt_making_seconds", "")?;
     let call = Timed::between(&before, &after, "grpc_server_handling_seconds", "\"GetReceipt\"")?;
+    receipts(&client, size).await?;
+    let remaking = Timed::between(&after, &metrics(&internal)?, "muniment_receipt_making_seconds", "")?;
     let follower = (leader + 1) % processes.len();
     let (restart_ms, restarted_rss_bytes) = restart(processes, follower).await?;
     Ok(TreeRow {
         leaves: size,
+        fill_records_per_s,
         rss_bytes,
         receipt_p50_ms: ms(quantile(&times, 50)),
         receipt_p99_ms: ms(quantile(&times, 99)),
         receipt_making_us: tenths(making.mean() * 1e6),
         receipt_making_p50_us: tenths(making.half_within() * 1e6),
+        receipt_remaking_us: tenths(remaking.mean() * 1e6),
         receipt_call_us: tenths(call.mean() * 1e6),
         restart_ms,
         restarted_rss_bytes,

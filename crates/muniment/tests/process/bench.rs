@@ -61,6 +61,7 @@ fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
     let times = ["receipt_making_us", "receipt_call_us"].map(|name| number(tree, name));
     assert!(times[0] > 0.0 && times.is_sorted(), "{tree}");
     assert!(number(tree, "receipt_p99_ms") >= number(tree, "receipt_p50_ms"), "{tree}");
+    assert!(number(tree, "receipt_remaking_us") > 0.0, "{tree}");
     assert!(number(tree, "restart_ms") > 0.0, "{tree}");
     let queries = &report["queries"];
     assert_eq!(queries["matches"], 100);

@@ -55,7 +55,7 @@ pub fn rederive(
     let mut ledger = Ledger::found(founding);
     for (index, entry) in log.range(..=last) {
         let Some(batch) = batch_of(&entry.bytes) else { continue };
-        let verified = verify_batch(&ledger.context(), Arc::from(batch));
+        let verified = verify_batch(&ledger.context(), batch.to_vec().into());
         let at = EntryPosition { log_index: LogIndex(*index), raft_term: RaftTerm(entry.raft_term) };
         let applied = ledger.apply(at, &verified).map_err(|halt| halt.to_string())?;
         append(&mut writer, &applied).map_err(text)?;
