@@ -8,6 +8,7 @@ import (
 	"iter"
 
 	munimentv1 "muniment.example/muniment/gen/muniment/v1"
+	"muniment.example/muniment/internal/transport"
 	"muniment.example/muniment/verify"
 )
 
@@ -28,8 +29,8 @@ type queryOption func(*queryOptions)
 func (f queryOption) applyToQuery(o *queryOptions) { f(o) }
 func (f ReadOption) applyToQuery(o *queryOptions)  { f(&o.readOptions) }
 
-// Unproven asks one node only, so no other bureau sees the question. Each record is still proven, but not
-// that none is missing.
+// Unproven asks only the first endpoint. If that is the caller's own node, no other bureau sees the question.
+// Each record is still proven, but not that none is missing.
 func Unproven() QueryOption { return queryOption(func(o *queryOptions) { o.unproven = true }) }
 
 // PageSize limits the records of a page. The default and the maximum are 1,000.
@@ -98,7 +99,7 @@ func (a *Answer) fetchFirst(ctx context.Context) error {
 	}
 	mustCoverPin := pinned != nil && a.request.StaleOk == nil
 	a.first = new(munimentv1.QueryResponse)
-	if a.firstFrom, err = c.read(ctx, methodQuery, a.request, a.first); err != nil {
+	if a.firstFrom, err = a.ask(ctx, a.first); err != nil {
 		if mustCoverPin && pinned.Size > 0 {
 			return asRollback(err, ErrNotFound, pinned)
 		}
@@ -114,6 +115,15 @@ func (a *Answer) fetchFirst(ctx context.Context) error {
 	}
 	a.request.TreeSize = a.checkpoint.Size
 	return c.accept(ctx, a.firstFrom, a.checkpoint)
+}
+
+// ask sends the current request. An unproven question goes only to the first endpoint.
+func (a *Answer) ask(ctx context.Context, into *munimentv1.QueryResponse) (origin, error) {
+	r := a.client.reading(methodQuery)
+	r.firstOnly = a.request.Unproven
+	return r.do(ctx, func(ctx context.Context, conn *transport.Conn) error {
+		return a.client.invoke(ctx, conn, methodQuery, a.request, into)
+	})
 }
 
 // begin verifies and saves the head of the answer.
@@ -213,6 +223,6 @@ func (a *Answer) fetch(ctx context.Context, leaf uint64) (origin, *munimentv1.An
 	defer cancel()
 	a.request.FromLeaf = leaf
 	var response munimentv1.QueryResponse
-	from, err := a.client.read(ctx, methodQuery, a.request, &response)
+	from, err := a.ask(ctx, &response)
 	return from, response.Page, err
 }

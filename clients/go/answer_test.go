@@ -2,6 +2,7 @@ package muniment_test
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -109,6 +110,18 @@ func TestQuery(t *testing.T) {
 		if _, err := auditor.Query(ctx, question, muniment.Unproven(), muniment.SaveTo(io.Discard)); err == nil {
 			t.Error("an unproven answer is saved")
 		}
+	})
+	t.Run("an unproven question goes only to the first endpoint", func(t *testing.T) {
+		config, rude := configOf(t, filepath.Dir(ledger.TrustFile()), "auditor"), listen(t)
+		go func() {
+			for conn, err := rude.Accept(); err == nil; conn, err = rude.Accept() {
+				conn.Close()
+			}
+		}()
+		config.Endpoints = append([]string{rude.Addr().String()}, config.Endpoints...)
+		client := connect(t, config)
+		wantRest(t, must(client.Query(ctx, question))(t), leaves)
+		wantIs(t, errorOf(client.Query(within(t, time.Second), question, muniment.Unproven())), context.DeadlineExceeded)
 	})
 	t.Run("a failed write ends the answer", func(t *testing.T) {
 		file := must(os.Create(filepath.Join(t.TempDir(), "answer")))(t)

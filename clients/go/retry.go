@@ -28,6 +28,8 @@ type retrier struct {
 	client  *Client
 	method  string
 	isWrite bool
+	// firstOnly restricts the call to the first endpoint.
+	firstOnly bool
 
 	// The current round.
 	tried      []*transport.Member
@@ -111,7 +113,11 @@ func (r *retrier) choose() (best *transport.Member, known transport.Status) {
 		}
 		return rank
 	}
-	for _, member := range r.client.pool.Members {
+	members := r.client.pool.Members
+	if r.firstOnly {
+		members = members[:1]
+	}
+	for _, member := range members {
 		s := member.Status()
 		eligible := (usesForeign || !s.Foreign) && !slices.Contains(r.tried, member)
 		if eligible && (best == nil || rank(s) < rank(known)) {

@@ -47,7 +47,7 @@ pub(crate) fn run() -> Result<(), String> {
             let ours = bench.muniment(&["--only", load.name, "--leaves", "0"])?;
             let pair = [number(&ours, load.figure.0)?, number(&bench.etcd(load)?, load.figure.0)?];
             eprintln!(
-                "round {round} of {ROUNDS}, {}: {:.2} and {:.2} {}",
+                "round {round} of {ROUNDS}, {}: Muniment {:.2}, etcd {:.2} {}",
                 load.name, pair[0], pair[1], load.figure.1
             );
             pairs.push(pair);
@@ -69,7 +69,9 @@ pub(crate) fn run() -> Result<(), String> {
     for leaves in LEAVES {
         let report = bench.muniment(&["--only", "single-1", "--window", "1", "--leaves", leaves])?;
         let (first, again) = (number(&report, "receipt_making_us")?, number(&report, "receipt_remaking_us")?);
-        println!("Making a receipt at {leaves} leaves takes {first} µs, and {again} µs from the page cache.");
+        println!(
+            "Making a receipt at {leaves} leaves takes {first:.0} µs, and {again:.0} µs when its files are cached."
+        );
     }
     files::write(&root.join(PLOT), plot::draw(&LOADS, &results))?;
     println!("The plot is in {PLOT}.");

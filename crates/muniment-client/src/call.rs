@@ -30,6 +30,8 @@ const ALONE: &str =
 pub(crate) enum Purpose {
     /// It does not.
     Read,
+    /// It does not, and only the first endpoint may see it.
+    Private,
     /// It does, under this request id.
     Write(RequestId),
     /// It does, and the client can sign it for a member of another bureau.
@@ -37,6 +39,11 @@ pub(crate) enum Purpose {
 }
 
 impl Purpose {
+    /// That of a query. An unproven one promises not to reach other bureaus.
+    pub(crate) const fn of_query(unproven: bool) -> Self {
+        if unproven { Self::Private } else { Self::Read }
+    }
+
     /// Updates the routing of a write that the client can sign, after a fault at a member. Returns whether the
     /// write should go on at the next member, although the refusal itself would not say so.
     pub(crate) async fn reroute(&mut self, member: &Member, fault: &Fault) -> bool {
@@ -115,6 +122,9 @@ impl Caller {
     /// Members in the order in which to try them: in turn, and failing ones last. A write prefers the caller's own
     /// bureau's, then the leader. An unsigned write leaves out those known to be of other bureaus.
     pub(crate) fn order(&self, purpose: Purpose) -> Vec<Arc<Member>> {
+        if purpose == Purpose::Private {
+            return self.members.iter().take(1).cloned().collect();
+        }
         let turn = self.next.fetch_add(1, Ordering::Relaxed) % self.members.len().max(1);
         let mut order: Vec<_> = self.members[turn..].iter().chain(&self.members[..turn]).cloned().collect();
         if purpose != Purpose::Read {
@@ -320,7 +330,7 @@ impl Tried {
             self.last = format!("{endpoint}: {fault}");
         }
         self.others_failed |= !is_foreign;
-        let is_write = purpose != Purpose::Read;
+        let is_write = matches!(purpose, Purpose::Write(_) | Purpose::Signed(_));
         match fault {
             Fault::Dial(error) => {
                 if let DialError::CertificateRefused(why) = error {

@@ -24,7 +24,8 @@ pub struct QueryOptions {
     pub question: evidence::Question,
     /// By default, the answer covers every record that was acknowledged before the call.
     pub freshness: Freshness,
-    /// Asks one node only. Each record is still proven, but not that none is missing.
+    /// Asks only the first endpoint, which should be the caller's own node. Each record is still proven, but not that
+    /// none is missing.
     pub unproven: bool,
     /// The most records of a page; `None` = 1,000.
     pub page_size: Option<u32>,
@@ -119,7 +120,8 @@ impl Client {
         let send = |mut ledger: v1::ledger_service_client::LedgerServiceClient<_>, request| async move {
             ledger.query(request).await
         };
-        let Answered { answer, member } = self.call(CALL, Purpose::Read, request, send).await?;
+        let Answered { answer, member } =
+            self.call(CALL, Purpose::of_query(request.unproven), request, send).await?;
         self.header(CALL, &member.address, answer.header.clone())?;
         Ok((member.address.clone(), answer))
     }

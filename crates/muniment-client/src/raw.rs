@@ -2,6 +2,8 @@
 
 use bytes::{Buf as _, BufMut as _, Bytes};
 use muniment_proto::bounds::ANSWER_BYTES_MAX;
+use muniment_proto::v1;
+use prost::Message as _;
 use tonic::Status;
 use tonic::client::Grpc;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
@@ -58,7 +60,9 @@ impl Client {
             grpc.ready().await.map_err(|error| Status::unavailable(format!("not ready: {error}")))?;
             grpc.unary(request, PathAndQuery::from_static(method.path), Unchanged).await
         };
-        Ok(self.caller().call(method.name, Purpose::Read, request, send).await?.answer)
+        let is_unproven = || v1::QueryRequest::decode(request.clone()).map_or(true, |query| query.unproven);
+        let purpose = Purpose::of_query(method.name == "Query" && is_unproven());
+        Ok(self.caller().call(method.name, purpose, request, send).await?.answer)
     }
 }
 

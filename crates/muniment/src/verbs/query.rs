@@ -79,7 +79,8 @@ pub(crate) struct QueryArguments {
     /// Also write the records with their proofs to this file, which `muniment verify` checks offline.
     #[arg(long, value_name = "FILE")]
     save: Option<PathBuf>,
-    /// Ask one node only. No other bureau sees the question, but nothing proves that the answer is complete.
+    /// Ask only the context's first endpoint. If that is your own node, no other bureau sees the question. Nothing
+    /// proves that the answer is complete.
     #[arg(long, conflicts_with = "save")]
     unproven: bool,
     /// Output format.

@@ -95,6 +95,10 @@ fn a_query_is_answered_completely_saved_and_verified_offline() {
     );
     assert!(run(&ledger, "auditor", "query --exchange==1+1 -o csv").stdout.contains(",'=1+1,"));
     query("bozhou", "--data-set dataset:a").expect_code(6);
+    // A refusal names the endpoint that saw the question.
+    let endpoints = &json(&run(&ledger, "bozhou", "context show -o json"))["context"]["endpoints"];
+    let refused = query("bozhou", "--data-set dataset:a --unproven").expect_code(6).stderr;
+    assert!(refused.contains(&format!("Query at {}:", endpoints[0].as_str().unwrap())), "{refused}");
     for wrong in ["--data-set a", "--provider nobody", "--subject-tag ab", "--since 2023-12 --until 2023-11"]
     {
         query("auditor", wrong).expect_code(2);

@@ -179,6 +179,11 @@ public final class Answer {
 
   private Cluster.Response<QueryResponse> fetch(QueryRequest page, Deadline deadline) {
     var method = LedgerServiceGrpc.getQueryMethod();
-    return session.cluster().read(method, page, QueryResponse::getHeader, deadline);
+    Cluster cluster = session.cluster();
+    Attempts attempts =
+        page.getUnproven()
+            ? Attempts.ofPrivateRead(cluster, method, deadline)
+            : Attempts.ofRead(cluster, method, deadline);
+    return cluster.read(attempts, method, page, QueryResponse::getHeader);
   }
 }

@@ -43,6 +43,7 @@ final class Attempts {
   private final boolean isWrite;
   private final Deadline deadline;
   private boolean canSign;
+  private boolean isFirstOnly;
 
   private List<Member> untried;
   private long pauseMs = PAUSE_MIN_MS;
@@ -67,6 +68,13 @@ final class Attempts {
 
   static Attempts ofRead(Cluster cluster, MethodDescriptor<?, ?> method, Deadline deadline) {
     return new Attempts(cluster, method, deadline, false);
+  }
+
+  /** A read that only the first endpoint may see. */
+  static Attempts ofPrivateRead(Cluster cluster, MethodDescriptor<?, ?> method, Deadline deadline) {
+    Attempts attempts = ofRead(cluster, method, deadline);
+    attempts.isFirstOnly = true;
+    return attempts;
   }
 
   static Attempts ofWrite(
@@ -238,6 +246,9 @@ final class Attempts {
    * why.
    */
   private boolean isEligible(Member member) {
+    if (isFirstOnly) {
+      return cluster.isFirst(member);
+    }
     return !isWrite
         || canSign
         || member.bureau() != Member.Bureau.OTHER

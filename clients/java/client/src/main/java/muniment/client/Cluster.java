@@ -31,7 +31,14 @@ final class Cluster {
       Q request,
       Function<T, ResponseHeader> header,
       Deadline deadline) {
-    Attempts attempts = Attempts.ofRead(this, method, deadline);
+    return read(Attempts.ofRead(this, method, deadline), method, request, header);
+  }
+
+  <Q, T> Response<T> read(
+      Attempts attempts,
+      MethodDescriptor<Q, T> method,
+      Q request,
+      Function<T, ResponseHeader> header) {
     Response<T> response = attempts.run(connection -> attempts.send(connection, method, request));
     checkHeader(response.endpoint(), header.apply(response.message()));
     return response;
@@ -53,6 +60,10 @@ final class Cluster {
       Collections.rotate(order, -Math.floorMod(turn.getAndIncrement(), order.size()));
     }
     return order;
+  }
+
+  boolean isFirst(Member member) {
+    return member == members.get(0);
   }
 
   boolean isOwnMemberUp() {

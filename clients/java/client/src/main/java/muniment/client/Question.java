@@ -119,8 +119,8 @@ public final class Question {
   }
 
   /**
-   * Asks only one node, so that no other bureau sees the question. Each record is still proven, but
-   * nothing shows that none is missing.
+   * Asks only the first endpoint. If that is the caller's own node, no other bureau sees the
+   * question. Each record is still proven, but not that none is missing.
    */
   public Question unproven() {
     return new Question(message, pageSize, true);

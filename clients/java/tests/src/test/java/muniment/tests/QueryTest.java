@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import muniment.client.Answer;
@@ -196,6 +197,17 @@ final class QueryTest {
     assertEquals(notaries, leaves(answer));
     assertEquals(List.of(), answer.signers());
     assertFalse(answer.isComplete());
+  }
+
+  @Test
+  void anUnprovenQuestionGoesOnlyToTheFirstEndpoint() {
+    AtomicInteger seen = new AtomicInteger();
+    changePages(page -> seen.incrementAndGet());
+    List<String> endpoints = List.of(ledger.address("hefei"), proxy.endpoints().get(0));
+    try (MunimentClient client = ledger.client("hefei").endpoints(endpoints).build()) {
+      assertEquals(notaries, leaves(client.query(NOTARIES.unproven())));
+    }
+    assertEquals(0, seen.get());
   }
 
   @Test
