@@ -2,6 +2,7 @@
 //! been taken, so that a watch never holds more than two of them, however slow its reader.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::stream::BoxStream;
 use muniment_core::{LeafIndex, Reason};
@@ -25,6 +26,8 @@ use crate::service::Service;
 const MESSAGE_BYTES_MAX: usize = 256 * 1024;
 /// Records of one message, at most.
 const MESSAGE_RECORDS_MAX: usize = 2_048;
+/// How long a new watch waits for the node's newest checkpoint.
+const CATCH_UP: Duration = Duration::from_millis(200);
 
 /// One watch.
 struct Watch {
@@ -53,11 +56,21 @@ pub(crate) async fn watch_records(
             return Err(service.beyond("leaf", next.0, view.size));
         }
     }
+    catch_up_with_seals(service).await;
     let scan = Scan { suite: service.suite(), caller: bureau, filter, decode: request.decode };
     let (outbox, stream) = outbox(1);
     let watch = Watch { service: Arc::clone(service), scan, next, _place: place };
     tokio::spawn(watch.run(outbox));
     Ok(stream)
+}
+
+/// Watches learn of a checkpoint a moment after the node. A new one must not report less than a write has just returned.
+async fn catch_up_with_seals(service: &Service) {
+    let size = service.node.cosigned().map_or(0, |checkpoint| checkpoint.body.size.0);
+    let mut sealed = service.sealed.clone();
+    let reached = sealed.wait_for(|sealed| sealed.as_ref().map_or(0, |it| it.checkpoint.body.size.0) >= size);
+    // A node that is still applying its log begins with what it has.
+    tokio::time::timeout(CATCH_UP, reached).await.ok();
 }
 
 impl Watch {

@@ -200,7 +200,7 @@ final class QueryTest {
   }
 
   @Test
-  void anUnprovenQuestionGoesOnlyToTheFirstEndpoint() {
+  void anUnprovenQuestionGoesOnlyToTheFirstEndpoint() throws Exception {
     AtomicInteger seen = new AtomicInteger();
     changePages(page -> seen.incrementAndGet());
     List<String> endpoints = List.of(ledger.address("hefei"), proxy.endpoints().get(0));
