@@ -208,6 +208,7 @@ impl Three {
             keys: keys(SUITE, u32::try_from(id).expect("a small id")),
             transport: self.network.endpoint(NodeId(id)),
             notary: Arc::new(OwnState),
+            build: "test",
             rules: None,
             timings: Timings::lan(),
             limits: Limits {

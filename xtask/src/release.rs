@@ -74,6 +74,7 @@ impl Source {
             .args(options)
             .args(tools::PROGRAMS.iter().chain(packages).map(|name| format!("--package={name}")));
         cargo.args(packages.iter().map(|name| format!("--bin={name}")));
+        cargo.env("MUNIMENT_COMMIT", &self.commit);
         cargo.env("CARGO_INCREMENTAL", "0").arg("--target-dir").arg(&target);
         part::succeed(cargo.current_dir(&self.dir))?;
         let staged = bin.with_extension("new");

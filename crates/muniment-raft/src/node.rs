@@ -13,7 +13,7 @@ use muniment_store::ledger::Checkpoints;
 use openraft::{Config, SnapshotPolicy};
 use tokio::sync::{Notify, mpsc};
 
-use crate::apply::apply_worker::{ApplyOutputs, ApplyWorker, BUILD};
+use crate::apply::apply_worker::{ApplyOutputs, ApplyWorker};
 use crate::apply::machine::Machine;
 use crate::apply::published::Published;
 use crate::apply::recovery::{Opened, Recovered, recover};
@@ -273,7 +273,8 @@ impl<R: Environment> Parts<R> {
             lifecycle: self.lifecycle.clone(),
             repairs: queues.repairs.sender(),
         };
-        let aborts = workers.data_dir.aborts(BUILD)?;
+        let build = self.options.build;
+        let aborts = workers.data_dir.aborts(build)?;
         let make = {
             let (published, notary) = (self.published.clone(), Arc::clone(&self.options.notary));
             let (lifecycle, gauges) = (self.lifecycle.clone(), self.gauges.clone());
@@ -295,6 +296,7 @@ impl<R: Environment> Parts<R> {
                 clock,
                 pace: SyncPace::default(),
                 aborts,
+                build,
                 reopening,
             }
         };

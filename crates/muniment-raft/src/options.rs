@@ -38,6 +38,8 @@ pub struct Options<R> {
     pub notary: Arc<dyn Notary>,
     /// Other rules than this build's own: tests of rules that fail.
     pub rules: Option<Arc<dyn Rules>>,
+    /// Tells this build from others. An entry that has crashed one build is tried again by another.
+    pub build: &'static str,
     /// Times.
     pub timings: Timings,
     /// Bounds.

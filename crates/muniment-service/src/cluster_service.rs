@@ -81,6 +81,7 @@ fn get_status(
         origin: service.founding.origin.clone(),
         suite: service.founding.suite.to_string(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
+        commit: service.commit.to_owned(),
         rules: view.map_or(0, |view| u32::from(view.world.head().rules.0)),
         restart_hindrances: introduced.hindrances,
         unconnected_node_ids: introduced.failed.iter().map(|node| node.0).collect(),

@@ -30,6 +30,8 @@ pub struct ServerOptions {
     pub start_check: StartCheck,
     /// How many lines the log has dropped.
     pub log_lines_dropped: LinesDropped,
+    /// The commit of this build, for the status; empty if unknown.
+    pub commit: &'static str,
     /// Where services and operators connect (port 7443 by convention; 0 = any free one).
     pub public_address: SocketAddr,
     /// Where probes and metrics are answered, without TLS: reachable from inside the machine or cluster only (port 7445 by

@@ -115,6 +115,7 @@ impl Server {
             metrics: metrics.clone(),
             pulse: pulse.clone(),
             restart: Restart::new(&tls, peer.as_ref(), introductions, start_check),
+            commit: options.commit,
             sealed: sealed_seen,
             stopping: stopping_seen.clone(),
         };

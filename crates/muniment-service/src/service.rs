@@ -44,6 +44,7 @@ pub(crate) struct Service {
     pub(crate) metrics: Metrics,
     pub(crate) pulse: Pulse,
     pub(crate) restart: Restart,
+    pub(crate) commit: &'static str,
     /// The newest cosigned checkpoint; none before the node has recovered.
     pub(crate) sealed: watch::Receiver<Option<Sealed>>,
     /// True once the server is to end: streams end, too.
@@ -58,6 +59,7 @@ pub(crate) struct Made {
     pub(crate) metrics: Metrics,
     pub(crate) pulse: Pulse,
     pub(crate) restart: Restart,
+    pub(crate) commit: &'static str,
     pub(crate) sealed: watch::Receiver<Option<Sealed>>,
     pub(crate) stopping: watch::Receiver<bool>,
 }
@@ -71,7 +73,7 @@ impl Service {
         made: Made,
     ) -> Option<Arc<Self>> {
         let bureau = node.roster().node(node.node_id())?.number;
-        let Made { lookups, metrics, pulse, restart, sealed, stopping } = made;
+        let Made { lookups, metrics, pulse, restart, commit, sealed, stopping } = made;
         let evaluator: Arc<dyn Evaluator> = Arc::new(lookups.clone());
         if let Ok(member) = node.member() {
             member.set_evaluator(Arc::downgrade(&evaluator));
@@ -94,6 +96,7 @@ impl Service {
             metrics,
             pulse,
             restart,
+            commit,
             sealed,
             stopping,
         }))

@@ -53,7 +53,7 @@ Environment:
 
 /// Command-line client for Muniment, a tamper-evident ledger of data-sharing actions.
 #[derive(Debug, Parser)]
-#[command(name = "muniment", version, after_long_help = AFTER_HELP)]
+#[command(name = "muniment", version = env!("MUNIMENT_BUILD_VERSION"), after_long_help = AFTER_HELP)]
 pub(crate) struct Cli {
     /// Which ledger to call, and how.
     #[command(flatten)]

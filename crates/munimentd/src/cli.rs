@@ -13,7 +13,7 @@ use crate::{access, backup, dev, fsck, recover, setup};
 
 /// The Muniment node: one member of a replicated, tamper-evident audit log.
 #[derive(Debug, Parser)]
-#[command(version)]
+#[command(version = env!("MUNIMENT_BUILD_VERSION"))]
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Command,

@@ -70,6 +70,7 @@ pub(crate) fn run(config: &Config, given: Given) -> anyhow::Result<()> {
         let running = Running::start(config, start_check).await?;
         tracing::info!(
             node = running.node().0,
+            version = env!("MUNIMENT_BUILD_VERSION"),
             client = %running.public_address(),
             peer = %running.peer_address(),
             internal = %running.internal_address(),

@@ -105,6 +105,7 @@ impl<R: Environment> Cluster<R> {
             keys: ledger::keys(self.founding.suite, number),
             transport: (self.options.transport)(id, self.network.endpoint(id)),
             notary: (self.options.notary)(id),
+            build: "test",
             rules: (self.options.rules)(id),
             timings: self.options.timings.clone(),
             limits: self.options.limits.clone(),

@@ -131,6 +131,7 @@ impl Ledger {
             keys: keys(SUITE, 1),
             transport: network.endpoint(NodeId(1)),
             notary: Arc::new(OwnState),
+            build: "test",
             rules: None,
             timings: Timings::lan(),
             limits: Limits { log_segment_bytes: 1 << 20, disk_reserve_bytes: 0, ..Limits::default() },
@@ -146,6 +147,7 @@ impl Ledger {
         let tls = ServerTls { trust: trusted, credentials: shown, anonymous: false, accept };
         let server = Server::start(ServerOptions {
             log_lines_dropped: Arc::new(|| 0),
+            commit: "",
             node: node.clone().into(),
             lookup_dir: None,
             limits: ServiceLimits::default(),

@@ -36,8 +36,6 @@ use crate::peers::membership::Membership;
 const BACKLOG_BYTES: usize = 8 * 1024 * 1024;
 /// Panics at one entry after which a node stays up without applying it.
 const ABORTS_MAX: u32 = 2;
-/// This build, as `ABORTED` names it.
-pub(crate) const BUILD: &str = env!("CARGO_PKG_VERSION");
 
 /// Where the apply worker sends what others do with its results.
 pub(crate) struct ApplyOutputs {
@@ -67,6 +65,8 @@ pub(crate) struct ApplyWorker<R: Environment> {
     pub(crate) pace: SyncPace,
     /// Where applying ended this node's last lives.
     pub(crate) aborts: Option<Aborts>,
+    /// This build, as `ABORTED` names it.
+    pub(crate) build: &'static str,
     /// Record bytes at the newest derived point.
     pub(crate) point_bytes: u64,
     pub(crate) reopening: Reopening,
@@ -202,7 +202,7 @@ impl<R: Environment> ApplyWorker<R> {
 
     /// A panic outside the rules: the node ends, and remembers where.
     fn abort(&self, index: LogIndex, message: &str) {
-        if let Err(error) = self.reopening.data_dir.note_abort(index, BUILD) {
+        if let Err(error) = self.reopening.data_dir.note_abort(index, self.build) {
             self.lifecycle.alarm(
                 AlarmCode::InternalError,
                 format!("cannot record that applying log index {index} panicked: {error}"),

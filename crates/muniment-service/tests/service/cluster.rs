@@ -159,6 +159,7 @@ impl Cluster {
             keys: NodeKeys { admission: admission_key(small), cosigning: cosigning_key(small), log: None },
             transport: self.network.endpoint(NodeId(number)),
             notary: Arc::new(OwnState),
+            build: "test",
             rules: None,
             timings: Timings { submit: Duration::from_secs(5), ..Timings::lan() },
             limits: Limits {
@@ -175,6 +176,7 @@ impl Cluster {
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let server = Server::start(ServerOptions {
             log_lines_dropped: Arc::new(|| 0),
+            commit: "",
             node: node.clone().into(),
             lookup_dir: Some(self.data_dir(number).join("lookup")),
             limits: self.limits.clone(),

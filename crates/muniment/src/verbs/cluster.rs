@@ -57,8 +57,19 @@ pub(crate) struct StatusArguments {
     output: RowsFormat,
 }
 
-const COLUMNS: &[&str] =
-    &["endpoint", "node", "state", "role", "leader", "raft_term", "leaves", "sealed", "cosigned", "alarms"];
+const COLUMNS: &[&str] = &[
+    "endpoint",
+    "node",
+    "state",
+    "role",
+    "leader",
+    "raft_term",
+    "leaves",
+    "sealed",
+    "cosigned",
+    "alarms",
+    "version",
+];
 
 /// Runs a verb.
 pub(crate) async fn run(client: &Client, verb: ClusterVerb) -> anyhow::Result<Exit> {
@@ -378,6 +389,11 @@ fn cells(endpoint: &str, status: &GetStatusResponse) -> Vec<String> {
         node.sealed_size.to_string(),
         node.cosigned_size.to_string(),
         node.alarms.len().to_string(),
+        if status.commit.is_empty() {
+            status.version.clone()
+        } else {
+            format!("{} ({})", status.version, status.commit)
+        },
     ]
 }
 

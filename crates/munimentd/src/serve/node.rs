@@ -103,6 +103,7 @@ impl Running {
             keys,
             transport: transport.clone(),
             notary: Arc::new(OwnState),
+            build: env!("MUNIMENT_BUILD_VERSION"),
             rules: None,
             timings: config.timings.clone(),
             limits: config.limits.clone(),
@@ -142,6 +143,7 @@ impl Running {
             introductions: transport.introductions(),
             start_check,
             log_lines_dropped: Arc::new(super::logging::lines_dropped),
+            commit: env!("MUNIMENT_BUILD_COMMIT"),
             public_address: config.client.listen,
             internal_address: config.internal,
         })

@@ -48,6 +48,7 @@ impl RunningReplica {
             introductions: Introductions::default(),
             start_check: Arc::new(|| Ok(Introductions::default())),
             log_lines_dropped: Arc::new(super::logging::lines_dropped),
+            commit: env!("MUNIMENT_BUILD_COMMIT"),
             public_address: config.listen,
             internal_address: config.internal,
         })

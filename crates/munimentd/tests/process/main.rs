@@ -4,6 +4,8 @@
 #[cfg(test)]
 mod authority;
 #[cfg(test)]
+mod builds;
+#[cfg(test)]
 mod certificates;
 #[cfg(test)]
 mod comebacks;

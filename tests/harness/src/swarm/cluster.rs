@@ -221,6 +221,7 @@ impl SimCluster {
                 last: Mutex::default(),
             }),
             notary: (self.setup.notary)(node),
+            build: "test",
             rules: self.setup.rules.map(|rules| rules(machine)),
             timings: self.setup.timings.clone(),
             limits: self.setup.limits.clone(),

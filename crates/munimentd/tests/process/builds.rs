@@ -1,0 +1,44 @@
+//! Builds can be told apart: by operators, and by the `ABORTED` file.
+
+use muniment_proto::submission::Level;
+use muniment_raft::AlarmCode;
+
+use crate::ledger::{Ledger, program, until};
+
+/// What `--version` prints after the program's name.
+fn own_build() -> String {
+    let printed = String::from_utf8(program().arg("--version").output().unwrap().stdout).unwrap();
+    printed.trim().strip_prefix("munimentd ").unwrap().to_owned()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_build_that_crashed_halts_at_the_entry_in_aborted() {
+    let mut ledger = Ledger::begin().await;
+    let status = ledger.answer_now(0).await;
+    assert_eq!(status.version, env!("CARGO_PKG_VERSION"));
+    assert_eq!(status.commit, env!("MUNIMENT_BUILD_COMMIT"));
+    assert!(own_build().starts_with(&status.version) && own_build().contains(&status.commit));
+
+    let other_commit = format!("{} (000000000000)", status.version);
+    for (serial, earlier) in [(10, "0.1.0"), (20, &other_commit)] {
+        ledger.kill(2);
+        ledger.submit(&ledger.client(0), serial, Level::Cosigned).await;
+        let index = ledger.status_now(0).await.applied_log_index.unwrap();
+        let path = ledger.data_dir(2).join("ABORTED");
+        let crashed = |build: &str| {
+            std::fs::write(&path, format!("muniment/v1/aborted\n{index}\n2\n{build}\n")).unwrap()
+        };
+
+        crashed(&own_build());
+        ledger.start(2);
+        ledger.alarmed(2, AlarmCode::ApplyHalted).await;
+        ledger.kill(2);
+
+        crashed(earlier);
+        ledger.start(2);
+        until(async || {
+            ledger.statuses().await[2].take().filter(|node| node.applied_log_index >= Some(index))
+        })
+        .await;
+    }
+}
