@@ -33,7 +33,7 @@ const ENVIRONMENT: &str = "
 
 | Variable | Effect |
 |---|---|
-| `RUST_LOG` | Log levels by target, such as `info,muniment_raft=debug`. By default the node logs from `info` up, and openraft from `warn` up. An invalid value is ignored with a warning. |
+| `RUST_LOG` | Log levels by target, such as `info,muniment_raft=debug`. By default the node logs from `info` up and openraft from `warn` up, but openraft's core, heartbeat and replication targets log only errors. A value replaces all these defaults, so add `openraft=error` to keep openraft quiet. An invalid value is ignored with a warning. |
 | `TMPDIR` | Where `munimentd dev` keeps its ledger when `--data` is not given. |
 ";
 
