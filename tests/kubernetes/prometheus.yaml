@@ -36,7 +36,7 @@ metadata:
 spec:
   containers:
     - name: prometheus
-      image: localhost/muniment:0.1.0
+      image: localhost/muniment:$VERSION
       command: [/tools/prometheus, --config.file=/config/prometheus.yml, --storage.tsdb.path=/data]
       readinessProbe:
         httpGet: { path: /-/ready, port: 9090 }

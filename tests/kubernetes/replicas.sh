@@ -15,7 +15,7 @@ add_replicas() {
   local member
   member=$(identity hefei)
   typed kubernetes.md certificate hefei
-  overlay hefei 0.1.0
+  overlay hefei "$VERSION"
   typed kubernetes.md apply hefei
   typed kubernetes.md context hefei
   (cd "$work/hefei" && muniment context set replicas-only --endpoint "$read_service" \

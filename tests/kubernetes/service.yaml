@@ -18,7 +18,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: muniment
-          image: localhost/muniment:0.1.0
+          image: localhost/muniment:$VERSION
           command: [/usr/bin/muniment, --config, /service/contexts.toml, --deadline, "10"]
           args: [$ARGUMENTS]
           securityContext:

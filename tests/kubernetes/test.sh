@@ -11,6 +11,9 @@ archive=$(realpath "$1") programs=$(realpath "$2")
 : "${LAB:?a directory for the Kubernetes lab}"
 export LAB
 lab=$here/lab/lab
+# The image's tag. The manifests beside this file get it by envsubst.
+VERSION=$("$programs/munimentd" --version | cut --delimiter ' ' --fields 2)
+export VERSION
 bureaus=(hefei bozhou wuhu)
 work=$(mktemp --directory)
 trap 'rm -f "$work/loading"; "$here/lab/down.sh" --keep-programs; rm -rf "$work"' EXIT
@@ -279,7 +282,7 @@ end_load() {
   wait "$load"
 }
 roll() {
-  "$lab" node ctr --namespace k8s.io images tag localhost/muniment:0.1.0 localhost/muniment:next
+  "$lab" node ctr --namespace k8s.io images tag "localhost/muniment:$VERSION" localhost/muniment:next
   begin_load
   local code
   for code in "${bureaus[@]}"; do
@@ -393,7 +396,7 @@ prometheus() {
   done
   kubectl --namespace hefei expose service muniment-read --name replicas --port 7445 --cluster-ip None
   sed -e '1,/^spec:/d' -e 's/^  //' "$monitoring/alerts.yaml" >"$work/rules.yaml"
-  TOOLS=$tools envsubst '$TOOLS' <"$here/prometheus.yaml" | kubectl apply --filename -
+  TOOLS=$tools envsubst '$TOOLS $VERSION' <"$here/prometheus.yaml" | kubectl apply --filename -
   kubectl --namespace monitoring create configmap rules --from-file "$work/rules.yaml"
   kubectl --namespace monitoring wait --for=condition=Ready pod/prometheus --timeout=60s
   eventually 60 holds 'count(up{job="muniment"} == 1) == 3'

@@ -24,6 +24,7 @@ mod rust;
 mod suite;
 mod tools;
 mod verifier;
+mod version;
 
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
@@ -44,7 +45,7 @@ const USAGE: &str = "usage: cargo xtask <command>
   release COMMIT   build the programs of an earlier commit from git history, and print their directory
   format-8001 ...  export a ledger of disk format 8001, or verify its receipts (try --help)
   explorer         rebuild the web pages that `muniment` embeds, from explorer/ (needs Node.js)
-  generate         regenerate the Go code in clients/go/gen from proto/";
+  generate         regenerate clients/go/gen from proto/, and the copies of the version in Cargo.toml";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -76,7 +77,9 @@ fn main() -> ExitCode {
             run(format_8001::verify(), options)
         }
         ["format-8001", ..] => Ok(misused(format_8001::USAGE)),
-        ["generate"] => codegen::replace_go(&tools::root()).map(|()| ExitCode::SUCCESS),
+        ["generate"] => version::replace(&tools::root())
+            .and_then(|()| codegen::replace_go(&tools::root()))
+            .map(|()| ExitCode::SUCCESS),
         [.., "--help" | "-h"] => help(USAGE),
         _ => Ok(misused(USAGE)),
     };

@@ -10,7 +10,7 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::part::Outcome;
-use crate::{clients, compat, explorer, files, kubernetes, lints, rust, tools, verifier};
+use crate::{clients, compat, explorer, files, kubernetes, lints, rust, tools, verifier, version};
 
 /// A part that can be run by its name.
 struct Part {
@@ -29,6 +29,11 @@ const PARTS: &[Part] = &[
     part("tools", tools::install_all, "install the linters and the test runner"),
     part("build", rust::build, "compile the programs and all tests"),
     part("format", lints::format, "rustfmt"),
+    part(
+        "version",
+        version::check,
+        "the version in libraries, examples, overlays and docs against Cargo.toml",
+    ),
     part("lints", lints::rust, "clippy and rustdoc"),
     part("scripts", lints::scripts, "ruff, mypy, shellcheck, gofmt and go vet"),
     part("licences", lints::licences, "licences and sources of all dependencies"),
@@ -67,7 +72,7 @@ type Lane = (u8, &'static [&'static str]);
 
 /// The full run. A stage starts when all lanes of the one before have ended.
 const STAGES: &[&[Lane]] = &[
-    &[(0, &["build"]), (0, &["tools", "format", "lab", "web-sources"])],
+    &[(0, &["build"]), (0, &["tools", "format", "version", "lab", "web-sources"])],
     &[
         (0, &["rust"]),
         (0, &["kubernetes", "compat", "verifier", "web-verifier"]),

@@ -29,7 +29,7 @@ type ReceiptExtra struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The leaf's stub, 64 bytes.
 	Stub []byte `protobuf:"bytes,1,opt,name=stub,proto3" json:"stub,omitempty"`
-	// The record, or what is left of it when its body is withheld or pruned.
+	// The record, or what is left of it when its body is withheld.
 	//
 	// Types that are valid to be assigned to Content:
 	//

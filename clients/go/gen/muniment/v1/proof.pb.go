@@ -79,7 +79,7 @@ type GetReceiptResponse struct {
 	Receipt []byte `protobuf:"bytes,2,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	// Size of the checkpoint in it.
 	CheckpointSize uint64 `protobuf:"varint,3,opt,name=checkpoint_size,json=checkpointSize,proto3" json:"checkpoint_size,omitempty"`
-	// Whether it carries the record's digest only: the body was pruned, or the caller is not among those who may read it.
+	// Whether it carries the record's digest only, because the caller may not read the body.
 	// It verifies all the same.
 	Withheld      bool `protobuf:"varint,4,opt,name=withheld,proto3" json:"withheld,omitempty"`
 	unknownFields protoimpl.UnknownFields

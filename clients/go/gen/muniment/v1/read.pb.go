@@ -46,7 +46,7 @@ type StoredRecord struct {
 	Verdict *Verdict `protobuf:"bytes,7,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	// Rules version that judged it. A flag that this version does not judge means *not judged*.
 	Rules uint32 `protobuf:"varint,8,opt,name=rules,proto3" json:"rules,omitempty"`
-	// Whether the body is missing: it was pruned, or the caller is not among those who may read it.
+	// Whether the body is missing, because the caller may not read it.
 	Withheld bool `protobuf:"varint,9,opt,name=withheld,proto3" json:"withheld,omitempty"`
 	// Blind and exact bytes; absent when withheld. For kinds from 200 on: a zero blind and a fixed layout.
 	Content *NewRecord `protobuf:"bytes,10,opt,name=content,proto3" json:"content,omitempty"`
