@@ -2,8 +2,7 @@
 //! get the verdicts that their reading demands. One ledger state machine, no network, no disk.
 
 use std::collections::BTreeMap;
-use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use muniment_core::admission::{Admission, Submission};
 use muniment_core::batch::{BatchHeader, SealMark, SubmittedRecord, encode_admission_part, encode_batch};
@@ -22,6 +21,8 @@ use muniment_intake::{Import, Mapping, Rows};
 use muniment_ledger::{EntryPosition, Ledger, Outcome, verify_batch};
 
 use harness::ledger::contact;
+
+use crate::inputs::{public_data, synthetic};
 
 const ORIGIN: &str = "test.example/ledger";
 const NOW: UnixMillis = UnixMillis(1_800_000_000_000);
@@ -165,12 +166,6 @@ fn every_injected_violation_is_flagged_and_nothing_is_flagged_in_vain() {
     }
 }
 
-/// The real file beside the checkout, if it is there.
-fn shared(name: &str) -> Option<PathBuf> {
-    let start = Path::new(env!("CARGO_MANIFEST_DIR"));
-    start.ancestors().map(|folder| folder.join("shared/data").join(name)).find(|path| path.is_file())
-}
-
 fn decision(driver: &Driver, body: Body) -> Record {
     Record {
         schema_version: 1,
@@ -184,12 +179,16 @@ fn decision(driver: &Driver, body: Body) -> Record {
 
 #[test]
 fn the_real_xroad_records_are_in_force_under_the_grant_for_resttest_and_a01_elsewhere() {
-    let Some(path) = shared("xroad_opmon_records.jsonl.gz") else {
-        // Written where `cargo test` does not swallow it.
-        let warning = "SKIPPED: ../shared/data/xroad_opmon_records.jsonl.gz IS NOT BESIDE THE CHECKOUT\n";
-        std::io::stderr().write_all(warning.as_bytes()).expect("stderr is open");
-        return;
-    };
+    let Some(path) = public_data("xroad_opmon_records.jsonl.gz") else { return };
+    check_xroad_verdicts(&path, 5_230, 1_420);
+}
+
+#[test]
+fn synthetic_xroad_records_are_in_force_under_the_grant_for_resttest_and_a01_elsewhere() {
+    check_xroad_verdicts(&synthetic("xroad-opmon.jsonl"), 18, 4);
+}
+
+fn check_xroad_verdicts(path: &Path, records: usize, uncited: u64) {
     let mut driver = Driver::new();
     let data_set = "xroad:DEV/ORG/1234567-8/TEST/RestTest".to_owned();
     let provider = "xroad:DEV/ORG/1234567-8".to_owned();
@@ -222,7 +221,7 @@ fn the_real_xroad_records_are_in_force_under_the_grant_for_resttest_and_a01_else
         citations: BTreeMap::from([("resttest".to_owned(), grant)]),
         now: || UnixMillis(1_800_000_000_000),
     };
-    let rows: Vec<_> = Rows::open(&path, &mapping, import)
+    let rows: Vec<_> = Rows::open(path, &mapping, import)
         .expect("the file opens")
         .map(|row| record::encode(&row.expect("every row is good").record).expect("a valid record"))
         .collect();
@@ -235,9 +234,9 @@ fn the_real_xroad_records_are_in_force_under_the_grant_for_resttest_and_a01_else
     let with = |code: &str| -> u64 {
         counts.iter().filter(|(flags, _)| flags.contains(code)).map(|(_, count)| count).sum()
     };
-    assert_eq!(rows.len(), 5_230);
-    assert_eq!(with("A01"), 1_420, "{counts:?}");
-    assert_eq!(with("A0"), 1_420, "no other flag of an authorisation: {counts:?}");
+    assert_eq!(rows.len(), records);
+    assert_eq!(with("A01"), uncited, "{counts:?}");
+    assert_eq!(with("A0"), uncited, "no other flag of an authorisation: {counts:?}");
     assert_eq!(with("S03"), 4, "two more exchanges under one id, each with two sides: {counts:?}");
     assert_eq!(counts.keys().filter(|flags| flags.contains('T') || flags.contains("S01")).count(), 0);
 }

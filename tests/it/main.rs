@@ -12,6 +12,8 @@ mod derived_points;
 mod detection;
 mod edges;
 #[cfg(test)]
+mod inputs;
+#[cfg(test)]
 mod install_crash;
 #[cfg(test)]
 mod layers;

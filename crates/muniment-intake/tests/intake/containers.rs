@@ -7,7 +7,8 @@ use std::sync::LazyLock;
 use muniment_core::v1::record::Body;
 use muniment_intake::{IntakeError, Mapping, RowFault, Rows};
 
-use crate::rows::{CSV, NGINX, XROAD, file, first, gzip, import, read, shared, xroad_line};
+use crate::inputs::public_data;
+use crate::rows::{CSV, NGINX, XROAD, file, first, gzip, import, read, xroad_line};
 
 /// nginx's log wherever a container writes it.
 static ANYWHERE: LazyLock<String> = LazyLock::new(|| {
@@ -246,9 +247,29 @@ exchange = { field = "log" }
 }
 
 #[test]
+fn the_parts_of_a_row_are_joined_across_a_line_on_stderr() {
+    let folder = tempfile::tempdir().unwrap();
+    let row = xroad_line("Client", "RestTest", "");
+    let (start, end) = row.split_at(100);
+    let log = [
+        ("stdout F", &*row),
+        ("stdout P", start),
+        ("stderr F", "slow"),
+        ("stdout F", end),
+        ("stdout F", &row),
+    ]
+    .map(|(marks, text)| format!("2026-06-16T01:30:00.1Z {marks} {text}\n"))
+    .concat();
+    let rows: Vec<_> =
+        read(&file(&folder, "log", log.as_bytes()), XROAD).into_iter().map(Result::unwrap).collect();
+    assert_eq!(rows.iter().map(|row| row.at.line).collect::<Vec<_>>(), [1, 2, 5]);
+    assert_eq!(rows[1].record.body, rows[0].record.body);
+}
+
+#[test]
 fn the_log_of_a_container_is_joined() {
-    let Some(path) = shared("field/23-container.log") else { return };
-    let mapping = fs::read_to_string(shared("field/access.toml").unwrap()).unwrap();
+    let Some(path) = public_data("field/23-container.log") else { return };
+    let mapping = fs::read_to_string(public_data("field/access.toml").unwrap()).unwrap();
     let rows: Vec<_> = read(&path, &mapping.replace(r#"unit = "ms""#, r#"unit = "ms", unlikely = true"#))
         .into_iter()
         .map(|row| row.unwrap().at.line)

@@ -9,6 +9,9 @@ mod encodings;
 #[cfg(test)]
 mod generator;
 #[cfg(test)]
+#[path = "../../../../tests/it/inputs.rs"]
+mod inputs;
+#[cfg(test)]
 mod mapping;
 #[cfg(test)]
 mod ordinary;

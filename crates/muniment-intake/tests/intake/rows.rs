@@ -14,6 +14,8 @@ use muniment_core::v1::{Leaf, Outcome, Side, Time};
 use muniment_core::{BureauNumber, LeafIndex, LedgerId, UnixMillis, record};
 use muniment_intake::{FileError, Import, IntakeError, Mapping, Position, Row, RowError, RowFault, Rows};
 
+use crate::inputs::{public_data, synthetic};
+
 pub(crate) const XROAD: &str = include_str!("../../../../mappings/xroad-opmon.toml");
 
 pub(crate) const NGINX: &str = include_str!("../../../../mappings/nginx.toml");
@@ -401,24 +403,22 @@ fn a_file_that_can_not_be_imported_is_refused_before_any_row() {
     assert!(read(&path, XROAD).is_empty());
 }
 
-/// Where the logs of real systems are, beside the checkout; says so loudly when they are not there.
-pub(crate) fn shared(name: &str) -> Option<PathBuf> {
-    let start = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let found =
-        start.ancestors().map(|folder| folder.join("shared/data").join(name)).find(|path| path.exists());
-    if found.is_none() {
-        // Written where `cargo test` does not swallow it.
-        let warning = format!("SKIPPED: ../shared/data/{name} IS NOT BESIDE THE CHECKOUT\n");
-        std::io::stderr().write_all(warning.as_bytes()).unwrap();
-    }
-    found
+#[test]
+fn every_row_of_the_real_xroad_file_is_mapped() {
+    let Some(path) = public_data("xroad_opmon_records.jsonl.gz") else { return };
+    check_xroad_rows(&path, 5_230, 3_810);
 }
 
 #[test]
-fn every_row_of_the_real_xroad_file_is_mapped() {
-    let Some(path) = shared("xroad_opmon_records.jsonl.gz") else { return };
-    let rows: Vec<_> = read(&path, XROAD).into_iter().map(Result::unwrap).collect();
-    assert_eq!(rows.len(), 5_230);
+fn every_row_of_a_synthetic_xroad_file_is_mapped() {
+    let folder = tempfile::tempdir().unwrap();
+    let compressed = gzip(&fs::read(synthetic("xroad-opmon.jsonl")).unwrap());
+    check_xroad_rows(&file(&folder, "opmon.jsonl.gz", &compressed), 18, 14);
+}
+
+fn check_xroad_rows(path: &Path, records: usize, citing: usize) {
+    let rows: Vec<_> = read(path, XROAD).into_iter().map(Result::unwrap).collect();
+    assert_eq!(rows.len(), records);
     for row in &rows {
         assert_eq!(record::check(&row.record, Some(&import().ledger_id)), Ok(()));
     }
@@ -426,7 +426,7 @@ fn every_row_of_the_real_xroad_file_is_mapped() {
         Some(Body::AccessExecuted(access)) => access.authorisation.is_some(),
         _ => false,
     });
-    assert_eq!(cited.count(), 3_810);
+    assert_eq!(cited.count(), citing);
 }
 
 /// The first record of a text in a file, or what is wrong with its first row.
@@ -751,10 +751,24 @@ fn cells_with_line_ends_are_read_and_an_open_quote_costs_its_own_line() {
     check("day,note,id,ok\n0,\"died\n0,\",b,yes\n0,,c,yes\n", &[(2, hides), (4, None)]);
 }
 
+#[test]
+fn a_time_that_the_mapping_misreads_names_the_setting_to_change() {
+    let folder = tempfile::tempdir().unwrap();
+    for (time, advice) in [
+        (r#""2026-06-16 09:30:00""#, "without a zone; set `offset`"),
+        ("1781573400", "check `unit`"),
+        ("1781573400000000000", "check `unit`"),
+    ] {
+        let line = xroad_line("Client", "RestTest", "").replace("1603802102192", time);
+        let fault = first(&folder, line.as_bytes(), XROAD).unwrap_err();
+        assert!(fault.to_string().contains(advice), "{time}: {fault}");
+    }
+}
+
 /// Inputs that an earlier importer could not read, or read wrongly without a word.
 #[test]
 fn small_inputs_of_the_field_are_read_or_the_way_out_is_named() {
-    let Some(folder) = shared("field") else { return };
+    let Some(folder) = public_data("field") else { return };
     let as_is = |text: String| text;
     let here = |text: String| text.replace(r#"unit = "s""#, r#"offset = "+08:00""#);
     let in_gbk = |text: String| format!("encoding = \"gbk\"\n{text}");
@@ -846,6 +860,19 @@ fn check_shipped(name: &str, paths: &[PathBuf], records: usize, outcomes: &[(Out
 }
 
 #[test]
+fn the_shipped_mappings_read_synthetic_nhs_and_fhir_files() {
+    let rows = check_shipped("nhs-register.toml", &[synthetic("nhs-register.jsonl")], 2, &[]);
+    let Some(Body::DataDelivered(first)) = &rows[0].record.body else { panic!("{:?}", rows[0]) };
+    let said = [&first.exchange, &first.provider, &first.consumer, &first.data_set];
+    assert_eq!(said, ["FILE-1", "org:nhs-england", "dars:EXAMPLE-1-v1.0", "nhs:Ward%20Visits%20(WV)"]);
+
+    let outcomes = [(Outcome::Succeeded, 1), (Outcome::Failed, 1)];
+    let rows = check_shipped("fhir-audit-event.toml", &[synthetic("fhir-audit-events.json")], 2, &outcomes);
+    let Some(Body::AccessExecuted(failed)) = &rows[1].record.body else { panic!("{:?}", rows[1]) };
+    assert_eq!([&failed.consumer, &failed.data_set], ["fhir:Device%2F7", "fhir:rest/search"]);
+}
+
+#[test]
 fn the_shipped_mappings_read_the_logs_of_real_systems() {
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples");
     check_shipped(
@@ -861,7 +888,7 @@ fn the_shipped_mappings_read_the_logs_of_real_systems() {
         &[(Outcome::Succeeded, 4), (Outcome::Refused, 1), (Outcome::Failed, 2)],
     );
     check_shipped("cloudevents.toml", &[samples.join("cloudevents.json")], 3, &[]);
-    if let Some(path) = shared("nhs_data_uses_register_sample.jsonl") {
+    if let Some(path) = public_data("nhs_data_uses_register_sample.jsonl") {
         let rows = check_shipped("nhs-register.toml", &[path], 140, &[]);
         let Some(Body::DataDelivered(first)) = &rows[0].record.body else { panic!("{:?}", rows[0]) };
         let said = [&first.exchange, &first.provider, &first.consumer, &first.data_set];
@@ -869,7 +896,7 @@ fn the_shipped_mappings_read_the_logs_of_real_systems() {
             "nhs:Hospital%20Episode%20Statistics%20Accident%20and%20Emergency%20(HES%20A%20and%20E)";
         assert_eq!(said, ["FILE0074357", "org:nhs-england", "dars:DARS-NIC-00574-V2H1F-v4.2", data_set]);
     }
-    if let Some(folder) = shared("fhir-audit-events") {
+    if let Some(folder) = public_data("fhir-audit-events") {
         let files: Vec<PathBuf> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
         check_shipped("fhir-audit-event.toml", &files, 9, &[(Outcome::Succeeded, 8), (Outcome::Failed, 1)]);
     }
