@@ -4,6 +4,9 @@
 # This is the only copy of the rules. Without the Prometheus operator, name the members' job `muniment` and the
 # replicas' job `muniment-replica`, and extract `spec`:
 #     sed -e '1,/^spec:/d' -e 's/^  //' alerts.yaml > rules.yaml
+#
+# The runbook links lead to the pages that the release archive installs. If you serve them on the web, replace the
+# prefix: see docs/operate/README.md.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -21,7 +24,7 @@ spec:
             severity: page
           annotations:
             summary: The member {{ or $labels.instance "(no target is left)" }} is down. Its bureau cannot submit through it, and the ledger tolerates one failure fewer.
-            runbook_url: docs/operate/runbooks/MunimentMemberDown.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentMemberDown.md
 
         # A start takes seconds. Fetching a snapshot after a long outage can take hours; the runbook tells the two apart.
         - alert: MunimentNotRunning
@@ -31,7 +34,7 @@ spec:
             severity: page
           annotations:
             summary: The member {{ $labels.instance }} is up but neither votes nor signs. It is recovering or halted, or its disk was rolled back.
-            runbook_url: docs/operate/runbooks/MunimentNotRunning.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentNotRunning.md
 
         # No `for`: the metric is already a duration. Two members that restart together are back within a minute.
         - alert: MunimentMajorityLost
@@ -40,7 +43,7 @@ spec:
             severity: page
           annotations:
             summary: Writes through {{ $labels.instance }} do not reach a majority.
-            runbook_url: docs/operate/runbooks/MunimentMajorityLost.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentMajorityLost.md
 
         - alert: MunimentNotReached
           expr: muniment_unreached == 1
@@ -49,7 +52,7 @@ spec:
             severity: page
           annotations:
             summary: The other members cannot connect to {{ $labels.instance }}. Replication to it is stalled, and its clients see no new records.
-            runbook_url: docs/operate/runbooks/MunimentNotReached.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentNotReached.md
 
         # Longer than a restart with recovery. Not a page: the silent member's own bureau gets that.
         - alert: MunimentOtherMemberSilent
@@ -58,7 +61,7 @@ spec:
             severity: ticket
           annotations:
             summary: Node {{ $labels.node_id }} has not responded to {{ $labels.instance }} for over 10 minutes. The ledger tolerates one failure fewer.
-            runbook_url: docs/operate/runbooks/MunimentOtherMemberSilent.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentOtherMemberSilent.md
 
         # Counts the silent samples of the last day, of 288, because a restart of this member resets the metric.
         - alert: MunimentOtherMemberAbsent
@@ -69,7 +72,7 @@ spec:
             severity: ticket
           annotations:
             summary: Node {{ $labels.node_id }} has not responded to {{ $labels.instance }} for a day. Until it returns or is removed, a member that loses its disk cannot rejoin.
-            runbook_url: docs/operate/runbooks/MunimentOtherMemberAbsent.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentOtherMemberAbsent.md
 
         # Members repair themselves, which MunimentAlarmRaised reports. This alert is for repairs that do not finish.
         - alert: MunimentEvidenceDamaged
@@ -79,7 +82,7 @@ spec:
             severity: ticket
           annotations:
             summary: Evidence files of {{ $labels.instance }} have {{ $value }} damaged ranges that are not yet repaired. It does not sign meanwhile.
-            runbook_url: docs/operate/runbooks/MunimentEvidenceDamaged.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentEvidenceDamaged.md
 
         # Damage and halts have their own alerts. This one covers a root mismatch that too few members respond to decide.
         - alert: MunimentDoesNotSign
@@ -89,7 +92,7 @@ spec:
             severity: page
           annotations:
             summary: The member {{ $labels.instance }} runs but does not sign. Its ledger may differ from the others'.
-            runbook_url: docs/operate/runbooks/MunimentDoesNotSign.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentDoesNotSign.md
 
         # Compares with the tree size of five minutes ago. A member that does not sign has its own alert.
         - alert: MunimentNotCosigned
@@ -99,7 +102,7 @@ spec:
             severity: page
           annotations:
             summary: Records reach {{ $labels.instance }}, but too few bureaus sign checkpoints. New records get no receipts.
-            runbook_url: docs/operate/runbooks/MunimentNotCosigned.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentNotCosigned.md
 
         # Alarms stay listed until a restart, so only new ones count: the number rose within the last hour, or the
         # member appeared or restarted within it.
@@ -112,7 +115,7 @@ spec:
             severity: ticket
           annotations:
             summary: The node {{ $labels.instance }} raised an alarm within the last hour.
-            runbook_url: docs/operate/runbooks/MunimentAlarmRaised.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentAlarmRaised.md
 
         # A caller has seen a larger tree than the ledger has. This is how a rollback of a majority shows.
         # Not a page: one caller with a wrong number can trigger it.
@@ -122,7 +125,7 @@ spec:
             severity: ticket
           annotations:
             summary: A caller of {{ $labels.instance }} asked for a tree size beyond the end of the ledger. Records may have been lost.
-            runbook_url: docs/operate/runbooks/MunimentRollbackReported.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentRollbackReported.md
 
         # At 1,000 entries a member reports itself not ready.
         - alert: MunimentLags
@@ -132,44 +135,49 @@ spec:
             severity: ticket
           annotations:
             summary: The member {{ $labels.instance }} is {{ $value }} entries behind. Its clients are routed elsewhere or see stale data.
-            runbook_url: docs/operate/runbooks/MunimentLags.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentLags.md
 
         # 268435456 is the default of `disk.reserve_bytes`, below which submissions are refused. Four days cover a long weekend.
+        # `condition` keeps these four rules from writing the same series when several fire.
         - alert: MunimentDiskFilling
           expr: predict_linear(muniment_disk_available_bytes{job!="muniment-replica"}[1d], 4 * 86400) < 268435456
           for: 1h
           labels:
             severity: ticket
+            condition: days
           annotations:
             summary: The disk of {{ $labels.instance }} will be full within four days. The member then accepts no more records.
-            runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentDiskFilling.md
         # With the default `rate.bytes_per_second`, one bureau can write 57 GiB an hour to every member's disk.
         - alert: MunimentDiskFilling
           expr: predict_linear(muniment_disk_available_bytes{job!="muniment-replica"}[30m], 4 * 3600) < 268435456
           for: 10m
           labels:
             severity: page
+            condition: hours
           annotations:
             summary: The disk of {{ $labels.instance }} will be full within four hours. The member then accepts no more records.
-            runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentDiskFilling.md
         # Four times the reserve: a busy ledger writes the difference within minutes.
         - alert: MunimentDiskFilling
           expr: muniment_disk_available_bytes{job!="muniment-replica"} < 1073741824
           for: 1m
           labels:
             severity: page
+            condition: low
           annotations:
             summary: The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B free. The member is about to stop accepting records.
-            runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentDiskFilling.md
         # No prediction for a replica: its disk fills quickly while it copies the ledger.
         - alert: MunimentDiskFilling
           expr: muniment_disk_available_bytes{job="muniment-replica"} < 1073741824
           for: 5m
           labels:
             severity: ticket
+            condition: replica-low
           annotations:
             summary: The disk of the replica {{ $labels.instance }} has {{ $value | humanize1024 }}B free. The replica cannot follow its member without space.
-            runbook_url: docs/operate/runbooks/MunimentDiskFilling.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentDiskFilling.md
 
         # A time service needs a few minutes after boot.
         - alert: MunimentClockWrong
@@ -179,7 +187,7 @@ spec:
             severity: ticket
           annotations:
             summary: The clock of {{ $labels.instance }} is over 5 seconds from the other members'. The member does not lead.
-            runbook_url: docs/operate/runbooks/MunimentClockWrong.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentClockWrong.md
 
         # Three weeks allow for a manual CA process; three days catch an overlooked ticket.
         - alert: MunimentCertificateExpiring
@@ -188,14 +196,14 @@ spec:
             severity: ticket
           annotations:
             summary: The {{ $labels.port }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that the port gets no new connections.
-            runbook_url: docs/operate/runbooks/MunimentCertificateExpiring.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentCertificateExpiring.md
         - alert: MunimentCertificateExpiring
           expr: muniment_certificate_expiry_timestamp_seconds - time() < 3 * 86400
           labels:
             severity: page
           annotations:
             summary: The {{ $labels.port }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. After that the port gets no new connections.
-            runbook_url: docs/operate/runbooks/MunimentCertificateExpiring.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentCertificateExpiring.md
 
         # Most CAs reissue a list long before it expires; some issue one every hour that is valid for a day.
         - alert: MunimentRevocationListsExpiring
@@ -208,7 +216,7 @@ spec:
             severity: page
           annotations:
             summary: A revocation list that {{ $labels.instance }} uses expires in {{ $value | humanizeDuration }}. After that it refuses new connections with that list's bureau.
-            runbook_url: docs/operate/runbooks/MunimentRevocationListsExpiring.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentRevocationListsExpiring.md
 
         # A graceful stop costs one or two Raft terms. More indicate late heartbeats.
         - alert: MunimentElections
@@ -217,7 +225,7 @@ spec:
             severity: page
           annotations:
             summary: The member {{ $labels.instance }} saw {{ $value }} elections in 15 minutes. Writes wait during each.
-            runbook_url: docs/operate/runbooks/MunimentElections.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentElections.md
 
         # A rotation replaces two files in turn, which takes seconds.
         - alert: MunimentCertificateRefused
@@ -227,7 +235,7 @@ spec:
             severity: ticket
           annotations:
             summary: The {{ $labels.port }} certificate or key on the disk of {{ $labels.instance }} is unusable. The previous one stays in use until the next restart, which will fail.
-            runbook_url: docs/operate/runbooks/MunimentCertificateRefused.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentCertificateRefused.md
 
         - alert: MunimentRevocationListsRefused
           expr: muniment_revocation_lists_refused == 1
@@ -236,7 +244,7 @@ spec:
             severity: ticket
           annotations:
             summary: A revocation list on the disk of {{ $labels.instance }} is unusable. The previous one stays in use until the next restart, which may fail.
-            runbook_url: docs/operate/runbooks/MunimentRevocationListsRefused.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentRevocationListsRefused.md
 
         # The limits are far above normal use. Hitting one for 30 minutes means a faulty client or a limit that is too low.
         - alert: MunimentBureauRateLimited
@@ -246,7 +254,7 @@ spec:
             severity: ticket
           annotations:
             summary: The member {{ $labels.instance }} keeps refusing calls of bureau {{ $labels.bureau }}, which is over its limit.
-            runbook_url: docs/operate/runbooks/MunimentBureauRateLimited.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBureauRateLimited.md
 
         # A restart closes a few connections. Refusals for 30 minutes mean an invalid certificate or an outsider.
         - alert: MunimentPeerConnectionsRefused
@@ -256,7 +264,7 @@ spec:
             severity: ticket
           annotations:
             summary: The member {{ $labels.instance }} keeps refusing connections on its peer port ({{ $labels.reason }}).
-            runbook_url: docs/operate/runbooks/MunimentPeerConnectionsRefused.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentPeerConnectionsRefused.md
 
         # A replica that is scaled away is no target, and raises nothing. The first copy of a ledger can take long.
         - alert: MunimentReplicaDown
@@ -266,7 +274,7 @@ spec:
             severity: ticket
           annotations:
             summary: The replica {{ $labels.instance }} has been down, halted or catching up for 30 minutes.
-            runbook_url: docs/operate/runbooks/MunimentReplicaDown.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentReplicaDown.md
 
         # Longer than a restart of the member. Not a page: a member that is down or lacks a majority has its own.
         - alert: MunimentReplicaLags
@@ -276,7 +284,7 @@ spec:
             severity: ticket
           annotations:
             summary: The replica {{ $labels.instance }} last had its member's latest checkpoint {{ $value | humanizeDuration }} ago. Its stale reads miss newer records.
-            runbook_url: docs/operate/runbooks/MunimentReplicaLags.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentReplicaLags.md
 
         # One daily backup is missing. The metric is 0 after a restart, hence the maximum. The last two lines spare a
         # member that is newly monitored, and one that is gone.
@@ -289,4 +297,4 @@ spec:
             severity: ticket
           annotations:
             summary: No backup from {{ $labels.instance }} has completed for 36 hours.
-            runbook_url: docs/operate/runbooks/MunimentBackupOld.md
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentBackupOld.md

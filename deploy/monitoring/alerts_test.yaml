@@ -180,7 +180,7 @@ tests:
               severity: page
             exp_annotations:
               summary: The member (no target is left) is down. Its bureau cannot submit through it, and the ledger tolerates one failure fewer.
-              runbook_url: docs/operate/runbooks/MunimentMemberDown.md
+              runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentMemberDown.md
 
   - name: a replica raises the alerts for replicas, and none that is meant for a member
     interval: 1m

@@ -48,10 +48,12 @@ metrics_exist() {
 }
 
 runbooks_exist() {
-    local missing=0 page
-    while read -r page; do
+    local missing=0 alert url page
+    while read -r alert url; do
+        page=docs/operate/runbooks/$alert.md
         [ -f "$root/$page" ] || { echo "$page is missing"; missing=1; }
-    done < <(sed -n 's/^ *runbook_url: //p' alerts.yaml | sort -u)
+        [ "$url" = "file:///usr/local/share/doc/muniment/$page" ] || { echo "$alert links to $url"; missing=1; }
+    done < <(awk '$2 == "alert:" { alert = $3 } $1 == "runbook_url:" { print alert, $2 }' alerts.yaml)
     return $missing
 }
 
@@ -67,7 +69,7 @@ sed -e '1,/^spec:/d' -e 's/^  //' alerts.yaml >"$work/rules.yaml"
 panels_as_rules >"$work/panels.yaml"
 cp alerts_test.yaml "$work/alerts_test"
 
-check "the alerts are valid" promtool check rules "$work/rules.yaml"
+check "the alerts are valid" promtool check rules --lint-fatal "$work/rules.yaml"
 check "the dashboard's expressions are valid" promtool check rules "$work/panels.yaml"
 check "each alert fires when it should" promtool test rules "$work/alerts_test"
 check "each alert has a test" tests_exist

@@ -40,6 +40,17 @@ render_full_example() {
   "$root/tests/kubernetes/full-example.sh" "$work/deploy" && render "$work/deploy/kustomize/overlays/bureau-example" full-example
 }
 
+# An overlay of release 0.2.0 has no Secret for backups, and no custom metrics. Call it after render_full_example.
+needs_nothing_new() {
+  local overlay=$work/deploy/kustomize/overlays/released
+  mkdir "$overlay" && cat >"$overlay/kustomization.yaml" <<END
+resources: [../../base]
+components: [../../components/replicas, ../../components/autoscaler, ../../components/backup]
+END
+  render "$overlay" && [ "$(grep --count 'secretName: muniment-replica-tls' "$work/released.yaml")" = 2 ] &&
+    ! grep -e muniment-backup-tls -e muniment_reads_per_second "$work/released.yaml"
+}
+
 # A service mesh takes `grpc` for HTTP/2 without TLS, and stock gRPC clients verify a DNS name.
 suits_other_software() {
   grep --quiet 'appProtocol: tls' "$work/bureau-example.yaml" && ! grep 'appProtocol: grpc' "$work"/*.yaml &&
@@ -47,7 +58,9 @@ suits_other_software() {
 }
 
 valid() {
-  "$python" - "$work"/*.yaml <<'PYTHON'
+  local oldest
+  oldest=$(sed -n 's/^The manifests need Kubernetes \([0-9.]*\) .*/\1/p' "$root/docs/operate/kubernetes.md")
+  "$python" - "${oldest:?the guide names no minimum version}" "$work"/*.yaml <<'PYTHON'
 import sys, yaml
 from kubernetes_validate.utils import SchemaNotFoundError, ValidationError, all_versions, validate
 
@@ -55,11 +68,11 @@ from kubernetes_validate.utils import SchemaNotFoundError, ValidationError, all_
 OTHERS = {"cert-manager.io", "monitoring.coreos.com"}
 
 errors = set()
-for path in sys.argv[1:]:
+for path in sys.argv[2:]:
     for thing in yaml.safe_load_all(open(path)):
         if thing["apiVersion"].split("/")[0] in OTHERS:
             continue
-        for version in list(dict.fromkeys(all_versions()))[-3:]:
+        for version in [sys.argv[1], *list(dict.fromkeys(all_versions()))[-3:]]:
             try:
                 validate(thing, version, strict=True)
             except (SchemaNotFoundError, ValidationError) as error:
@@ -125,11 +138,19 @@ for selector, expected in [
     assert selected(selector) == expected, f"{selector} selects {selected(selector)}, not {expected}"
 
 certificate = specs["Certificate", "muniment-replica"]
-assert certificate["uris"] == [specs["Certificate", "muniment-node"]["uris"][0] + "-replica"], certificate["uris"]
 assert certificate["dnsNames"][0].startswith("muniment-read."), certificate["dnsNames"]
+assert specs["Certificate", "muniment-backup"]["usages"] == ["digital signature", "client auth"]
 for name in "replica", "backup":
-    secrets = [volume["secret"]["secretName"] for volume in pods[name]["spec"]["volumes"] if "secret" in volume]
-    assert secrets == [certificate["secretName"]], f"the {name} mounts {secrets}"
+    certificate = specs["Certificate", f"muniment-{name}"]
+    assert certificate["uris"] == [specs["Certificate", "muniment-node"]["uris"][0] + f"-{name}"], certificate["uris"]
+    secrets = [volume["secret"] for volume in pods[name]["spec"]["volumes"] if "secret" in volume]
+    assert secrets == [{"secretName": certificate["secretName"], "defaultMode": 0o400}], f"the {name} mounts {secrets}"
+
+for name in "member", "replica":
+    assert "startupProbe" in pods[name]["spec"]["containers"][0], f"a {name} that starts slowly is killed"
+
+metrics = specs["HorizontalPodAutoscaler", "muniment-replica"]["metrics"]
+assert [metric["type"] for metric in metrics] == ["Pods"], f"writes add replicas: {metrics}"
 
 target = specs["HorizontalPodAutoscaler", "muniment-replica"]["scaleTargetRef"]
 assert "replicas" not in specs[target["kind"], target["name"]], "applying the overlay resets the autoscaler's count"
@@ -153,9 +174,10 @@ install_tools >/dev/null
 check "three bureaus in one cluster render" render "$root"/deploy/kustomize/overlays/three-bureaus
 check "a bureau's own cluster renders" render "$root"/deploy/kustomize/overlays/bureau-example
 check "  also with every optional component" render_full_example
+check "  an overlay of the last release needs nothing new" needs_nothing_new
 check "a joining bureau renders" render "$root"/deploy/kustomize/overlays/fourth-bureau
 check "alerts and dashboard render" render "$root"/deploy/monitoring
-check "the three newest versions of Kubernetes know every field" valid
+check "the oldest supported and the three newest versions of Kubernetes know every field" valid
 check "a member gets no variables of Services, calls no strangers, and its node can be emptied" settled
 check "replicas and backups are not mistaken for the member, and get none of its keys" kept_apart
 check "a service mesh and stock gRPC clients are told the truth about the client port" suits_other_software

@@ -199,6 +199,14 @@ stop() {
     [ "$(of_service ActiveState) $(of_service ExecMainCode) $(of_service ExecMainStatus)" = "inactive 1 0" ] &&
     server runuser --user muniment -- munimentd fsck /var/lib/muniment/data
 }
+# A lone founder cannot be removed, so a shell exits as a removed member does.
+stays_down() {
+  local override=/run/systemd/system/muniment.service.d
+  printf '%s\n' '[Service]' ExecStartPre= ExecStart= 'ExecStart=/bin/sh -c "exit 3"' |
+    server sh -c 'mkdir --parents "$1" && cat >"$1/removed.conf"' - "$override" &&
+    server systemctl daemon-reload && server systemctl start --no-block muniment &&
+    eventually 30 eval '[ "$(of_service ActiveState) $(of_service ExecMainStatus)" = "failed 3" ]'
+}
 # The same founder again, as an ordinary user and with a data directory of its own. The service has stopped.
 without_root() {
   server bash -euc 'useradd founder; chown --recursive founder "$HOME"' && AS=founder typed bootstrap.md plain || return 1
@@ -232,6 +240,7 @@ check "callers' certificates are renewed as documented" renew
 check "the founder's commands make no second CA where its key was put away" no_second_ca
 check "a certificate is revoked as documented" revoke
 check "it stops in time, and its files are whole" stop
+check "a removed member is not restarted" stays_down
 check "a member runs without root and without systemd" without_root
 echo "systemd: $passed passed, $failed failed"
 [ "$failed" = 0 ]

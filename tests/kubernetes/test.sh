@@ -104,7 +104,7 @@ member_files() {
 # hefei's also has replicas and backups, whose schedule must not start a Job in the middle of a check.
 overlay() {
   local directory=$work/$1/next kustomize components=("${@:3}")
-  [ "$1" != hefei ] || components=(replicas backup "${components[@]}")
+  [ "$1" != hefei ] || components=(replicas backup backup-secret "${components[@]}")
   mkdir --parents "$directory"
   kustomize=$(realpath --relative-to "$directory" "$root/deploy/kustomize")
   cat >"$directory/kustomization.yaml" <<END
@@ -457,6 +457,7 @@ check "  let in by its label, it gets a receipt that verifies without a network"
 check "a bureau adds a read replica, and its member is not restarted" add_replicas
 check "  replicas scale to 0, 3 and 1, and no read fails" scale_under_reads
 check "  a service writes through the read Service" write_through_replica
+check "the bureau issues the backups' certificate" typed kubernetes.md backup-certificate hefei
 check "the CronJob makes a backup that verifies" back_up
 check "alerts, dashboard and runbooks fit the members' metrics" monitoring_fits
 check "a Prometheus finds and scrapes the members" prometheus

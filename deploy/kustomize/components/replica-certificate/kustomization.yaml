@@ -1,5 +1,4 @@
-# The certificate of ../replicas and ../backup, from the Issuer of ../cert-manager. The overlay sets its URI
-# and DNS names.
+# The certificate of ../replicas, from the Issuer of ../cert-manager. The overlay sets its URI and DNS names.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -52,6 +52,11 @@ spec:
           ports:
             - { name: client, containerPort: 7443 }
             - { name: internal, containerPort: 7445 }
+          # Opening a large copy of the ledger can take longer than the liveness probe allows.
+          startupProbe:
+            httpGet: { path: /livez, port: internal }
+            periodSeconds: 2
+            failureThreshold: 900
           livenessProbe:
             httpGet: { path: /livez, port: internal }
             periodSeconds: 10

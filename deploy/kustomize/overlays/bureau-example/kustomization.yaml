@@ -11,9 +11,12 @@ components:
   - ../../components/monitoring # needs prometheus-operator
   # Optional; see docs/operate/kubernetes.md.
   # - ../../components/replicas
-  # - ../../components/autoscaler # needs `replicas` and a metrics server
+  # - ../../components/replica-certificate # for `replicas`, with cert-manager
+  # - ../../components/autoscaler # needs `replicas`
+  # - ../../components/scale-by-reads # needs `autoscaler` and prometheus-adapter; without it, a metrics server
   # - ../../components/backup
-  # - ../../components/replica-certificate # for `replicas` or `backup`, with cert-manager
+  # - ../../components/backup-secret # always with `backup`
+  # - ../../components/backup-certificate # for `backup-secret`, with cert-manager
   # - ../../components/restore # only during a restore
 images:
   - name: muniment
@@ -57,6 +60,11 @@ patches:
       - op: replace
         path: /spec/dnsNames
         value: ["muniment-read.muniment.svc.cluster.local"] # the name by which clients call the read Service
+  - target: { kind: Certificate, name: muniment-backup }
+    patch: |
+      - op: replace
+        path: /spec/uris
+        value: ["spiffe://bozhou.example/node/bozhou-backup"] # your trust domain and code
   - target: { kind: StatefulSet, name: muniment-replica }
     patch: |
       - op: replace
