@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::clients::Language;
-use crate::{explorer, files, part, tools};
+use crate::version::VERSION;
+use crate::{explorer, files, part, third_party, tools};
 
 /// Files and directories of the repository that the archive holds at the same paths.
 const SHIPPED: [&str; 9] = [
@@ -18,6 +19,9 @@ const SHIPPED: [&str; 9] = [
     "mappings",
     "proto",
 ];
+
+/// Where the documents are below an installation's prefix. The systemd unit and the alerts link there.
+pub(crate) const DOC: &str = "share/doc/muniment";
 
 /// Shells, with the directory below `share` where each looks for completions, and the file name's affixes.
 const COMPLETIONS: [(&str, &str, &str); 3] = [
@@ -41,7 +45,7 @@ pub(crate) fn build() -> Result<PathBuf, String> {
 pub(crate) fn pack(programs: &Path, out: &Path) -> Result<PathBuf, String> {
     tools::debian_packages(&[("strip", "binutils")], "binutils")?;
     let (os, arch) = (std::env::consts::OS, std::env::consts::ARCH);
-    let name = format!("muniment-{}-{os}-{arch}", env!("CARGO_PKG_VERSION"));
+    let name = format!("muniment-{VERSION}-{os}-{arch}");
     let staged = out.join(&name);
     files::empty_dir(&staged)?;
     for program in tools::PROGRAMS {
@@ -55,6 +59,9 @@ pub(crate) fn pack(programs: &Path, out: &Path) -> Result<PathBuf, String> {
         }
     }
     copy_tracked(&SHIPPED, &staged)?;
+    // Operators install `share` alone, and the pages link to the other files.
+    copy_tracked(&SHIPPED, &staged.join(DOC))?;
+    third_party::write(&staged.join(DOC), &[])?;
     let verifier = tools::root().join(explorer::ASSETS).join("verifier.html");
     files::copy(&verifier, &staged.join("verifier.html"))?;
     Language::ALL.into_iter().try_for_each(|language| stage_library(language, &staged))?;

@@ -1,13 +1,17 @@
-//! The container image: both programs and the libraries that they load, nothing else.
+//! The container image: both programs, the libraries that they load, the time zones and the licences.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::{files, part, tools};
+use crate::version::VERSION;
+use crate::{dist, files, part, third_party, tools};
 
 /// The image's name. A registry's comes before it when it is pushed.
 const TAG: &str = concat!("localhost/muniment:", env!("CARGO_PKG_VERSION"));
+
+/// Where the time zones are, on this machine and in the image.
+const ZONES: &str = "/usr/share/zoneinfo";
 
 /// How programs are built.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -42,6 +46,9 @@ pub(crate) fn build(build: Build) -> Result<PathBuf, String> {
     };
     let file = tools::root().join("deploy/image/Containerfile");
     let mut image = store("build");
+    let labels =
+        [("VERSION", VERSION), ("REVISION", &commit(&programs)?), ("LICENSE", env!("CARGO_PKG_LICENSE"))];
+    image.args(labels.map(|(name, value)| format!("--build-arg={name}={value}")));
     image.args(["--quiet", "--isolation", "chroot", "--timestamp", "0", "--tag", TAG, "--file"]);
     part::succeed(image.arg(file).arg(&context))?;
     let archive = work.join("muniment.tar");
@@ -54,18 +61,47 @@ pub(crate) fn build(build: Build) -> Result<PathBuf, String> {
     Ok(archive)
 }
 
+/// The commit that the programs report. Empty if they know none.
+fn commit(programs: &Path) -> Result<String, String> {
+    let version = part::output(Command::new(programs.join("munimentd")).arg("--version"))?;
+    Ok(version.split(['(', ')']).nth(1).unwrap_or_default().to_owned())
+}
+
 /// Puts together what the image holds.
 fn stage(programs: &Path, root: &Path) -> Result<(), String> {
     files::remove_dir(root)?;
+    let mut system_files = vec![stage_zones(root)?];
     for name in tools::PROGRAMS {
         let (from, to) = (programs.join(name), root.join("usr/bin").join(name));
         files::copy(&from, &to)?;
         part::succeed(Command::new("strip").arg(&to))?;
         for library in libraries(&from)? {
             files::copy(&library, &root.join(library.strip_prefix("/").unwrap_or(&library)))?;
+            system_files.push(library);
         }
     }
-    Ok(())
+    let doc = root.join("usr").join(dist::DOC);
+    files::copy(&tools::root().join("LICENSE"), &doc.join("LICENSE"))?;
+    third_party::write(&doc, &system_files)
+}
+
+/// Copies the time zones that `TZ` can name, and returns one of the originals.
+fn stage_zones(root: &Path) -> Result<PathBuf, String> {
+    let sample = Path::new(ZONES).join("Asia/Shanghai");
+    if !sample.exists() {
+        tools::apt_install(&["tzdata"], "the time zones")?;
+    }
+    let copy = root.join(ZONES.trim_start_matches('/'));
+    files::empty_dir(&copy)?;
+    // `localtime` is this machine's setting, and the other two repeat every zone.
+    let unwanted = ["localtime", "posix", "right"];
+    for entry in fs::read_dir(ZONES).map_err(files::at(Path::new(ZONES)))? {
+        let entry = entry.map_err(files::at(Path::new(ZONES)))?;
+        if unwanted.iter().all(|name| entry.file_name() != *name) {
+            part::succeed(Command::new("cp").arg("-RP").arg(entry.path()).arg(&copy))?;
+        }
+    }
+    Ok(sample)
 }
 
 /// What the dynamic linker loads for a program, and the linker itself.

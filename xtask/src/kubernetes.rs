@@ -50,7 +50,10 @@ pub(crate) fn run(root: &Path) -> Outcome {
     let run = |script: &str, arguments: &[&Path], start| {
         part::own_test(Command::new(tests.join(script)).args(arguments).env("LAB", &lab), start)
     };
+    let mut contents = Command::new("python3");
+    contents.arg("-B").arg(root.join("tests/compat/run.py")).arg("test_image");
     is_reproducible(&archive)
+        .and(part::own_test(contents.env("MUNIMENT_IMAGE", &archive), "python: "))
         .and(run("test.sh", &[&archive, &programs], "kubernetes: "))
         .and(run("manifests.sh", &[], "manifests: "))
         .and(run("systemd.sh", &[&programs], "systemd: "))

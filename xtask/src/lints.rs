@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::part::{self, Outcome};
-use crate::tools;
+use crate::{third_party, tools};
 
 /// Files that are older than their language's linter.
 const UNLINTED: &str = include_str!("../unlinted.txt");
@@ -53,6 +53,17 @@ pub(crate) fn licences(root: &Path) -> Outcome {
     }
 }
 
+/// actionlint, which has shellcheck read the workflows' commands.
+pub(crate) fn workflows(root: &Path) -> Outcome {
+    let check = || {
+        let mut actionlint =
+            Command::new(tools::go_tool(root, "github.com/rhysd/actionlint/cmd/actionlint", "v1.7.12")?);
+        actionlint.arg("-shellcheck").arg(tools::python_tool(root, "shellcheck")?);
+        Ok(part::check(actionlint.current_dir(root)))
+    };
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
 /// Python, shell and Go. Maven treats javac's warnings as errors, in the parts `java` and `archive`.
 pub(crate) fn scripts(root: &Path) -> Outcome {
     let check = || Ok(python(root)?.and(shell(root)?).and(go(root)?));
@@ -64,6 +75,8 @@ fn python(root: &Path) -> Result<Outcome, String> {
     let is_test = |path: &&String| path.rsplit('/').next().is_some_and(|name| name.starts_with("test_"));
     let sources: Vec<String> = all.iter().filter(|path| !is_test(path)).cloned().collect();
     let (ruff, mypy) = (tools::python_tool(root, "ruff")?, tools::python_tool(root, "mypy")?);
+    // mypy reads the types of what the scripts import.
+    tools::python(root, &[third_party::CYCLONEDX])?;
     Ok(on(root, &ruff, &["check", "--quiet"], &all)
         .and(on(root, &ruff, &["format", "--diff", "--quiet"], &all))
         .and(on(root, &mypy, &["--strict", "--cache-dir=target/mypy"], &sources)))

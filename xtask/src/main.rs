@@ -4,6 +4,7 @@
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line speaks on its streams")]
 
+mod advisories;
 mod bench;
 mod client_bench;
 mod clients;
@@ -22,6 +23,7 @@ mod part;
 mod release;
 mod rust;
 mod suite;
+mod third_party;
 mod tools;
 mod verifier;
 mod version;

@@ -10,7 +10,9 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::part::Outcome;
-use crate::{clients, compat, explorer, files, kubernetes, lints, rust, tools, verifier, version};
+use crate::{
+    advisories, clients, compat, explorer, files, kubernetes, lints, rust, tools, verifier, version,
+};
 
 /// A part that can be run by its name.
 struct Part {
@@ -36,6 +38,7 @@ const PARTS: &[Part] = &[
     ),
     part("lints", lints::rust, "clippy and rustdoc"),
     part("scripts", lints::scripts, "ruff, mypy, shellcheck, gofmt and go vet"),
+    part("workflows", lints::workflows, "actionlint on the GitHub workflows"),
     part("licences", lints::licences, "licences and sources of all dependencies"),
     part("proto", compat::proto, "buf lint, and buf breaking against every release"),
     part("rust", rust::shared, "Rust tests that can share the machine"),
@@ -65,6 +68,7 @@ const PARTS: &[Part] = &[
     part("upgrade", compat::upgrade, "a rolling upgrade from the last release under load"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("package", compat::package, "the demo from the release archive and after cargo install"),
+    part("advisories", advisories::check, "known vulnerabilities of dependencies; needs the internet"),
 ];
 
 /// Parts that run one after another, with their `nice` value.
@@ -76,7 +80,7 @@ const STAGES: &[&[Lane]] = &[
     &[
         (0, &["rust"]),
         (0, &["kubernetes", "compat", "verifier", "web-verifier"]),
-        (19, &["proto", "licences", "scripts", "compilers", "c2sp"]),
+        (19, &["proto", "licences", "scripts", "workflows", "compilers", "c2sp"]),
     ],
     &[(0, &["rust-alone"]), (19, &["doctests", "lints", "web"])],
     &[(0, &["go", "archive"]), (0, &["java"])],
@@ -191,7 +195,8 @@ mod tests {
 
     #[test]
     fn a_full_run_has_every_part_once_but_those_on_demand() {
-        let mut named: Vec<&str> = full_run().chain(["soak", "upgrade", "format-8001", "package"]).collect();
+        let mut named: Vec<&str> =
+            full_run().chain(["soak", "upgrade", "format-8001", "package", "advisories"]).collect();
         let mut parts: Vec<&str> = PARTS.iter().map(|part| part.name).collect();
         named.sort_unstable();
         parts.sort_unstable();

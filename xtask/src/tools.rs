@@ -5,9 +5,12 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use crate::part::{self, Outcome};
+use crate::third_party;
 
 /// Names of the programs, and of their packages.
 pub(crate) const PROGRAMS: [&str; 2] = ["munimentd", "muniment"];
+/// Cargo features of the programs that operators run.
+pub(crate) const RELEASE_FEATURES: &str = "munimentd/jemalloc";
 /// Set for the parts of a full run once everything is built. They then leave cargo alone, whose lock a linter may hold.
 pub(crate) const IS_BUILT: &str = "XTASK_IS_BUILT";
 
@@ -62,6 +65,18 @@ pub(crate) fn python_tool(root: &Path, program: &str) -> Result<PathBuf, String>
     Ok(path)
 }
 
+/// The program of a Go package, installed once into `target/go`.
+pub(crate) fn go_tool(root: &Path, package: &str, version: &str) -> Result<PathBuf, String> {
+    let program = package.rsplit('/').next().unwrap_or(package);
+    let dir = root.join(format!("target/go/{program}-{version}"));
+    if !dir.join(program).exists() {
+        part::succeed(
+            Command::new("go").args(["install", &format!("{package}@{version}")]).env("GOBIN", &dir),
+        )?;
+    }
+    Ok(dir.join(program))
+}
+
 /// Installs what later parts need, since two that run side by side must not install at the same time.
 pub(crate) fn install_all(root: &Path) -> Outcome {
     // Parts that need these fail or say SKIPPED by themselves.
@@ -69,7 +84,7 @@ pub(crate) fn install_all(root: &Path) -> Outcome {
     for installed in [basics, java(), crate::explorer::chromium()] {
         installed.unwrap_or_else(|error| println!("{error}"));
     }
-    let packages = PYTHON_TOOLS.map(|(_, package)| package);
+    let packages = [&PYTHON_TOOLS.map(|(_, package)| package)[..], &[third_party::CYCLONEDX.0]].concat();
     install(root, &packages).map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED)
 }
 
@@ -148,7 +163,7 @@ pub(crate) fn release_programs() -> Result<PathBuf, String> {
 /// # Errors
 /// When they can't be built.
 pub(crate) fn release_build(targets: &[&str]) -> Result<PathBuf, String> {
-    let mut cargo = cargo(&["build", "--release", "--locked", "--features", "munimentd/jemalloc"]);
+    let mut cargo = cargo(&["build", "--release", "--locked", "--features", RELEASE_FEATURES]);
     part::succeed(cargo.args(PROGRAMS.map(|name| format!("--package={name}"))).args(targets))?;
     Ok(built()?.with_file_name("release"))
 }
@@ -169,15 +184,20 @@ pub(crate) fn java() -> Result<(), String> {
 pub(crate) fn debian_packages(needed: &[(&str, &str)], names: &str) -> Result<(), String> {
     let missing = |(program, _): &&(&str, &str)| Command::new(program).arg("--version").output().is_err();
     let packages: Vec<&str> = needed.iter().filter(missing).map(|(_, package)| *package).collect();
-    if packages.is_empty() {
-        return Ok(());
-    }
+    if packages.is_empty() { Ok(()) } else { apt_install(&packages, names) }
+}
+
+/// Installs Debian packages.
+///
+/// # Errors
+/// Says what to install when it can't be done here.
+pub(crate) fn apt_install(packages: &[&str], names: &str) -> Result<(), String> {
     let asked = || format!("install {names} (packages {})", packages.join(", "));
     for arguments in [&["update"][..], &["install", "--yes", "--no-install-recommends"]] {
         let mut apt = as_root("apt-get");
         apt.arg("--quiet").args(arguments).env("DEBIAN_FRONTEND", "noninteractive");
         if arguments[0] == "install" {
-            apt.args(&packages);
+            apt.args(packages);
         }
         part::succeed(&mut apt).map_err(|error| format!("{error}: {}", asked()))?;
     }
