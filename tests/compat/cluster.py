@@ -1,4 +1,4 @@
-"""Three members as processes on loopback, driven through the command line alone."""
+"""Members and replicas as processes on loopback, driven through the command line alone."""
 
 import json
 import os
@@ -11,10 +11,11 @@ import tempfile
 import time
 import unittest
 import urllib.request
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+# The founders.
 BUREAUS = ("hefei", "bozhou", "wuhu")
 PATIENCE_S = 90
 # Users' own settings must not reach the programs under test.
@@ -36,11 +37,15 @@ def scratch(test: unittest.TestCase) -> Path:
 
 
 def run(
-    command: Sequence[str | Path], cwd: Path | None = None, stdin: str = "", code: int | None = 0
+    command: Sequence[str | Path],
+    cwd: Path | None = None,
+    stdin: str = "",
+    code: int | None = 0,
+    environment: Mapping[str, str] = ENVIRONMENT,
 ) -> subprocess.CompletedProcess[str]:
     """Runs a program to its end, and checks its exit code unless `code` is None."""
     done = subprocess.run(
-        command, cwd=cwd, input=stdin, env=ENVIRONMENT, capture_output=True, text=True, timeout=3600, check=False
+        command, cwd=cwd, input=stdin, env=environment, capture_output=True, text=True, timeout=3600, check=False
     )
     if code is not None and done.returncode != code:
         words = " ".join(map(str, command))
@@ -56,19 +61,15 @@ def wait_until(what: str, condition: Callable[[], object], patience_s: int = PAT
         time.sleep(0.1)
 
 
-def free_ports(count: int) -> list[int]:
+def free_ports() -> Iterator[int]:
     """Ports below 10,240, where neither `munimentd dev` nor an outgoing connection can take them meanwhile."""
-    ports: list[int] = []
     for port in random.sample(range(8000, 10240), 1000):
         with socket.socket() as probe:
             try:
                 probe.bind(("127.0.0.1", port))
             except OSError:
                 continue
-        ports.append(port)
-        if len(ports) == count:
-            return ports
-    raise AssertionError("no free ports")
+        yield port
 
 
 def event(kind: str, body: Json, **envelope: Json) -> Json:
@@ -84,10 +85,12 @@ class Cluster:
         self.home = home
         self.programs = programs
         self.members: dict[str, subprocess.Popen[bytes]] = {}
-        ports = iter(free_ports(3 * len(BUREAUS)))
-        self.addresses = {
-            bureau: {port: f"127.0.0.1:{next(ports)}" for port in ("client", "peer", "internal")} for bureau in BUREAUS
-        }
+        # The founders, and the bureaus that joined before the ledger was stored.
+        self.bureaus = [config.parent.name for config in sorted(home.glob("ledger/*/munimentd.toml"))]
+        self._ports = free_ports()
+        self.addresses: dict[str, dict[str, str]] = {}
+        for bureau in self.bureaus:
+            self.reserve(bureau, "client", "peer", "internal")
         self.endpoints = [self.addresses[bureau]["client"] for bureau in BUREAUS]
         contexts = (home / "ledger/contexts.toml").read_text()
         moved = {self._configured_endpoint(bureau): self.addresses[bureau]["client"] for bureau in BUREAUS}
@@ -99,71 +102,117 @@ class Cluster:
         run([programs / "munimentd", "dev", "--files-only", "--suite", suite, "--data", "ledger"], cwd=home)
         return cls(home, programs)
 
+    def _config(self, bureau: str) -> str:
+        return (self.home / "ledger" / bureau / "munimentd.toml").read_text()
+
     def _configured_endpoint(self, bureau: str) -> str:
-        config = (self.home / "ledger" / bureau / "munimentd.toml").read_text()
-        return str(re.findall(r'\[client\][^[]*listen = "([^"]+)"', config)[0])
+        return str(re.findall(r'\[client\][^[]*listen = "([^"]+)"', self._config(bureau))[0])
+
+    def node(self, bureau: str) -> str:
+        """A bureau's node ID. No node is replaced in these tests, so it is also the bureau's number."""
+        return str(re.findall(r"^node = (\d+)", self._config(bureau), re.MULTILINE)[0])
+
+    def reserve(self, name: str, *ports: str) -> dict[str, str]:
+        """The addresses of a process, which it keeps across restarts."""
+        if name not in self.addresses:
+            self.addresses[name] = {port: f"127.0.0.1:{next(self._ports)}" for port in ports}
+        return self.addresses[name]
+
+    def peers(self) -> str:
+        """The value of `peer.addresses`."""
+        return ",".join(f"{self.node(bureau)}={self.addresses[bureau]['peer']}" for bureau in self.bureaus)
+
+    def launch(self, name: str, command: Sequence[str | Path], environment: Mapping[str, str] = ENVIRONMENT) -> None:
+        with (self.home / f"{name}.log").open("ab") as log:
+            self.members[name] = subprocess.Popen(command, cwd=self.home, env=environment, stdout=log, stderr=log)
 
     def start(self, bureau: str, programs: Path | None = None, settings: Sequence[str] = ()) -> None:
-        peers = ",".join(f"{node}={self.addresses[name]['peer']}" for node, name in enumerate(BUREAUS, 1))
         listeners = [f"{port}.listen={address}" for port, address in self.addresses[bureau].items()]
         command = [str((programs or self.programs) / "munimentd"), "serve", f"--config=ledger/{bureau}/munimentd.toml"]
-        command += [f"--set={setting}" for setting in (*listeners, f"peer.addresses={peers}", *settings)]
-        with (self.home / f"{bureau}.log").open("ab") as log:
-            self.members[bureau] = subprocess.Popen(command, cwd=self.home, env=ENVIRONMENT, stdout=log, stderr=log)
+        command += [f"--set={setting}" for setting in (*listeners, f"peer.addresses={self.peers()}", *settings)]
+        self.launch(bureau, command)
+
+    def munimentd(self, *arguments: str | Path, programs: Path | None = None) -> str:
+        return run([(programs or self.programs) / "munimentd", *arguments], self.home).stdout
 
     def set_up(self, bureau: str) -> Path:
         """Creates the files of a bureau that wants to join, and returns its join request."""
-        ports = free_ports(3)
-        self.addresses[bureau] = own = {
-            name: f"127.0.0.1:{port}" for name, port in zip(("client", "peer", "internal"), ports, strict=True)
-        }
+        own = self.reserve(bureau, "client", "peer", "internal")
         trust = json.loads((self.home / "ledger/trust.json").read_text())
         options = ["--origin", trust["origin"], "--suite", trust["suite"], "--code", bureau]
         options += ["--region", "gbt2260:341200", "--trust-domain", f"{bureau}.example"]
         options += ["--peer-address", own["peer"], "--client-address", own["client"]]
-        run([self.programs / "munimentd", "setup", "new", f"ledger/{bureau}", *options], self.home)
+        self.munimentd("setup", "new", f"ledger/{bureau}", *options)
         return self.home / "ledger" / bureau / "keys/join-request"
 
-    def start_replica(self, bureau: str) -> str:
-        """Starts a read replica of a bureau that `set_up` made, and returns its client address once it is ready."""
-        name, munimentd = f"{bureau}-replica", str(self.programs / "munimentd")
-        client, internal = (f"127.0.0.1:{port}" for port in free_ports(2))
-        self.addresses[name] = {"client": client, "internal": internal}
-        run([munimentd, "setup", "issue", f"ledger/{bureau}", "--replica", client], self.home)
-        command = [munimentd, "replica", f"--config=ledger/{bureau}/replica/munimentd.toml"]
-        command += [f"--set={port}.listen={address}" for port, address in self.addresses[name].items()]
-        with (self.home / f"{name}.log").open("ab") as log:
-            self.members[name] = subprocess.Popen(command, cwd=self.home, env=ENVIRONMENT, stdout=log, stderr=log)
-        self.wait_ready()
-        return client
+    def admit(self, bureau: str, settings: Sequence[str] = ()) -> list[str]:
+        """Lets a bureau join three founders, and returns the members' bureaus once it is among them."""
+        proposal = self.json("hefei-admin", "member", "invite", self.set_up(bureau))
+        self.muniment("bozhou-admin", "proposal", "approve", str(proposal["leaf"]))
+        self.munimentd("setup", "finish", f"ledger/{bureau}", "--invitation", f"{bureau}.invitation")
+        self.start(bureau, settings=settings)
+        return [node["bureau"] for node in self.json("hefei-admin", "member", "list", "--wait", str(PATIENCE_S))]
+
+    def as_replica(self, bureau: str) -> list[str]:
+        """The options with which `munimentd` copies from a bureau's member, as a replica or for a backup."""
+        own, settings = f"ledger/{bureau}", [f"member.address={self.addresses[bureau]['client']}"]
+        if bureau in BUREAUS:
+            # `munimentd dev` issues a replica's certificate, but writes no configuration for it.
+            settings += [f"client.certificate={own}/replica.pem", f"client.key={own}/replica.key"]
+            settings += [f"data={own}/replica-data"]
+        else:
+            own += "/replica"
+        return [f"--config={own}/munimentd.toml", *(f"--set={setting}" for setting in settings)]
+
+    def start_replica(self, bureau: str, *options: str, programs: Path | None = None) -> str:
+        """Starts a bureau's read replica, and returns the name of the process and of a context that calls it."""
+        name = f"{bureau}-replica"
+        listeners = [f"--set={port}.listen={at}" for port, at in self.reserve(name, "client", "internal").items()]
+        munimentd = (programs or self.programs) / "munimentd"
+        self.launch(name, [munimentd, "replica", *self.as_replica(bureau), *listeners, *options])
+        self.add_context(name, bureau)
+        return name
+
+    def add_context(self, name: str, bureau: str) -> None:
+        """A context of a bureau's service, which calls only the process of that name."""
+        own = self.home / "ledger" / bureau
+        options: list[str | Path] = ["--endpoint", self.addresses[name]["client"], "--bureau", self.node(bureau)]
+        options += ["--ca", own / "ca.pem", "--certificate", own / "client.pem", "--key", own / "client.key"]
+        options += ["--trust", self.home / "ledger/trust.json", "--state", self.home / "state" / name]
+        self.muniment("hefei", "context", "set", name, *options)
 
     def start_all(self, settings: Sequence[str] = ()) -> None:
-        for bureau in BUREAUS:
+        for bureau in self.bureaus:
             self.start(bureau, settings=settings)
         self.wait_ready()
 
     def wait_ready(self) -> None:
-        wait_until("every member is ready", lambda: all(self._is_ready(bureau) for bureau in self.members))
+        wait_until("every member is ready", lambda: all(self.responds(name, "/readyz") for name in self.members))
 
-    def _is_ready(self, bureau: str) -> bool:
-        if self.members[bureau].poll() is not None:
-            raise AssertionError(f"the member of {bureau} exited:\n{(self.home / f'{bureau}.log').read_text()}")
+    def responds(self, name: str, path: str) -> bool:
+        """Whether a probe succeeds. The process must be running."""
+        if self.members[name].poll() is not None:
+            raise AssertionError(f"the process of {name} exited:\n{(self.home / f'{name}.log').read_text()}")
         try:
-            self.http(bureau, "/readyz")
+            self.http(name, path)
         except OSError:
             return False
         return True
 
     def stop(self, bureau: str, how: signal.Signals = signal.SIGTERM) -> None:
-        member = self.members.pop(bureau)
-        member.send_signal(how)
-        code = member.wait(PATIENCE_S)
-        if how == signal.SIGTERM and code != 0:
-            raise AssertionError(f"the member of {bureau} exited with code {code}")
+        self._stop([bureau], how)
 
     def stop_all(self, how: signal.Signals = signal.SIGTERM) -> None:
-        for bureau in list(self.members):
-            self.stop(bureau, how)
+        self._stop(list(self.members), how)
+
+    def _stop(self, names: list[str], how: signal.Signals) -> None:
+        for name in names:
+            self.members[name].send_signal(how)
+        for name in names:
+            code = self.members[name].wait(PATIENCE_S)
+            del self.members[name]
+            if how == signal.SIGTERM and code != 0:
+                raise AssertionError(f"the process of {name} exited with code {code}")
 
     def kill_all(self) -> None:
         self.stop_all(signal.SIGKILL)
@@ -185,11 +234,9 @@ class Cluster:
     def submit(self, context: str, record: Json, *options: str | Path) -> Json:
         return self.json(context, "record", "submit", "-", *options, stdin=json.dumps(record))
 
-    def records(self, context: str) -> list[Json]:
-        return list(self.json(context, "record", "list", "--limit", "1000000"))
+    def records(self, context: str, *options: str) -> list[Json]:
+        return list(self.json(context, "record", "list", "--limit", "1000000", *options))
 
     def fsck(self, bureau: str) -> Json:
         """The report on a stopped member's directory, which must be sound."""
-        return json.loads(
-            run([self.programs / "munimentd", "fsck", "--json", f"ledger/{bureau}/data"], self.home).stdout
-        )
+        return json.loads(self.munimentd("fsck", "--json", f"ledger/{bureau}/data"))

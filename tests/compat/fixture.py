@@ -2,13 +2,19 @@
 
 import hashlib
 import json
+import unittest
 from pathlib import Path
 
 import interface
-from cluster import Cluster, Json, event, run
+from cluster import Cluster, Json, event, run, scratch
 
 RELEASES = sorted(path for path in (Path(__file__).resolve().parent / "releases").iterdir() if path.is_dir())
 LOGS = Path(__file__).resolve().parent / "logs"
+# It had no rules version 2, replicas, backups, queries, or libraries for Go and Java.
+FIRST = "fb80b9a"
+LATER = [release for release in RELEASES if release.name != FIRST]
+# The bureau that joined the ledger of a later release, and whose replica and backup are stored with it.
+JOINED = "fuyang"
 
 
 def corrected_imports(mappings: Path) -> list[list[str | Path]]:
@@ -23,10 +29,32 @@ def unpack(release: Path, home: Path, programs: Path, name: str = "ledger") -> C
     return Cluster(home, programs)
 
 
-def history(cluster: Cluster, bureau: str) -> Json:
-    """The number of records that a bureau's member serves, and one digest of their digests and verdicts."""
-    rows = [[row["leaf"], row["record_digest"], row["verdict_bits"]] for row in cluster.records(bureau)]
+def for_each(releases: list[Path], tests: type) -> dict[str, type]:
+    """A test case for each release, by its name. The tests find the release's directory in `self.release`."""
+    names = {f"{tests.__name__}_{release.name}": release for release in releases}
+    return {
+        name: type(name, (tests, unittest.TestCase), {"release": release, "__module__": tests.__module__})
+        for name, release in names.items()
+    }
+
+
+def open_ledger(test: unittest.TestCase, release: Path, programs: Path) -> tuple[Cluster, Json]:
+    """A test's own copy of a release's ledger, and what the release answered about it."""
+    cluster = unpack(release, scratch(test), programs)
+    test.addCleanup(cluster.kill_all)
+    return cluster, json.loads((release / "answers.json").read_text())
+
+
+def history(cluster: Cluster, context: str, *options: str, records: int | None = None) -> Json:
+    """The number of records that a context reads, and one digest of their digests and verdicts."""
+    listed = cluster.records(context, *options)[:records]
+    rows = [[row["leaf"], row["record_digest"], row["verdict_bits"]] for row in listed]
     return {"records": len(rows), "sha256": hashlib.sha256(json.dumps(rows).encode()).hexdigest()}
+
+
+def backup_report(cluster: Cluster) -> Json:
+    """The report on the stored backup, which must be intact."""
+    return json.loads(cluster.munimentd("backup", "verify", "backup", "--trust", "ledger/trust.json", "--json"))
 
 
 def answer(cluster: Cluster, question: str) -> Json:

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-from cluster import BUREAUS, Cluster, Json, run
+from cluster import Cluster, Json, run
 
 # Marks a line that restricts callers. Later builds may drop such lines, but add none to a released command.
 REQUIRES = " requires "
@@ -14,8 +14,9 @@ def of(cluster: Cluster) -> list[str]:
     """Commands, flags, configuration keys and metrics of a running cluster's programs."""
     programs = cluster.programs
     lines = {*commands(programs, ["muniment"]), *commands(programs, ["munimentd"]), *configuration(programs)}
-    for bureau in BUREAUS:
-        lines.update(metrics(cluster.http(bureau, "/metrics")))
+    for name in cluster.members:
+        role = "replica " if name.endswith("-replica") else ""
+        lines.update(role + line for line in metrics(cluster.http(name, "/metrics")))
     return sorted(lines)
 
 

@@ -3,7 +3,6 @@
 import json
 import re
 import shutil
-import unittest
 
 import fixture
 import interface
@@ -16,11 +15,9 @@ class Released:
     """The tests of one release. Each has its own copy of the release's ledger."""
 
     def setUp(self):
-        self.answers = json.loads((self.release / "answers.json").read_text())
+        self.cluster, self.answers = fixture.open_ledger(self, self.release, PROGRAMS)
         self.size = self.answers["history"]["records"]
-        self.home = scratch(self)
-        self.cluster = fixture.unpack(self.release, self.home, PROGRAMS)
-        self.addCleanup(self.cluster.kill_all)
+        self.home = self.cluster.home
 
     def assert_eventually_none(self, find):
         """Some fields and labels appear only once the members have heard from each other."""
@@ -31,10 +28,12 @@ class Released:
 
     def test_the_ledger_opens_whole_and_answers_as_it_did(self):
         self.assertEqual(list(interface.differences(self.answers["fsck"], self.cluster.fsck("hefei"))), [])
-        for bureau in BUREAUS:
+        for bureau in self.cluster.bureaus:
             self.assertEqual(self.cluster.fsck(bureau)["findings"], [], bureau)
         self.cluster.start_all()
-        for bureau in BUREAUS:
+        for bureau in self.cluster.bureaus:
+            if bureau not in BUREAUS:
+                self.cluster.add_context(bureau, bureau)
             self.assertEqual(fixture.history(self.cluster, bureau), self.answers["history"], bureau)
         for question, released in self.answers["values"].items():
             current = fixture.answer(self.cluster, question)
@@ -53,11 +52,14 @@ class Released:
             submitted = self.cluster.submit(bureau, record, "--receipt", "receipt.txt")
             self.assertEqual(submitted["flags"], flags, bureau)
             self.cluster.muniment(bureau, "verify", "receipt.txt", "--trust", "ledger/trust.json")
+        judged = self.answers.get("judged", [])
+        for case in judged:
+            self.assertEqual(self.cluster.submit("hefei", event(case["kind"], case["body"]))["flags"], case["flags"])
         self.cluster.stop_all()
-        for bureau in BUREAUS:
+        for bureau in self.cluster.bureaus:
             self.assertGreaterEqual(self.cluster.fsck(bureau)["leaves"], self.size)
         self.cluster.start_all()
-        self.assertEqual(len(self.cluster.records("wuhu")), self.size + 3)
+        self.assertEqual(len(self.cluster.records("wuhu")), self.size + 3 + len(judged))
 
     def test_imported_rows_are_not_written_again(self):
         self.cluster.start_all()
@@ -80,7 +82,10 @@ class Released:
                 self.assertEqual((counts["appended"], counts["duplicates"]), (0, counts["rows"]), (case, command))
             shutil.rmtree(cluster.home / "ledger/state")
         self.assertEqual(len(cluster.records("hefei")), size)
+        if self.release.name == fixture.FIRST:
+            self.check_changed_logs(cluster, size)
 
+    def check_changed_logs(self, cluster, size):
         # A log that has grown gets its new rows once, as today's records. One equals a row that the release wrote.
         log, mapping = (fixture.LOGS / "without-ids.csv").read_text(), fixture.LOGS / "gateway.toml"
         (cluster.home / "grown.csv").write_text(f"{log}{log.splitlines()[-1]}\n2026-12-04 09:33,clinic ,d\n")
@@ -102,15 +107,17 @@ class Released:
         self.assertEqual(counts["appended"], counts["rows"])
 
     def test_mappings_and_configuration_files_are_accepted(self):
+        for bureau in self.cluster.bureaus:
+            ports = [f"--set={port}.listen={address}" for port, address in self.cluster.addresses[bureau].items()]
+            check = [PROGRAMS / "munimentd", "config", "check", f"--config=ledger/{bureau}/munimentd.toml"]
+            run([*check, *ports], self.home)
+        # A mapping that cites grants reads them from the ledger, even in a dry run.
+        self.cluster.start_all()
         (self.home / "empty").touch()
         for mapping in (self.home / "mappings").iterdir():
             cited = [f"--cite={name}=0" for name in set(re.findall(r'cite = "(\w+)"', mapping.read_text()))]
             options = ["--mapping", mapping, "--terminal", "www", "--dry-run", *cited]
             self.cluster.muniment("hefei", "record", "import", "empty", *options)
-        for bureau in BUREAUS:
-            ports = [f"--set={port}.listen={address}" for port, address in self.cluster.addresses[bureau].items()]
-            check = [PROGRAMS / "munimentd", "config", "check", f"--config=ledger/{bureau}/munimentd.toml"]
-            run([*check, *ports], self.home)
 
     def test_commands_flags_json_fields_configuration_keys_and_metrics_are_all_there(self):
         self.cluster.start_all()
@@ -121,10 +128,16 @@ class Released:
                 )
         for verb, current in fixture.proposal_fields(self.cluster).items():
             self.assertEqual(set(self.answers["proposal"][verb]) - set(current), set(), verb)
+        for command, released in self.answers.get("fields once", {}).items():
+            self.assertEqual(set(released) - set(fixture.fields(self.cluster, command)), set(), command)
+        if self.release in fixture.LATER:
+            self.cluster.start_replica(fixture.JOINED)
+            self.cluster.wait_ready()
+            self.cluster.records(f"{fixture.JOINED}-replica")
         released = (self.release / "interface.txt").read_text().splitlines()
         self.assert_eventually_none(lambda: interface.breaks(released, interface.of(self.cluster)))
 
-    def test_receipts_of_every_suite_verify_with_the_same_findings(self):
+    def test_receipts_and_saved_answers_of_every_suite_verify_with_the_same_findings(self):
         receipts = list(self.release.glob("receipts/*/*.txt"))
         self.assertEqual({receipt.parent.name for receipt in receipts}, {"blake3", "sha256", "sm3"})
         for receipt in receipts:
@@ -138,6 +151,4 @@ class Released:
         run([PROGRAMS / f"examples/client_{self.release.name}", self.home / "ledger", *self.cluster.endpoints])
 
 
-for release in fixture.RELEASES:
-    name = f"Release_{release.name}"
-    globals()[name] = type(name, (Released, unittest.TestCase), {"release": release})
+globals().update(fixture.for_each(fixture.RELEASES, Released))

@@ -1,4 +1,4 @@
-"""A rolling upgrade from the last release to the current programs, and a join, while every bureau writes.
+"""A rolling upgrade from a release to the current programs, and a join, while every bureau writes.
 
 On demand.
 """
@@ -9,16 +9,23 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import BUREAUS, Cluster, directory, event, run, scratch, wait_until
+import fixture
+from cluster import BUREAUS, Cluster, directory, event, scratch, wait_until
 
 PROGRAMS, RELEASED = directory("MUNIMENT_PROGRAMS"), directory("MUNIMENT_RELEASED")
 # Records that each bureau must write in each mix of versions.
 RECORDS_A_STEP = 20
+# Release 0.1.0 knows neither rules version 2 nor replicas and backups.
+IS_FIRST = directory("MUNIMENT_FIXTURES").name == fixture.FIRST
+# The kinds of the join, and of the rules' adoption or of the backups' snapshots.
+OTHER_KINDS = {"policy_adopted", "member_admitted"} | (
+    {"member_capabilities", "rule_set_adopted"} if IS_FIRST else {"derived"}
+)
 
 
 class RollingUpgrade(unittest.TestCase):
     def write(self, bureau):
-        """Submits from an outbox with the cluster's command line, again while the bureau's member is away."""
+        """Submits from an outbox with the command line in `client`, again while the bureau's member is away."""
         written = self.written[bureau]
         while not self.stopping.is_set():
             name = f"{bureau}-{len(written)}"
@@ -26,7 +33,9 @@ class RollingUpgrade(unittest.TestCase):
             stream = {"id": "outbox", "sequence": len(written)}
             record = json.dumps(event("access_executed", body | {"data_set": "dataset:c"}, stream=stream))
             submit = ["record", "submit", "-", "--receipt", f"{name}.txt", "--output", "json"]
-            while (done := self.cluster.muniment(bureau, *submit, stdin=record, code=None)).returncode == 5:
+            while (
+                done := self.cluster.muniment(bureau, *submit, stdin=record, code=None, programs=self.client)
+            ).returncode == 5:
                 if self.stopping.is_set():
                     self.fail(done.stderr)
             self.assertEqual(done.returncode, 0, done.stderr)
@@ -48,23 +57,31 @@ class RollingUpgrade(unittest.TestCase):
             said = self.cluster.muniment(f"{bureau}-admin", "cluster", "upgrade", programs=PROGRAMS).stdout
         self.assertIn("rules version 2 is in force", said)
 
-    def admit_fuyang(self):
+    def start_replicas(self):
+        """The release's replica at the member that is upgraded first, and today's at the one that is last."""
+        replicas = [self.cluster.start_replica("hefei"), self.cluster.start_replica("wuhu", programs=PROGRAMS)]
+        self.cluster.wait_ready()
+        return replicas
+
+    def check_copies(self, upgraded):
+        """Both replicas follow, and the two versions take turns to continue one backup."""
         cluster = self.cluster
-        proposal = cluster.json("hefei-admin", "member", "invite", cluster.set_up("fuyang"))
-        cluster.muniment("bozhou-admin", "proposal", "approve", str(proposal["leaf"]))
-        finish = ["setup", "finish", "ledger/fuyang", "--invitation", "fuyang.invitation"]
-        run([PROGRAMS / "munimentd", *finish], cluster.home)
-        cluster.start("fuyang")
-        nodes = cluster.json("hefei-admin", "member", "list", "--wait", "90")
-        self.assertEqual([node["bureau"] for node in nodes], [*BUREAUS, "fuyang"])
+        leaf = self.written["hefei"][-1][1]["leaf"]
+        for replica in ("hefei-replica", "wuhu-replica"):
+            cluster.muniment(replica, "record", "get", str(leaf))
+        programs = PROGRAMS if upgraded == "bozhou" else RELEASED
+        cluster.munimentd("backup", "create", "backup", *cluster.as_replica("hefei"), programs=programs)
+        cluster.munimentd("backup", "verify", "backup", "--trust", "first.json", programs=PROGRAMS)
 
     def test_no_record_is_lost_or_doubled(self):
         self.cluster = cluster = Cluster.bootstrap(scratch(self), RELEASED)
         shutil.copy(cluster.home / "ledger/trust.json", cluster.home / "first.json")
         self.addCleanup(cluster.kill_all)
         self.written = {bureau: [] for bureau in BUREAUS}
+        self.client = RELEASED
         self.stopping = threading.Event()
         cluster.start_all()
+        replicas = [] if IS_FIRST else self.start_replicas()
         with ThreadPoolExecutor() as pool:
             writers = [pool.submit(self.write, bureau) for bureau in BUREAUS]
             try:
@@ -75,15 +92,19 @@ class RollingUpgrade(unittest.TestCase):
                     cluster.start(bureau, PROGRAMS)
                     cluster.wait_ready()
                     self.wait_for_writes(writers)
+                    if not IS_FIRST:
+                        self.check_copies(bureau)
                 self.adopt_rules_2()
                 self.wait_for_writes(writers)
-                # The released client cannot follow an epoch by itself. Its calls under way end first.
                 cluster.programs = PROGRAMS
-                self.wait_for_writes(writers)
-                self.admit_fuyang()
+                if IS_FIRST:
+                    # Its client cannot follow an epoch by itself. Its calls under way end first.
+                    self.client = PROGRAMS
+                    self.wait_for_writes(writers)
+                self.assertEqual(cluster.admit("fuyang"), [*BUREAUS, "fuyang"])
                 self.wait_for_writes(writers)
                 cluster.muniment("hefei-admin", "trust", "update")
-                cluster.programs = RELEASED
+                self.client = RELEASED
                 self.wait_for_writes(writers)
             finally:
                 self.stopping.set()
@@ -100,26 +121,25 @@ class RollingUpgrade(unittest.TestCase):
             self.assertEqual({found["proven"]["cosigners_needed"] for found in verified}, {2, 3})
         found = cluster.json("hefei", "query", "--submitter", "hefei", "--data-set", "dataset:c", "--accepted")
         self.assertEqual([row["leaf"] for row in found], [answer["leaf"] for _, answer in self.written["hefei"]])
-        self.check_replica()
+        cluster.munimentd("setup", "issue", "ledger/fuyang", "--replica", "127.0.0.1:7443")
+        replicas.append(cluster.start_replica("fuyang"))
+        cluster.wait_ready()
+        for replica in replicas:
+            self.check_replica(replica)
         leaves = len(cluster.records("hefei"))
         cluster.stop_all()
         for bureau in (*BUREAUS, "fuyang"):
             self.assertEqual(cluster.fsck(bureau)["leaves"], leaves)
 
-    def check_replica(self):
-        """The released command line reads from a replica of the bureau that joined, and writes through it."""
-        cluster, own = self.cluster, self.cluster.home / "ledger/fuyang"
-        context = ["context", "set", "replica", "--endpoint", cluster.start_replica("fuyang"), "--bureau", "4"]
-        context += ["--ca", own / "ca.pem", "--certificate", own / "client.pem", "--key", own / "client.key"]
-        # The released client needs the trust file that was updated after the join.
-        cluster.programs, trust = RELEASED, cluster.home / "ledger/trust.json"
-        cluster.muniment("hefei", *context, "--trust", trust, "--state", own / "state/replica")
+    def check_replica(self, replica):
+        """The released command line reads from a replica, and writes through it, as a service."""
+        cluster = self.cluster
+        cluster.programs = RELEASED
         body = {"side": "SIDE_PROVIDER", "exchange": "x", "provider": "org:a", "consumer": "org:b", "data_set": "id:c"}
-        leaf = cluster.submit("replica", event("access_executed", body), "--receipt", "replica.txt")["leaf"]
-        cluster.muniment("hefei", "verify", "replica.txt", "--trust", "first.json")
-        digests = [[row["record_digest"] for row in cluster.records(name)] for name in ("replica", "hefei")]
-        self.assertEqual(digests[0], digests[1])
-        self.assertEqual(cluster.records("replica")[-1]["leaf"], leaf)
+        leaf = cluster.submit(replica, event("access_executed", body), "--receipt", f"{replica}.txt")["leaf"]
+        cluster.muniment("hefei", "verify", f"{replica}.txt", "--trust", "first.json")
+        self.assertEqual(fixture.history(cluster, replica), fixture.history(cluster, "hefei"))
+        self.assertEqual(cluster.records(replica)[-1]["leaf"], leaf)
 
     def check_reads(self, acknowledged):
         """Lists and watches the whole ledger, the records of the upgrade and the join included."""
@@ -128,7 +148,7 @@ class RollingUpgrade(unittest.TestCase):
             accesses = [(row["leaf"], row["record_digest"]) for row in rows if row["kind"] == "access_executed"]
             self.assertEqual(accesses, acknowledged)
             others = {row["kind"] for row in rows} - {"access_executed"}
-            self.assertEqual(others, {"member_capabilities", "rule_set_adopted", "policy_adopted", "member_admitted"})
+            self.assertEqual(others, OTHER_KINDS)
             watch = ["record", "watch", "--count", str(len(rows)), "--output", "json"]
             watched = map(json.loads, self.cluster.muniment(bureau, *watch).stdout.splitlines())
             self.assertEqual([row["record_digest"] for row in watched], [row["record_digest"] for row in rows])

@@ -1,5 +1,6 @@
 //! The parts that hold the current build to earlier releases. Their tests are in `tests/compat`.
 
+use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -8,12 +9,34 @@ use crate::clients::Language;
 use crate::part::{self, Outcome};
 use crate::{dist, example, files, format_8001, release, tools};
 
-/// The newest of `tests/compat/releases`.
-const LAST_RELEASE: &str = "fb80b9a";
+/// The Python package that reads released manifests, and its module.
+const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
 
-/// Stored files, interfaces and client programs of every release; files of format 8001.
+/// Stored files, interfaces, manifests and Rust programs of every release; files of format 8001.
 pub(crate) fn released(root: &Path) -> Outcome {
-    python(root, &["test_released", "test_format_8001"], "MUNIMENT_PROGRAMS", tools::tests())
+    let modules = ["test_released", "test_copies", "test_manifests", "test_format_8001"];
+    let check = || Ok(unittest(root, tools::python(root, &[YAML])?, &modules, &tools::tests()?, &[]));
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
+/// Go and Java programs of every release. It builds in `clients/java`, so it must not run beside the part `java`.
+pub(crate) fn libraries(root: &Path) -> Outcome {
+    let check = || {
+        tools::java()?;
+        let (library, mut maven) = (Language::Java.library(root), tools::maven());
+        maven.args([
+            "--quiet",
+            "--projects=junit",
+            "--also-make",
+            "compile",
+            "-Dmdep.outputFile=target/classpath",
+        ]);
+        maven.arg("org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath");
+        part::succeed(maven.current_dir(&library))?;
+        let module = [("MUNIMENT_JAVA_MODULE", library.join("junit"))];
+        Ok(unittest(root, "python3", &["test_libraries"], &tools::tests()?, &module))
+    };
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 /// The contents of an archive with unoptimised programs, and its examples built against its libraries.
@@ -33,9 +56,20 @@ pub(crate) fn archive(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// A rolling upgrade from the last release.
+/// A rolling upgrade from each release.
 pub(crate) fn upgrade(root: &Path) -> Outcome {
-    python(root, &["test_upgrade"], "MUNIMENT_RELEASED", release::programs(LAST_RELEASE))
+    let check = || {
+        let mut outcome = Outcome::default();
+        for fixtures in releases(root)? {
+            let commit = fixtures.file_name().unwrap_or_default().to_string_lossy();
+            println!("upgrade from {commit}");
+            let paths =
+                [("MUNIMENT_RELEASED", release::programs(&commit)?), ("MUNIMENT_FIXTURES", fixtures.clone())];
+            outcome = outcome.and(unittest(root, "python3", &["test_upgrade"], &tools::programs()?, &paths));
+        }
+        Ok(outcome)
+    };
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 /// The reader of format 8001.
@@ -52,13 +86,29 @@ pub(crate) fn package(root: &Path) -> Outcome {
 /// Runs test modules, which find the current programs and one more path in their environment.
 fn python(root: &Path, modules: &[&str], variable: &str, path: Result<PathBuf, String>) -> Outcome {
     match path.and_then(|path| Ok((path, tools::programs()?))) {
-        Ok((path, programs)) => {
-            let mut python = tools::like_cargo("python3");
-            python.arg("-B").arg(root.join("tests/compat/run.py")).args(modules);
-            part::own_test(python.env("MUNIMENT_PROGRAMS", programs).env(variable, path), "python: ")
-        }
+        Ok((path, programs)) => unittest(root, "python3", modules, &programs, &[(variable, path)]),
         Err(error) => Outcome::broken(&error),
     }
+}
+
+/// Runs test modules with `programs` as the current programs, and with more paths in their environment.
+fn unittest(
+    root: &Path,
+    interpreter: impl AsRef<OsStr>,
+    modules: &[&str],
+    programs: &Path,
+    paths: &[(&str, PathBuf)],
+) -> Outcome {
+    let mut python = tools::like_cargo(interpreter);
+    python.arg("-B").arg(root.join("tests/compat/run.py")).args(modules);
+    part::own_test(python.env("MUNIMENT_PROGRAMS", programs).envs(paths.iter().cloned()), "python: ")
+}
+
+/// The directories of the releases' fixtures, each named after its commit.
+fn releases(root: &Path) -> Result<Vec<PathBuf>, String> {
+    let releases = root.join("tests/compat/releases");
+    let entries = fs::read_dir(&releases).map_err(files::at(&releases))?;
+    entries.map(|entry| entry.map(|entry| entry.path()).map_err(files::at(&releases))).collect()
 }
 
 /// The schema's style, and that it breaks no release's.
@@ -66,9 +116,8 @@ pub(crate) fn proto(root: &Path) -> Outcome {
     let check = || {
         let buf = tools::python_tool(root, "buf")?;
         let mut outcome = part::check(Command::new(&buf).arg("lint").current_dir(root));
-        let releases = root.join("tests/compat/releases");
-        for release in fs::read_dir(&releases).map_err(files::at(&releases))? {
-            let schema = release.map_err(files::at(&releases))?.path().join("schema.binpb");
+        for release in releases(root)? {
+            let schema = release.join("schema.binpb");
             let mut breaking = Command::new(&buf);
             outcome = outcome
                 .and(part::check(breaking.args(["breaking", "--against"]).arg(schema).current_dir(root)));

@@ -49,6 +49,7 @@ const PARTS: &[Part] = &[
     part("c2sp", verifier::c2sp, "checkpoints and proofs under Go's transparency log libraries"),
     part("go", clients::go, "the Go library against real members"),
     part("java", clients::java, "the Java library against real members, and javac -Xlint"),
+    part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries"),
     part(
         "web-sources",
         explorer::sources,
@@ -83,7 +84,7 @@ const STAGES: &[&[Lane]] = &[
         (19, &["proto", "licences", "scripts", "workflows", "compilers", "c2sp"]),
     ],
     &[(0, &["rust-alone"]), (19, &["doctests", "lints", "web"])],
-    &[(0, &["go", "archive"]), (0, &["java"])],
+    &[(0, &["go", "archive"]), (0, &["java", "compat-clients"])],
 ];
 
 fn full_run() -> impl Iterator<Item = &'static str> {
@@ -94,7 +95,7 @@ fn full_run() -> impl Iterator<Item = &'static str> {
 pub(crate) fn usage() -> String {
     let list = |in_full_run: bool| -> String {
         let parts = PARTS.iter().filter(|part| full_run().any(|name| name == part.name) == in_full_run);
-        parts.map(|part| format!("\n  {:<12} {}", part.name, part.about)).collect()
+        parts.map(|part| format!("\n  {:<14} {}", part.name, part.about)).collect()
     };
     format!(
         "usage: cargo xtask test [PART...]\n\nParts of a full run:{}\n\nOn demand only:{}",

@@ -1,0 +1,3 @@
+module muniment.example/compat
+
+go 1.26.0

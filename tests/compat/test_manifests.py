@@ -1,0 +1,197 @@
+"""Each release's manifests and systemd unit, with the current programs as processes in place of its image.
+
+A container gets a directory for its root, with nothing but its mounts. Only its network addresses are replaced.
+"""
+
+import json
+import re
+import shutil
+import signal
+from pathlib import Path
+
+import yaml
+
+import fixture
+from cluster import ENVIRONMENT, directory, event, run, wait_until
+
+PROGRAMS = directory("MUNIMENT_PROGRAMS")
+ACCESS = {"side": "SIDE_PROVIDER", "provider": "org:a", "consumer": "org:b", "data_set": "dataset:c"}
+
+
+def contents(volume):
+    return {file: file.read_bytes() for file in volume.rglob("*") if file.is_file()}
+
+
+class Manifests:
+    """The released unit's configuration is that of node 1, and the example overlay that of node 2."""
+
+    def setUp(self):
+        self.cluster, self.answers = fixture.open_ledger(self, self.release, PROGRAMS)
+        self.home, self.deploy = self.cluster.home, self.release / "deploy"
+        (self.entrypoint,) = json.loads(self.text("image/Containerfile").split("ENTRYPOINT")[1])
+        self.config_maps = {}
+        for overlay in ("base", "overlays/bureau-example"):
+            for generated in self.load(f"{overlay}/kustomization.yaml")["configMapGenerator"]:
+                literals = (literal.split("=", 1) for literal in generated["literals"])
+                self.config_maps.setdefault(generated["name"], {}).update(literals)
+
+    def text(self, name):
+        return (self.deploy / name).read_text()
+
+    def load(self, name):
+        return yaml.safe_load(self.text(f"kustomize/{name}"))
+
+    def fill(self, volume, files):
+        """Copies files into a volume, with the mode that the manifests give to Secrets."""
+        for name, source in files.items():
+            target = self.home / "volumes" / volume / name
+            target.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(self.home / "ledger" / source, target)
+            target.chmod(0o400)
+
+    def create_volumes(self):
+        """The Secrets and the ConfigMap of docs/operate/bootstrap.md, and the release's data and backup."""
+        self.fill("muniment-founding", {"founding": "founding", "trust.json": "trust.json"})
+        self.fill("muniment-keys", {key.name: key for key in self.home.glob("ledger/bozhou/keys/*")})
+        self.fill("muniment-tls", {"tls.crt": "bozhou/node.pem", "tls.key": "bozhou/node.key"})
+        self.fill("muniment-replica-tls", {"tls.crt": "bozhou/replica.pem", "tls.key": "bozhou/replica.key"})
+        shutil.move(self.home / "ledger/bozhou/data", self.volume("data-bozhou") / "data")
+        shutil.move(self.home / "backup", self.volume("muniment-backup") / "ledger")
+
+    def volume(self, name):
+        path = self.home / "volumes" / name
+        path.mkdir(parents=True, exist_ok=True)
+        return path
+
+    def mount(self, name, pod, container):
+        """Returns a container's root, and its read-only volumes."""
+        root, read_only = self.home / "roots" / name / container["name"], []
+        shutil.rmtree(root, ignore_errors=True)
+        sources = {
+            volume["name"]: volume[kind][key]
+            for volume in pod["volumes"]
+            for kind, key in (("configMap", "name"), ("secret", "secretName"), ("persistentVolumeClaim", "claimName"))
+            if kind in volume
+        }
+        for mount in container["volumeMounts"]:
+            # The others are claims from the StatefulSet's template.
+            volume = self.volume(sources.get(mount["name"], f"{mount['name']}-{name}"))
+            point = root / mount["mountPath"].lstrip("/")
+            point.parent.mkdir(parents=True, exist_ok=True)
+            point.symlink_to(volume)
+            read_only += [volume] if mount.get("readOnly") else []
+        return root, read_only
+
+    def process(self, root, words, variables):
+        """The command and the environment, with absolute paths below `root`. There is no temporary directory."""
+
+        def below(value):
+            return f"{root}{value}" if value.startswith("/") else value
+
+        environment = ENVIRONMENT | {"TMPDIR": below("/tmp"), "HOME": below("/")}
+        environment |= {name: below(value) for name, value in variables.items()}
+        return [PROGRAMS / Path(words[0]).name, *map(below, words[1:])], environment
+
+    def container(self, name, pod, container):
+        root, read_only = self.mount(name, pod, container)
+        variables = {}
+        for source in container.get("envFrom", []):
+            variables |= self.config_maps[source["configMapRef"]["name"]]
+        variables |= {variable["name"]: variable["value"] for variable in container.get("env", [])}
+        if address := variables.get("MUNIMENT_MEMBER_ADDRESS"):
+            variables["MUNIMENT_MEMBER_ADDRESS"] = self.resolve(address)
+        return *self.process(root, [self.entrypoint, *container["args"]], variables), read_only
+
+    def resolve(self, address):
+        """Where one of the member's Services leads."""
+        services = yaml.safe_load_all(self.text("kustomize/base/services.yaml"))
+        ports = {f"{one['metadata']['name']}:{port['port']}": port for one in services for port in one["spec"]["ports"]}
+        return self.cluster.addresses["bozhou"][ports[address]["targetPort"]]
+
+    def on_loopback(self, name):
+        listeners = {f"MUNIMENT_{port.upper()}_LISTEN": at for port, at in self.cluster.addresses[name].items()}
+        return listeners | {"MUNIMENT_PEER_ADDRESSES": self.cluster.peers()}
+
+    def complete(self, name, pod, containers):
+        """Runs containers one after another. Each must succeed, and leave its read-only volumes alone."""
+        for container in containers:
+            command, environment, read_only = self.container(name, pod, container)
+            before = list(map(contents, read_only))
+            run(command, self.home, environment=environment)
+            self.assertTrue(list(map(contents, read_only)) == before, f"{container['name']} changed a read-only volume")
+
+    def start_pod(self, name, pod):
+        self.complete(name, pod, pod.get("initContainers", []))
+        (container,) = pod["containers"]
+        command, environment, _ = self.container(name, pod, container)
+        shown = run([command[0], "config", "show"], self.home, environment=environment).stdout
+        for port in container["ports"]:
+            self.assertRegex(shown, rf"(?m)^{port['name']}\.listen\W+0\.0\.0\.0:{port['containerPort']}\b")
+        self.cluster.reserve(name, *(port["name"] for port in container["ports"]))
+        self.cluster.launch(name, command, environment | self.on_loopback(name))
+        for probe in (container[key]["httpGet"] for key in container if key.endswith("Probe")):
+            self.assertEqual(probe["port"], "internal")
+            wait_until(f"{name} answers {probe}", lambda path=probe["path"]: self.cluster.responds(name, path))
+
+    def start_unit(self):
+        """Installs Hefei's member as docs/operate/bootstrap.md does, and starts it."""
+        root, own = self.home / "roots/server", self.home / "ledger/hefei"
+        shutil.copytree(own / "keys", root / "etc/muniment/keys")
+        for file in (own / "node.pem", own / "node.key", self.home / "ledger/founding"):
+            shutil.copy(file, root / "etc/muniment")
+        config = self.text("systemd/munimentd.toml").replace('"/', f'"{root}/')
+        (root / "etc/muniment/munimentd.toml").write_text(config)
+        unit = dict(re.findall(r"^(\w+)=(.*)", self.text("systemd/muniment.service"), re.MULTILINE))
+        (root / "var/lib" / unit["StateDirectory"]).mkdir(parents=True)
+        shutil.move(own / "data", root / "var/lib" / unit["StateDirectory"])
+        variables = dict([unit["Environment"].split("=")]) | self.on_loopback("hefei")
+        command, environment = self.process(root, unit["ExecStartPre"].split(), variables)
+        run(command, self.home, environment=environment)
+        self.cluster.launch("hefei", *self.process(root, unit["ExecStart"].split(), variables))
+        return signal.Signals["SIG" + re.findall(r"kill -(\w+)", unit["ExecReload"])[0]]
+
+    def write_and_compare(self, context):
+        leaf = self.cluster.submit(context, event("access_executed", ACCESS | {"exchange": context}))["leaf"]
+        self.assertEqual(fixture.history(self.cluster, context), fixture.history(self.cluster, "wuhu"))
+        return leaf
+
+    def test_the_member_the_replica_the_restore_the_backup_job_and_the_unit_work(self):
+        cluster = self.cluster
+        self.create_volumes()
+        for bureau in set(cluster.bureaus) - {"hefei", "bozhou"}:
+            cluster.start(bureau, settings=["network=wan"])
+        reload = self.start_unit()
+        member = self.load("base/member.yaml")["spec"]["template"]["spec"]
+        self.start_pod("bozhou", member)
+        cluster.wait_ready()
+        cluster.members["hefei"].send_signal(reload)
+        for bureau in ("hefei", "bozhou"):
+            cluster.add_context(bureau, bureau)
+            self.assertEqual(fixture.history(cluster, bureau), self.answers["history"])
+
+        # The member loses its volume, and is restored from the release's backup.
+        cluster.stop("bozhou")
+        shutil.rmtree(self.volume("data-bozhou"))
+        restore, backup = (operation["value"] for operation in self.load("components/restore/patch.yaml"))
+        member["volumes"].append(backup)
+        self.complete("bozhou", member, [restore])
+        restored = json.loads(cluster.munimentd("fsck", "--json", self.volume("data-bozhou") / "data"))
+        self.assertEqual(restored["leaves"], self.answers["backup"]["leaves"])
+        # A pod that restarts with the component must leave the volume alone.
+        member["initContainers"].insert(0, restore)
+        self.start_pod("bozhou", member)
+        self.write_and_compare("bozhou")
+
+        self.start_pod("bozhou-replica", self.load("components/replicas/replicas.yaml")["spec"]["template"]["spec"])
+        cluster.add_context("bozhou-replica", "bozhou")
+        leaf = self.write_and_compare("bozhou-replica")
+
+        # The job continues the release's backup.
+        job = self.load("components/backup/cronjob.yaml")["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+        self.complete("job", job, job["initContainers"] + job["containers"])
+        shutil.move(self.volume("muniment-backup") / "ledger", self.home / "backup")
+        self.assertGreater(fixture.backup_report(cluster)["leaves"], leaf)
+        cluster.stop_all()
+
+
+globals().update(fixture.for_each(fixture.LATER, Manifests))
