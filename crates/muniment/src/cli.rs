@@ -130,9 +130,9 @@ pub(crate) enum Command {
     /// Invite, replace and remove members. Requires an administrator's certificate.
     #[command(subcommand)]
     Member(MemberVerb),
-    /// Bring a trust file up to date after membership changes.
+    /// Show the keys in a trust file, or bring it up to date after membership changes.
     #[command(subcommand)]
-    Trust(TrustVerb),
+    Trust(TrustCommand),
     /// Inspect and upgrade the cluster. Requires an administrator's certificate.
     #[command(subcommand)]
     Cluster(ClusterVerb),
@@ -209,6 +209,25 @@ pub(crate) struct DemoArguments {
     /// Random seed for the synthetic traffic.
     #[arg(long, value_name = "NUMBER", default_value_t = 1, conflicts_with = "input")]
     pub(crate) seed: u64,
+}
+
+/// Commands of `muniment trust`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum TrustCommand {
+    /// Print a trust file's SHA-256, and the member list and keys of each epoch.
+    ///
+    /// These are the values with which to compare the output of `muniment verify`, or a certificate of the
+    /// offline verifier. Run it on a file that you trust. It calls no ledger.
+    Show {
+        /// The trust file.
+        #[arg(value_name = "FILE")]
+        file: PathBuf,
+        /// Output format.
+        #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+        output: OutputFormat,
+    },
+    #[command(flatten)]
+    Online(TrustVerb),
 }
 
 /// Arguments of `muniment verify`.

@@ -35,7 +35,7 @@ use audit::AuditVerb;
 use muniment_client::Client;
 use record::RecordVerb;
 
-use crate::cli::{Command, Connection};
+use crate::cli::{Command, Connection, TrustCommand};
 use crate::contexts;
 use crate::exit::Exit;
 use crate::failure;
@@ -48,6 +48,9 @@ use crate::utc::utc;
 pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<Exit> {
     if let Command::Record(RecordVerb::Example(arguments)) = &command {
         return record::example(arguments);
+    }
+    if let Command::Trust(TrustCommand::Show { file, output }) = &command {
+        return crate::verify::trusted::show(file, *output);
     }
     if let Command::Audit(AuditVerb::Run(arguments)) = &command
         && let Some(dir) = &arguments.dir
@@ -110,13 +113,14 @@ async fn verb(
         Command::Flag(verb) => flag::run(client, verb).await,
         Command::Proposal(verb) => proposal::run(client, verb).await,
         Command::Cluster(verb) => cluster::run(client, verb).await,
-        Command::Member(verb) => Box::pin(member::run(client, verb)).await,
-        Command::Trust(verb) => trust::run(connection, client, verb).await,
+        Command::Member(verb) => Box::pin(member::run(connection, client, verb)).await,
+        Command::Trust(TrustCommand::Online(verb)) => trust::run(connection, client, verb).await,
         Command::Key(verb) => key::run(connection, client, verb).await,
         Command::Demo(_)
         | Command::Bench(_)
         | Command::Generate(_)
         | Command::Verify(_)
+        | Command::Trust(TrustCommand::Show { .. })
         | Command::Mapping(_)
         | Command::Context(_)
         | Command::Completions(_)

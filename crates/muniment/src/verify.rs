@@ -1,6 +1,8 @@
 //! `muniment verify`: a receipt or a saved answer against a trust file, and nothing else.
 
 pub(crate) mod answer;
+mod basis;
+pub(crate) mod trusted;
 
 use std::fs::File;
 use std::io::{Chain, Cursor, Read};
@@ -11,16 +13,19 @@ use muniment_core::mailed;
 use muniment_core::members::MemberList;
 use muniment_core::receipt::RECEIPT_BYTES_MAX;
 use muniment_core::terms::{Field, terms_of};
-use muniment_core::trust::{TRUST_BYTES_MAX, TrustError, TrustFile};
+use muniment_core::trust::TrustError;
 use muniment_core::verify::{Outcome, Proven, Verification, verify};
 use muniment_core::{Judged, Kind, record};
 use serde_json::{Value, json};
 
+use self::basis::Basis;
+use self::trusted::Trusted;
 use crate::cli::{OutputFormat, VerifyArguments};
 use crate::console;
 use crate::exit::Exit;
 use crate::proto_json;
 use crate::utc::utc;
+use crate::verbs::bureau::Bureaus;
 use crate::verbs::listing::print_json;
 use crate::verbs::{cited, flags, flags_in_words, is_proposal, judged, what};
 
@@ -33,9 +38,9 @@ const RECORD: &str = "muniment.v1.Record";
 /// When the result can't be printed. A file that can't be read ends with [`Exit::Malformed`] like one that is malformed, a
 /// trust file of a later format like a receipt of one.
 pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
-    let verification = match open(&arguments.file, &arguments.trust) {
-        Ok(Opened::Answer(file, trust)) => return answer::run(file, &trust, arguments.output),
-        Ok(Opened::Receipt(verification)) => verification,
+    let (trusted, bytes) = match open(&arguments.file, &arguments.trust) {
+        Ok((trusted, Opened::Answer(file))) => return answer::run(file, &trusted, arguments.output),
+        Ok((trusted, Opened::Receipt(bytes))) => (trusted, bytes),
         Err(error) => {
             let reason = crate::failure::message(&error);
             console::note(format_args!("muniment: {reason}"))?;
@@ -44,16 +49,24 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
             let outcome = if is_later { Outcome::Undecidable } else { Outcome::Malformed };
             let name = if error.is::<std::io::Error>() { "unreadable" } else { outcome.name() };
             if arguments.output == OutputFormat::Json {
-                print_json(
-                    &json!({ "outcome": name, "steps": [], "failed_step": null, "reason": reason, "proven": null }),
-                )?;
+                print_json(&json!({
+                    "outcome": name,
+                    "steps": [],
+                    "failed_step": null,
+                    "reason": reason,
+                    "proven": null,
+                    "trust_file_sha256": null,
+                    "basis": null,
+                }))?;
             }
             return Ok(Exit::of_outcome(outcome));
         }
     };
+    let verification = verify(&bytes, &trusted.file);
+    let basis = Basis::of_file(&bytes, &verification, &trusted);
     match arguments.output {
-        OutputFormat::Json => print_json(&to_json(&verification)?)?,
-        OutputFormat::Table => print_table(&verification)?,
+        OutputFormat::Json => print_json(&to_json(&verification, &trusted, basis.as_ref())?)?,
+        OutputFormat::Table => print_table(&verification, &trusted, basis.as_ref())?,
     }
     Ok(Exit::of_outcome(verification.outcome))
 }
@@ -64,48 +77,58 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
 /// When one of them can't be read, or the trust file is none.
 pub(crate) fn verify_files(receipt: &Path, trust: &Path) -> anyhow::Result<Verification> {
     match open(receipt, trust)? {
-        Opened::Receipt(verification) => Ok(verification),
-        Opened::Answer(..) => anyhow::bail!("{} is a saved answer, not a receipt", receipt.display()),
+        (trusted, Opened::Receipt(bytes)) => Ok(verify(&bytes, &trusted.file)),
+        (_, Opened::Answer(_)) => anyhow::bail!("{} is a saved answer, not a receipt", receipt.display()),
     }
 }
 
-/// A receipt is small and verified at once. An answer is read as it is verified.
+/// A receipt or a conflict file is small and read at once. An answer is read as it is verified.
 enum Opened {
-    Receipt(Verification),
-    Answer(Chain<Cursor<Vec<u8>>, File>, TrustFile),
+    Receipt(Vec<u8>),
+    Answer(Chain<Cursor<Vec<u8>>, File>),
 }
 
 /// Opens each file once: it may be a pipe.
-fn open(path: &Path, trust: &Path) -> anyhow::Result<Opened> {
-    let bytes = read_cleaned(trust, TRUST_BYTES_MAX)?;
-    let trust = TrustFile::from_json(&bytes).with_context(|| format!("read {}", trust.display()))?;
+fn open(path: &Path, trust: &Path) -> anyhow::Result<(Trusted, Opened)> {
+    let trusted = Trusted::read(trust)?;
     let (mut file, mut start) =
         (File::open(path).with_context(|| format!("open {}", path.display()))?, Vec::new());
     let read = file.by_ref().take(answer::START_BYTES).read_to_end(&mut start);
     read.with_context(|| format!("read {}", path.display()))?;
     let (is_answer, file) = (answer::is_answer(&start), Cursor::new(start).chain(file));
     if is_answer {
-        return Ok(Opened::Answer(file, trust));
+        return Ok((trusted, Opened::Answer(file)));
     }
-    let bytes = cleaned(file, path, RECEIPT_BYTES_MAX)?;
-    Ok(Opened::Receipt(verify(&mailed::without_foreign_signatures(&bytes, &trust).unwrap_or(bytes), &trust)))
+    let bytes = cleaned(bounded(file, path, RECEIPT_BYTES_MAX)?, RECEIPT_BYTES_MAX);
+    let bytes = mailed::without_foreign_signatures(&bytes, &trusted.file).unwrap_or(bytes);
+    Ok((trusted, Opened::Receipt(bytes)))
 }
 
 /// Reads a file without what mail and editors add. Of a longer one it returns a byte more than `bytes_max`, as they
 /// are: enough for whoever decodes it to refuse it.
 pub(crate) fn read_cleaned(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
-    cleaned(File::open(path).with_context(|| format!("open {}", path.display()))?, path, bytes_max)
+    let file = File::open(path).with_context(|| format!("open {}", path.display()))?;
+    Ok(cleaned(bounded(file, path, bytes_max)?, bytes_max))
 }
 
-fn cleaned(file: impl Read, path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
+/// Reads at most one byte more than `bytes_max`.
+fn bounded(file: impl Read, path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     let (limit, mut bytes) = (u64::try_from(bytes_max).unwrap_or(u64::MAX), Vec::new());
     file.take(limit.saturating_add(1))
         .read_to_end(&mut bytes)
         .with_context(|| format!("read {}", path.display()))?;
-    Ok(if bytes.len() > bytes_max { bytes } else { mailed::cleaned(&bytes) })
+    Ok(bytes)
 }
 
-fn print_table(verification: &Verification) -> anyhow::Result<()> {
+fn cleaned(bytes: Vec<u8>, bytes_max: usize) -> Vec<u8> {
+    if bytes.len() > bytes_max { bytes } else { mailed::cleaned(&bytes) }
+}
+
+fn print_table(
+    verification: &Verification,
+    trusted: &Trusted,
+    basis: Option<&Basis<'_>>,
+) -> anyhow::Result<()> {
     for step in &verification.steps {
         console::result(format_args!("{:<14} ok", step.name()))?;
     }
@@ -113,10 +136,10 @@ fn print_table(verification: &Verification) -> anyhow::Result<()> {
         let ended = if verification.outcome == Outcome::Convicted { "ok" } else { "FAILED" };
         console::result(format_args!("{:<14} {ended}: {}", failure.step.name(), failure.reason))?;
     }
-    if let Some(proven) = &verification.proven {
-        for (name, value) in describe(proven)? {
-            console::result(format_args!("{name:<14} {value}"))?;
-        }
+    let mut lines = verification.proven.as_deref().map(describe).transpose()?.unwrap_or_default();
+    lines.extend(basis.map_or_else(|| vec![trusted.file_line()], Basis::lines));
+    for (name, value) in lines {
+        console::result(format_args!("{name:<14} {value}"))?;
     }
     match &verification.failure {
         None => console::result("verified")?,
@@ -158,7 +181,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
     };
     let mut lines = vec![
         ("kind", kind_name(stub.kind).to_owned()),
-        ("what", what(proven.record.as_ref())),
+        ("what", what(proven.record.as_ref(), &Bureaus::of_lists(std::slice::from_ref(members)))),
         ("occurred", occurred(proven)),
         ("submitter", signer),
         ("authorisation", authorisation(proven)),
@@ -289,7 +312,11 @@ fn kind_name(kind: u8) -> &'static str {
     Kind::from_number(kind).map_or("unknown to this build", |kind| kind.row().name)
 }
 
-fn to_json(verification: &Verification) -> anyhow::Result<Value> {
+fn to_json(
+    verification: &Verification,
+    trusted: &Trusted,
+    basis: Option<&Basis<'_>>,
+) -> anyhow::Result<Value> {
     let steps: Vec<_> = verification.steps.iter().map(|step| step.name()).collect();
     let failure = verification.failure.as_ref();
     let is_convicted = verification.outcome == Outcome::Convicted;
@@ -299,6 +326,8 @@ fn to_json(verification: &Verification) -> anyhow::Result<Value> {
         "failed_step": failure.filter(|_| !is_convicted).map(|failure| failure.step.name()),
         "reason": failure.map(|failure| &failure.reason),
         "proven": verification.proven.as_deref().map(proven_json).transpose()?,
+        "trust_file_sha256": trusted.sha256.to_string(),
+        "basis": basis.map(Basis::to_json),
     }))
 }
 

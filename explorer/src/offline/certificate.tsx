@@ -5,7 +5,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { COMMON_TEXT } from "../text/common";
 import { OFFLINE_TEXT } from "../text/offline";
 import { AnswerReservations, ProvenComplete, QuestionFacts, useConditions } from "../ui/answer";
-import { BodyRows } from "../ui/fields";
+import { bodyOf, BodyRows } from "../ui/fields";
 import { Icon } from "../ui/icon";
 import { Quoted, Time } from "../ui/inline";
 import { Fact, Facts } from "../ui/layout";
@@ -14,16 +14,18 @@ import { useText } from "../ui/preferences";
 import { ReceiptFacts, Reservations, Verdict } from "../ui/receipt";
 import { Sentence } from "../ui/sentence";
 import { Notice } from "../ui/status";
-import { flagCodes, toHex } from "../verifier";
-import type { Leaf, VerifiedAnswer, VerifiedReceipt } from "../verifier";
+import { flagCodes, reservationOf } from "../verifier";
+import type { Admission, Leaf, VerifiedAnswer, VerifiedReceipt } from "../verifier";
 import type { Circumstances } from "./check";
+import { Comparison, comparisonLines } from "./comparison";
 
-/** The lines that an answer's conditions, its records and the members share. */
-const SHARED_LINES = 38;
+/** The lines that an answer's conditions, its records and the comparison share. */
+const SHARED_LINES = 35;
 const CONDITION_LINES = 2;
 const VALUES_MAX = 3;
-/** With more members and flags than this, a receipt's certificate is printed smaller. */
-const ROOMY_LINES_MAX = 6;
+/** With more lines of comparison, body, flags and warnings than this, a receipt is printed smaller. */
+const ROOMY_LINES_MAX = 20;
+const WARNING_LINES = 3;
 
 /** The first records that fit into so many lines. A record has two, or one for each flag, and a margin. */
 function fitting(leaves: readonly Leaf[], lines: number): readonly Leaf[] {
@@ -35,39 +37,31 @@ function fitting(leaves: readonly Leaf[], lines: number): readonly Leaf[] {
   return end < 0 ? leaves : leaves.slice(0, end);
 }
 
+/** The lines that a receipt's body, flags and warnings take. */
+function receiptLines({ leaf, checkpoint, clocksDisagree }: VerifiedReceipt): number {
+  const body = leaf.record && bodyOf(leaf.record);
+  const fields = body?.fields.filter((field) => body.isSet(field)) ?? [];
+  const warnings = [reservationOf(leaf), clocksDisagree, checkpoint.restsOnOldKeys].filter(Boolean);
+  return fields.length + flagCodes(leaf.stub.verdict).length + WARNING_LINES * warnings.length;
+}
+
 interface FrameProps {
   circumstances: Circumstances;
+  admission?: Admission | undefined;
   isDense: boolean;
   children: ComponentChildren;
 }
 
-function Frame({
-  circumstances: { trust, fileName, sha256, checkedAtMs },
-  isDense,
-  children,
-}: FrameProps): JSX.Element {
-  const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
+function Frame({ circumstances, admission, isDense, children }: FrameProps): JSX.Element {
+  const text = useText(OFFLINE_TEXT);
+  const { fileName, sha256, checkedAtMs } = circumstances;
   return (
     <article class={isDense ? "certificate dense" : "certificate"} aria-label={text.certificate}>
       <h2>
         <Icon name="seal" /> {text.certificate}
       </h2>
       {children}
-      <h3>{text.compare}</h3>
-      <p class="muted">{text.compareDetail}</p>
-      <Facts>
-        <Fact name={common.ledger}>
-          <Quoted text={trust.origin} />
-        </Fact>
-        <Fact name={common.ledgerId}>
-          <code>{toHex(trust.ledgerId)}</code>
-        </Fact>
-        {trust.newest.members.map(({ code, cosigningKey }) => (
-          <Fact key={code} name={code}>
-            <code>{cosigningKey.text.slice(cosigningKey.text.indexOf("+") + 1)}</code>
-          </Fact>
-        ))}
-      </Facts>
+      <Comparison circumstances={circumstances} admission={admission} />
       <h3>{text.check}</h3>
       <Facts>
         <Fact name={text.file}>
@@ -92,9 +86,9 @@ export function ReceiptCertificate(props: {
   const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
   const { receipt, circumstances } = props;
   const { leaf } = receipt;
-  const lines = circumstances.trust.newest.members.length + flagCodes(leaf.stub.verdict).length;
+  const lines = comparisonLines(circumstances.basis) + receiptLines(receipt);
   return (
-    <Frame circumstances={circumstances} isDense={lines > ROOMY_LINES_MAX}>
+    <Frame circumstances={circumstances} admission={receipt.admission} isDense={lines > ROOMY_LINES_MAX}>
       <Notice tone="good" title={text.receiptValid}>
         <p>{text.receiptMeaning}</p>
       </Notice>
@@ -119,8 +113,8 @@ export function AnswerCertificate(props: {
 }): JSX.Element {
   const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
   const { answer, leaves } = props.answer;
-  const { members } = props.circumstances.trust.newest;
-  const spare = SHARED_LINES - CONDITION_LINES * useConditions(answer.question).length - members.length;
+  const compared = comparisonLines(props.circumstances.basis);
+  const spare = SHARED_LINES - CONDITION_LINES * useConditions(answer.question).length - compared;
   const shown = fitting(leaves, spare);
   return (
     <Frame circumstances={props.circumstances} isDense={spare < 0}>

@@ -5,6 +5,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import type { OFFLINE_TEXT } from "../text/offline";
 import {
   ANSWER_STEPS,
+  basisOf,
   identifyFile,
   readAnswerFile,
   readTrustFile,
@@ -14,7 +15,17 @@ import {
   TRUST_BYTES_MAX,
   verifyReceiptFile,
 } from "../verifier";
-import type { Failure, FileKind, Result, Step, Trust, VerifiedAnswer, VerifiedReceipt } from "../verifier";
+import type {
+  Basis,
+  Failure,
+  FileKind,
+  Result,
+  Step,
+  Trust,
+  VerifiedAnswer,
+  VerifiedCheckpoint,
+  VerifiedReceipt,
+} from "../verifier";
 
 export const MIB = 1024 * 1024;
 const ANSWER_BYTES_MAX = 64 * MIB;
@@ -37,6 +48,9 @@ export class FileError extends Error {
 /** What a certificate states besides the evidence itself. */
 export interface Circumstances {
   readonly trust: Trust;
+  /** Of the bytes as they were given, like `sha256sum`. */
+  readonly trustSha256: string;
+  readonly basis: Basis;
   readonly fileName: string;
   readonly sha256: string;
   readonly checkedAtMs: number;
@@ -44,7 +58,12 @@ export interface Circumstances {
 
 export type Check =
   | { readonly case: "badTrust"; readonly failure: Failure }
-  | { readonly case: "failed"; readonly failure: Failure; readonly steps: readonly Step[] }
+  | {
+      readonly case: "failed";
+      readonly failure: Failure;
+      readonly steps: readonly Step[];
+      readonly trustSha256: string;
+    }
   | { readonly case: "receipt"; readonly receipt: VerifiedReceipt; readonly circumstances: Circumstances }
   | { readonly case: "answer"; readonly answer: VerifiedAnswer; readonly circumstances: Circumstances };
 
@@ -85,22 +104,41 @@ async function verifyAnswer(
   }
 }
 
+/** The leaves whose admissions a receipt has. */
+function admittedLeaves({ leaf, admission }: VerifiedReceipt): bigint[] {
+  if (!admission) return [];
+  return admission.keyBoundAt === undefined ? [leaf.index] : [leaf.index, admission.keyBoundAt];
+}
+
 export async function check(files: Record<Slot, File>, signal: AbortSignal): Promise<Check> {
   const { kind, bytes } = await read(files.evidence, "evidence");
-  const trust = readTrustFile((await read(files.trust, "trust")).bytes);
+  const trustBytes = (await read(files.trust, "trust")).bytes;
+  const trust = readTrustFile(trustBytes);
   if (!trust.ok) return { case: "badTrust", failure: trust.failure };
-  const circumstances = {
+  const trustSha256 = toHex(sha256(trustBytes));
+  const circumstances = ({ members }: VerifiedCheckpoint, admitted?: bigint[]): Circumstances => ({
     trust: trust.value,
+    trustSha256,
+    basis: basisOf(trust.value, members, admitted),
     fileName: files.evidence.name,
     sha256: toHex(sha256(bytes)),
     checkedAtMs: Date.now(),
-  };
+  });
   if (kind === "answer") {
     const result = await verifyAnswer(bytes, trust.value, signal);
-    if (!result.ok) return { case: "failed", failure: result.failure, steps: ANSWER_STEPS };
-    return { case: "answer", answer: result.value, circumstances };
+    if (!result.ok) return { case: "failed", failure: result.failure, steps: ANSWER_STEPS, trustSha256 };
+    return {
+      case: "answer",
+      answer: result.value,
+      circumstances: circumstances(result.value.answer.checkpoint),
+    };
   }
   const result = verifyReceiptFile(bytes, trust.value);
-  if (!result.ok) return { case: "failed", failure: result.failure, steps: RECEIPT_STEPS };
-  return { case: "receipt", receipt: result.value, circumstances };
+  if (!result.ok) return { case: "failed", failure: result.failure, steps: RECEIPT_STEPS, trustSha256 };
+  const receipt = result.value;
+  return {
+    case: "receipt",
+    receipt,
+    circumstances: circumstances(receipt.checkpoint, admittedLeaves(receipt)),
+  };
 }

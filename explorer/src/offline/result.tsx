@@ -14,8 +14,8 @@ import { Loading, Notice } from "../ui/status";
 import { FailedVerification, Reason, Steps } from "../ui/steps";
 import { Paged } from "../ui/table";
 import { useLoad } from "../ui/use-load";
-import { ANSWER_STEPS, bureauCode, RECEIPT_STEPS } from "../verifier";
-import type { Step, Trust, VerifiedCheckpoint } from "../verifier";
+import { ANSWER_STEPS, codeIn, RECEIPT_STEPS } from "../verifier";
+import type { Basis, Step } from "../verifier";
 import { AnswerCertificate, ReceiptCertificate } from "./certificate";
 import { check, FileError, MIB } from "./check";
 import type { Slot } from "./check";
@@ -41,20 +41,17 @@ function Refused({ text, file, bytesMax = 0, reason }: RefusedProps): JSX.Elemen
 }
 
 interface ValidProps {
-  trust: Trust;
-  checkpoint: VerifiedCheckpoint;
+  basis: Basis;
   steps: readonly Step[];
   certificate: JSX.Element;
   /** Everything that the certificate may shorten. */
   children: ComponentChildren;
 }
 
-function Valid({ trust, checkpoint, steps, certificate, children }: ValidProps): JSX.Element {
+function Valid({ basis, steps, certificate, children }: ValidProps): JSX.Element {
   const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
-  const code = (number: number): string | undefined =>
-    checkpoint.members.members.find(({ bureau }) => bureau === number)?.code ?? bureauCode(trust, number);
   return (
-    <SurroundingsContext.Provider value={{ bureauCode: code }}>
+    <SurroundingsContext.Provider value={{ bureauCode: (bureau) => codeIn(basis, bureau) }}>
       <p class="actions screen-only">
         <button type="button" class="primary" onClick={() => print()}>
           {text.print}
@@ -93,18 +90,16 @@ export function CheckResult({ files }: { files: Record<Slot, File> }): JSX.Eleme
             <Fill text={text.failedFile} values={{ name: <Quoted text={files.evidence.name} /> }} />{" "}
             {text.notCertificate}
           </p>
+          <p>
+            <Fill text={text.failedTrust} values={{ sha256: <code>{result.trustSha256}</code> }} />
+          </p>
         </FailedVerification>
       );
     case "receipt": {
-      const { checkpoint, leaf } = result.receipt;
+      const { leaf } = result.receipt;
       const certificate = <ReceiptCertificate {...result} />;
       return (
-        <Valid
-          trust={result.circumstances.trust}
-          checkpoint={checkpoint}
-          steps={RECEIPT_STEPS}
-          certificate={certificate}
-        >
+        <Valid basis={result.circumstances.basis} steps={RECEIPT_STEPS} certificate={certificate}>
           {leaf.record && <RecordFields record={leaf.record} />}
         </Valid>
       );
@@ -113,12 +108,7 @@ export function CheckResult({ files }: { files: Record<Slot, File> }): JSX.Eleme
       const { answer, leaves } = result.answer;
       const certificate = <AnswerCertificate {...result} />;
       return (
-        <Valid
-          trust={result.circumstances.trust}
-          checkpoint={answer.checkpoint}
-          steps={ANSWER_STEPS}
-          certificate={certificate}
-        >
+        <Valid basis={result.circumstances.basis} steps={ANSWER_STEPS} certificate={certificate}>
           <QuestionFacts question={answer.question} />
           {leaves.length > 0 && <Paged items={leaves}>{(page) => <LeafTable leaves={page} />}</Paged>}
         </Valid>

@@ -11,7 +11,6 @@ import type { Member } from "./members";
 import { labelled, SUITES } from "./suite";
 import { checkInclusion } from "./tree";
 import type { TreeHead } from "./tree";
-import { bureauCode } from "./trust";
 import type { Trust } from "./trust";
 
 const STATEMENT_BYTES = 173;
@@ -31,8 +30,6 @@ export interface Signature {
 
 export interface Admission extends Signature {
   readonly bureau: number;
-  /** Absent for a bureau that has never had a member. */
-  readonly code: string | undefined;
   /** The leaf that bound the client's key. Absent if the bureau's node signed. */
   readonly keyBoundAt: bigint | undefined;
 }
@@ -127,10 +124,5 @@ export function checkAdmission(
       undecidable("the admission's key is no member's, and the receipt does not show its binding");
     checkBinding(binding, signature.publicKey, leaf, tree, trust);
   }
-  return {
-    ...signature,
-    bureau,
-    code: member?.code ?? bureauCode(trust, bureau),
-    keyBoundAt: binding?.leaf.index,
-  };
+  return { ...signature, bureau, keyBoundAt: binding?.leaf.index };
 }

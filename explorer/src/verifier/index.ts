@@ -35,6 +35,7 @@ export type { AnswerProgress, VerifiedAnswer } from "./answer-file";
 // Trust and checkpoints.
 export { bureauCode, parseTrust, TRUST_BYTES_MAX, type Trust } from "./trust";
 export { claimedEpoch, followHandovers, verifyCheckpoint, type VerifiedCheckpoint } from "./epochs";
+export { basisOf, codeIn, type Basis } from "./basis";
 export type { Cosigner } from "./checkpoint";
 export type { Member, MemberList } from "./members";
 export type { SuiteName } from "./suite";

@@ -1,5 +1,6 @@
 //! `muniment verify` of a saved answer.
 
+use std::cell::OnceCell;
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
@@ -15,6 +16,8 @@ use muniment_core::{TreeSize, UnixMillis, Verdict};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::basis::Basis;
+use super::trusted::Trusted;
 use super::{kind_name, lies};
 use crate::cli::{OutputFormat, RowsFormat};
 use crate::exit::Exit;
@@ -69,17 +72,28 @@ struct Report<'a> {
     reason: Option<&'a str>,
     answer: Option<Value>,
     records: Option<&'a Listing<'a>>,
+    trust_file_sha256: String,
+    basis: Option<Value>,
+}
+
+/// The names of bureaus in an answer of this size. Epochs that begin later are no part of its basis.
+fn bureaus_at(trust: &TrustFile, size: TreeSize) -> Bureaus {
+    let mut trust = trust.clone();
+    trust.epochs.retain(|list| list.from.0 <= size.0);
+    Bureaus::of_trust(&trust)
 }
 
 /// Prints what a saved answer proves, or the step that fails.
-pub(super) fn run(file: impl std::io::Read, trust: &TrustFile, output: OutputFormat) -> anyhow::Result<Exit> {
-    let (bureaus, is_json) = (Bureaus::of_trust(trust), output == OutputFormat::Json);
-    let mut listing = Listing::new(&bureaus, if is_json { RowsFormat::Json } else { RowsFormat::Table });
+pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFormat) -> anyhow::Result<Exit> {
+    let (trust, is_json) = (&trusted.file, output == OutputFormat::Json);
+    let (bureaus, format) = (OnceCell::new(), if is_json { RowsFormat::Json } else { RowsFormat::Table });
+    let new_listing = |size| Listing::new(bureaus.get_or_init(|| bureaus_at(trust, size)), format);
+    let (mut listing, trust_file_sha256) = (None, trusted.sha256.to_string());
     let (mut count, mut withheld) = (0, 0);
     let verified = read_from(file, trust, |leaf, size| {
         let record = LedgerRecord::of_answer(leaf, size);
         (count, withheld) = (count + 1, withheld + usize::from(record.is_withheld()));
-        listing.push(&record, true)
+        listing.get_or_insert_with(|| new_listing(size)).push(&record, true)
     })?;
     let answer = match verified {
         Ok(answer) => answer,
@@ -92,20 +106,36 @@ pub(super) fn run(file: impl std::io::Read, trust: &TrustFile, output: OutputFor
                     reason: Some(&reason),
                     answer: None,
                     records: None,
+                    trust_file_sha256,
+                    basis: None,
                 })?;
             } else {
-                console::result(format_args!("{step:<14} FAILED: {reason}\n{name} at step {step}"))?;
+                let (label, file) = trusted.file_line();
+                console::result(format_args!("{step:<14} FAILED: {reason}\n{label:<14} {file}"))?;
+                console::result(format_args!("{name} at step {step}"))?;
             }
             return Ok(Exit::of_outcome(outcome));
         }
     };
+    let valid = answer.checkpoint();
+    let listing = listing.unwrap_or_else(|| new_listing(valid.checkpoint.body.size));
+    let basis = Basis::new(trusted, &valid.members, &[]);
     if is_json {
         let (answer, records) = (Some(to_json(&answer, count, withheld)?), Some(&listing));
-        print_json(&Report { outcome: "verified", failed_step: None, reason: None, answer, records })?;
+        print_json(&Report {
+            outcome: "verified",
+            failed_step: None,
+            reason: None,
+            answer,
+            records,
+            trust_file_sha256,
+            basis: Some(basis.to_json()),
+        })?;
     } else {
         listing.print()?;
         console::result("")?;
-        print_one(output, &describe(&answer, &query::records(count, withheld)), &Value::Null)?;
+        let lines = [describe(&answer, &query::records(count, withheld)), basis.lines()].concat();
+        print_one(output, &lines, &Value::Null)?;
         console::result("verified")?;
     }
     Ok(Exit::Ok)

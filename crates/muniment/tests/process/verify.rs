@@ -1,5 +1,7 @@
 //! `muniment verify`: offline, with exit codes that scripts can rely on, and no change to a receipt gets through.
 
+mod basis;
+
 use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
