@@ -29,7 +29,7 @@ pub use applied::{
 pub use apply::untimely;
 pub use check_access::{CheckAccessError, check_access};
 pub use ledger::Ledger;
-pub use may_read::{may_ask, may_read, may_read_authorisation};
+pub use may_read::{MayAsk, MayRead, may_ask, may_read, may_read_authorisation};
 pub use verify::{DecodedBatch, VerifiedBatch, VerifiedPart, VerifyContext, verify_batch};
 pub use world::dump::RestoreError;
 pub use world::{World, WorldView};

@@ -1,30 +1,66 @@
 //! Who may read a record's body: one answer for get, list, watch and evidence.
 //!
-//! Its submitter; the parties that it names, by itself or through what it refers to; the supervisor under whom it is
-//! confidential; auditors and supervisors by their bureaus' roles. Decisions about the ledger itself concern every bureau, and
-//! handovers show them to every verifier anyway. All others get stub and proof, which verify all the same.
+//! The readers are the record's submitter and supervisor, the bureaus that it names, the parties of the objects that it
+//! refers to, and auditors and supervisors. Decisions about the ledger itself concern every bureau, and handovers show
+//! them to every verifier anyway. All others get the stub and the proof, which still verify.
+//!
+//! A bureau can record objects alone, so two limits keep it from recording its way into others' records:
+//!
+//! - An object counts only for records that come after it.
+//! - Having recorded an object gives no right to a confidential record. The bureau must be named.
 
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, v1};
+use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, record, v1};
 
 use crate::world::WorldView;
 use crate::world::entities::{
-    Application, Authorisation, Bureau, CatalogueEntry, Dispute, Licence, Matter, Objection,
+    Application, Authorisation, Bureau, CatalogueEntry, Dispute, Licence, Objection,
 };
-use crate::world::object::{BureauCode, Case, Hold};
+use crate::world::object::{BureauCode, Case, Entity, Hold};
 
-/// Whether the bureau `caller` may read the body of `record`, by the state of `world`. Pure.
+/// Whether a bureau may read a record's body.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum MayRead<'a> {
+    /// It may.
+    Yes,
+    /// It may not.
+    No,
+    /// It may if this licence was issued at an earlier leaf. The state does not record that leaf.
+    IfIssuedBefore(&'a v1::LicenceUsed),
+}
+
+/// Whether a bureau may ask a question.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MayAsk {
+    /// It may.
+    Yes,
+    /// It may not.
+    No,
+    /// It may unless a record cited one of the question's authorisations before that was granted. The question's
+    /// other conditions would reveal what that record says.
+    IfNotCitedEarly,
+}
+
+/// Whether the bureau `caller` may read the body of `record` at `leaf`, by the state of `world`. Pure.
 #[must_use]
-pub fn may_read(record: &v1::Record, caller: BureauNumber, world: &WorldView) -> bool {
-    let reader = Reader { caller, world };
-    let Some(bureau) = world.get::<Bureau>(&caller) else { return false };
+pub fn may_read<'a>(
+    record: &'a v1::Record,
+    leaf: LeafIndex,
+    caller: BureauNumber,
+    world: &WorldView,
+) -> MayRead<'a> {
+    let reader = Reader { caller, world, leaf, is_confidential: record::is_confidential(record) };
+    let Some(bureau) = world.get::<Bureau>(&caller) else { return MayRead::No };
     if record.submitter == caller.0 || record.supervisor == caller.0 || is_overseer(bureau) {
-        return true;
+        return MayRead::Yes;
     }
-    record
-        .body
-        .as_ref()
-        .is_some_and(|body| Kind::of(body).row().nature == Nature::Governance || reader.is_party(body))
+    match &record.body {
+        Some(body) if Kind::of(body).row().nature == Nature::Governance || reader.is_party(body) => {
+            MayRead::Yes
+        }
+        Some(Body::LicenceUsed(used)) if reader.recorded_licence(used) => MayRead::IfIssuedBefore(used),
+        _ => MayRead::No,
+    }
 }
 
 /// Whether the bureau `caller` may see the state of an authorisation: its parties, auditors and supervisors.
@@ -35,22 +71,39 @@ pub fn may_read_authorisation(
     world: &WorldView,
 ) -> bool {
     let Some(bureau) = world.get::<Bureau>(&caller) else { return false };
-    is_overseer(bureau) || Reader { caller, world }.is_party_of(authorisation)
+    is_overseer(bureau) || Reader::of_state(caller, world).is_party_of(authorisation)
 }
 
-/// Whether the bureau `caller` may ask a question: it may read every match, or matching looks only at stubs.
+/// Whether the bureau `caller` may ask a question. The answer must not reveal what a withheld record says, beyond
+/// its stub and that it cites one of the caller's authorisations.
 #[must_use]
-pub fn may_ask(question: &v1::Question, caller: BureauNumber, world: &WorldView) -> bool {
+pub fn may_ask(question: &v1::Question, caller: BureauNumber, world: &WorldView) -> MayAsk {
     fn only<T>(values: &[T], is_own: impl Fn(&T) -> bool) -> bool {
         !values.is_empty() && values.iter().all(is_own)
     }
-    let reader = Reader { caller, world };
-    !question.needs_records()
+    let reader = Reader::of_state(caller, world);
+    if !question.needs_records()
         || world.get::<Bureau>(&caller).is_some_and(is_overseer)
         || only(&question.submitters, |bureau| *bureau == caller.0)
         || only(&question.providers, |name| reader.is_me(name))
         || only(&question.consumers, |name| reader.is_me(name))
-        || only(&question.authorisations, |index| reader.is_party_of_leaf(Some(&v1::Leaf { index: *index })))
+    {
+        return MayAsk::Yes;
+    }
+    let has_other_terms = question.term_lists().len() > 1;
+    // Such a question must be one whose confidential matches the caller may read, from the grant on.
+    let probes_confidential = has_other_terms && !question.misses_confidential();
+    let is_party = |index: &u64| {
+        let leaf = LeafIndex(index.saturating_add(1));
+        let reader =
+            if probes_confidential { Reader { leaf, is_confidential: true, ..reader } } else { reader };
+        reader.is_party_of_leaf(Some(&v1::Leaf { index: *index }))
+    };
+    match (only(&question.authorisations, is_party), has_other_terms) {
+        (false, _) => MayAsk::No,
+        (true, false) => MayAsk::Yes,
+        (true, true) => MayAsk::IfNotCitedEarly,
+    }
 }
 
 /// Whether the bureau has the role of an auditor or a supervisor.
@@ -59,13 +112,36 @@ fn is_overseer(bureau: &Bureau) -> bool {
     bureau.roles.iter().any(|role| oversees.contains(&Ok(*role)))
 }
 
-/// Who asks, and what is known.
+/// A caller, and the record that it wants to read.
+#[derive(Clone, Copy)]
 struct Reader<'a> {
     caller: BureauNumber,
     world: &'a WorldView,
+    leaf: LeafIndex,
+    is_confidential: bool,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    /// A reader of the current state, which has the rights to an open record after all others.
+    const fn of_state(caller: BureauNumber, world: &'a WorldView) -> Self {
+        Self { caller, world, leaf: LeafIndex(u64::MAX), is_confidential: false }
+    }
+
+    /// The object that the record refers to by its leaf, if that comes first. A fact can cite any leaf.
+    fn cited<T: Entity<Key = LeafIndex>>(&self, leaf: Option<&v1::Leaf>) -> Option<&'a T> {
+        self.world.get(&leaf.map(|leaf| LeafIndex(leaf.index)).filter(|leaf| *leaf < self.leaf)?)
+    }
+
+    /// Whether the caller has a right as the `submitter` of an object.
+    fn recorded(&self, submitter: BureauNumber) -> bool {
+        submitter == self.caller && !self.is_confidential
+    }
+
+    /// The same for an object in somebody's name. The right ends when a bureau gets that name.
+    fn recorded_for(&self, name: &String, submitter: BureauNumber) -> bool {
+        self.recorded(submitter) && self.world.get::<BureauCode>(name).is_none()
+    }
+
     /// Whether an identifier names the caller.
     fn is_me(&self, identifier: &String) -> bool {
         self.world.get::<BureauCode>(identifier).is_some_and(|BureauCode(bureau)| *bureau == self.caller)
@@ -123,9 +199,7 @@ impl Reader<'_> {
             Body::LicenceSuspended(body) => self.is_me(&body.issuer),
             Body::LicenceRevoked(body) => self.is_me(&body.issuer),
             Body::LicenceUsed(body) => {
-                self.am_among(&[&body.issuer, &body.relying])
-                    || self.recorded_licence(&body.issuer, &body.licence)
-                    || under(body.authorisation.as_ref())
+                self.am_among(&[&body.issuer, &body.relying]) || under(body.authorisation.as_ref())
             }
             Body::UsageReported(body) => self.is_me(&body.consumer) || under(body.authorisation.as_ref()),
             Body::OnwardTransferConsented(body) => {
@@ -139,11 +213,14 @@ impl Reader<'_> {
             Body::DisputeEscalated(body) => self.is_party_of_dispute(body.dispute.as_ref()),
             Body::DisputeDecided(body) => self.is_party_of_dispute(body.dispute.as_ref()),
             Body::CaseClosed(body) => {
-                self.opened(self.world.get::<Case>(&index(body.case.as_ref())).map(|Case(case)| case))
+                self.cited(body.case.as_ref()).is_some_and(|Case(case)| self.recorded(case.submitter))
             }
-            Body::LegalHoldSet(body) => under(body.authorisation.as_ref()) || self.provides(&body.data_set),
+            // A hold is not addressed to the provider, and any bureau can publish a data set's code.
+            Body::LegalHoldSet(body) => {
+                under(body.authorisation.as_ref()) || (!self.is_confidential && self.provides(&body.data_set))
+            }
             Body::LegalHoldLifted(body) => {
-                self.opened(self.world.get::<Hold>(&index(body.hold.as_ref())).map(|Hold(hold)| hold))
+                self.cited(body.hold.as_ref()).is_some_and(|Hold(hold)| self.recorded(hold.submitter))
             }
             Body::LedgerRead(body) => self.is_me(&body.reader),
             // Receipts of what its key signed show it to everybody.
@@ -191,59 +268,55 @@ impl Reader<'_> {
     }
 
     fn is_party_of(&self, authorisation: &Authorisation) -> bool {
-        authorisation.submitter == self.caller
-            || authorisation.applicant == Some(self.caller)
-            || self.am_among(&[&authorisation.grantor, &authorisation.grantee])
-            || authorisation.versions.iter().any(|version| self.is_me(&version.processor))
+        // The grantor could name itself as processor afterwards.
+        let mut versions =
+            authorisation.versions.iter().filter(|it| !self.is_confidential || it.leaf < self.leaf);
+        self.am_among(&[&authorisation.grantor, &authorisation.grantee])
+            || versions.any(|version| self.is_me(&version.processor))
+            || self.recorded_for(&authorisation.grantor, authorisation.submitter)
+            || authorisation.applicant.is_some_and(|bureau| self.recorded_for(&authorisation.grantee, bureau))
     }
 
     /// Parties of the authorisation at a leaf.
     fn is_party_of_leaf(&self, leaf: Option<&v1::Leaf>) -> bool {
-        let authorisation = self.world.get::<Authorisation>(&index(leaf));
-        authorisation.is_some_and(|authorisation| self.is_party_of(authorisation))
+        self.cited(leaf).is_some_and(|authorisation| self.is_party_of(authorisation))
     }
 
     /// The applicant, and the providers of what was applied for: they decide.
     fn is_party_of_application(&self, leaf: Option<&v1::Leaf>) -> bool {
-        self.world.get::<Application>(&index(leaf)).is_some_and(|application| {
-            application.submitter == self.caller
-                || self.is_me(&application.applicant)
+        self.cited(leaf).is_some_and(|application: &Application| {
+            self.is_me(&application.applicant)
+                || self.recorded_for(&application.applicant, application.submitter)
                 || application.data_sets.iter().any(|data_set| self.provides(data_set))
         })
     }
 
-    /// Whether the caller provides a data set of the catalogue, or published it for its provider.
+    /// Whether the caller provides a data set that was in the catalogue by then, or published it for its provider.
     fn provides(&self, data_set: &String) -> bool {
-        let entry = self.world.get::<CatalogueEntry>(data_set);
-        entry.is_some_and(|entry| entry.submitter == self.caller || self.is_me(&entry.provider))
-    }
-
-    /// Whether the caller recorded the issue of a licence.
-    fn recorded_licence(&self, issuer: &str, licence: &str) -> bool {
-        let licence = self.world.get::<Licence>(&(issuer.to_owned(), licence.to_owned()));
-        licence.is_some_and(|licence| licence.submitter == self.caller)
-    }
-
-    fn is_party_of_objection(&self, leaf: Option<&v1::Leaf>) -> bool {
-        let objection = self.world.get::<Objection>(&index(leaf));
-        objection
-            .is_some_and(|objection| objection.submitter == self.caller || self.is_me(&objection.provider))
-    }
-
-    fn is_party_of_dispute(&self, leaf: Option<&v1::Leaf>) -> bool {
-        self.world.get::<Dispute>(&index(leaf)).is_some_and(|dispute| {
-            dispute.submitter == self.caller
-                || self.is_party_of_objection(Some(&v1::Leaf { index: dispute.objection.0 }))
+        let is_earlier =
+            |entry: &&CatalogueEntry| entry.versions.first().is_some_and(|it| it.leaf < self.leaf);
+        let entry = self.world.get::<CatalogueEntry>(data_set).filter(is_earlier);
+        entry.is_some_and(|entry| {
+            self.is_me(&entry.provider) || self.recorded_for(&entry.provider, entry.submitter)
         })
     }
 
-    fn opened(&self, matter: Option<&Matter>) -> bool {
-        matter.is_some_and(|matter| matter.submitter == self.caller)
+    /// Whether the caller recorded the issue of a licence, at any time.
+    fn recorded_licence(&self, used: &v1::LicenceUsed) -> bool {
+        let licence = self.world.get::<Licence>(&(used.issuer.clone(), used.licence.clone()));
+        licence.is_some_and(|licence| self.recorded_for(&licence.issuer, licence.submitter))
     }
-}
 
-fn index(leaf: Option<&v1::Leaf>) -> LeafIndex {
-    leaf.map_or(LeafIndex(u64::MAX), |leaf| LeafIndex(leaf.index))
+    fn is_party_of_objection(&self, leaf: Option<&v1::Leaf>) -> bool {
+        self.cited(leaf).is_some_and(|it: &Objection| self.recorded(it.submitter) || self.is_me(&it.provider))
+    }
+
+    fn is_party_of_dispute(&self, leaf: Option<&v1::Leaf>) -> bool {
+        self.cited(leaf).is_some_and(|dispute: &Dispute| {
+            self.recorded(dispute.submitter)
+                || self.is_party_of_objection(Some(&v1::Leaf { index: dispute.objection.0 }))
+        })
+    }
 }
 
 #[cfg(test)]

@@ -9,7 +9,6 @@ use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
 use muniment_core::{BureauNumber, Kind, Nature, Reason, RequestId, UnixMillis, record, v1 as records};
 use muniment_ledger::Rejection;
-use muniment_peer::tls::Role;
 use muniment_proto::error_report::ErrorReport;
 use muniment_proto::field_error::{FieldError, RequestError};
 use muniment_proto::metadata;
@@ -19,6 +18,7 @@ use tokio::time::timeout_at;
 
 use crate::caller::Caller;
 use crate::deadline::Deadline;
+use crate::forward;
 use crate::rate_limit::InFlight;
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
@@ -63,11 +63,11 @@ pub(crate) fn decode_into(
         return Err(FieldError::new(Reason::NotPermitted, "record.submitter", detail));
     }
     let kind = record::kind(record);
-    if caller.role != Role::Admin && kind.is_some_and(is_for_administrators) {
-        let name = kind.map_or("body", |kind| kind.row().name);
-        let detail =
-            "governs the ledger or a bureau's signing keys, which requires an administrator's certificate";
-        return Err(FieldError::new(Reason::NotPermitted, format!("record.{name}"), detail));
+    if let Some(kind) = kind.filter(|kind| is_for_administrators(*kind))
+        && let Some((reason, detail)) = caller.lacks_admin()
+    {
+        let detail = format!("governs the ledger or a bureau's signing keys, which {detail}");
+        return Err(FieldError::new(reason, format!("record.{}", kind.row().name), detail));
     }
     if let Some(objection) = record.body.as_ref().and_then(|body| service.node.member().ok()?.objection(body))
     {
@@ -194,6 +194,7 @@ fn check_signature(
 /// What the node answers; OUTCOME_UNKNOWN when the time is over first.
 pub(crate) async fn deliver(
     service: &Arc<Service>,
+    caller: &Caller,
     admitted: Admitted,
     in_flight: InFlight,
     deadline: Deadline,
@@ -203,12 +204,16 @@ pub(crate) async fn deliver(
         Admitted::Own(_) => None,
         Admitted::Signed(part) => Part::signed_at(&part.bytes),
     };
+    let forwarded = caller.forwarded.is_some().then(|| caller.clone());
     let under_way = tokio::spawn(async move {
         let outcome = match admitted {
             Admitted::Own(submissions) => node.submit_local_group(submissions).await,
             Admitted::Signed(part) => node.submit(part).await,
         };
         drop(in_flight);
+        if let (Some(caller), Ok(outcome)) = (&forwarded, &outcome) {
+            forward::log_write(caller, outcome);
+        }
         outcome
     });
     let outcome = match timeout_at(deadline.soft, under_way).await {

@@ -1,4 +1,5 @@
-//! Writes, operators' calls and queries for signed answers that reach a read replica go on to its member, in the caller's name.
+//! A read replica forwards writes and queries for signed answers to its member, in the caller's name. The member
+//! refuses whatever needs an administrator.
 
 use std::sync::Arc;
 
@@ -6,15 +7,17 @@ use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
 use http::HeaderValue;
-use muniment_core::{BureauNumber, Reason};
+use muniment_core::{BureauNumber, Hash, Reason};
+use muniment_ledger::Outcome;
 use muniment_peer::MemberLink;
-use muniment_peer::tls::Role;
+use muniment_peer::tls::{ConnectionInfo, Role};
 use muniment_proto::bounds::REQUEST_BYTES_MAX;
 use muniment_proto::v1;
+use muniment_raft::SubmissionOutcome;
 use prost::Message as _;
 use tonic::Status;
 
-use crate::caller::Caller;
+use crate::caller::{Caller, Forwarded};
 use crate::gate::Call;
 use crate::permissions;
 use crate::refused::{Answer, Refused};
@@ -23,16 +26,38 @@ use crate::refused::{Answer, Refused};
 const HEADER: &str = "muniment-forwarded-for";
 
 /// The caller in whose name a replica has forwarded a request, if it has.
+///
+/// It has a service's rights at most. Every replica has the key that opened the connection, and could name anyone.
 pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
     let header = request.headers().get(HEADER).filter(|_| permissions::is_forwarded(request.uri().path()))?;
-    parse(header.to_str().ok()?)
+    let mut parts = header.to_str().ok()?.splitn(3, '/');
+    let (bureau, role, name) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?);
+    let role = [Role::Client, Role::Admin].into_iter().find(|known| known.segment() == role)?;
+    let replica = request.extensions().get::<ConnectionInfo>()?;
+    let forwarded = Forwarded {
+        address: replica.remote_address,
+        certificate: Hash(replica.identity.as_ref()?.certificate),
+        claims_admin: role == Role::Admin,
+    };
+    Some(Caller {
+        bureau: BureauNumber(bureau),
+        role: Role::Client,
+        name: name.to_owned(),
+        forwarded: Some(forwarded),
+    })
 }
 
-fn parse(text: &str) -> Option<Caller> {
-    let mut parts = text.splitn(3, '/');
-    let (bureau, role, name) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?);
-    let role = Role::ALL.into_iter().find(|known| known.segment() == role)?;
-    Some(Caller { bureau: BureauNumber(bureau), role, name: name.to_owned() })
+/// Logs which replica has forwarded records. The ledger itself shows only their bureau.
+pub(crate) fn log_write(caller: &Caller, outcome: &SubmissionOutcome) {
+    let Some(Forwarded { address, certificate, .. }) = &caller.forwarded else { return };
+    let mut leaves = outcome.outcomes.iter().filter_map(|outcome| match outcome {
+        Outcome::Appended { leaf, .. } => Some(leaf.0),
+        Outcome::Duplicate { .. } | Outcome::Rejected(_) => None,
+    });
+    if let Some(first_leaf) = leaves.next() {
+        let (last_leaf, name) = (leaves.next_back().unwrap_or(first_leaf), &caller.name);
+        tracing::info!(replica = %address, %certificate, bureau = caller.bureau.0, caller = ?name, first_leaf, last_leaf, "forwarded write");
+    }
 }
 
 /// A replica's layer behind the gate.

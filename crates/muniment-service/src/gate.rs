@@ -101,6 +101,7 @@ impl Gate {
 }
 
 fn turned_away(access: Access, caller: Option<&Caller>) -> Refused {
+    let lacks_admin = caller.and_then(Caller::lacks_admin).filter(|_| access == Access::Admins);
     match caller {
         None => Refused::new(
             Reason::Unauthenticated,
@@ -109,10 +110,11 @@ fn turned_away(access: Access, caller: Option<&Caller>) -> Refused {
         Some(Caller { role: Role::Node, .. }) => {
             Refused::new(Reason::NotPermitted, "a node's certificate does not allow this method")
         }
-        Some(_) if access == Access::Admins => {
-            Refused::new(Reason::NotPermitted, "this method needs an administrator's certificate")
+        Some(_) => {
+            let (reason, detail) =
+                lacks_admin.unwrap_or((Reason::NotPermitted, "is not for this caller's role"));
+            Refused::new(reason, format!("this method {detail}"))
         }
-        Some(_) => Refused::new(Reason::NotPermitted, "this caller's role does not allow this method"),
     }
 }
 

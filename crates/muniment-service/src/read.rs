@@ -5,6 +5,7 @@ pub(crate) mod bureau;
 pub(crate) mod check_access;
 pub(crate) mod get_record;
 pub(crate) mod leaf_reader;
+pub(crate) mod licence_issues;
 pub(crate) mod list_records;
 pub(crate) mod lookup;
 pub(crate) mod proofs;
@@ -13,3 +14,13 @@ pub(crate) mod query;
 pub(crate) mod search;
 pub(crate) mod statistics;
 pub(crate) mod watch_records;
+
+use crate::refused::{Answer, Refused};
+
+/// Runs a read on a thread that may wait for the disk.
+pub(crate) async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> Answer<T> + Send + 'static,
+) -> Answer<T> {
+    let done = tokio::task::spawn_blocking(work).await;
+    done.map_err(|error| Refused::internal(format!("the read failed: {error}")))?
+}

@@ -216,8 +216,8 @@ async fn serve_public(
     ageing::deal(incoming, limits.connection_age, serve).await;
 }
 
-/// Who may connect to the public port, and as whom a member's replicas appear there. A member also admits its own
-/// certificate, which a backup may use.
+/// Who may connect to the public port, and as whom a member's replicas appear there. A member also admits its
+/// backups' certificate and its own, which can only fetch the feed.
 fn admitted(node: &Node, anonymous: bool) -> (ServerPolicy, Option<Caller>) {
     let (policy, roster) = (ServerPolicy::clients(anonymous), node.roster());
     let Some(own) = roster.node(node.node_id()).filter(|_| node.member().is_ok()) else {
@@ -225,8 +225,12 @@ fn admitted(node: &Node, anonymous: bool) -> (ServerPolicy, Option<Caller>) {
     };
     let domain = &own.contact.trust_domain;
     let (member, replica) = (SpiffeId::node(domain, &own.code), SpiffeId::replica(domain, &own.code));
-    let caller = Caller { bureau: own.number, role: replica.role, name: replica.name.clone() };
-    (ServerPolicy { names: vec![member, replica], ..policy }, Some(caller))
+    let caller =
+        Caller { bureau: own.number, role: replica.role, name: replica.name.clone(), forwarded: None };
+    (
+        ServerPolicy { names: vec![member, replica, SpiffeId::backup(domain, &own.code)], ..policy },
+        Some(caller),
+    )
 }
 
 /// All that the public port serves, behind its gate.

@@ -92,7 +92,7 @@ async fn write(
     let late = admit::may_expire(service, request_id).then(|| records.clone());
     let candidates = Candidates { submissions: vec![(request_id, records)], admission, wait_for };
     let admitted = admit::admit(service, caller, candidates)?;
-    let outcome = admit::deliver(service, admitted, in_flight, deadline).await?;
+    let outcome = admit::deliver(service, caller, admitted, in_flight, deadline).await?;
     match (refuse_whole(&outcome, request_id), late) {
         (Err(refused), Some(records)) if refused.reason() == Reason::Expired => {
             Err(refused.saying(&earlier_try(service, &records, &outcome, deadline).await))

@@ -6,7 +6,7 @@ use muniment_core::{Suite, UnixMillis};
 
 use super::*;
 use crate::World;
-use crate::world::entities::{ApplicationState, AuthorisationVersion};
+use crate::world::entities::{ApplicationState, AuthorisationVersion, CatalogueVersion, Matter};
 use crate::world::period::Period;
 
 const SUBMITTER: u32 = 1;
@@ -27,6 +27,12 @@ const OBJECTION: u64 = 30;
 const DISPUTE: u64 = 40;
 const CASE: u64 = 50;
 const HOLD: u64 = 60;
+/// A leaf after all of these.
+const LATER: LeafIndex = LeafIndex(100);
+
+fn reads(record: &v1::Record, caller: u32, world: &WorldView) -> bool {
+    may_read(record, LATER, BureauNumber(caller), world) == MayRead::Yes
+}
 
 fn code(bureau: u32) -> String {
     format!("org:{bureau}")
@@ -34,6 +40,26 @@ fn code(bureau: u32) -> String {
 
 /// A world in which one bureau has some roles.
 fn world(caller: u32, roles: &[Role]) -> WorldView {
+    world_of(caller, roles).view()
+}
+
+fn catalogue_entry(submitter: u32, provider: String) -> CatalogueEntry {
+    let version = CatalogueVersion {
+        leaf: LeafIndex(5),
+        accepted_at: UnixMillis(0),
+        share_class: 1,
+        personal_data: false,
+    };
+    CatalogueEntry {
+        submitter: BureauNumber(submitter),
+        provider,
+        versions: vec![version],
+        items: Vec::new(),
+        withdrawn: None,
+    }
+}
+
+fn world_of(caller: u32, roles: &[Role]) -> World {
     let founding = Founding {
         origin: "example/ledger".to_owned(),
         suite: Suite::Blake3,
@@ -55,14 +81,7 @@ fn world(caller: u32, roles: &[Role]) -> WorldView {
         world.objects.put(&code(number), BureauCode(BureauNumber(number)));
         world.objects.put(&format!("bureau:{number}"), BureauCode(BureauNumber(number)));
     }
-    let entry = CatalogueEntry {
-        submitter: BureauNumber(PROVIDER),
-        provider: code(PROVIDER),
-        versions: Vec::new(),
-        items: Vec::new(),
-        withdrawn: None,
-    };
-    world.objects.put(&DATA_SET.to_owned(), entry);
+    world.objects.put(&DATA_SET.to_owned(), catalogue_entry(PROVIDER, code(PROVIDER)));
     let application = Application {
         submitter: BureauNumber(CONSUMER),
         applicant: code(CONSUMER),
@@ -97,7 +116,7 @@ fn world(caller: u32, roles: &[Role]) -> WorldView {
     let matter = || Matter { submitter: BureauNumber(CONSUMER), ended: None };
     world.objects.put(&LeafIndex(CASE), Case(matter()));
     world.objects.put(&LeafIndex(HOLD), Hold(matter()));
-    world.view()
+    world
 }
 
 fn authorisation() -> Authorisation {
@@ -250,7 +269,7 @@ fn who_may_read_follows_from_kind_role_and_relation() {
                         || row.nature == Nature::Governance
                         || parties.contains(&caller)
                         || caller == supervisor;
-                    let found = may_read(&record, BureauNumber(caller), &world);
+                    let found = reads(&record, caller, &world);
                     assert_eq!(found, expected, "bureau {caller}, {roles:?}, {}, {supervisor}", row.name);
                     looked_at += 1;
                 }
@@ -264,11 +283,11 @@ fn who_may_read_follows_from_kind_role_and_relation() {
 fn who_is_no_bureau_reads_nothing_and_a_bureau_may_have_two_names() {
     let world = world(STRANGER, &[]);
     let governance = v1::Record { body: Some(sample(Kind::PolicyAdopted).0), ..v1::Record::default() };
-    assert!(!may_read(&governance, BureauNumber(99), &world));
+    assert!(!reads(&governance, 99, &world));
     let body = v1::LicenceIssued { issuer: format!("bureau:{STRANGER}"), ..Default::default() };
     let record = v1::Record { body: Some(Body::LicenceIssued(body)), ..v1::Record::default() };
-    assert!(may_read(&record, BureauNumber(STRANGER), &world));
-    assert!(!may_read(&record, BureauNumber(CONSUMER), &world));
+    assert!(reads(&record, STRANGER, &world));
+    assert!(!reads(&record, CONSUMER, &world));
 }
 
 #[test]
@@ -280,4 +299,97 @@ fn an_authorisation_s_state_is_its_parties_and_the_overseers() {
             assert_eq!(found, caller != STRANGER || role == Role::Auditor, "{caller} {role:?}");
         }
     }
+}
+
+/// The stranger has recorded every object, in the names of parties that are no bureaus.
+fn recorded_by_the_stranger() -> World {
+    let (mut world, submitter) = (world_of(STRANGER, &[]), BureauNumber(STRANGER));
+    let (provider, consumer) = (|| "org:health".to_owned(), || "org:clinic".to_owned());
+    world.objects.put(&DATA_SET.to_owned(), catalogue_entry(STRANGER, provider()));
+    let (data_sets, state) = (vec![DATA_SET.to_owned()], ApplicationState::Open);
+    world
+        .objects
+        .put(&LeafIndex(APPLICATION), Application { submitter, applicant: consumer(), data_sets, state });
+    let mut granted = Authorisation {
+        submitter,
+        applicant: Some(submitter),
+        grantor: provider(),
+        grantee: consumer(),
+        ..authorisation()
+    };
+    let amended =
+        AuthorisationVersion { leaf: LATER, processor: code(STRANGER), ..(*granted.versions[0]).clone() };
+    granted.versions.push(amended.into());
+    world.objects.put(&LeafIndex(AUTHORISATION), granted);
+    let objection = Objection { submitter, provider: provider(), data_set: String::new(), answered: None };
+    world.objects.put(&LeafIndex(OBJECTION), objection);
+    world.objects.put(
+        &LeafIndex(DISPUTE),
+        Dispute { submitter, objection: LeafIndex(OBJECTION), tier: 1, decided: false },
+    );
+    world.objects.put(&LeafIndex(CASE), Case(Matter { submitter, ended: None }));
+    world.objects.put(&LeafIndex(HOLD), Hold(Matter { submitter, ended: None }));
+    world
+}
+
+fn record(body: Body, visibility: v1::Visibility) -> v1::Record {
+    v1::Record {
+        submitter: SUBMITTER,
+        visibility: visibility.into(),
+        body: Some(body),
+        ..v1::Record::default()
+    }
+}
+
+#[test]
+fn recording_an_object_opens_no_earlier_and_no_confidential_record() {
+    let (world, mut gained) = (recorded_by_the_stranger().view(), Vec::new());
+    for row in Kind::TABLE.iter().filter(|row| row.kind.is_submitted() && row.nature != Nature::Governance) {
+        let (body, parties) = sample(row.kind);
+        let found = |leaf, visibility| {
+            may_read(&record(body.clone(), visibility), leaf, BureauNumber(STRANGER), &world) != MayRead::No
+        };
+        if parties != EVERYBODY {
+            assert!(!found(LeafIndex(1), v1::Visibility::Unspecified), "an earlier {}", row.name);
+            assert!(!found(LATER, v1::Visibility::Hidden), "a hidden {}", row.name);
+            assert!(!found(LATER, v1::Visibility::Deferred), "a deferred {}", row.name);
+            gained.extend(found(LATER, v1::Visibility::Unspecified).then_some(row.kind));
+        }
+    }
+    let expected = [
+        Kind::SharingApplied,
+        Kind::AuthorisationDenied,
+        Kind::DataDelivered,
+        Kind::DisputeDecided,
+        Kind::LegalHoldSet,
+    ];
+    assert!(expected.iter().all(|kind| gained.contains(kind)), "it reads later, open records: {gained:?}");
+}
+
+#[test]
+fn named_parties_read_confidential_records_and_a_bureau_takes_over_the_rights_to_its_name() {
+    let hidden = |kind| record(sample(kind).0, v1::Visibility::Hidden);
+    for (kind, callers) in [(Kind::AuthorisationRevoked, ALL_THREE), (Kind::SharingApplied, BOTH)] {
+        assert!(callers.iter().all(|caller| reads(&hidden(kind), *caller, &world(*caller, &[]))), "{kind:?}");
+    }
+    assert!(!reads(&hidden(Kind::LegalHoldSet), PROVIDER, &world(PROVIDER, &[])));
+
+    let (mut world, applied) =
+        (recorded_by_the_stranger(), record(sample(Kind::SharingApplied).0, v1::Visibility::Unspecified));
+    world.objects.put(&"org:health".to_owned(), BureauCode(BureauNumber(PROVIDER)));
+    assert!(reads(&applied, PROVIDER, &world.view()) && !reads(&applied, STRANGER, &world.view()));
+}
+
+#[test]
+fn a_question_by_authorisation_cannot_probe_a_record_that_is_withheld() {
+    let by_grant = v1::Question { authorisations: vec![AUTHORISATION], ..Default::default() };
+    let by_consumer = v1::Question { consumers: vec!["org:police".to_owned()], ..by_grant.clone() };
+    let by_tag = v1::Question { subject_tags: vec![vec![1; 32]], ..by_consumer.clone() };
+    let asks = |caller, world: &WorldView| {
+        [&by_grant, &by_consumer, &by_tag].map(|question| may_ask(question, BureauNumber(caller), world))
+    };
+    let (yes, no, maybe) = (MayAsk::Yes, MayAsk::No, MayAsk::IfNotCitedEarly);
+    assert_eq!(asks(PROVIDER, &world(PROVIDER, &[])), [yes, maybe, maybe]);
+    assert_eq!(asks(STRANGER, &world(STRANGER, &[])), [no; 3]);
+    assert_eq!(asks(STRANGER, &recorded_by_the_stranger().view()), [yes, no, maybe]);
 }

@@ -109,6 +109,12 @@ impl SpiffeId {
         Self::node(trust_domain, &format!("{code}-replica"))
     }
 
+    /// The name of a bureau's backup job. Its member serves it the feed, and nothing else.
+    #[must_use]
+    pub fn backup(trust_domain: &str, code: &str) -> Self {
+        Self::node(trust_domain, &format!("{code}-backup"))
+    }
+
     /// Reads an id in its one form: no other case, no query, no port, no further segment.
     ///
     /// # Errors

@@ -11,6 +11,7 @@ use muniment_raft::LedgerView;
 use tracing::instrument;
 
 use crate::gate::Call;
+use crate::read::blocking;
 use crate::read::leaf_reader::LeafReader;
 use crate::read::lookup::Query;
 use crate::read::proofs::prove_error;
@@ -28,14 +29,12 @@ pub(crate) async fn get_record(
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let leaf = find(service, call, &view, name).await?;
     tracing::Span::current().record("leaf", leaf.0);
-    let reader = LeafReader {
-        view: &view,
-        suite: service.suite(),
-        caller: call.caller.bureau,
-        decode: request.decode,
-    };
-    let stub = reader.stub(leaf)?;
-    let record = reader.stored(leaf, &stub)?;
+    let (own, lookups, caller) = (Arc::clone(&view), service.lookups.clone(), call.caller.bureau);
+    let record = blocking(move || {
+        let reader = LeafReader { view: &own, lookups: &lookups, caller, decode: request.decode };
+        reader.stored(leaf, &reader.stub(leaf)?)
+    })
+    .await?;
     let proof = if request.prove { proof(service, &view, leaf)? } else { None };
     let header = Some(service.header_at(view.size));
     Ok(v1::GetRecordResponse { header, record: Some(record), proof: proof.map(Into::into) })

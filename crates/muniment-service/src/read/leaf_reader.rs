@@ -4,20 +4,19 @@ use std::ops::Range;
 
 use muniment_core::digest::{content_digest, record_digest};
 use muniment_core::leaf::leaf_terms_digest;
-use muniment_core::{
-    Blind, BureauNumber, Hash, Kind, LeafIndex, Reason, Stub, Suite, UnixMillis, v1 as records,
-};
-use muniment_ledger::may_read;
+use muniment_core::{Blind, BureauNumber, Hash, Kind, LeafIndex, Reason, Stub, UnixMillis, v1 as records};
+use muniment_ledger::{MayRead, may_read};
 use muniment_proto::v1;
 use muniment_raft::LedgerView;
 use prost::Message as _;
 
+use super::lookup::Lookups;
 use crate::refused::{Answer, Refused};
 
 /// Reads leaves out of one view for one caller.
 pub(crate) struct LeafReader<'a> {
     pub(crate) view: &'a LedgerView,
-    pub(crate) suite: Suite,
+    pub(crate) lookups: &'a Lookups,
     pub(crate) caller: BureauNumber,
     /// Whether records are sent decoded, too.
     pub(crate) decode: bool,
@@ -32,7 +31,12 @@ struct Body {
     terms_digest: Hash,
 }
 
-impl LeafReader<'_> {
+impl<'a> LeafReader<'a> {
+    /// A reader for the node's own searches, which serve no bodies.
+    pub(crate) const fn of_node(view: &'a LedgerView, lookups: &'a Lookups) -> Self {
+        Self { view, lookups, caller: BureauNumber(0), decode: false }
+    }
+
     /// Refuses a leaf that the view does not have.
     pub(crate) fn insist_on(&self, leaf: LeafIndex) -> Answer<()> {
         let size = self.view.size;
@@ -53,7 +57,7 @@ impl LeafReader<'_> {
     pub(crate) fn stored(&self, leaf: LeafIndex, stub: &Stub) -> Answer<v1::StoredRecord> {
         let body = self.body(leaf, stub)?;
         let stored = v1::StoredRecord::of_stub(leaf, stub);
-        if !self.may_read(body.record.as_ref()) {
+        if !self.may_read(leaf, body.record.as_ref())? {
             return Ok(stored.withheld(&body.record_digest, &body.terms_digest));
         }
         let mut stored = stored.with_body(&body.blind, body.bytes.into());
@@ -67,7 +71,7 @@ impl LeafReader<'_> {
 
         let stub = self.stub(leaf)?;
         let body = self.body(leaf, &stub)?;
-        let content = if self.may_read(body.record.as_ref()) {
+        let content = if self.may_read(leaf, body.record.as_ref())? {
             Content::Open(records::OpenRecord { blind: body.blind.0.to_vec(), record: body.bytes })
         } else {
             let [record_digest, terms_digest] =
@@ -88,8 +92,15 @@ impl LeafReader<'_> {
     }
 
     /// Whether the caller may read a leaf's body. What the ledger writes itself, no record, concerns everybody.
-    pub(crate) fn may_read(&self, record: Option<&records::Record>) -> bool {
-        record.is_none_or(|record| may_read(record, self.caller, &self.view.world))
+    /// It blocks.
+    pub(crate) fn may_read(&self, leaf: LeafIndex, record: Option<&records::Record>) -> Answer<bool> {
+        match record.map_or(MayRead::Yes, |record| may_read(record, leaf, self.caller, &self.view.world)) {
+            MayRead::Yes => Ok(true),
+            MayRead::No => Ok(false),
+            MayRead::IfIssuedBefore(used) => {
+                self.lookups.licence_issues().precede(self.lookups, self.view, leaf, used)
+            }
+        }
     }
 
     /// A leaf's blind, bytes and record. Only the checksum of its frame is verified.
@@ -113,10 +124,11 @@ impl LeafReader<'_> {
     /// Nothing is served that does not lead to the leaf's hash.
     fn body(&self, leaf: LeafIndex, stub: &Stub) -> Answer<Body> {
         let (blind, bytes, record) = self.decoded(leaf, stub)?;
-        let terms_digest = leaf_terms_digest(self.suite, stub, &blind, record.as_ref());
+        let suite = self.view.world.suite();
+        let terms_digest = leaf_terms_digest(suite, stub, &blind, record.as_ref());
         let terms_digest = terms_digest.map_err(|error| unreadable(leaf, &error.to_string()))?;
-        let record_digest = record_digest(self.suite, &blind, &bytes);
-        if content_digest(self.suite, &record_digest, &terms_digest) != stub.content {
+        let record_digest = record_digest(suite, &blind, &bytes);
+        if content_digest(suite, &record_digest, &terms_digest) != stub.content {
             return Err(unreadable(leaf, "its record does not match its stub"));
         }
         Ok(Body { blind, bytes, record, record_digest, terms_digest })

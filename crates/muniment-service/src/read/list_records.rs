@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_core::{BureauNumber, LeafIndex, Stub, Suite, TreeSize};
+use muniment_core::{BureauNumber, LeafIndex, Stub, TreeSize};
 use muniment_proto::record_filter::{PageToken, RecordFilter, page_size};
 use muniment_proto::{identifiers, v1};
 use muniment_raft::LedgerView;
@@ -12,9 +12,11 @@ use prost::Message as _;
 use tracing::instrument;
 
 use crate::gate::Call;
+use crate::read::blocking;
 use crate::read::leaf_reader::LeafReader;
+use crate::read::lookup::Lookups;
 use crate::read::proofs::page_proof;
-use crate::refused::{Answer, Refused};
+use crate::refused::Answer;
 use crate::service::Service;
 
 /// Leaves that one page looks at, at most.
@@ -43,7 +45,7 @@ pub(crate) struct ScanLimits {
 /// What a scan looks for.
 #[derive(Clone)]
 pub(crate) struct Scan {
-    pub(crate) suite: Suite,
+    pub(crate) lookups: Lookups,
     pub(crate) caller: BureauNumber,
     pub(crate) filter: RecordFilter,
     pub(crate) decode: bool,
@@ -66,7 +68,8 @@ pub(crate) async fn list_records(
     }
     let range = identifiers::leaf_range(request.from_leaf, request.until_leaf, pinned)?;
     let from = token.map_or(range.start, |token| token.next.clamp(range.start, range.end));
-    let scan = Scan { suite: service.suite(), caller: call.caller.bureau, filter, decode: request.decode };
+    let scan =
+        Scan { lookups: service.lookups.clone(), caller: call.caller.bureau, filter, decode: request.decode };
     let until = range.end;
     let size = view.size;
     let limits = ScanLimits { records, bytes: PAGE_BYTES_MAX };
@@ -100,13 +103,12 @@ impl Scan {
         leaves: Range<LeafIndex>,
         limits: ScanLimits,
     ) -> Answer<Scanned> {
-        let scan = tokio::task::spawn_blocking(move || self.run(&view, leaves, limits));
-        scan.await.map_err(|error| Refused::internal(format!("the scan failed: {error}")))?
+        blocking(move || self.run(&view, leaves, limits)).await
     }
 
     /// Looks at leaves in order until a limit is reached, and answers those that the filter lets through.
     fn run(&self, view: &LedgerView, leaves: Range<LeafIndex>, limits: ScanLimits) -> Answer<Scanned> {
-        let reader = LeafReader { view, suite: self.suite, caller: self.caller, decode: self.decode };
+        let reader = LeafReader { view, lookups: &self.lookups, caller: self.caller, decode: self.decode };
         let from = reader.first_accepted(leaves.clone(), self.filter.accepted_at.start)?;
         let end = LeafIndex(leaves.end.0.min(from.0.saturating_add(LOOKED_AT_MAX)));
         let (mut records, mut bytes) = (Vec::new(), 0);

@@ -16,13 +16,14 @@ use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, Reason, RequestId, Suite, TreeSize};
 use muniment_raft::LedgerView;
 use muniment_store::ledger::View;
+use sled::IVec;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -32,6 +33,7 @@ pub(crate) use self::postings::Sought;
 use self::rows::Rows;
 use self::tail::Tail;
 use self::terms::{Candidates, Terms};
+use super::licence_issues::LicenceIssues;
 use crate::deadline::Deadline;
 use crate::node::Node;
 use crate::refused::{Answer, Refused};
@@ -87,6 +89,7 @@ struct Shared {
     /// Rows of the newest of them that are not yet in the database.
     tail: Tail,
     terms: Terms,
+    licence_issues: LicenceIssues,
     /// Counts over those leaves. Held for a copy.
     counts: Mutex<(TreeSize, Counts)>,
     /// Held for a clone of a pointer.
@@ -119,6 +122,7 @@ impl Lookups {
             size: watch::channel(TreeSize(0)).0,
             tail: Tail::default(),
             terms: Terms::new(block_leaves),
+            licence_issues: LicenceIssues::default(),
             counts: Mutex::new((TreeSize(0), Counts::default())),
             state: Mutex::new(State::Opening),
             busy_since: Mutex::new(None),
@@ -181,16 +185,22 @@ impl Lookups {
 
     /// The leaves that may match a question, from the start of a range to somewhere in the same block. It blocks.
     pub(crate) fn candidates(&self, files: &View, sought: &Sought, range: Range<u64>) -> Candidates {
+        self.shared.terms.candidates((files, &|first, row| self.term_row(first, row)), sought, range)
+    }
+
+    /// One row of the term index; `None` if the database does not supply it. It blocks.
+    fn term_row(&self, first: u64, row: u16) -> Option<IVec> {
         let rows = match &*lock(&self.shared.state) {
-            State::Open(rows) if !self.shared.is_stuck.load(Ordering::SeqCst) => Some(Arc::clone(rows)),
-            _ => None,
+            State::Open(rows) if !self.shared.is_stuck.load(Ordering::SeqCst) => Arc::clone(rows),
+            _ => return None,
         };
-        let ask = |rows| self.shared.terms.candidates((files, rows), sought, range.clone());
-        // The database is known to panic over its own files.
-        catch_unwind(AssertUnwindSafe(|| ask(rows.as_deref()))).unwrap_or_else(|_| {
-            self.shared.suspect("a query panicked");
-            ask(None)
-        })
+        let read = within(QUESTION, move || rows.term_row(first, row));
+        read.inspect_err(|why| self.shared.suspect(why)).ok()?.ok()?
+    }
+
+    /// At which leaves licences were issued.
+    pub(crate) fn licence_issues(&self) -> &LicenceIssues {
+        &self.shared.licence_issues
     }
 
     /// Counts over all leaves of a tree of at least `size`.
@@ -217,7 +227,7 @@ impl Lookups {
         // Full = it was rung already.
         self.shared.doorbell.try_send(()).ok();
         // Nothing is ever sent: it is over when the other end is gone.
-        if lock(&self.shared.ended).recv_timeout(STOP) == Err(std::sync::mpsc::RecvTimeoutError::Timeout) {
+        if lock(&self.shared.ended).recv_timeout(STOP) == Err(RecvTimeoutError::Timeout) {
             tracing::warn!("the secondary index did not stop in time; it catches up at the next start");
         }
     }
@@ -293,10 +303,39 @@ impl Shared {
     }
 }
 
+/// Runs a read of the database on another thread, because the database is known to hang and to panic. It blocks.
+fn within<T: Send + 'static>(
+    limit: Duration,
+    read: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, &'static str> {
+    let (done, result) = sync_channel(1);
+    tokio::task::spawn_blocking(move || drop(done.send(read())));
+    result.recv_timeout(limit).map_err(|error| match error {
+        RecvTimeoutError::Timeout => "a query got no response",
+        RecvTimeoutError::Disconnected => "a query panicked",
+    })
+}
+
 fn unavailable(what: &str) -> Refused {
     Refused::new(Reason::MemberNotCaughtUp, format!("this node's secondary index {what}; use another member"))
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_read_that_hangs_or_panics_releases_its_caller() {
+        let (_release, released) = sync_channel::<()>(0);
+        assert_eq!(
+            within(Duration::from_millis(10), move || released.recv()),
+            Err("a query got no response")
+        );
+        assert_eq!(within::<()>(STUCK, || panic!("a damaged page")), Err("a query panicked"));
+        assert_eq!(within(STUCK, || 7), Ok(7));
+    }
 }

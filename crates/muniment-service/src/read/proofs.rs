@@ -16,6 +16,7 @@ use tracing::instrument;
 
 use crate::deadline::Deadline;
 use crate::gate::Call;
+use crate::read::blocking;
 use crate::read::leaf_reader::LeafReader;
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
@@ -29,14 +30,16 @@ pub(crate) async fn get_receipt(
 ) -> Answer<v1::GetReceiptResponse> {
     let leaf = LeafIndex(request.leaf_index);
     let view = covering(service, leaf, call.deadline).await?;
-    let reader =
-        LeafReader { view: &view, suite: service.suite(), caller: call.caller.bureau, decode: false };
-    reader.insist_on(leaf)?;
+    LeafReader::of_node(&view, &service.lookups).insist_on(leaf)?;
     if !service.is_cosigned(TreeSize::after(leaf), call.deadline).await {
         return Err(not_cosigned(TreeSize::after(leaf)));
     }
     let ProvenReceipt { mut receipt, mut text, record } = make(service, leaf).await?;
-    let may_read = reader.may_read(record.as_ref());
+    let (own, lookups, caller) = (Arc::clone(&view), service.lookups.clone(), call.caller.bureau);
+    let may_read = blocking(move || {
+        LeafReader { view: &own, lookups: &lookups, caller, decode: false }.may_read(leaf, record.as_ref())
+    })
+    .await?;
     if !may_read {
         let checked = receipt.leaf.check(service.suite(), &service.ledger_id);
         let checked =

@@ -6,7 +6,7 @@ use muniment_core::answer::{PAGE_RECORDS_MAX, Statement};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::tree::TreeAt;
 use muniment_core::{LeafIndex, Reason, Tree, TreeSize, v1 as evidence};
-use muniment_ledger::may_ask;
+use muniment_ledger::{MayAsk, may_ask};
 use muniment_proto::bounds::RECORDS_BYTES_MAX;
 use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
@@ -14,8 +14,10 @@ use muniment_raft::{LedgerView, Matches, Unsigned};
 use tokio::time::timeout_at;
 use tracing::instrument;
 
+use super::blocking;
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
+use super::lookup::Lookups;
 use super::proofs::{not_cosigned, prove_error, sized};
 use super::search::search;
 use crate::gate::Call;
@@ -34,9 +36,11 @@ pub(crate) async fn query(
 ) -> Answer<v1::QueryResponse> {
     let (question, suite) = (checked_question(service, &request)?, service.suite());
     let (view, size, checkpoint) = pin(service, call, &request).await?;
-    if !may_ask(&question, call.caller.bureau, &view.world) {
+    let may_ask = may_ask(&question, call.caller.bureau, &view.world);
+    if may_ask == MayAsk::No {
         let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
-                       provider, consumer or submitter, or to authorisations that it is a party to";
+                       provider, consumer or submitter, or to authorisations that it is a party to. If these do \
+                       not name it, add no party, data set, exchange or certificate";
         return Err(Refused::new(Reason::NotPermitted, message));
     }
     let from = LeafIndex(request.from_leaf);
@@ -56,6 +60,9 @@ pub(crate) async fn query(
     let asked = question.clone();
     let (root, mut matches) = blocking(move || {
         let (_held, limits) = (held, ScanLimits { records, bytes: RECORDS_BYTES_MAX });
+        if may_ask == MayAsk::IfNotCitedEarly {
+            refuse_early_citations(&lookups, &own, &asked.authorisations)?;
+        }
         let root = tree.root(&own.files).map_err(prove_error)?;
         Ok((root, search(&lookups, &own, &asked, from..size.next_leaf(), limits)?))
     })
@@ -68,9 +75,10 @@ pub(crate) async fn query(
         page.signatures = sign(service, call, (&question, &empty), &mut matches).await?;
     }
     page.statement = empty.with_matches(suite, matches.until, &matches.leaves).encode();
-    let (header, caller) = (Some(service.header_at(view.size)), call.caller.bureau);
+    let (header, caller, lookups) =
+        (Some(service.header_at(view.size)), call.caller.bureau, service.lookups.clone());
     let page = blocking(move || {
-        let (_held, reader) = (permit, LeafReader { view: &view, suite, caller, decode: false });
+        let (_held, reader) = (permit, LeafReader { view: &view, lookups: &lookups, caller, decode: false });
         page.records =
             matches.leaves.iter().map(|leaf| reader.answer_record(*leaf)).collect::<Answer<_>>()?;
         if !matches.leaves.is_empty() {
@@ -86,6 +94,26 @@ pub(crate) async fn query(
         tree_size: size.0,
         next_leaf: matches.until.0,
     })
+}
+
+/// Refuses a question if a record cites one of its authorisations before the grant. It blocks.
+fn refuse_early_citations(lookups: &Lookups, view: &LedgerView, grants: &[u64]) -> Answer<()> {
+    for grant in grants {
+        let citing = evidence::Question { authorisations: vec![*grant], ..Default::default() };
+        let (mut from, limits) = (LeafIndex(0), ScanLimits { records: 1, bytes: usize::MAX });
+        while from.0 < *grant {
+            let found = search(lookups, view, &citing, from..LeafIndex(*grant), limits)?;
+            if !found.leaves.is_empty() {
+                let message = format!(
+                    "a record cites authorisation {grant} before its grant, and gives its parties no right to read: \
+                     ask by the authorisation alone"
+                );
+                return Err(Refused::new(Reason::NotPermitted, message));
+            }
+            from = found.until;
+        }
+    }
+    Ok(())
 }
 
 fn checked_question(service: &Service, request: &v1::QueryRequest) -> Result<evidence::Question, FieldError> {
@@ -141,9 +169,4 @@ async fn sign(
             }
         }
     }
-}
-
-async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Answer<T> + Send + 'static) -> Answer<T> {
-    let done = tokio::task::spawn_blocking(work).await;
-    done.map_err(|error| Refused::internal(format!("the query failed: {error}")))?
 }

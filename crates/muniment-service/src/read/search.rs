@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use muniment_core::answer::PAGE_RECORDS_MAX;
-use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
+use muniment_core::{LeafIndex, UnixMillis, v1};
 use muniment_proto::bounds::SCAN_LEAVES_MAX;
 use muniment_raft::{Evaluator, LedgerView, Matches};
 use tokio::sync::OwnedSemaphorePermit;
@@ -28,7 +28,7 @@ pub(crate) fn search(
     range: Range<LeafIndex>,
     limits: ScanLimits,
 ) -> Answer<Matches> {
-    let reader = LeafReader { view, suite: view.world.suite(), caller: BureauNumber(0), decode: false };
+    let reader = LeafReader::of_node(view, lookups);
     let v1::Period { from_ms, to_ms } = question.accepted.unwrap_or_default();
     let start = reader.first_accepted(range.clone(), UnixMillis(from_ms))?;
     let end =

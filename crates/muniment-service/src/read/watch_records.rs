@@ -57,7 +57,7 @@ pub(crate) async fn watch_records(
         }
     }
     catch_up_with_seals(service).await;
-    let scan = Scan { suite: service.suite(), caller: bureau, filter, decode: request.decode };
+    let scan = Scan { lookups: service.lookups.clone(), caller: bureau, filter, decode: request.decode };
     let (outbox, stream) = outbox(1);
     let watch = Watch { service: Arc::clone(service), scan, next, _place: place };
     tokio::spawn(watch.run(outbox));

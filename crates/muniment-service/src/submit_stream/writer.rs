@@ -154,10 +154,12 @@ impl Writer {
         loop {
             let admitted = admit::admit(service, &self.caller, self.candidates(items, admission.clone()))?;
             let refused = match service.rates.enter(self.caller.bureau) {
-                Ok(in_flight) => match admit::deliver(service, admitted, in_flight, budget).await {
-                    Ok(outcome) => return Ok(outcome),
-                    Err(refused) => refused,
-                },
+                Ok(in_flight) => {
+                    match admit::deliver(service, &self.caller, admitted, in_flight, budget).await {
+                        Ok(outcome) => return Ok(outcome),
+                        Err(refused) => refused,
+                    }
+                }
                 Err(refused) => {
                     service.metrics.rate_limited(self.caller.bureau);
                     refused

@@ -1,6 +1,8 @@
 //! Who gets in, and what for.
 
 use muniment_core::LedgerId;
+use muniment_core::v1::MemberRemoved;
+use muniment_core::v1::record::Body;
 use muniment_peer::tls::Role;
 use muniment_proto::admin::v1::GetStatusRequest;
 use muniment_proto::admin::v1::cluster_service_client::ClusterServiceClient;
@@ -13,7 +15,7 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
 use crate::cluster::Cluster;
-use crate::made_up::{access, reason, submit};
+use crate::made_up::{access, batch, of, reason, submit};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_use_the_ledger_and_administrators_the_cluster_too() {
@@ -89,19 +91,30 @@ async fn only_a_member_s_own_replicas_fetch_its_feed_and_call_in_another_s_name(
     let replica = connect(1, Role::Node, "hefei-replica").await.unwrap();
     fetch(replica.clone(), cluster.ledger_id()).await.expect("its own replica");
     assert_eq!(reason(fetch(replica.clone(), LedgerId([0; 32])).await), "LEDGER_ID_MISMATCH");
-    status(replica.clone()).await.expect("a forwarded call");
+    assert_eq!(reason(status(replica.clone()).await), "HALTED", "an administrator is sent on to a member");
     let mut ledger = LedgerServiceClient::new(replica);
     let record = access(&cluster.ledger_id(), 1);
     assert_eq!(reason(ledger.submit(submit(&record)).await), "NOT_PERMITTED", "not in its own name");
     assert_eq!(reason(ledger.get_members(as_admin(v1::GetMembersRequest::default())).await), "NOT_PERMITTED");
     ledger.submit(as_admin(submit(&record))).await.expect("a forwarded write");
+    let removed = MemberRemoved { bureau: 3, node_id: 3, reason: "test".to_owned() };
+    let vote = of(&cluster.ledger_id(), 1, Body::MemberRemoved(removed));
+    assert_eq!(reason(ledger.submit(as_admin(submit(&vote))).await), "HALTED");
+    assert_eq!(reason(ledger.submit_batch(as_admin(batch(&[record, vote]))).await), "HALTED");
 
-    for (role, name) in [(Role::Client, "hefei-replica"), (Role::Node, "hefei")] {
+    let backup = connect(1, Role::Node, "hefei-backup").await.unwrap();
+    fetch(backup.clone(), cluster.ledger_id()).await.expect("its own backup");
+    let write = as_admin(submit(&access(&cluster.ledger_id(), 1)));
+    assert_eq!(reason(LedgerServiceClient::new(backup).submit(write).await), "NOT_PERMITTED");
+    assert_eq!(cluster.node(1).status().size.0, 1, "only the forwarded access was written");
+
+    for (role, name) in [(Role::Client, "hefei-replica"), (Role::Node, "hefei"), (Role::Node, "hefei-backup")]
+    {
         assert_eq!(reason(status(connect(1, role, name).await.unwrap()).await), "NOT_PERMITTED", "{name}");
     }
     let admin = connect(1, Role::Admin, "operator").await.unwrap();
     assert_eq!(reason(fetch(admin, cluster.ledger_id()).await), "NOT_PERMITTED");
-    for name in ["bozhou", "bozhou-replica", "hefei-replica"] {
+    for name in ["bozhou", "bozhou-replica", "hefei-replica", "bozhou-backup", "hefei-backup"] {
         let Ok(channel) = connect(2, Role::Node, name).await else { continue };
         assert!(fetch(channel, cluster.ledger_id()).await.is_err(), "another bureau's {name}");
     }

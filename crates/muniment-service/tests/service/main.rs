@@ -12,6 +12,8 @@ mod made_up;
 mod queries;
 mod rates;
 mod reads;
+mod rights;
+#[cfg(test)]
 mod scans;
 mod streams;
 mod submits;

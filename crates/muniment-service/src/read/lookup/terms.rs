@@ -44,8 +44,8 @@ impl Stored {
         crc32c::crc32c_append(crc32c::crc32c_append(self.seed, &row.to_be_bytes()), content).to_be_bytes()
     }
 
-    fn read(&self, rows: &Rows, row: u16) -> Option<Vec<u8>> {
-        let value = rows.term_row(self.first, row).ok()??;
+    fn read(&self, rows: &ReadRow<'_>, row: u16) -> Option<Vec<u8>> {
+        let value = rows(self.first, row)?;
         let (content, checksum) = value.split_last_chunk()?;
         (*checksum == self.checksum(row, content)).then(|| content.to_vec())
     }
@@ -86,16 +86,17 @@ impl Terms {
     /// The candidates from the start of a range on. Where the index cannot tell, every leaf is one.
     pub(super) fn candidates(
         &self,
-        (files, rows): (&View, Option<&Rows>),
+        (files, rows): (&View, &ReadRow<'_>),
         sought: &Sought,
         range: Range<u64>,
     ) -> Candidates {
         let (block, tail) = (self.block_of(range.start), self.tail());
         let (offsets, until) = if block.start < tail.first {
             drop(tail);
-            let found = rows.zip(self.stored(files, block.start).ok()).and_then(|(rows, stored)| {
-                sought.offsets_in_rows(self.block_leaves, |row| stored.read(rows, row))
-            });
+            let found = self
+                .stored(files, block.start)
+                .ok()
+                .and_then(|stored| sought.offsets_in_rows(self.block_leaves, |row| stored.read(rows, row)));
             if found.is_none() {
                 lock(&self.wanted).insert(block.start);
             }
@@ -122,6 +123,7 @@ impl Terms {
     /// Starts at the newest block, and notes which earlier ones have no rows.
     pub(super) fn open(&self, files: &View, rows: &Rows, size: u64) {
         let newest = self.block_of(size).start;
+        let rows = &|first, row| rows.term_row(first, row).ok()?;
         let is_stored = |first| self.stored(files, first).is_ok_and(|it| it.read(rows, TIMES_ROW).is_some());
         let missing: BTreeSet<u64> =
             (0..newest).step_by(self.block_leaves as usize).filter(|first| !is_stored(*first)).collect();
@@ -172,6 +174,9 @@ impl Terms {
         Ok(true)
     }
 }
+
+/// Reads a row of the block that starts at a leaf.
+type ReadRow<'a> = dyn Fn(u64, u16) -> Option<sled::IVec> + 'a;
 
 /// Runs a write of the database under the filler's watch.
 pub(super) type Store<'a> = dyn FnMut(&dyn Fn(&Rows) -> Result<(), RowsError>) + 'a;

@@ -1,0 +1,114 @@
+//! A bureau cannot record its way into reading another bureau's records.
+
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{self as records, Question, Record, Visibility};
+use muniment_proto::v1;
+use muniment_proto::v1::get_record_request::Name;
+use muniment_service::ServiceLimits;
+
+use crate::cluster::{Cluster, Ledger};
+use crate::made_up::{access, of, reason, submit};
+
+const BOZHOU: u32 = 2;
+const WUHU: u32 = 3;
+
+async fn write(cluster: &Cluster, record: &Record) -> u64 {
+    let mut client = cluster.client(record.submitter, record.submitter.into()).await;
+    let request = v1::SubmitRequest { wait_for: v1::Level::Cosigned.into(), ..submit(record) };
+    client.submit(request).await.unwrap().into_inner().submitted.unwrap().leaf_index.unwrap()
+}
+
+/// Bozhou's leaves whose bodies a client gets. Every way to read must agree.
+async fn readable(client: &mut Ledger) -> Vec<u64> {
+    let filter = Some(v1::RecordFilter { submitter: Some(BOZHOU), ..Default::default() });
+    let listed = client.list_records(v1::ListRecordsRequest { filter, ..Default::default() }).await;
+    let listed = listed.unwrap().into_inner().records;
+    let question = Some(Question { submitters: vec![BOZHOU], ..Default::default() });
+    let answer = client.query(v1::QueryRequest { question, ..Default::default() }).await;
+    let answered = answer.unwrap().into_inner().page.unwrap().records;
+    assert_eq!(answered.len(), listed.len());
+    for (record, answered) in listed.iter().zip(answered) {
+        let leaf_index = record.leaf_index;
+        let got = v1::GetRecordRequest { name: Some(Name::LeafIndex(leaf_index)), ..Default::default() };
+        let withheld = [
+            client.get_record(got).await.unwrap().into_inner().record.unwrap().withheld,
+            client.get_receipt(v1::GetReceiptRequest { leaf_index }).await.unwrap().into_inner().withheld,
+            matches!(answered.content, Some(records::answer_record::Content::Withheld(_))),
+        ];
+        assert_eq!(withheld, [record.withheld; 3], "leaf {leaf_index}");
+    }
+    listed.iter().filter(|record| !record.withheld).map(|record| record.leaf_index).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn issuing_a_licence_opens_only_its_later_uses_that_are_not_confidential() {
+    let mut cluster = Cluster::with(ServiceLimits { lookup_block_leaves: 2, ..Default::default() }).await;
+    let (id, issuer, licence) = (cluster.ledger_id(), "org:justice".to_owned(), "licence:1".to_owned());
+    let used = records::LicenceUsed {
+        licence: licence.clone(),
+        issuer: issuer.clone(),
+        relying: "bureau:bozhou".to_owned(),
+        holder_tag: vec![7; 32],
+        matter: "matter:arrest".to_owned(),
+        mode: 1,
+        ..Default::default()
+    };
+    let open = of(&id, BOZHOU, Body::LicenceUsed(used));
+    let hidden = Record { visibility: Visibility::Hidden.into(), supervisor: 1, ..open.clone() };
+    let issued = records::LicenceIssued {
+        licence,
+        issuer,
+        holder_tag: vec![9; 32],
+        r#type: "lawyer".to_owned(),
+        digest: vec![1; 32],
+        valid: Some(records::Period { from_ms: 1, to_ms: 0 }),
+        ..Default::default()
+    };
+    for record in [&hidden, &open, &of(&id, WUHU, Body::LicenceIssued(issued)), &hidden] {
+        write(&cluster, record).await;
+    }
+    let later = write(&cluster, &open).await;
+    assert_eq!(readable(&mut cluster.client(WUHU, 3).await).await, [later]);
+    cluster.stop_member(3).await;
+    cluster.start_member(3).await;
+    cluster.running().await;
+    assert_eq!(readable(&mut cluster.client(WUHU, 3).await).await, [later], "after a restart");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_grant_at_a_leaf_that_a_record_cited_earlier_neither_opens_nor_probes_it() {
+    let cluster = Cluster::start().await;
+    let (id, wuhu, data_set) = (cluster.ledger_id(), "bureau:wuhu".to_owned(), "dataset:bait".to_owned());
+    let mut citing = access(&id, BOZHOU);
+    let Some(Body::AccessExecuted(body)) = &mut citing.body else { unreachable!() };
+    body.authorisation = Some(records::Leaf { index: 2 });
+    write(&cluster, &citing).await;
+    let entry = records::CataloguePublished {
+        data_set: data_set.clone(),
+        provider: wuhu.clone(),
+        title: "Bait".to_owned(),
+        share_class: 1,
+        version: 1,
+        ..Default::default()
+    };
+    write(&cluster, &of(&id, WUHU, Body::CataloguePublished(entry))).await;
+    let granted = records::AuthorisationGranted {
+        grantor: wuhu,
+        grantee: "org:anyone".to_owned(),
+        data_sets: vec![data_set.clone()],
+        valid: Some(records::Period { from_ms: 1, to_ms: 0 }),
+        ..Default::default()
+    };
+    assert_eq!(write(&cluster, &of(&id, WUHU, Body::AuthorisationGranted(granted))).await, 2);
+    let later = write(&cluster, &citing).await;
+    let mut client = cluster.client(WUHU, 3).await;
+    assert_eq!(readable(&mut client).await, [later]);
+    let mut ask = async |data_sets| {
+        let question = Some(Question { authorisations: vec![2], data_sets, ..Default::default() });
+        client.query(v1::QueryRequest { question, ..Default::default() }).await
+    };
+    ask(Vec::new()).await.unwrap();
+    assert_eq!(reason(ask(vec![data_set]).await), "NOT_PERMITTED");
+    cluster.stop().await;
+}
