@@ -11,6 +11,8 @@ use muniment_ledger::Outcome;
 use muniment_raft::{Environment as _, Submission, SystemEnvironment, Wait};
 use muniment_store::FileDisk;
 
+use crate::scene::{Scene, until};
+
 async fn start(cluster: &mut Cluster<SystemEnvironment>, root: &std::path::Path) {
     for id in cluster.ids() {
         let dir = root.join(format!("node-{id}"));
@@ -127,4 +129,23 @@ async fn a_retry_before_a_quiet_while_does_not_stop_the_ledger() {
     for id in cluster.ids() {
         cluster.remove(id).expect("it runs").shutdown().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lone_survivor_with_a_backlog_reports_the_lost_quorum() {
+    let mut scene = Scene::begin(|options| options.limits.waiting_bytes_max = 0).await;
+    scene.submit(1, 1).await;
+    scene.stop(2).await;
+    scene.stop(3).await;
+    let (node, ledger_id) = (scene.cluster.node(1).clone(), scene.cluster.founding().ledger_id());
+    until("it misses its quorum", || node.status().quorum_lost.is_some()).await;
+    let new = |serial| submission(&ledger_id, 1, serial, 1, SystemEnvironment.now(), Wait::Committed);
+    // The first waits for a majority, and fills the queue.
+    let refused = tokio::select! {
+        biased;
+        first = node.submit_local(new(100)) => panic!("the first did not wait: {first:?}"),
+        second = node.submit_local(new(101)) => second.unwrap_err(),
+    };
+    assert_eq!(refused.reason(), muniment_core::Reason::NoQuorum, "{refused}");
+    scene.stop(1).await;
 }

@@ -148,7 +148,7 @@ impl<R: Environment> Service<R> {
         let result = match core.admit(part.bytes.len()) {
             Ok(_waiting) => core.router.propose(from, part).await,
             // It does not lead for long, or no more: the sender's next try finds who leads then.
-            Err(Refusal::ClockUnsynced { .. } | Refusal::RolledBack(_)) => {
+            Err(Refusal::ClockUnsynced { .. } | Refusal::RolledBack(_) | Refusal::NoQuorum { .. }) => {
                 Err(Refusal::NotLeader { leader: None }.into())
             }
             Err(refusal) => Err(refusal.into()),

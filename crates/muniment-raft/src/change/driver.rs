@@ -42,6 +42,7 @@ enum Step {
 
 /// Works until the node is over.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
+    let mut learners = BTreeSet::new();
     while !core.lifecycle.is_over() {
         R::Runtime::sleep(core.timings.heartbeat).await;
         let view = core.published.view();
@@ -54,7 +55,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             continue;
         }
         let members = core.membership.now();
-        allow_empty_disks(&core, &members).await;
+        allow_empty_disks(&core, &config, &mut learners).await;
         let step = successor(&core, &members, &config).map(Step::TransferLeadership);
         let step = step.or_else(|| configure(&core, &members, &config).map(Step::Configure));
         let Some(step) =
@@ -77,12 +78,22 @@ fn open_invitations(members: &Members) -> impl Iterator<Item = &Invitation> {
     invited.filter_map(|node| roster.invitation(node.node_id))
 }
 
-/// Lets a joining node start again with an empty disk. No commit has depended on its acknowledgements alone.
-async fn allow_empty_disks<R: Environment>(core: &Core<R>, members: &Members) {
-    let established = &members.roster.voting_lists()[0];
-    for node in core.membership.others().into_iter().filter(|node| established.by_node_id(*node).is_none()) {
-        // Fails for a node that is not a learner yet.
-        drop(core.raft.trigger().allow_next_revert(&node.0, true).await);
+/// Lets learners start again with an empty disk, since no commit depends on them, and withdraws that from voters.
+///
+/// `config` is committed. So a new voter that loses its disk later hears of its epoch from any majority, and rejoins
+/// as other members do.
+async fn allow_empty_disks<R: Environment>(
+    core: &Core<R>,
+    config: &RaftStoredMembership,
+    learners: &mut BTreeSet<u64>,
+) {
+    let before = std::mem::replace(learners, config.membership().learner_ids().collect());
+    let promoted = config.voter_ids().filter(|node| before.contains(node)).map(|node| (node, false));
+    // openraft uses a permission up, so a learner gets it each time.
+    let changes: Vec<(u64, bool)> = promoted.chain(learners.iter().map(|node| (*node, true))).collect();
+    for (node, is_allowed) in changes {
+        // Fails only if this node has stopped leading. The next leader starts without permissions.
+        drop(core.raft.trigger().allow_next_revert(&node, is_allowed).await);
     }
 }
 

@@ -22,9 +22,10 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let newest = core.files.run(newest_files).await;
     check_all(&core, newest, Duration::ZERO).await;
     core.lifecycle.set_checked();
+    let mut is_first_pass = true;
     while !core.lifecycle.is_over() {
         core.check_point().await;
-        let Some(Ok(files)) = core.files.run(synced_files).await else {
+        let Some(Ok(mut files)) = core.files.run(synced_files).await else {
             check_suspects(&core, core.timings.scrub).await;
             continue;
         };
@@ -32,9 +33,22 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         let between = core.timings.scrub / count;
         if files.is_empty() {
             check_suspects(&core, between).await;
+        } else if std::mem::take(&mut is_first_pass) {
+            let (next, wait) = resume(Duration::from_millis(core.environment.now().0), between, files.len());
+            files.drain(..next);
+            check_suspects(&core, wait).await;
+            check_until_sound(&core, files.remove(0)).await;
         }
         check_all(&core, Some(Ok(files)), between).await;
     }
+}
+
+/// The position of the next of `count` files to check, and how long to wait for it. The clock decides, so a restart
+/// continues the pass although no position is stored.
+fn resume(since_1970: Duration, between: Duration, count: usize) -> (usize, Duration) {
+    let (now, between) = (since_1970.as_nanos(), between.as_nanos().max(1));
+    let next = usize::try_from((now / between) % count as u128).unwrap_or(0);
+    (next, Duration::from_nanos(u64::try_from(between - now % between).unwrap_or(u64::MAX)))
 }
 
 /// Checks files one by one, with a pause before each.
@@ -124,5 +138,23 @@ impl<R: Environment> Core<R> {
         let is_damaged = !common.is_empty();
         self.published.view().files.note_damage(common);
         is_damaged
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_restarts_every_hour_checks_every_file_in_a_week() {
+        let (hour, start) = (Duration::from_secs(3_600), Duration::from_secs(1_800_000_123));
+        for count in [1, 7, 100] {
+            let starts =
+                (0..168).map(|hours| resume(start + hour * hours, hour * 168 / count, count as usize));
+            let mut checked: Vec<usize> =
+                starts.filter(|(_, wait)| *wait <= hour).map(|(file, _)| file).collect();
+            checked.sort_unstable();
+            assert!(checked.into_iter().eq(0..count as usize), "{count} files");
+        }
     }
 }

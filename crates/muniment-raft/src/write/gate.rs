@@ -74,7 +74,10 @@ impl<R: Environment> Core<R> {
         let own = self.report();
         let present = if leads { self.peers.present() } else { Vec::new() };
         let quorum = if leads { self.of_quorum(own, &present) } else { own };
-        self.insist_on_pace(own, quorum)?;
+        // Without a majority work piles up too, but the caller must learn the cause.
+        self.insist_on_pace(own, quorum).map_err(|overloaded| {
+            self.quorum_lost().map_or(overloaded, |lost| Refusal::NoQuorum { waited: lost.lasting })
+        })?;
         if !leads {
             // It signs and forwards, for which it needs no room. No other member signs for this bureau: to refuse would shut the
             // bureau out of a ledger that has room.

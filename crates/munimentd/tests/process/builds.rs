@@ -1,5 +1,7 @@
 //! Builds can be told apart: by operators, and by the `ABORTED` file.
 
+use std::process::Stdio;
+
 use muniment_proto::submission::Level;
 use muniment_raft::AlarmCode;
 
@@ -7,7 +9,9 @@ use crate::ledger::{Ledger, program, until};
 
 /// What `--version` prints after the program's name.
 fn own_build() -> String {
-    let printed = String::from_utf8(program().arg("--version").output().unwrap().stdout).unwrap();
+    let printed =
+        String::from_utf8(program().stdout(Stdio::piped()).arg("--version").output().unwrap().stdout)
+            .unwrap();
     printed.trim().strip_prefix("munimentd ").unwrap().to_owned()
 }
 
@@ -20,10 +24,17 @@ async fn only_the_build_that_crashed_halts_at_the_entry_in_aborted() {
     assert!(own_build().starts_with(&status.version) && own_build().contains(&status.commit));
 
     let other_commit = format!("{} (000000000000)", status.version);
-    for (serial, earlier) in [(10, "0.1.0"), (20, &other_commit)] {
+    let mut serial = 10;
+    for earlier in ["0.1.0", &other_commit] {
         ledger.kill(2);
-        ledger.submit(&ledger.client(0), serial, Level::Cosigned).await;
-        let index = ledger.status_now(0).await.applied_log_index.unwrap();
+        // A batch that the member lacks. After an election, the last entry would be the leader's empty one.
+        let index = until(async || {
+            let term = ledger.status_now(0).await.raft_term;
+            serial += 1;
+            ledger.submit(&ledger.client(0), serial, Level::Cosigned).await;
+            Some(ledger.status_now(0).await).filter(|node| node.raft_term == term)?.applied_log_index
+        })
+        .await;
         let path = ledger.data_dir(2).join("ABORTED");
         let crashed = |build: &str| {
             std::fs::write(&path, format!("muniment/v1/aborted\n{index}\n2\n{build}\n")).unwrap()
