@@ -351,11 +351,7 @@ pub(crate) fn refuted(call: &'static str, endpoint: &str, fault: EvidenceError) 
 fn read_trust(options: &Options) -> Result<TrustFile, OptionsError> {
     let file = &options.trust_file;
     let fault = |reason: String| OptionsError::File { file: file.clone(), reason };
-    let length = std::fs::metadata(file).map_err(|error| fault(error.to_string()))?.len();
-    if length > TRUST_BYTES_MAX as u64 {
-        return Err(fault(format!("too large for a trust file: {length} bytes")));
-    }
-    let bytes = std::fs::read(file).map_err(|error| fault(error.to_string()))?;
+    let bytes = muniment_io::read_small(file, TRUST_BYTES_MAX).map_err(|error| fault(error.to_string()))?;
     TrustFile::from_json(&muniment_core::mailed::cleaned(&bytes))
         .map_err(|source| OptionsError::Trust { file: file.clone(), source })
 }

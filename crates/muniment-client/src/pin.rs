@@ -67,7 +67,7 @@ impl Pins {
         verify: impl Fn(&Checkpoint) -> Result<(), String>,
     ) -> Result<Option<Checkpoint>, StateError> {
         let Some(file) = &self.file else { return Ok(self.newest()) };
-        let bytes = match std::fs::read(file) {
+        let bytes = match muniment_io::read_small(file, muniment_core::note::NOTE_BYTES_MAX) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 // It may have been removed on purpose; this process has not forgotten.
@@ -125,7 +125,7 @@ fn replace_file(file: &Path, expected: Option<&Checkpoint>, new: &Checkpoint) ->
     std::fs::create_dir_all(dir).map_err(|source| failed("create the directory of", source))?;
     let lock = File::create(file.with_extension("lock")).map_err(|source| failed("lock", source))?;
     lock.lock().map_err(|source| failed("lock", source))?;
-    let found = match std::fs::read(file) {
+    let found = match muniment_io::read_small(file, muniment_core::note::NOTE_BYTES_MAX) {
         Ok(bytes) => Some(bytes),
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
         Err(source) => return Err(failed("read", source)),

@@ -38,7 +38,7 @@ impl Signer {
 }
 
 fn read(file: &Path) -> Result<SigningKey, OptionsError> {
-    let text = std::fs::read_to_string(file).map_err(|error| fault(file, &error))?;
+    let text = muniment_io::read_small_text(file).map_err(|error| fault(file, &error))?;
     let seed = key_file::decode(&text).ok_or_else(|| {
         fault(file, &"not an Ed25519 key in PKCS #8 PEM: create the admission key with `muniment key bind`")
     })?;

@@ -21,7 +21,7 @@ const C2SP_TITLE: &str = "c2sp.org/tlog-proof@v1";
 /// Start of the first line in the other suites.
 const MUNIMENT_TITLE: &str = "muniment/proof@v1 ";
 /// What the first line of every version begins with.
-const TITLES: [&str; 2] = ["c2sp.org/tlog-proof@", "muniment/proof@"];
+pub const TITLES: [&str; 2] = ["c2sp.org/tlog-proof@", "muniment/proof@"];
 
 /// Who brought the record in: a signed admission, and the record's place in it.
 #[derive(Clone, Debug, PartialEq, Eq)]

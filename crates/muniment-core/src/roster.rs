@@ -84,7 +84,7 @@ impl From<Founding> for Roster {
 
 impl Roster {
     /// Reads and verifies a roster, or a founding file as the roster of epoch 0. Mail or an editor may have
-    /// changed a roster's line ends.
+    /// added a byte order mark, other line ends, blank lines, or spaces around lines.
     ///
     /// # Errors
     /// [`RosterError`] names the line, or the proof that fails.
@@ -94,7 +94,7 @@ impl Roster {
         }
         let text = unmailed(bytes);
         if !text.starts_with(TITLE.as_bytes()) {
-            return Ok(Founding::decode(bytes)?.into());
+            return Ok(Founding::decode(&text)?.into());
         }
         let mut lines = Lines::new(&text)?;
         lines.exactly(TITLE)?;

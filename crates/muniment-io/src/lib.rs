@@ -5,3 +5,6 @@
 pub mod dial;
 pub mod draft;
 pub mod pem;
+mod small;
+
+pub use small::{read_small, read_small_text};

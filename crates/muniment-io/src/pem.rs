@@ -1,7 +1,5 @@
 //! Reads certificates and keys from PEM files. Errors are sentences for whoever put the file there.
 
-use std::fs::File;
-use std::io::Read as _;
 use std::path::Path;
 
 use muniment_core::pem::{Wanted, fault};
@@ -9,7 +7,7 @@ use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
 /// The largest file, in bytes.
-const BYTES_MAX: u64 = 16 * 1024 * 1024;
+const BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// The certificates of a file, at least one.
 ///
@@ -32,11 +30,7 @@ pub fn private_key(file: &Path) -> Result<PrivateKeyDer<'static>, String> {
 
 /// The text without byte order marks. Files that were concatenated have one at each start.
 fn read(file: &Path) -> Result<Vec<u8>, String> {
-    let mut bytes = Vec::new();
-    let read = File::open(file).and_then(|opened| opened.take(BYTES_MAX + 1).read_to_end(&mut bytes));
-    if read.map_err(|error| error.to_string())? as u64 > BYTES_MAX {
-        return Err("the file is over 16 MiB, so it is no certificate or key".to_owned());
-    }
+    let bytes = crate::read_small(file, BYTES_MAX).map_err(|error| error.to_string())?;
     Ok(String::from_utf8_lossy(&bytes).replace('\u{feff}', "").into_bytes())
 }
 
@@ -53,6 +47,6 @@ mod tests {
             .unwrap();
         assert_eq!(certificates(file.path()).unwrap(), [made.cert.der().clone(), made.cert.der().clone()]);
         assert_eq!(private_key(file.path()).unwrap().secret_der(), made.signing_key.serialize_der());
-        assert!(certificates(Path::new("/dev/zero")).unwrap_err().contains("over 16 MiB"));
+        assert!(certificates(Path::new("/dev/zero")).unwrap_err().contains("larger than 16777216 bytes"));
     }
 }

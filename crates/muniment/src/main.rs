@@ -14,6 +14,7 @@ mod exit;
 mod failure;
 mod generate;
 mod mappings;
+mod output_file;
 mod processes;
 mod proto_json;
 mod rows;

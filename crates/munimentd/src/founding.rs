@@ -226,7 +226,8 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
 /// # Errors
 /// Names the file and what is wrong with it.
 pub(crate) fn read_founder(path: &Path, number: u32) -> anyhow::Result<Founder> {
-    let text = fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let text =
+        muniment_io::read_small_text(path).with_context(|| format!("cannot read {}", path.display()))?;
     let file = toml::from_str(&text).with_context(|| format!("{}: not a founder file", path.display()))?;
     founder(&file, number).with_context(|| path.display().to_string())
 }
@@ -236,7 +237,8 @@ pub(crate) fn read_founder(path: &Path, number: u32) -> anyhow::Result<Founder> 
 /// # Errors
 /// Names the line, the founder or the proof that is invalid.
 pub(crate) fn read(path: &Path) -> anyhow::Result<Roster> {
-    let bytes = fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let bytes = muniment_io::read_small(path, muniment_core::roster::ROSTER_BYTES_MAX)
+        .with_context(|| format!("cannot read {}", path.display()))?;
     Roster::decode(&bytes).with_context(|| path.display().to_string())
 }
 

@@ -146,7 +146,7 @@ fn read(path: &Path) -> anyhow::Result<[u8; 32]> {
     if mode & (if is_mounted { 0o037 } else { 0o077 }) != 0 {
         bail!("key {} is accessible to other users (mode {mode:o}); run chmod 600 on it", path.display());
     }
-    let text = fs::read_to_string(path).with_context(about)?;
+    let text = muniment_io::read_small_text(path).with_context(about)?;
     key_file::decode(&text).with_context(|| {
         let fault = pem::fault(text.as_bytes(), pem::Wanted::PrivateKey);
         format!("key {}: not an Ed25519 key in PKCS #8, PEM: {fault}", path.display())

@@ -55,6 +55,10 @@ fn the_texts_are_read_back_also_as_mail_delivers_them() {
         for text in [roster.encode(), mailed(roster.to_string())] {
             assert_eq!(Roster::decode(&text).as_ref(), Ok(&roster));
         }
+        let founding = roster.founding().to_string();
+        for text in [mailed(founding.clone()), founding.replace('\n', " \t\n\n").into_bytes()] {
+            assert_eq!(Roster::decode(&text).unwrap().founding().ledger_id(), roster.founding().ledger_id());
+        }
     }
     assert_eq!(JoinRequest::decode(&vec![b'a'; TEXT_BYTES_MAX + 1]), Err(InvitationError::TooLarge));
     assert_eq!(Roster::decode(&vec![b'a'; ROSTER_BYTES_MAX + 1]), Err(RosterError::TooLarge));

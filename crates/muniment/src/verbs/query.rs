@@ -11,7 +11,7 @@ use muniment_client::{Answer, Client, QueryError, QueryOptions};
 use muniment_core::answer::{AnswerVerifier, file};
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Flag, Kind, UnixMillis};
-use tempfile::NamedTempFile;
+use muniment_io::draft::Draft;
 
 use super::bureau::Bureaus;
 use super::listing::Listing;
@@ -20,6 +20,7 @@ use super::stale;
 use crate::cli::RowsFormat;
 use crate::console;
 use crate::exit::{Exit, UsageError};
+use crate::output_file::OutputFile;
 use crate::typed_time::{first_time, last_time};
 
 /// Arguments of `muniment query`.
@@ -191,14 +192,12 @@ pub(crate) fn extent(answer: &AnswerVerifier) -> String {
 /// A saved answer while it is written. It gets its name only when it is complete.
 struct Saved<'a> {
     path: &'a Path,
-    file: BufWriter<NamedTempFile>,
+    file: BufWriter<Draft>,
 }
 
 impl<'a> Saved<'a> {
     async fn begin(path: &'a Path, answer: &Answer) -> anyhow::Result<Self> {
-        let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        let file = NamedTempFile::new_in(dir).with_context(|| format!("write {}", path.display()))?;
-        let mut saved = Self { path, file: BufWriter::new(file) };
+        let mut saved = Self { path, file: BufWriter::new(OutputFile::Answer.create(path)?) };
         saved.write(&file::head_lines(&answer.head().await?))?;
         Ok(saved)
     }
@@ -208,11 +207,8 @@ impl<'a> Saved<'a> {
     }
 
     fn finish(self) -> anyhow::Result<()> {
-        let persist = || -> anyhow::Result<()> {
-            let file = self.file.into_inner()?;
-            file.as_file().sync_all()?;
-            Ok(file.persist(self.path).map(drop)?)
-        };
-        persist().with_context(|| format!("write {}", self.path.display()))
+        let finished =
+            self.file.into_inner().map_err(std::io::IntoInnerError::into_error).and_then(Draft::finish);
+        finished.with_context(|| format!("write {}", self.path.display()))
     }
 }

@@ -1,18 +1,16 @@
 //! `muniment receipt get`.
 
-use std::io::Write as _;
 use std::path::PathBuf;
 
-use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_core::LeafIndex;
-use muniment_io::draft::{Draft, Readers};
 use serde_json::json;
 
 use crate::cli::OutputFormat;
 use crate::console;
 use crate::exit::Exit;
+use crate::output_file::OutputFile;
 
 /// Verbs of receipts.
 #[derive(Debug, Subcommand)]
@@ -44,11 +42,7 @@ pub(crate) async fn run(client: &Client, verb: ReceiptVerb) -> anyhow::Result<Ex
     // Receipts are text by their format.
     let text = String::from_utf8_lossy(&receipt.text);
     if let Some(path) = &arguments.out {
-        let written = Draft::create(path, Readers::All).and_then(|mut draft| {
-            draft.write_all(&receipt.text)?;
-            draft.finish()
-        });
-        written.with_context(|| format!("write {}", path.display()))?;
+        OutputFile::Receipt.write(path, &receipt.text)?;
     }
     match arguments.output {
         OutputFormat::Table if arguments.out.is_some() => {}

@@ -12,7 +12,6 @@ use muniment_core::digest::record_digest;
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
 use muniment_core::{Blind, RequestId, record, v1};
-use muniment_io::draft::{Draft, Readers};
 use muniment_proto::submission::Level;
 use serde_json::{Value, json};
 
@@ -22,6 +21,7 @@ use crate::cli::OutputFormat;
 use crate::console;
 use crate::exit::{Exit, UsageError};
 use crate::failure::Resend;
+use crate::output_file::OutputFile;
 use crate::proto_json;
 use crate::rows::print_one;
 use crate::utc::{now, utc};
@@ -40,9 +40,9 @@ pub(super) fn encode(client: &Client, arguments: &EncodeArguments) -> anyhow::Re
 pub(super) async fn submit(client: &Client, arguments: &SubmitArguments) -> anyhow::Result<Exit> {
     let prepared = prepare(client, &read(&arguments.file)?)?;
     // Found out before anything is written.
-    let begin = |path: &Path| match Draft::create(path, Readers::All) {
+    let begin = |path: &Path| match OutputFile::Receipt.create(path) {
         Ok(draft) => Ok((path.display().to_string(), draft)),
-        Err(error) => Err(UsageError(format!("write the receipt to {}: {error}", path.display()))),
+        Err(error) => Err(UsageError(format!("cannot save the receipt: {error:#}"))),
     };
     let receipt_file = arguments.receipt.as_deref().map(begin).transpose()?;
     let submitted = tokio::select! {

@@ -1,0 +1,74 @@
+//! Files that a command writes where its user says. A command replaces only a file of the kind that it writes, so
+//! that a slip of the hand cannot destroy a trust file or a key.
+
+use std::fs::{self, File};
+use std::io::{self, Read as _, Write as _};
+use std::path::Path;
+
+use anyhow::Context as _;
+use muniment_core::answer::file::TITLE_START;
+use muniment_core::mailed::cleaned;
+use muniment_core::receipt::TITLES;
+use muniment_core::roster::{ROSTER_BYTES_MAX, Roster};
+use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
+use muniment_io::draft::{Draft, Readers};
+use muniment_io::read_small;
+
+use crate::exit::UsageError;
+
+/// The bytes in which a file's first line is looked for.
+const START_BYTES: u64 = 4_096;
+
+/// What a command writes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum OutputFile {
+    Receipt,
+    Answer,
+    /// Also an invitation file or a founding file, which are rosters.
+    Roster,
+    Trust,
+}
+
+impl OutputFile {
+    /// Begins the file. It gets its name when it is finished.
+    pub(crate) fn create(self, path: &Path) -> anyhow::Result<Draft> {
+        let (name, readers) = match self {
+            Self::Receipt => ("a receipt", Readers::All),
+            Self::Answer => ("a saved answer", Readers::Owner),
+            Self::Roster => ("a roster", Readers::All),
+            Self::Trust => ("a trust file", Readers::All),
+        };
+        let has_content = fs::metadata(path).is_ok_and(|found| found.is_file() && found.len() > 0);
+        if has_content && !self.is_at(path).unwrap_or(false) {
+            let path = path.display();
+            return Err(UsageError(format!(
+                "{path} exists and is not {name}: choose another name, or remove it"
+            ))
+            .into());
+        }
+        Draft::create(path, readers).with_context(|| format!("write {}", path.display()))
+    }
+
+    /// Writes the file, whole or not at all.
+    pub(crate) fn write(self, path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+        let mut draft = self.create(path)?;
+        draft
+            .write_all(bytes)
+            .and_then(|()| draft.finish())
+            .with_context(|| format!("write {}", path.display()))
+    }
+
+    fn is_at(self, path: &Path) -> io::Result<bool> {
+        let starts_with = |titles: &[&str]| {
+            let mut start = Vec::new();
+            File::open(path)?.take(START_BYTES).read_to_end(&mut start)?;
+            Ok(titles.iter().any(|title| cleaned(&start).starts_with(title.as_bytes())))
+        };
+        match self {
+            Self::Receipt => starts_with(&TITLES),
+            Self::Answer => starts_with(&[TITLE_START]),
+            Self::Roster => Ok(Roster::decode(&read_small(path, ROSTER_BYTES_MAX)?).is_ok()),
+            Self::Trust => Ok(TrustFile::from_json(&cleaned(&read_small(path, TRUST_BYTES_MAX)?)).is_ok()),
+        }
+    }
+}
