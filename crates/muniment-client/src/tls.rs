@@ -170,7 +170,10 @@ fn refused_certificate(alert: AlertDescription) -> Option<String> {
     let why = match alert {
         AlertDescription::CertificateExpired => "it has expired, or is not valid yet",
         AlertDescription::CertificateRevoked => "it is revoked",
-        AlertDescription::UnknownCA => "its issuer is not the CA of the bureau that it names",
+        AlertDescription::UnknownCA => {
+            "its issuer is not the CA of the bureau that it names, or an intermediate CA's certificate is \
+             missing after it in its file"
+        }
         AlertDescription::CertificateRequired => "none was presented",
         AlertDescription::AccessDenied => "access is denied",
         AlertDescription::CertificateUnknown => {

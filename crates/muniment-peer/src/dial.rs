@@ -70,6 +70,16 @@ struct Failures {
     last: Option<(DialError, Instant)>,
 }
 
+impl DialError {
+    /// Whether no node was found at the address.
+    pub(crate) fn is_unanswered(&self) -> bool {
+        match self {
+            Self::Pausing(last) => last.is_unanswered(),
+            other => matches!(other, Self::Io(_) | Self::TimedOut(_)),
+        }
+    }
+}
+
 impl From<io::Error> for DialError {
     fn from(error: io::Error) -> Self {
         let cause = error.get_ref().and_then(|cause| cause.downcast_ref());

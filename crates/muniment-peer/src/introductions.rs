@@ -21,6 +21,10 @@ use crate::transport::{TransportError, TransportOptions, dialler};
 /// Between two looks at whether there is another certificate.
 const LOOK: Duration = Duration::from_secs(2);
 
+/// Why members refuse a newcomer. A TLS alert cannot tell these causes apart.
+const NOT_INVITED: &str = "a member does not accept this node yet. That is normal until a majority has approved its \
+     invitation (`muniment proposal list`); after that, `muniment member list` there has the cause. Keep it running";
+
 /// The way to show a certificate to each peer, beside the connections that are open.
 #[derive(Clone, Debug, Default)]
 pub struct Introductions(Option<TransportOptions>);
@@ -54,6 +58,12 @@ impl Introductions {
         self.0.as_ref()?.peers.get(node)
     }
 
+    /// Whether this node is invited and no member yet. Members know its CA only after the last approval.
+    fn is_newcomer(&self) -> bool {
+        let own = self.0.as_ref().and_then(|options| options.peers.get(options.me));
+        own.is_some_and(|own| own.standing == Standing::Invited)
+    }
+
     /// One for each other member.
     fn diallers(&self) -> Result<Vec<(NodeId, Dialler)>, TransportError> {
         let Some(options) = &self.0 else { return Ok(Vec::new()) };
@@ -75,6 +85,7 @@ impl Introductions {
         let failed: Vec<_> = join_all(diallers.iter().map(dial)).await.into_iter().flatten().collect();
         let has_majority = 2 * (diallers.len() + 1 - failed.len()) > diallers.len() + 1;
         let hindrance = |(node, error): &(NodeId, DialError)| match error {
+            DialError::Alerted(_) if self.is_newcomer() => Some(format!("node {node}: {NOT_INVITED}")),
             DialError::Alerted(reason) => Some(format!(
                 "node {node} refuses this member's certificate ({reason}); its log has the cause"
             )),
@@ -91,7 +102,7 @@ impl Introductions {
 
     /// Shows each certificate to all peers until they have taken it, and notes whether one refuses it. Never ends.
     pub async fn run(self, credentials: Arc<Credentials>) {
-        let mut shown = Vec::new();
+        let (mut shown, mut is_waiting) = (Vec::new(), false);
         // What each peer said last, if it said anything.
         let mut answers: BTreeMap<NodeId, Result<(), String>> = BTreeMap::new();
         loop {
@@ -110,6 +121,13 @@ impl Introductions {
                 Err(_) => None,
             }));
             let refusal = answers.iter().find_map(|(node, answer)| Some((node, answer.as_ref().err()?)));
+            if self.is_newcomer() {
+                if let Some((node, _)) = refusal.filter(|_| !is_waiting) {
+                    tracing::warn!(node = node.0, "{NOT_INVITED}");
+                }
+                is_waiting = refusal.is_some();
+                continue;
+            }
             if let Some((node, reason)) = refusal
                 && !credentials.was_refused()
             {

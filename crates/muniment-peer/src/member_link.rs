@@ -118,13 +118,23 @@ impl MemberLink {
     }
 }
 
+/// Why a feed request failed. Only an operator can tell a member that is down from one that has moved.
+fn failure(status: &tonic::Status) -> String {
+    let mut causes = std::iter::successors(Some(status as &dyn std::error::Error), |error| error.source());
+    if causes.any(|cause| cause.downcast_ref().is_some_and(DialError::is_unanswered)) {
+        format!("{}; if it has moved or was replaced, set `member.address`", told(status))
+    } else {
+        told(status)
+    }
+}
+
 impl Feed for MemberLink {
     fn call(&self, payload: Bytes) -> BoxFuture<'static, Result<Bytes, String>> {
         let request = FetchRequest { ledger_id: Bytes::copy_from_slice(&self.ledger_id.0), payload };
         let (mut feed, address) = (self.feed.clone(), self.address.clone());
         let call = self.runtime.spawn(async move {
             let response = timeout(CALL_MAX, feed.fetch(request)).await.map_err(|_| late(CALL_MAX))?;
-            response.map(|response| response.into_inner().payload).map_err(|status| told(&status))
+            response.map(|response| response.into_inner().payload).map_err(|status| failure(&status))
         });
         let response = call.map(|done| done.unwrap_or_else(|error| Err(error.to_string())));
         response.map(move |done| done.map_err(|reason| format!("the member at {address}: {reason}"))).boxed()

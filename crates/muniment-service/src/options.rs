@@ -102,6 +102,8 @@ pub struct ServiceLimits {
     pub ready_lag_entries: u64,
     /// How long no leader may be known while the node is ready.
     pub ready_grace: Duration,
+    /// How long a replica stays ready while its member brings no news; `None` for no limit.
+    pub ready_without_member: Option<Duration>,
     /// How long a stop waits for calls that run.
     pub drain: Duration,
     /// Leaves whose look-ups go to the disk together, from 1; at most so many are read again at the next start.
@@ -126,6 +128,7 @@ impl Default for ServiceLimits {
             watch_progress: Duration::from_secs(10),
             ready_lag_entries: 1_000,
             ready_grace: Duration::from_secs(10),
+            ready_without_member: Some(Duration::from_mins(10)),
             drain: Duration::from_secs(10),
             lookup_block_leaves: 65_536,
         }

@@ -43,7 +43,7 @@ pub(crate) fn readiness(
     draining: bool,
 ) -> Vec<Check> {
     let mut checks = match &beat.following {
-        Some(following) => of_replica(beat, following),
+        Some(following) => of_replica(beat, following, limits),
         None => of_member(beat, limits),
     };
     checks.push(Check { name: "certificate", fault: expiry(shown), remark: remark(shown) });
@@ -51,9 +51,10 @@ pub(crate) fn readiness(
     checks
 }
 
-/// A replica stays ready without its member: all replicas lose that together, and can still serve receipts and
-/// stale reads.
-fn of_replica(beat: &Beat, Following { lag, has_caught_up, fault }: &Following) -> Vec<Check> {
+/// A replica stays ready for a while without its member: all replicas lose that together when it restarts, and can
+/// still serve receipts and stale reads.
+fn of_replica(beat: &Beat, following: &Following, limits: &ServiceLimits) -> Vec<Check> {
+    let Following { lag, has_caught_up, is_offline, fault } = following;
     let status = &beat.status;
     let fetching = status.catching_up.map(|work| {
         let CatchUpProgress { fetched_bytes, bytes, checked_leaves, leaves, .. } = work;
@@ -63,7 +64,8 @@ fn of_replica(beat: &Beat, Following { lag, has_caught_up, fault }: &Following) 
         let why = fault.clone().or(fetching).unwrap_or_else(|| "it is applying its member's log".to_owned());
         format!("this replica has not been current for {} s: {why}", lag.as_secs())
     };
-    let is_behind = !has_caught_up || *lag > LAG_MAX && fault.is_none();
+    let is_abandoned = !is_offline && limits.ready_without_member.is_some_and(|limit| *lag > limit);
+    let is_behind = !has_caught_up || is_abandoned || *lag > LAG_MAX && fault.is_none();
     vec![
         Check::new("running", (status.state != NodeState::Running).then(|| status.state.to_string())),
         Check { name: "lag", fault: is_behind.then(behind), remark: beat.cut_off() },

@@ -10,7 +10,7 @@ mod layers;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -18,7 +18,7 @@ use muniment_core::contact::{ADDRESS_SHAPE, is_address};
 use muniment_core::limits::BATCH_BYTES_MAX;
 use muniment_core::{BureauNumber, NodeId};
 use muniment_peer::Advertised;
-use muniment_peer::tls::AcceptOptions;
+use muniment_peer::tls::{AcceptOptions, ListFiles, ListSetting};
 use muniment_raft::{Limits, RateLimits, Timings};
 use muniment_service::ServiceLimits;
 
@@ -56,8 +56,7 @@ pub(crate) struct Config {
     pub(crate) peer_addresses: BTreeMap<NodeId, String>,
     /// Where this node is reached instead of at the addresses with which it joined.
     pub(crate) advertised: Advertised,
-    /// Lists of revoked certificates, PEM or DER, by bureau.
-    pub(crate) crls: BTreeMap<BureauNumber, Vec<PathBuf>>,
+    pub(crate) crls: ListFiles,
     pub(crate) timings: Timings,
     pub(crate) limits: Limits,
     pub(crate) log: LogFormat,
@@ -277,6 +276,8 @@ fn service(layers: &Layers) -> anyhow::Result<ServiceLimits> {
         watches_per_bureau_max: at_least_one(layers, "client.watches_per_bureau_max")?,
         submit_streams_per_bureau_max: at_least_one(layers, "client.submit_streams_per_bureau_max")?,
         reads_per_second: at_least_one(layers, "client.reads_per_second")?,
+        ready_without_member: Some(Duration::from_millis(layers.parse("member.absence_max_ms")?))
+            .filter(|limit| !limit.is_zero()),
         ..ServiceLimits::default()
     })
 }
@@ -308,11 +309,26 @@ fn addresses(layers: &Layers) -> anyhow::Result<BTreeMap<NodeId, String>> {
     Ok(addresses)
 }
 
-fn crls(layers: &Layers) -> anyhow::Result<BTreeMap<BureauNumber, Vec<PathBuf>>> {
-    let mut files: BTreeMap<BureauNumber, Vec<PathBuf>> = BTreeMap::new();
-    for (bureau, file) in pairs(layers, "crls")? {
+/// The files of revocation lists. A running node follows the configuration file, unless something overrides it.
+///
+/// # Errors
+/// If a bureau's number is none.
+pub(crate) fn crls(layers: &Layers) -> anyhow::Result<ListFiles> {
+    let read = |file: &Path| {
+        let files = Layers::load(Some(file), std::iter::empty(), &[]).and_then(|layers| crls(&layers));
+        files.map_err(|error| crate::describe(&error))
+    };
+    // A pipe cannot be read again.
+    let file = layers.deciding_file("crls").filter(|file| file.is_file());
+    let setting = file.map(|file| ListSetting { file: file.to_owned(), read });
+    let mut files = ListFiles { setting, ..ListFiles::default() };
+    for item in list(layers.require("crls")?) {
+        let Some((bureau, file)) = item.split_once('=') else {
+            files.directories.push(item.into());
+            continue;
+        };
         let bureau = bureau.parse().with_context(|| format!("crls: {bureau:?} is not a bureau number"))?;
-        files.entry(BureauNumber(bureau)).or_default().push(file.into());
+        files.by_bureau.entry(BureauNumber(bureau)).or_default().push(file.into());
     }
     Ok(files)
 }

@@ -1,6 +1,7 @@
 //! A member's files, checked before a port is opened or a byte written: as strictly as the other members will look at them.
 
 use std::fs;
+use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{self, Path};
@@ -38,7 +39,7 @@ impl Files {
     pub(crate) fn read(config: &Config) -> anyhow::Result<Self> {
         let Config { client, peer, .. } = config;
         let single = [&config.founding, &client.certificate, &client.key, &peer.certificate, &peer.key];
-        let single = single.into_iter().chain(config.crls.values().flatten());
+        let single = single.into_iter().chain(config.crls.paths());
         let keys = secrets::NAMES.map(|name| (config.keys.join(name), &config.keys));
         access::insist_on_files(keys.into_iter().chain(single.map(|file| (file.clone(), file))))?;
         let mut roster = founding::read(&config.founding)?;
@@ -52,7 +53,7 @@ impl Files {
         insist_on_peers(config, &roster)?;
         let keys = secrets::load(&config.keys, &founding.origin, &founder.code, founding.suite)?;
         secrets::insist_on(&keys, founder)?;
-        let trust = Trust::new(&roster, &config.crls)?;
+        let trust = Trust::with_lists(&roster, &config.crls)?;
         // The peer port first: where one certificate serves both, an error names all that it needs.
         let peer = credentials(&config.peer, &trust, founder, &[Purpose::Server, Purpose::Client])?;
         let client = credentials(&config.client, &trust, founder, &[Purpose::Server])?;
@@ -70,18 +71,6 @@ impl Files {
                 founder.code
             ))
         };
-        let now = UnixTime::now().as_secs();
-        let ended = self
-            .trust
-            .revocation_terms()
-            .into_iter()
-            .filter(|(_, term)| u64::try_from(term.end).is_ok_and(|end| end < now));
-        let ended = ended.map(|(bureau, _)| {
-            format!(
-                "a revocation list of bureau {bureau} has expired, so certificates of its CA are refused; \
-                 put a new list in `crls`, or remove the list if that CA is retired"
-            )
-        });
         let members = self.roster.members().node_ids().filter_map(|node| self.roster.node(node));
         let unreachable = self.roster.node(config.node).into_iter().flat_map(|own| {
             let (advertised, contact) = (&config.advertised, &own.contact);
@@ -90,7 +79,33 @@ impl Files {
                 unreached("client", config.client.listen, [&advertised.client, &contact.client_address]);
             peer.into_iter().chain(client)
         });
-        members.filter_map(remark).chain(ended).chain(unreachable).chain(little_room(config)).collect()
+        members
+            .filter_map(remark)
+            .chain(list_remarks(&self.trust))
+            .chain(unreachable)
+            .chain(little_room(config))
+            .collect()
+    }
+}
+
+/// What an operator should know about revocation lists that do not prevent a start.
+pub(crate) fn list_remarks(trust: &Trust) -> Vec<String> {
+    let now = UnixTime::now().as_secs();
+    let terms = trust.revocation_terms().into_iter();
+    let ended = terms.filter(|(_, term)| u64::try_from(term.end).is_ok_and(|end| end < now));
+    let ended = ended.map(|(bureau, _)| {
+        format!(
+            "a revocation list of bureau {bureau} has expired, so certificates of its CA are refused; \
+             put a new list in `crls`, or remove the list if that CA is retired"
+        )
+    });
+    trust.revocation_remarks().into_iter().chain(ended).collect()
+}
+
+/// Prints [`list_remarks`] to standard error, for commands that have no log.
+pub(crate) fn warn_of_lists(trust: &Trust) {
+    for remark in list_remarks(trust) {
+        drop(writeln!(io::stderr(), "munimentd: warning: {remark}"));
     }
 }
 

@@ -13,7 +13,7 @@ use muniment_store::{DataDir, FileDisk, Identity, SideFile, clear_unused, raft_l
 
 use crate::access;
 use crate::config::Config;
-use crate::files::Files;
+use crate::files::{self, Files};
 use crate::founding;
 
 /// A node with this file in its data directory begins the ledger.
@@ -56,7 +56,8 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
     {
         return Ok(None);
     }
-    let Files { roster, .. } = Files::read(config)?;
+    let Files { roster, trust, .. } = Files::read(config)?;
+    files::warn_of_lists(&trust);
     let founding = roster.founding();
     if manner.first && roster.invitation(config.node).is_some() {
         bail!("node {} joins a ledger that is already running; omit `--first`", config.node);

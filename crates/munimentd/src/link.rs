@@ -12,7 +12,7 @@ use muniment_store::FileDisk;
 use tokio::runtime::Handle;
 
 use crate::config::LinkConfig;
-use crate::{access, founding};
+use crate::{access, files, founding};
 
 /// What a [`LinkConfig`] names, read and checked.
 pub(crate) struct LinkFiles {
@@ -30,24 +30,24 @@ impl LinkFiles {
     /// # Errors
     /// Names the file, and what must be in it.
     pub(crate) fn of_replica(config: &LinkConfig, data: &Path) -> anyhow::Result<Self> {
-        let roster = read_roster(config)?;
-        // What is wrong with the directory is reported when that is opened.
-        let roster = stored_roster(roster.clone(), &FileDisk, data).unwrap_or(roster);
-        Self::read(config, roster, false, &[Purpose::Server, Purpose::Client])
+        Self::read(config, read_roster(config, Some(data))?, false, &[Purpose::Server, Purpose::Client])
     }
 
-    /// For a backup, which may also use the member's own certificate.
+    /// For a backup, which may have its own certificate, the replicas' or the member's.
     ///
     /// # Errors
     /// Names the file, and what must be in it.
     pub(crate) fn of_backup(config: &LinkConfig) -> anyhow::Result<Self> {
-        Self::read(config, read_roster(config)?, true, &[Purpose::Client])
+        let link =
+            Self::read(config, read_roster(config, config.data.as_deref())?, true, &[Purpose::Client])?;
+        files::warn_of_lists(&link.trust);
+        Ok(link)
     }
 
     fn read(
         config: &LinkConfig,
         roster: Roster,
-        may_be_member: bool,
+        is_backup: bool,
         purposes: &'static [Purpose],
     ) -> anyhow::Result<Self> {
         let configured = founding::node_of(&roster, config.node)?;
@@ -56,12 +56,19 @@ impl LinkFiles {
         };
         let is_removed = roster.standing(config.node) == Some(Standing::Removed);
         let member = roster.nodes().find(is_successor).filter(|_| is_removed).unwrap_or(configured).clone();
-        let trust = Trust::new(&roster, &config.crls)?;
+        let trust = Trust::with_lists(&roster, &config.crls)?;
         let (domain, code) = (&member.contact.trust_domain, &member.code);
         let shown = Credentials::load(&config.certificate, &config.key)?.chain();
-        let own = SpiffeId::node(domain, code);
-        let is_member = may_be_member && SpiffeId::of_certificate(&shown[0]).is_ok_and(|id| id == own);
-        let id = if is_member { own } else { SpiffeId::replica(domain, code) };
+        let (replica, backup) = (SpiffeId::replica(domain, code), SpiffeId::backup(domain, code));
+        let id = match SpiffeId::of_certificate(&shown[0]) {
+            _ if !is_backup => replica,
+            Ok(id) if [&backup, &replica, &SpiffeId::node(domain, code)].contains(&&id) => id,
+            Ok(id) => anyhow::bail!(
+                "{} identifies {id}; a backup needs the certificate of {backup}, of {replica} or of the member",
+                config.certificate.display()
+            ),
+            Err(_) => backup,
+        };
         let holder = Holder { trust: Arc::clone(&trust), id, purposes };
         let credentials = Credentials::load_for(&config.certificate, &config.key, Some(holder))?;
         let address =
@@ -80,12 +87,12 @@ impl LinkFiles {
     }
 }
 
-fn read_roster(config: &LinkConfig) -> anyhow::Result<Roster> {
-    let files = [&config.founding, &config.certificate, &config.key]
-        .into_iter()
-        .chain(config.crls.values().flatten());
+/// The configured roster, with the later members that a data directory has stored.
+fn read_roster(config: &LinkConfig, data: Option<&Path>) -> anyhow::Result<Roster> {
+    let files = [&config.founding, &config.certificate, &config.key].into_iter().chain(config.crls.paths());
     access::insist_on_files(files.map(|file| (file.clone(), file)))?;
     let mut roster = founding::read(&config.founding)?;
     roster.drop_open_invitations(Some(config.node));
-    Ok(roster)
+    // What is wrong with the directory is reported by whatever opens it.
+    Ok(data.and_then(|data| stored_roster(roster.clone(), &FileDisk, data).ok()).unwrap_or(roster))
 }

@@ -16,11 +16,12 @@ const CONFIGURATION: &str = "\
 3. The environment: `MUNIMENT_` and the key in upper case, with `_` for `.`, such as `MUNIMENT_CLIENT_LISTEN`.
 4. `--set NAME=VALUE`.
 
-An unknown key is an error. So is an unknown `MUNIMENT_` variable, except those of the `muniment` command and
-those that Kubernetes sets for a Service. Relative paths start at the working directory. `crls` and
+An unknown key is an error. So is an unknown `MUNIMENT_` variable, except those of the `muniment` command, those
+that Kubernetes sets for a Service, and `MUNIMENT_COMMIT`, `MUNIMENT_BUILD_*` and `MUNIMENT_PUBLIC_DATA`, which
+the build and the tests use. Relative paths start at the working directory. `crls` and
 `peer.addresses` are tables in the file (`{ 2 = \"host:7444\" }`) and lists elsewhere (`2=host:7444,3=...`).
-A changed value takes effect at the next start. `munimentd config check` validates a configuration, and
-`munimentd config show --origin` prints the effective values.
+A changed value takes effect at the next start, except `crls` in the file. `munimentd config check` validates a
+configuration, and `munimentd config show --origin` prints the effective values.
 
 ## Keys
 

@@ -2,8 +2,11 @@
 
 pub(crate) mod authority;
 pub(crate) mod contexts;
+mod copy_config;
+mod issue;
 pub(crate) mod member_config;
-mod replica;
+mod predecessor;
+mod revoke;
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -15,17 +18,22 @@ use clap::{Args, Subcommand};
 use muniment_core::contact::{ADDRESS_SHAPE, is_address};
 use muniment_core::founding::Founder;
 use muniment_core::roster::Standing;
-use muniment_core::{Suite, pem};
-use muniment_peer::tls::SpiffeId;
+use muniment_core::{LedgerId, pem};
 
 use crate::config::{Config, Layers};
 use crate::founding::{self, BureauArguments, FOUNDER_FILE, JOIN_REQUEST, KeysArguments, TRUST_FILE};
 use crate::init::{self, Manner};
 use crate::secrets;
 use authority::Authority;
+use issue::{Bearer, issue};
+use predecessor::Predecessor;
 
 /// How long certificates are valid by default.
 const DAYS: u16 = 365;
+/// The name of a configuration file.
+const CONFIG: &str = "munimentd.toml";
+/// The largest file that is read or copied, in bytes. A member reads no larger revocation list.
+const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// The steps.
 #[derive(Debug, Subcommand)]
@@ -36,6 +44,13 @@ pub(crate) enum Command {
         dir: PathBuf,
         #[command(flatten)]
         bureau: BureauArguments,
+        /// The directory of the member that this one replaces. Its import and stream keys and its revocation
+        /// lists are kept, and its CA if ca.key is there.
+        #[arg(long, value_name = "OLD")]
+        from: Option<PathBuf>,
+        /// With --from, create a new CA even if the old one's key is there. Use this if that key was stolen.
+        #[arg(long, requires = "from")]
+        new_ca: bool,
     },
     /// Add the founding or invitation file, and create the configuration, the contexts and the data directory.
     ///
@@ -56,7 +71,24 @@ pub(crate) enum Command {
         /// configuration.
         #[arg(long, value_name = "HOST:PORT", conflicts_with = "client", value_parser = address)]
         replica: Option<String>,
+        /// Instead, issue or renew the certificate for backups, in backup/, with their configuration. It can
+        /// fetch the whole ledger, and cannot write.
+        #[arg(long, conflicts_with_all = ["client", "replica"])]
+        backup: bool,
         /// How long the certificates are valid.
+        #[arg(long, default_value_t = DAYS, value_parser = clap::value_parser!(u16).range(1..))]
+        days: u16,
+    },
+    /// Revoke certificates, and write the bureau's revocation list, CODE.crl.
+    ///
+    /// The member and the replicas in DIR use the list at once. Send it to the other bureaus. Without a
+    /// certificate, this renews the list.
+    Revoke {
+        /// The directory that `setup new` created.
+        dir: PathBuf,
+        /// The certificates to revoke; issued/ has a copy of each.
+        certificates: Vec<PathBuf>,
+        /// How long the list is valid. After that, members that have it refuse all of the bureau's certificates.
         #[arg(long, default_value_t = DAYS, value_parser = clap::value_parser!(u16).range(1..))]
         days: u16,
     },
@@ -76,6 +108,9 @@ pub(crate) struct FinishArguments {
     /// Address for /livez, /readyz and /metrics.
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:7445")]
     internal_listen: SocketAddr,
+    /// Raft timing, the same on all members: lan (the default) for round trips up to 10 ms, wan for up to 100 ms.
+    #[arg(long, value_parser = ["lan", "wan"])]
+    network: Option<String>,
 }
 
 /// Runs a step, and returns what to tell the operator.
@@ -84,11 +119,19 @@ pub(crate) struct FinishArguments {
 /// Names the file or the argument.
 pub(crate) fn run(command: &Command) -> anyhow::Result<String> {
     match command {
-        Command::New { dir, bureau } => new(dir, bureau),
+        Command::New { dir, bureau, from, new_ca } => {
+            let old = from.as_deref().map(|old| Predecessor::open(old, bureau, *new_ca)).transpose()?;
+            new(dir, bureau, old.as_ref())
+        }
         Command::Finish(arguments) => finish(arguments),
+        Command::Revoke { dir, certificates, days } => revoke::run(dir, certificates, *days),
         Command::Issue { dir, replica: Some(address), days, .. } => {
-            let next = replica::configure(dir, address)?;
+            let next = copy_config::for_replica(dir, address)?;
             Ok(format!("{}\n{next}", issue(dir, Bearer::Replica(address), *days)?))
+        }
+        Command::Issue { dir, backup: true, days, .. } => {
+            let next = copy_config::for_backup(dir)?;
+            Ok(format!("{}\n{next}", issue(dir, Bearer::Backup, *days)?))
         }
         Command::Issue { dir, client, days, .. } => {
             issue(dir, client.as_deref().map_or(Bearer::Bureau, Bearer::Service), *days)
@@ -96,7 +139,7 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<String> {
     }
 }
 
-fn new(dir: &Path, bureau: &BureauArguments) -> anyhow::Result<String> {
+fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyhow::Result<String> {
     let is_used = fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some());
     ensure!(!is_used, "{} is not empty, and keys are never overwritten; name a new directory", dir.display());
     // Built beside its place and renamed, so that a mistyped argument leaves nothing behind.
@@ -106,9 +149,12 @@ fn new(dir: &Path, bureau: &BureauArguments) -> anyhow::Result<String> {
         .and_then(|()| tempfile::Builder::new().permissions(owner_only()).tempdir_in(parent))
         .with_context(|| format!("cannot create a directory in {}", parent.display()))?;
     let at = |name: &str| draft.path().join(name);
-    let (authority, certificate) = Authority::create(&authority_name(&bureau.code))?;
+    let (certificate, key) = match old.and_then(Predecessor::authority) {
+        Some(kept) => kept,
+        None => Authority::create(&authority_name(&bureau.code)).map(|(ca, pem)| (pem, ca.key_pem()))?,
+    };
     write(&at("ca.pem"), certificate)?;
-    write(&at("ca.key"), authority.key_pem())?;
+    write(&at("ca.key"), key)?;
     let keys = KeysArguments {
         bureau: bureau.clone(),
         ca: at("ca.pem"),
@@ -119,6 +165,7 @@ fn new(dir: &Path, bureau: &BureauArguments) -> anyhow::Result<String> {
     let fingerprint = founding::make_keys(&keys)?.fingerprint();
     write(&at("stream.key"), secrets::random()?)?;
     issue(draft.path(), Bearer::Bureau, DAYS)?;
+    let kept = old.map(|old| old.hand_over(draft.path(), dir)).transpose()?.unwrap_or_default();
     fs::rename(draft.path(), &place)
         .and_then(|()| File::open(parent)?.sync_all())
         .with_context(|| format!("cannot create {}", dir.display()))?;
@@ -126,7 +173,7 @@ fn new(dir: &Path, bureau: &BureauArguments) -> anyhow::Result<String> {
     Ok(format!(
         "to found a ledger, send {} to the bureau that assembles the founding file\n\
          to join one, send {} to a member; its fingerprint is {fingerprint}\n\
-         neither file has secrets",
+         neither file has secrets{kept}",
         founder_file.display(),
         request.display()
     ))
@@ -170,7 +217,11 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
         listen_on(&own.contact.peer_address),
         arguments.internal_listen.to_string(),
     ];
+    let network = arguments.network.as_ref().map(|network| setting("network", network));
+    let lists = Some(dir.join(revoke::DIR)).filter(|lists| lists.is_dir());
+    let lists = lists.map(|lists| setting("crls", &lists.display().to_string()));
     let config = member_config::text(&dir, &dir.join("founding"), own.node_id, listen)?;
+    let config: String = network.into_iter().chain(lists).chain([config]).collect();
     let mut draft = tempfile::NamedTempFile::new_in(&dir)?;
     draft.write_all(config.as_bytes())?;
     let given = [format!("founding={}", arguments.founding.display())];
@@ -181,7 +232,7 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
     for founder in &members {
         write(&dir.join(ca(&founder.code)), pem::certificate(&founder.contact.ca_certificate))?;
     }
-    write(&dir.join("munimentd.toml"), config)?;
+    write(&dir.join(CONFIG), config)?;
     write(
         &dir.join(contexts::FILE),
         contexts::text(&members, std::slice::from_ref(own), |_| String::new(), ca),
@@ -189,60 +240,45 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
     // Written last, so that an interrupted step can be repeated.
     write(&dir.join("founding"), text)?;
     write(&dir.join(TRUST_FILE), trust)?;
-    Ok(format!(
-        "ledger ID {}\nCompare it with the other bureaus over a separate channel. Then run:\n  munimentd serve --config {}",
-        founding.ledger_id(),
-        dir.join("munimentd.toml").display()
-    ))
+    Ok(after_finish(arguments, founding.ledger_id(), &dir.join(CONFIG)))
 }
 
-/// Whose certificates are issued.
-#[derive(Clone, Copy)]
-enum Bearer<'a> {
-    /// The member's, the first service's and the administrator's.
-    Bureau,
-    /// That of another service, by its name.
-    Service(&'a str),
-    /// That of the replicas, by their address.
-    Replica(&'a str),
-}
-
-fn issue(dir: &Path, bearer: Bearer<'_>, days: u16) -> anyhow::Result<String> {
-    let Founder { code, contact, .. } = own_founder(dir)?;
-    let key_file = dir.join("ca.key");
-    let authority = fs::read_to_string(&key_file)
-        .map_err(anyhow::Error::from)
-        .and_then(|key| Authority::open(&authority_name(&code), &key, &contact.ca_certificate))
-        .with_context(|| format!("cannot issue certificates with {}", key_file.display()))?;
-    let hosts = [host(&contact.client_address), host(&contact.peer_address)];
-    let wanted: Vec<(String, String, Vec<&str>)> = match bearer {
-        Bearer::Service(name) => vec![(format!("clients/{name}"), format!("client/{name}"), Vec::new())],
-        Bearer::Replica(address) => {
-            let SpiffeId { role, name, .. } = SpiffeId::replica(&contact.trust_domain, &code);
-            vec![(format!("{}/replica", replica::DIR), format!("{role}/{name}"), vec![host(address)])]
-        }
-        Bearer::Bureau => vec![
-            ("node".to_owned(), format!("node/{code}"), hosts.into()),
-            ("client".to_owned(), "client/service".to_owned(), Vec::new()),
-            ("admin".to_owned(), "admin/operator".to_owned(), Vec::new()),
-        ],
+fn after_finish(arguments: &FinishArguments, ledger_id: LedgerId, config: &Path) -> String {
+    let config = config.display();
+    let network = match arguments.network {
+        Some(_) => String::new(),
+        None => format!(
+            "\nThe member has the timing for a LAN, with round trips up to 10 ms. If members are further apart, as \
+             in different cities, every bureau puts `network = \"wan\"` at the top of its configuration, here {config}."
+        ),
     };
-    let mut lines = Vec::new();
-    for (file, path, hosts) in wanted {
-        let issued = authority.issue(
-            &path,
-            &format!("spiffe://{}/{path}", contact.trust_domain),
-            &hosts,
-            Some(days),
-        )?;
-        let unique = Suite::Sha256.hash(&[issued.certificate.as_bytes()]).to_string();
-        write(&dir.join(format!("issued/{file}-{}.pem", &unique[..16])), &issued.certificate)?;
-        write(&dir.join(format!("{file}.key")), issued.key)?;
-        let certificate = dir.join(format!("{file}.pem"));
-        write(&certificate, issued.certificate)?;
-        lines.push(format!("issued {}, valid for {days} days", certificate.display()));
-    }
-    Ok(lines.join("\n"))
+    format!(
+        "ledger ID {ledger_id}{network}\nCompare the ID with the other bureaus over a separate channel. Then run:\n  \
+         munimentd serve --config {config}"
+    )
+}
+
+/// A line for the top of a configuration file.
+fn setting(key: &str, value: &str) -> String {
+    format!("{key} = {}\n", toml::Value::from(value))
+}
+
+/// What a configuration file says by itself, if it exists.
+fn settings(file: &Path) -> anyhow::Result<Option<Layers>> {
+    file.exists().then(|| Layers::load(Some(file), std::iter::empty(), &[])).transpose()
+}
+
+fn open_authority(dir: &Path, own: &Founder) -> anyhow::Result<Authority> {
+    let file = dir.join("ca.key");
+    let open = |key: Vec<u8>| {
+        Authority::open(&authority_name(&own.code), &String::from_utf8(key)?, &own.contact.ca_certificate)
+    };
+    read_small(&file).and_then(open).with_context(|| format!("cannot sign with {}", file.display()))
+}
+
+/// A key, a certificate, a roster or revocation lists.
+fn read_small(file: &Path) -> anyhow::Result<Vec<u8>> {
+    Ok(muniment_io::read_small(file, FILE_BYTES_MAX)?)
 }
 
 fn own_founder(dir: &Path) -> anyhow::Result<Founder> {

@@ -17,7 +17,7 @@ async fn a_refused_certificate_is_named_as_the_reason_and_no_write_is_unknown() 
     ledger.revoke(2, 99);
     let rows: [(&str, &Ca, Wanted, &str); 5] = [
         ("expired", &ledger.ca, Wanted { years: (2020, 2021), ..GOOD }, "expired"),
-        ("of another CA", &stranger, GOOD, "issuer is not the CA"),
+        ("of another CA", &stranger, GOOD, "CA of the bureau that it names, or an intermediate CA's"),
         ("of a CA of the same name", &namesake, GOOD, "it is invalid"),
         ("revoked", &ledger.ca, Wanted { serial: 99, ..GOOD }, "revoked"),
         ("a node's", &ledger.ca, Wanted { role: "node", ..GOOD }, "name or role"),

@@ -1,7 +1,7 @@
 //! Certificates, keys and revocation lists that change on disk are used without anybody saying so.
 
 use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,7 +36,6 @@ enum Source {
 /// One source, and how its files looked last.
 struct Watched {
     source: Source,
-    files: Vec<PathBuf>,
     seen: Vec<Seen>,
     readings: u32,
     /// The last failure, told once.
@@ -79,15 +78,14 @@ impl Drop for FileWatch {
 
 impl Watched {
     fn new(source: Source) -> Self {
-        let files = source.files();
-        let seen = files.iter().map(|file| see(file)).collect();
+        let seen = source.see();
         // What was read before this look may have been changed since.
-        Self { source, files, seen, readings: 1, fault: None }
+        Self { source, seen, readings: 1, fault: None }
     }
 
     fn look(&mut self) {
         // Seen before it is read: what changes in between is seen again.
-        let seen: Vec<Seen> = self.files.iter().map(|file| see(file)).collect();
+        let seen = self.source.see();
         let has_changed = seen != self.seen;
         // Credentials are judged by revocation lists, too, which are told by themselves.
         let own = self.source.own_files();
@@ -96,7 +94,7 @@ impl Watched {
             (self.seen, self.readings) = (seen, READINGS);
         }
         // What can't be used may become so without a change: a certificate whose time is still to come.
-        if self.readings == 0 && self.fault.is_none() {
+        if self.readings == 0 && self.fault.is_none() && !self.source.is_stale() {
             return;
         }
         self.readings = self.readings.saturating_sub(1);
@@ -136,11 +134,17 @@ impl Source {
         }
     }
 
-    fn files(&self) -> Vec<PathBuf> {
-        match self {
+    fn see(&self) -> Vec<Seen> {
+        let files = match self {
             Self::Credentials(credentials) => credentials.watched_files(),
             Self::Revocations(trust) => trust.revocation_files(),
-        }
+        };
+        files.iter().map(|file| see(file)).collect()
+    }
+
+    /// Whether unchanged files may mean something else by now.
+    fn is_stale(&self) -> bool {
+        matches!(self, Self::Revocations(trust) if trust.has_stale_revocations())
     }
 
     /// Answers how many connections were cut by what is new.

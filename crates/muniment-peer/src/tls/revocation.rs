@@ -21,7 +21,7 @@ use x509_parser::{parse_x509_certificate, parse_x509_crl};
 const AUTHORITY_KEY_IDENTIFIER: Oid<'static> = oid!(2.5.29.35);
 const ISSUING_DISTRIBUTION_POINT: Oid<'static> = oid!(2.5.29.28);
 /// Bytes of a file of revocation lists, at most.
-const FILE_BYTES_MAX: u64 = 32 * 1024 * 1024;
+const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Why a file of revocation lists is not used.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -36,7 +36,7 @@ pub struct RevocationError {
 /// Every file that was not used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RevocationErrors(
-    /// One for each bureau with a fault, the first of that bureau; never empty.
+    /// Never empty.
     pub Vec<RevocationError>,
 );
 
@@ -49,7 +49,43 @@ impl fmt::Display for RevocationErrors {
     }
 }
 
-/// The lists of one bureau: the newest of each scope that this process has read.
+/// The CAs against which the lists in a bureau's files are matched, by their signatures.
+pub(super) struct Signers<'a> {
+    /// The CA whose lists are wanted.
+    pub(super) ca: &'a X509Certificate<'a>,
+    /// The intermediate CAs below it that are in use.
+    pub(super) issuers: &'a [X509Certificate<'a>],
+    /// All CAs that the bureau has, had or is about to have.
+    pub(super) of_bureau: &'a [X509Certificate<'a>],
+    /// The CAs of the other bureaus, with their codes.
+    pub(super) of_others: &'a [(&'a str, X509Certificate<'a>)],
+}
+
+/// What reading files of lists has shown.
+#[derive(Debug, Default)]
+pub(super) struct Findings {
+    /// What is wrong whoever the members are. No process starts with it.
+    pub(super) faults: Vec<RevocationError>,
+    /// CAs without a list, whose certificates are refused. A process starts all the same: its roster may be out of
+    /// date, and the CA gone.
+    pub(super) gaps: Vec<RevocationError>,
+    /// Lists that are not used, and need not be wrong.
+    pub(super) remarks: Vec<RevocationError>,
+}
+
+/// Whose a list is.
+enum Signer<'a> {
+    /// The CA's, or by its name an intermediate CA's.
+    Wanted,
+    /// Another CA of the same bureau signed it.
+    Sibling,
+    /// The CA of the bureau with this code signed it.
+    Other(&'a str),
+    /// It has the CA's name and an unknown key. `munimentd setup` gives all CAs of a bureau one name.
+    Namesake,
+}
+
+/// The lists of one CA: the newest of each scope that this process has read.
 ///
 /// A file is not taken as a whole, for then one stale or missing list in it keeps out the one beside it that revokes a thief.
 #[derive(Debug, Default)]
@@ -99,37 +135,10 @@ pub struct ListTerm {
 }
 
 impl RevocationLists {
-    /// Reads all files, PEM or DER, beside what is in use, and answers what is to be used from now on. A list in the CA's name must be there
-    /// and bear the CA's signature: without one each certificate would be refused. Those of its intermediates must bear that of one of
-    /// `issuers` if there is any of that name and key. No list takes the place of a newer one, or of one that holds if it has ended. What is
-    /// wrong with a list is told, and keeps no other one out.
-    pub(super) fn load(
-        files: &[PathBuf],
-        (ca, issuers): (&X509Certificate<'_>, &[X509Certificate<'_>]),
-        current: &Self,
-    ) -> (Self, Vec<RevocationError>) {
-        let (mut found, mut faults) = (BTreeMap::<Scope, Vec<RevocationList>>::new(), Vec::new());
-        for file in files {
-            let fault = |reason| RevocationError { file: file.clone(), reason };
-            match read(file) {
-                Ok((lists, damaged)) => {
-                    let added = lists.iter().map(|der| add(&mut found, der, file, (ca, issuers)));
-                    faults.extend(added.filter_map(Result::err).chain(damaged).map(fault));
-                }
-                Err(reason) => faults.push(fault(reason)),
-            }
-        }
-        if let Some(file) = files.first()
-            && faults.is_empty()
-            && !found.keys().any(|(issuer, _)| issuer == ca.subject().as_raw())
-        {
-            let reason = format!(
-                "there is no list from the bureau's CA, {}; without one, all certificates of the bureau \
-                 would be refused",
-                ca.subject()
-            );
-            faults.push(RevocationError { file: file.clone(), reason });
-        }
+    /// Reads all files, and returns the lists to use from now on in place of `current`. No list takes the place of a
+    /// newer one, or of a valid one if it has expired. A faulty list is reported, and keeps no other one out.
+    pub(super) fn load(files: &[PathBuf], signers: &Signers<'_>, current: &Self) -> (Self, Findings) {
+        let (found, mut findings) = find(files, signers);
         // One that does not say whose key signed it takes the place of all in its issuer's name that are no longer there.
         let is_replaced = |(issuer, _): &Scope| {
             found.keys().any(|(name, [authority, _])| name == issuer && authority.is_empty())
@@ -143,12 +152,12 @@ impl RevocationLists {
             .collect();
         for (scope, found) in found {
             let held = match current.0.get(&scope) {
-                Some(used) => used.take(found, &mut faults),
+                Some(used) => used.take(found, &mut findings.faults),
                 None => Held::new(found),
             };
             lists.insert(scope, held);
         }
-        (Self(lists), faults)
+        (Self(lists), findings)
     }
 
     /// Those of which there is a list in the files: what a restart would begin with.
@@ -204,21 +213,126 @@ fn advice(error: &webpki::Error) -> String {
     format!("{what} ({error})")
 }
 
-/// Adds a list to those that were found.
-fn add(
+/// The lists in the files that are for one CA and its intermediate CAs.
+fn find(files: &[PathBuf], signers: &Signers<'_>) -> (BTreeMap<Scope, Vec<RevocationList>>, Findings) {
+    let (mut found, mut findings, mut seen) = (BTreeMap::new(), Findings::default(), Vec::new());
+    let subject = signers.ca.subject();
+    for file in files {
+        let about = |reason| RevocationError { file: file.clone(), reason };
+        let (lists, damaged) = read(file).unwrap_or_else(|reason| (Vec::new(), vec![reason]));
+        for der in &lists {
+            match add(&mut found, der, file, signers) {
+                Ok(Signer::Namesake) => {
+                    findings.remarks.push(about(format!(
+                        "a list has the name {subject}, but the bureau's CA did not sign it; it is ignored \
+                         until a new CA that did is invited"
+                    )));
+                    seen.push(Signer::Namesake);
+                }
+                Ok(signer) => seen.push(signer),
+                Err(reason) => findings.faults.push(about(reason)),
+            }
+        }
+        findings.faults.extend(damaged.into_iter().map(about));
+    }
+    let has_list = found.keys().any(|(issuer, _)| issuer == subject.as_raw());
+    if let Some(file) = files.first().filter(|_| !has_list && findings.faults.is_empty()) {
+        let about = |cause: &str| RevocationError {
+            file: file.clone(),
+            reason: format!("there is no list from the bureau's CA, {subject}{cause}"),
+        };
+        let refused = "so that CA's certificates are refused; add its list";
+        match &seen[..] {
+            [Signer::Other(code), rest @ ..] if rest.iter().all(|it| matches!(it, Signer::Other(_))) => {
+                findings.faults.push(about(&format!("; this is the file of bureau {code}")));
+            }
+            _ if seen.iter().any(|it| matches!(it, Signer::Namesake)) => {
+                let cause = format!(" (one has its name, but the bureau's CA did not sign it), {refused}");
+                findings.gaps.push(about(&cause));
+            }
+            _ if seen.iter().any(|it| matches!(it, Signer::Sibling)) => {
+                findings.gaps.push(about(&format!(" (only from another CA of that bureau), {refused}")));
+            }
+            _ => findings.gaps.push(about(&format!(", {refused}"))),
+        }
+    }
+    (found, findings)
+}
+
+/// Checks a file for a bureau that the roster does not have. Returns the code of one of `known` if their CAs signed
+/// all of its lists.
+///
+/// # Errors
+/// Why no bureau could use the file.
+pub(super) fn check_waiting<'a>(
+    file: &Path,
+    known: &[(&'a str, X509Certificate<'_>)],
+) -> Result<Option<&'a str>, String> {
+    let (lists, damaged) = read(file)?;
+    damaged.into_iter().next().map_or(Ok(()), Err)?;
+    let mut signers = Vec::new();
+    for der in &lists {
+        let list = parse(der)?;
+        usable(der, &list, file)?;
+        signers.push(known.iter().find(|(_, ca)| has_signed(ca, &list)).map(|(code, _)| *code));
+    }
+    Ok(signers.into_iter().reduce(|all, one| one.and(all)).flatten())
+}
+
+fn parse<'a>(der: &'a CertificateRevocationListDer<'_>) -> Result<CertificateRevocationList<'a>, String> {
+    parse_x509_crl(der).map(|(_, list)| list).map_err(|error| format!("not a revocation list: {error}"))
+}
+
+fn has_signed(ca: &X509Certificate<'_>, list: &CertificateRevocationList<'_>) -> bool {
+    list.issuer().as_raw() == ca.subject().as_raw() && list.verify_signature(ca.public_key()).is_ok()
+}
+
+/// Adds a list to those that were found, if it is wanted.
+fn add<'a>(
     lists: &mut BTreeMap<Scope, Vec<RevocationList>>,
     der: &CertificateRevocationListDer<'_>,
     file: &Path,
-    (ca, issuers): (&X509Certificate<'_>, &[X509Certificate<'_>]),
-) -> Result<(), String> {
-    let (_, list) = parse_x509_crl(der).map_err(|error| format!("not a revocation list: {error}"))?;
-    let is_of_ca = list.issuer().as_raw() == ca.subject().as_raw();
-    if is_of_ca {
-        let signed = list.verify_signature(ca.public_key());
-        signed.map_err(|_| "the bureau's CA did not sign it".to_owned())?;
-    } else {
+    Signers { ca, issuers, of_bureau, of_others }: &Signers<'a>,
+) -> Result<Signer<'a>, String> {
+    let list = parse(der)?;
+    let is_of_ca = has_signed(ca, &list);
+    if !is_of_ca {
+        if of_bureau.iter().any(|sibling| has_signed(sibling, &list)) {
+            return Ok(Signer::Sibling);
+        }
+        if let Some((code, _)) = of_others.iter().find(|(_, other)| has_signed(other, &list)) {
+            return Ok(Signer::Other(code));
+        }
+        if list.issuer().as_raw() == ca.subject().as_raw() {
+            let key = issuer_key(list.extensions());
+            if key.is_some() && key == own_key(ca.extensions()) {
+                return Err("it names the CA's key, but the bureau's CA did not sign it".to_owned());
+            }
+            return usable(der, &list, file).map(|_| Signer::Namesake);
+        }
         insist_on_issuer(&list, issuers)?;
     }
+    let (scope, found) = usable(der, &list, file)?;
+    let others = lists.entry(scope).or_default();
+    // The CA has one key. An intermediate CA may have several, and a list for each.
+    if others.iter().any(|other| other.age != found.age && found.key.is_none() && !is_of_ca) {
+        return Err(format!(
+            "two lists of issuer {} do not identify their signing key, so one may be from an older key; have \
+             that CA add `authorityKeyIdentifier` to its lists (in OpenSSL's configuration: \
+             `crl_extensions`), or keep only the latest list",
+            list.issuer()
+        ));
+    }
+    others.push(found);
+    Ok(Signer::Wanted)
+}
+
+/// A list with its scope, if it is of a supported kind.
+fn usable(
+    der: &CertificateRevocationListDer<'_>,
+    list: &CertificateRevocationList<'_>,
+    file: &Path,
+) -> Result<(Scope, RevocationList), String> {
     if list.version().is_none() {
         // OpenSSL's default, which names no number and no authority.
         let how = "issue a version 2 list (in OpenSSL's configuration: `crlnumber` and `crl_extensions`)";
@@ -246,18 +360,7 @@ fn add(
         was_ahead,
         end,
     };
-    let others = lists.entry(scope).or_default();
-    // Of the bureau's CA there is one key only. Others may have several, and of each one a list.
-    if others.iter().any(|other| other.age != found.age && found.key.is_none() && !is_of_ca) {
-        return Err(format!(
-            "two lists of issuer {} do not identify their signing key, so one may be from an older key; have \
-             that CA add `authorityKeyIdentifier` to its lists (in OpenSSL's configuration: \
-             `crl_extensions`), or keep only the latest list",
-            list.issuer()
-        ));
-    }
-    others.push(found);
-    Ok(())
+    Ok((scope, found))
 }
 
 impl Held {
@@ -357,11 +460,7 @@ fn own_key(extensions: &[X509Extension<'_>]) -> Option<Vec<u8>> {
 
 /// The lists of a file, and what is wrong with others in it.
 fn read(file: &Path) -> Result<(Vec<CertificateRevocationListDer<'static>>, Vec<String>), String> {
-    let length = std::fs::metadata(file).map_err(|error| format!("read: {error}"))?.len();
-    if length > FILE_BYTES_MAX {
-        return Err(format!("{length} bytes exceed the limit of {FILE_BYTES_MAX}"));
-    }
-    let bytes = std::fs::read(file).map_err(|error| format!("read: {error}"))?;
+    let bytes = muniment_io::read_small(file, FILE_BYTES_MAX).map_err(|error| format!("read: {error}"))?;
     // DER begins with a SEQUENCE's tag, which no PEM text does.
     if bytes.first() == Some(&0x30) {
         return Ok((vec![CertificateRevocationListDer::from(bytes)], Vec::new()));

@@ -1,12 +1,13 @@
 //! Which CA speaks for which bureau, and whether a chain holds.
 
+mod lists;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use arc_swap::ArcSwap;
+use arc_swap::{ArcSwap, ArcSwapOption};
 use muniment_core::BureauNumber;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::roster::{Roster, Standing};
@@ -27,8 +28,10 @@ use super::config::provider;
 use super::guard::{Bearer, Guard, OpenConnections};
 use super::hints::Hints;
 use super::identity::{Identity, IdentityError, Role, SpiffeId};
-use super::revocation::{ListTerm, RevocationError, RevocationErrors, RevocationLists, issuer_key};
+use super::list_files::ListFiles;
+use super::revocation::{RevocationError, RevocationLists, issuer_key};
 use super::undecided::Undecided;
+use lists::ListState;
 
 /// Issuers of a bureau's leaves of which a chain is remembered: a CA has few.
 const ISSUERS_MAX: usize = 64;
@@ -40,12 +43,12 @@ const BEARERS_MAX: usize = 1_024;
 struct BureauTrust {
     /// The bureau.
     bureau: BureauNumber,
+    /// Its code.
+    code: String,
     /// Its trust domain.
     trust_domain: String,
     /// Its CA certificate, DER.
     ca_certificate: Vec<u8>,
-    /// Files of revocation lists, PEM (several in a file) or DER (one). None: nothing of this bureau is revoked.
-    revocation_files: Vec<PathBuf>,
     /// Whether only removed nodes have this CA.
     is_former: bool,
 }
@@ -73,14 +76,12 @@ impl Purpose {
 pub struct Trust {
     /// One for each CA, those in use first. A bureau has two in use while its member is replaced with a new CA.
     bureaus: ArcSwap<Vec<Arc<Bureau>>>,
-    revocation_files: BTreeMap<BureauNumber, Vec<PathBuf>>,
+    lists: ListState,
     pub(super) hints: Hints,
     provider: Arc<CryptoProvider>,
     open: OpenConnections,
     /// Held while lists are read and put in place, so that an older reload can't overtake a newer one.
     reloading: Mutex<()>,
-    /// Whether the last reload failed.
-    was_refused: AtomicBool,
     pub(super) undecided: Undecided,
 }
 
@@ -88,6 +89,8 @@ struct Bureau {
     about: BureauTrust,
     roots: RootCertStore,
     revocations: ArcSwap<RevocationLists>,
+    /// The first of its files of lists. Once there is one, it stays set, and certificates need a list.
+    list_file: ArcSwapOption<PathBuf>,
     /// Of each issuer of leaves the last chain that held, whose bearer may be gone.
     last: Mutex<BTreeMap<IssuerKey, Arc<Shown>>>,
     /// Which certificate each bearer showed last: what it had before matters to nobody once it has another one.
@@ -119,11 +122,6 @@ pub enum TrustError {
     /// Two bureaus share a trust domain or a CA's key, so that one could speak for the other.
     #[error("trust domains {0} and {1} are not distinct: they share a name or a CA key")]
     Shared(String, String),
-    /// Revocation lists are named for a bureau that is none.
-    #[error(
-        "`crls` has lists for bureau {0}, which this ledger does not have; if it joined later, set `founding` to a file from `muniment member export`"
-    )]
-    NoBureau(BureauNumber),
     /// A file of revocation lists.
     #[error(transparent)]
     Revocation(#[from] RevocationError),
@@ -210,58 +208,50 @@ impl Trust {
         roster: &Roster,
         revocation_files: &BTreeMap<BureauNumber, Vec<PathBuf>>,
     ) -> Result<Arc<Self>, TrustError> {
-        let is_known = |bureau: &BureauNumber| roster.nodes().any(|node| node.number == *bureau);
-        if let Some(other) = revocation_files.keys().find(|bureau| !is_known(bureau)) {
-            return Err(TrustError::NoBureau(*other));
-        }
+        Self::with_lists(roster, &ListFiles { by_bureau: revocation_files.clone(), ..ListFiles::default() })
+    }
+
+    /// Reads the CA certificates of a roster, and their revocation lists. The roster may be out of date, so a list
+    /// whose CA it lacks is no error, nor is a CA without a list: see [`Trust::revocation_remarks`].
+    ///
+    /// # Errors
+    /// [`TrustError`] names the trust domain or the file.
+    pub fn with_lists(roster: &Roster, files: &ListFiles) -> Result<Arc<Self>, TrustError> {
         let trust = Self {
             bureaus: ArcSwap::default(),
-            revocation_files: revocation_files.clone(),
+            lists: ListState::new(files.clone()),
             hints: Hints::default(),
             provider: provider(),
             open: OpenConnections::default(),
             reloading: Mutex::new(()),
-            was_refused: AtomicBool::new(false),
             undecided: Undecided::default(),
         };
         let mut seen: Vec<(String, Vec<u8>)> = Vec::new();
-        for about in roster.founding().founders.iter().map(|founder| trust.about(founder, true)) {
+        for about in roster.founding().founders.iter().map(|founder| BureauTrust::of(founder, true)) {
             let (domain, key) = (about.trust_domain.clone(), Bureau::open(about)?.1);
             if let Some((other, _)) = seen.iter().find(|other| other.0 == domain || other.1 == key) {
                 return Err(TrustError::Shared(other.clone(), domain));
             }
             seen.push((domain, key));
         }
-        trust.take_roster(roster).into_iter().next().map_or(Ok(Arc::new(trust)), |fault| Err(fault.into()))
+        trust.set_authorities(roster, |_, _| {});
+        trust.load_first_lists()?;
+        Ok(Arc::new(trust))
     }
 
     /// Trusts the CAs of a later roster, and cuts the connections that stood on one which has left.
     pub fn set_roster(&self, roster: &Roster) {
-        for error in self.take_roster(roster) {
-            tracing::error!(%error, "cannot read the revocation lists of a bureau; refusing its certificates");
-        }
+        self.set_authorities(roster, |new, all| self.load_lists_of_new(new, all));
     }
 
-    fn about(&self, node: &NodeEntry, is_former: bool) -> BureauTrust {
-        let files = self.revocation_files.get(&node.number).filter(|_| !is_former);
-        BureauTrust {
-            bureau: node.number,
-            trust_domain: node.contact.trust_domain.clone(),
-            ca_certificate: node.contact.ca_certificate.clone(),
-            revocation_files: files.cloned().unwrap_or_default(),
-            is_former,
-        }
-    }
-
-    /// Returns what is wrong with the revocation lists of the CAs that are new here.
-    fn take_roster(&self, roster: &Roster) -> Vec<RevocationError> {
+    /// `prepare` gets each CA that is new here, and all of them, before any certificate is verified under it.
+    fn set_authorities(&self, roster: &Roster, prepare: impl Fn(&Bureau, &[Arc<Bureau>])) {
         let _turn = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
         let is_removed = |node: &NodeEntry| roster.standing(node.node_id) == Some(Standing::Removed);
         let mut wanted: Vec<BureauTrust> =
-            roster.nodes().map(|node| self.about(node, is_removed(node))).collect();
+            roster.nodes().map(|node| BureauTrust::of(node, is_removed(node))).collect();
         wanted.sort_by_key(|about| about.is_former);
-        let (known, mut bureaus, mut faults) =
-            (self.bureaus.load_full(), Vec::<Arc<Bureau>>::new(), Vec::new());
+        let (known, mut bureaus) = (self.bureaus.load_full(), Vec::<Arc<Bureau>>::new());
         for about in wanted {
             let is_same = |other: &BureauTrust| {
                 other.trust_domain == about.trust_domain && other.ca_certificate == about.ca_certificate
@@ -272,23 +262,20 @@ impl Trust {
             match known.iter().find(|bureau| bureau.about == about) {
                 Some(bureau) => bureaus.push(Arc::clone(bureau)),
                 None => match Bureau::open(about) {
-                    Ok((bureau, _)) => {
-                        let (lists, found) = bureau.load_revocations();
-                        bureau.revocations.store(Arc::new(lists));
-                        faults.extend(found);
-                        bureaus.push(Arc::new(bureau));
-                    }
+                    Ok((bureau, _)) => bureaus.push(Arc::new(bureau)),
                     // Only that bureau is affected, and a majority can cancel its invitation.
                     Err(error) => tracing::error!(%error, "cannot use the CA of an invited node"),
                 },
             }
         }
         if bureaus.iter().map(|bureau| &bureau.about).ne(known.iter().map(|bureau| &bureau.about)) {
+            let is_new = |bureau: &&Arc<Bureau>| !known.iter().any(|old| Arc::ptr_eq(old, bureau));
+            bureaus.iter().filter(is_new).for_each(|new| prepare(new, &bureaus));
             self.hints.set(bureaus.iter().flat_map(|bureau| bureau.roots.subjects()).collect());
             self.bureaus.store(Arc::new(bureaus));
             self.cut_former();
+            self.lists.note_other_authorities();
         }
-        faults
     }
 
     /// A connection keeps the identity of its handshake, so a removed node must connect again too.
@@ -384,7 +371,7 @@ impl Trust {
         let algorithms = self.provider.signature_verification_algorithms.all;
         let roots = &bureau.roots.roots;
         let path = leaf.verify_for_usage(algorithms, roots, intermediates, now, usage, revocation, None)?;
-        if lists.is_empty() && !bureau.about.revocation_files.is_empty() {
+        if lists.is_empty() && bureau.list_file.load().is_some() {
             return Err(webpki::Error::UnknownRevocationStatus);
         }
         let below = path.intermediate_certificates().map(|issuer| issuer.der());
@@ -458,95 +445,6 @@ impl Trust {
         tracing::warn!(%refusal, "closed an open connection");
         bearer.cut()
     }
-
-    /// Reads the revocation files again and cuts every open connection whose certificate no longer holds; answers how
-    /// many. Reads files and takes about 0.2 ms a connection: call it where blocking is allowed.
-    ///
-    /// # Errors
-    /// [`RevocationErrors`] names each list that is not used, and certificates of which no list in the files says anything. What was in use
-    /// stays in their place; all other lists are in force, and connections were cut by them.
-    pub fn reload_revocations(&self) -> Result<usize, RevocationErrors> {
-        let _turn = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut faults = Vec::new();
-        for bureau in self.bureaus.load().iter() {
-            let (lists, found) = bureau.load_revocations();
-            if found.is_empty() {
-                faults.extend(self.uncovered(bureau, &lists.in_files()));
-            }
-            faults.extend(found);
-            bureau.revocations.store(Arc::new(lists));
-        }
-        self.was_refused.store(!faults.is_empty(), Ordering::Relaxed);
-        let now = UnixTime::now();
-        let named = self.open.bearers().into_iter().filter(|bearer| !bearer.chain.is_empty());
-        let cut = named.filter(|bearer| self.cut_unless_valid(bearer, now)).count();
-        if faults.is_empty() { Ok(cut) } else { Err(RevocationErrors(faults)) }
-    }
-
-    /// Looks for a certificate that is connected, or was the last one of its issuer that was, of which `lists` don't say whether it is revoked: it
-    /// would be refused if they were all.
-    fn uncovered(&self, bureau: &Bureau, lists: &RevocationLists) -> Option<RevocationError> {
-        let now = UnixTime::now();
-        let open = self.open.bearers();
-        let newest = bureau.newest.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let is_newest = |shown: &Arc<Shown>| newest.values().any(|leaf| **leaf == *shown.chain[0]);
-        let last = bureau.last.lock().unwrap_or_else(PoisonError::into_inner);
-        let last: Vec<_> = last.values().filter(|shown| is_newest(shown)).cloned().collect();
-        let open = open.iter().map(|bearer| (&bearer.chain, bearer.purpose));
-        for (chain, purpose) in open.chain(last.iter().map(|last| (&last.chain, last.purpose))) {
-            let Some(Ok(id)) = chain.first().map(|leaf| SpiffeId::of_certificate(leaf)) else { continue };
-            let verify = |lists: &RevocationLists| {
-                let lists = (lists, ExpirationPolicy::Enforce);
-                self.verify_under(bureau, lists, chain, purpose, now)
-            };
-            if id.trust_domain != bureau.about.trust_domain || verify(&bureau.revocations.load()).is_err() {
-                continue;
-            }
-            if let Err(error) = verify(lists)
-                && error != webpki::Error::CertRevoked
-            {
-                let file = bureau.about.revocation_files.first().cloned().unwrap_or_default();
-                let reason = format!(
-                    "they do not cover the certificate of {id} ({error}). The lists in use do; after a \
-                     restart the certificate would be refused, unless it is replaced first"
-                );
-                return Some(RevocationError { file, reason });
-            }
-        }
-        None
-    }
-
-    /// Whether the last [`Trust::reload_revocations`] found files that can't be used: a restart would fail.
-    #[must_use]
-    pub fn refused_revocations(&self) -> bool {
-        self.was_refused.load(Ordering::Relaxed)
-    }
-
-    /// The terms of each bureau's revocation lists. From the end of one on no connection with that bureau comes about.
-    #[must_use]
-    pub fn revocation_terms(&self) -> Vec<(BureauNumber, ListTerm)> {
-        let terms = |bureau: &Arc<Bureau>| {
-            let of_bureau = |term| (bureau.about.bureau, term);
-            bureau.revocations.load().terms().map(of_bureau).collect::<Vec<_>>()
-        };
-        self.bureaus.load().iter().flat_map(terms).collect()
-    }
-
-    /// The term of the revocation list that ends first, of those of which less than a quarter is left if there are any: a list for an hour
-    /// may always end before one that was forgotten for weeks.
-    #[must_use]
-    pub fn oldest_revocation_list(&self) -> Option<ListTerm> {
-        let now = ASN1Time::now().timestamp();
-        let is_young =
-            |term: &ListTerm| term.end.saturating_sub(now) >= term.end.saturating_sub(term.issued) / 4;
-        let terms = self.revocation_terms().into_iter().map(|(_, term)| term);
-        terms.min_by_key(|term| (is_young(term), term.end))
-    }
-
-    /// All files of revocation lists.
-    pub(super) fn revocation_files(&self) -> Vec<PathBuf> {
-        self.revocation_files.values().flatten().cloned().collect()
-    }
 }
 
 impl fmt::Debug for Trust {
@@ -554,6 +452,18 @@ impl fmt::Debug for Trust {
         let bureaus = self.bureaus.load();
         let domains = bureaus.iter().map(|bureau| (&bureau.about.trust_domain, bureau.about.bureau));
         f.debug_map().entries(domains).finish()
+    }
+}
+
+impl BureauTrust {
+    fn of(node: &NodeEntry, is_former: bool) -> Self {
+        Self {
+            bureau: node.number,
+            code: node.code.clone(),
+            trust_domain: node.contact.trust_domain.clone(),
+            ca_certificate: node.contact.ca_certificate.clone(),
+            is_former,
+        }
     }
 }
 
@@ -572,17 +482,8 @@ impl Bureau {
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from(ca_certificate.clone())).map_err(|error| fault(error.to_string()))?;
         let revocations = ArcSwap::from_pointee(RevocationLists::default());
-        let (last, newest, issuers) = Default::default();
-        Ok((Self { about, roots, revocations, last, newest, issuers }, key))
-    }
-
-    fn load_revocations(&self) -> (RevocationLists, Vec<RevocationError>) {
-        let (_, ca) =
-            parse_x509_certificate(&self.about.ca_certificate).expect("it was parsed when it was opened");
-        let issuers = self.issuers.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let issuers: Vec<_> =
-            issuers.iter().filter_map(|der| Some(parse_x509_certificate(der).ok()?.1)).collect();
-        RevocationLists::load(&self.about.revocation_files, (&ca, &issuers), &self.revocations.load())
+        let (list_file, last, newest, issuers) = Default::default();
+        Ok((Self { about, roots, revocations, list_file, last, newest, issuers }, key))
     }
 }
 

@@ -8,4 +8,5 @@ mod hostile;
 mod lists;
 mod misuse;
 mod reload;
+mod rosters;
 mod transport;

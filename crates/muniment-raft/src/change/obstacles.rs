@@ -76,13 +76,13 @@ impl<R: Environment> Core<R> {
     pub(crate) fn admission_obstacle(&self, members: &Members, invitation: &Invitation) -> Option<String> {
         let (node, list) = (invitation.node(), members.in_force());
         let Some(size) = self.size_of(node.node_id) else {
-            return Some("it has not started, or its peer port cannot be reached".to_owned());
+            return Some(self.why_silent(node.node_id));
         };
         if !self.is_healthy(node.node_id) {
             let all = self.published.view().size;
-            return Some(format!(
-                "it is not ready, and has {size} of {all} records; see its `/readyz?verbose`"
-            ));
+            return Some(self.cut_off_from_leader(list, node.node_id).unwrap_or_else(|| {
+                format!("it is not ready, and has {size} of {all} records; see its `/readyz?verbose`")
+            }));
         }
         if members.is_changing() {
             return Some("another change must complete first".to_owned());
@@ -93,6 +93,30 @@ impl<R: Environment> Core<R> {
             return Some(format!("node {} has the same keys, and must be stopped first", twin.node_id));
         }
         self.missing_quorum_with(list, invitation)
+    }
+
+    /// Why an invited node did not respond to the last request.
+    fn why_silent(&self, node: NodeId) -> String {
+        let fault = self.peers.carriers.silence(node, self.clock.now_ms()).fault;
+        let own = &self.membership.own().code;
+        // The transport gives only text. Each failed handshake names a certificate or an alert.
+        if ["certificate", "alert"].iter().any(|word| fault.contains(word)) {
+            format!("it runs, but the TLS handshake with the member of {own} fails: {fault}")
+        } else {
+            "it has not started, or its peer port cannot be reached".to_owned()
+        }
+    }
+
+    /// That an invited node responds to this one but has no connection to the leader, which alone can admit it.
+    fn cut_off_from_leader(&self, list: &MemberList, node: NodeId) -> Option<String> {
+        let leader = list.by_node_id(self.router.leader()?)?;
+        let accounts = self.peers.carriers.accounts(self.clock.now_ms());
+        let reached = &accounts.get(&node)?.carriers;
+        let is_cut_off =
+            leader.node_id != self.me && reached.contains(&self.me) && !reached.contains(&leader.node_id);
+        is_cut_off.then(|| {
+            format!("it has no connection with the leader; `member list` at {} has the cause", leader.code)
+        })
     }
 
     /// Whether a node runs, has caught up and can sign.

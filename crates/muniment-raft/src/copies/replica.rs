@@ -51,6 +51,8 @@ pub struct Following {
     pub lag: Duration,
     /// Whether it has been current since its start, or runs offline.
     pub has_caught_up: bool,
+    /// Whether it runs without a member, and so is not expected to be current.
+    pub is_offline: bool,
     /// Why the member brings no news, if that is the cause of the lag.
     pub fault: Option<String>,
 }
@@ -250,7 +252,12 @@ impl Replica {
         let since = contact.current_at.elapsed();
         let lag = if contact.is_current && since < 3 * LONG_POLL { Duration::ZERO } else { since };
         let fault = contact.fault.clone();
-        Following { lag, has_caught_up: contact.has_caught_up, fault }
+        Following {
+            lag,
+            has_caught_up: contact.has_caught_up,
+            is_offline: self.0.options.feed.is_none(),
+            fault,
+        }
     }
 
     /// Its status, in the form of a member's. What concerns Raft and signing is empty.

@@ -89,9 +89,11 @@ fn mistakes_are_refused_and_leave_the_files_as_they_were() {
     .unwrap();
     refused(1, block("finish"), "does not list this bureau");
     // Another bureau cannot know, until the ledger IDs are compared. It then takes the right file.
-    bureaus.run(CODES[2], block("finish")).expect_code(0);
+    assert!(bureaus.run(CODES[2], block("finish")).expect_code(0).stdout.contains("`network = \"wan\"`"));
     fs::write(at("founding"), &founding).unwrap();
-    bureaus.run(CODES[2], block("finish")).expect_code(0);
+    bureaus.run(CODES[2], &format!("{} --network wan", block("finish"))).expect_code(0);
+    let shown = bureaus.run(CODES[2], "munimentd config show --config wuhu/munimentd.toml").expect_code(0);
+    assert!(shown.stdout.contains("network = wan"), "{}", shown.stdout);
     assert_eq!(fs::read_to_string(at("wuhu/founding")).unwrap(), founding);
 
     fs::copy(at("wuhu/ca.key"), at("hefei/ca.key")).unwrap();

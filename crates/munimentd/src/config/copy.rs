@@ -1,11 +1,10 @@
 //! The configuration of a read replica or a backup: the keys of a member's that need no signing keys.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use muniment_core::{BureauNumber, NodeId};
-use muniment_peer::tls::AcceptOptions;
+use muniment_core::NodeId;
+use muniment_peer::tls::{AcceptOptions, ListFiles};
 use muniment_service::ServiceLimits;
 
 use super::{Layers, Listener, LogFormat, accept, address, collide, crls, listener, log_format, service};
@@ -20,7 +19,9 @@ pub(crate) struct LinkConfig {
     pub(crate) address: String,
     pub(crate) certificate: PathBuf,
     pub(crate) key: PathBuf,
-    pub(crate) crls: BTreeMap<BureauNumber, Vec<PathBuf>>,
+    pub(crate) crls: ListFiles,
+    /// A data directory that may know later members than `founding`.
+    pub(crate) data: Option<PathBuf>,
 }
 
 /// A replica's configuration, checked.
@@ -37,7 +38,7 @@ pub(crate) struct ReplicaConfig {
 }
 
 impl LinkConfig {
-    /// Reads a backup's from a member's configuration, or a replica's.
+    /// Reads a backup's from its own configuration, a member's or a replica's.
     ///
     /// # Errors
     /// Names the key.
@@ -57,6 +58,7 @@ impl LinkConfig {
             certificate,
             key,
             crls: crls(layers)?,
+            data: layers.require("data").ok().map(PathBuf::from),
         })
     }
 }

@@ -5,7 +5,7 @@
 pub(crate) enum Form {
     /// A path; relative ones are taken from the working directory.
     Path,
-    /// Bureau numbers with paths: a table, or `1=path,2=path`.
+    /// A directory, or bureau numbers with paths: a table, or `1=path,2=path`.
     Paths,
     /// `address:port` to listen on.
     Listen,
@@ -77,8 +77,9 @@ pub(crate) const KEYS: &[Key] = &[
         "crls",
         Form::Paths,
         Some(""),
-        "Certificate revocation lists (PEM or DER), by the number of the issuing bureau. Like certificates \
-         and their keys, they are reloaded within 2 s of a change and on SIGHUP.",
+        "Certificate revocation lists (PEM or DER): a directory with a file `CODE.crl` for each bureau that has \
+         lists, or files by the number of their bureau. The lists, and this key in the configuration file, are \
+         reloaded within 2 s of a change and on SIGHUP.",
     ),
     key(
         "submit_timeout_ms",
@@ -193,6 +194,12 @@ pub(crate) const KEYS: &[Key] = &[
          founding file.",
     ),
     key(
+        "member.absence_max_ms",
+        Form::Number,
+        Some("600000"),
+        "How long a read replica stays ready while its member is unreachable or has no majority. 0 sets no limit.",
+    ),
+    key(
         "internal.listen",
         Form::Listen,
         Some("127.0.0.1:7445"),
@@ -257,7 +264,7 @@ impl Key {
     pub(crate) fn expected(&self) -> String {
         match self.form {
             Form::Path => "a path".to_owned(),
-            Form::Paths => "bureau numbers with paths".to_owned(),
+            Form::Paths => "a directory, or bureau numbers with paths".to_owned(),
             Form::Listen => "address:port".to_owned(),
             Form::Address => "host:port".to_owned(),
             Form::Addresses => "node IDs with host:port".to_owned(),

@@ -30,9 +30,9 @@ impl fmt::Display for Origin {
     }
 }
 
-/// Every value that was given, or has a default.
+/// Every value that was given or has a default, and the configuration file.
 #[derive(Clone, Debug)]
-pub(crate) struct Layers(BTreeMap<&'static str, (String, Origin)>);
+pub(crate) struct Layers(BTreeMap<&'static str, (String, Origin)>, Option<PathBuf>);
 
 impl Layers {
     /// Defaults, then a file, then the environment, then flags (`name=value`).
@@ -44,7 +44,7 @@ impl Layers {
         variables: impl Iterator<Item = (String, String)>,
         flags: &[String],
     ) -> anyhow::Result<Self> {
-        let mut layers = Self(BTreeMap::new());
+        let mut layers = Self(BTreeMap::new(), file.map(Path::to_owned));
         for key in KEYS {
             if let Some(default) = key.default {
                 layers.set(key.name, default.to_owned(), Origin::Default)?;
@@ -74,7 +74,7 @@ impl Layers {
     fn load_file(&mut self, path: &Path) -> anyhow::Result<()> {
         access::insist_on_files(std::iter::once((path.to_owned(), &path.to_owned())))?;
         let text =
-            std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+            muniment_io::read_small_text(path).with_context(|| format!("cannot read {}", path.display()))?;
         let table: toml::Table = text.parse().with_context(|| format!("{}: not TOML", path.display()))?;
         let origin = Origin::File(path.to_owned());
         for (name, value) in table {
@@ -132,6 +132,17 @@ impl Layers {
         self.0.get(name).map_or_else(String::new, |(_, origin)| format!(" (from {origin})"))
     }
 
+    /// Whether a key is set anywhere, if only to its default.
+    pub(crate) fn is_set(&self, name: &str) -> bool {
+        self.0.get(name).is_some_and(|(_, origin)| *origin != Origin::Default)
+    }
+
+    /// The configuration file, unless a variable or a flag overrides what it says of a key.
+    pub(crate) fn deciding_file(&self, name: &str) -> Option<&Path> {
+        let is_overridden = matches!(self.0.get(name), Some((_, Origin::Variable(_) | Origin::Flag)));
+        self.1.as_deref().filter(|_| !is_overridden)
+    }
+
     /// Every value with its origin, in the order of the table.
     pub(crate) fn values(&self) -> impl Iterator<Item = (&'static Key, Option<&(String, Origin)>)> {
         KEYS.iter().map(|key| (key, self.0.get(key.name)))
@@ -181,14 +192,16 @@ fn written(form: Form, value: &str) -> String {
     }
 }
 
-/// Whether a variable is meant for others: `muniment`'s, and those that Kubernetes sets in every pod beside a Service whose name begins
-/// with `muniment`.
+/// Whether a variable is meant for others: `muniment`, the build and the tests, or one that Kubernetes sets in every pod
+/// beside a Service whose name begins with `muniment`. Cargo passes `MUNIMENT_BUILD_*` to the programs that it runs.
 fn is_foreign(variable: &str) -> bool {
     let is_of_service =
         ["_SERVICE_HOST", "_SERVICE_PORT", "_PORT_"].iter().any(|part| variable.contains(part));
     is_of_service
         || variable.ends_with("_PORT")
-        || ["MUNIMENT_CONFIG", "MUNIMENT_CONTEXT"].contains(&variable)
+        || variable.starts_with("MUNIMENT_BUILD_")
+        || ["MUNIMENT_CONFIG", "MUNIMENT_CONTEXT", "MUNIMENT_COMMIT", "MUNIMENT_PUBLIC_DATA"]
+            .contains(&variable)
 }
 
 #[cfg(test)]
@@ -223,6 +236,9 @@ mod tests {
         let others = [
             "CONFIG",
             "CONTEXT",
+            "COMMIT",
+            "BUILD_VERSION",
+            "PUBLIC_DATA",
             "SERVICE_HOST",
             "SERVICE_PORT_CLIENT",
             "PORT",

@@ -29,6 +29,7 @@ impl RunningReplica {
     pub(crate) async fn start(config: &ReplicaConfig, is_offline: bool) -> anyhow::Result<Self> {
         access::insist_on_owner(&config.data)?;
         let files = LinkFiles::of_replica(&config.link, &config.data)?;
+        crate::files::list_remarks(&files.trust).iter().for_each(|remark| tracing::warn!("{remark}"));
         let link = (!is_offline).then(|| files.connect(tokio::runtime::Handle::current())).transpose()?;
         let LinkFiles { roster, member, trust, credentials, .. } = files;
         let feed = link.clone().map(|link| link as Arc<dyn Feed>);

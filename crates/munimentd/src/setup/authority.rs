@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
-    KeyPair, KeyUsagePurpose, SanType,
+    BasicConstraints, CertificateParams, CertificateRevocationListParams, DistinguishedName, DnType,
+    ExtendedKeyUsagePurpose, IsCa, Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, RevokedCertParams, SanType,
 };
 use x509_parser::time::ASN1Time;
 
@@ -44,6 +44,11 @@ impl Authority {
             *certificate.public_key().subject_public_key.data == *key.public_key_raw(),
             "it is not the key of this bureau's CA"
         );
+        anyhow::ensure!(
+            certificate.subject().to_string() == format!("CN={name}"),
+            "its certificate is that of {}, not the {name} that `munimentd setup` creates",
+            certificate.subject()
+        );
         Ok(Self(Issuer::new(authority_params(name), key)))
     }
 
@@ -51,7 +56,8 @@ impl Authority {
         self.0.key().serialize_pem()
     }
 
-    /// Issues a certificate with a new key, for a SPIFFE ID and any host names. Without `days` it does not expire.
+    /// Issues a certificate with a new key, for a SPIFFE ID and any host names. One without host names is for a
+    /// client only. Without `days` it does not expire.
     ///
     /// # Errors
     /// If a name is invalid.
@@ -63,11 +69,12 @@ impl Authority {
         days: Option<u16>,
     ) -> anyhow::Result<Issued> {
         let hosts: Vec<String> = hosts.iter().map(|&host| host.to_owned()).collect();
+        let serves = (!hosts.is_empty()).then_some(ExtendedKeyUsagePurpose::ServerAuth);
         let mut params = CertificateParams::new(hosts).context("invalid host name")?;
         params.distinguished_name = common_name(name);
         params.subject_alt_names.push(SanType::URI(id.try_into().context("invalid SPIFFE ID")?));
         params.extended_key_usages =
-            vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
+            serves.into_iter().chain([ExtendedKeyUsagePurpose::ClientAuth]).collect();
         // X509-SVID 4.3 requires it.
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.use_authority_key_identifier_extension = true;
@@ -79,6 +86,29 @@ impl Authority {
         let key = KeyPair::generate().context("cannot generate a key")?;
         let certificate = params.signed_by(&key, &self.0).context("cannot issue a certificate")?;
         Ok(Issued { certificate: certificate.pem(), key: key.serialize_pem() })
+    }
+
+    /// Issues a revocation list, in PEM.
+    ///
+    /// # Errors
+    /// If it cannot be signed.
+    pub(crate) fn revoke(
+        &self,
+        revoked: Vec<RevokedCertParams>,
+        number: u64,
+        days: u16,
+    ) -> anyhow::Result<String> {
+        // Not backdated: members order lists by their dates.
+        let now = ASN1Time::now().to_datetime();
+        let params = CertificateRevocationListParams {
+            this_update: now,
+            next_update: now + Duration::from_secs(u64::from(days) * 86_400),
+            crl_number: number.into(),
+            issuing_distribution_point: None,
+            revoked_certs: revoked,
+            key_identifier_method: KeyIdMethod::Sha256,
+        };
+        params.signed_by(&self.0).and_then(|list| list.pem()).context("cannot issue a revocation list")
     }
 }
 

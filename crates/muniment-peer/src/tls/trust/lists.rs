@@ -1,0 +1,302 @@
+//! Gives each CA of a [`Trust`] its revocation lists: at the start, when a roster brings a CA, and when files change.
+//!
+//! A process may start from a roster that is older than its lists: a backup and a member with an empty disk have only
+//! the founding file. So a list waits for its CA, and a CA without a list has its certificates refused. Only a file
+//! that is wrong under every roster prevents a start.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, PoisonError};
+
+use arc_swap::ArcSwap;
+use muniment_core::BureauNumber;
+use rustls_pki_types::UnixTime;
+use webpki::ExpirationPolicy;
+use x509_parser::certificate::X509Certificate;
+use x509_parser::parse_x509_certificate;
+use x509_parser::time::ASN1Time;
+
+use super::{Bureau, Shown, Trust};
+use crate::tls::identity::SpiffeId;
+use crate::tls::list_files::{ListFiles, Listed, Owner};
+use crate::tls::revocation::{
+    Findings, ListTerm, RevocationError, RevocationErrors, RevocationLists, Signers, check_waiting,
+};
+
+/// Where the lists are, and what their last reading has shown.
+pub(super) struct ListState {
+    files: ArcSwap<ListFiles>,
+    remarks: ArcSwap<BTreeSet<String>>,
+    /// Whether the last reload failed.
+    was_refused: AtomicBool,
+    /// Whether the CAs have changed since the last reload.
+    is_stale: AtomicBool,
+}
+
+impl ListState {
+    pub(super) fn new(files: ListFiles) -> Self {
+        let (remarks, was_refused, is_stale) = Default::default();
+        Self { files: ArcSwap::from_pointee(files), remarks, was_refused, is_stale }
+    }
+
+    pub(super) fn note_other_authorities(&self) {
+        self.is_stale.store(true, Ordering::Relaxed);
+    }
+
+    /// What the setting names now. If that is invalid, what it named last.
+    fn list(&self) -> Listed {
+        let setting = self.files.load().setting.clone();
+        let fault = setting.and_then(|setting| match (setting.read)(&setting.file) {
+            Ok(files) => {
+                self.files.store(Arc::new(ListFiles { setting: Some(setting), ..files }));
+                None
+            }
+            Err(reason) => {
+                Some(RevocationError { file: setting.file, reason: format!("cannot read `crls`: {reason}") })
+            }
+        });
+        let mut listed = self.files.load().list();
+        listed.faults.extend(fault);
+        listed
+    }
+}
+
+impl Trust {
+    pub(super) fn load_first_lists(&self) -> Result<(), RevocationError> {
+        let (listed, all) = (self.lists.files.load().list(), self.bureaus.load());
+        let mut findings = unassigned(&listed, &all);
+        all.iter().for_each(|bureau| findings.extend(bureau.require_lists(&listed, &all)));
+        let Findings { faults, gaps, remarks } = findings;
+        self.lists.remarks.store(Arc::new(gaps.iter().chain(&remarks).map(ToString::to_string).collect()));
+        faults.into_iter().next().map_or(Ok(()), Err)
+    }
+
+    pub(super) fn load_lists_of_new(&self, bureau: &Bureau, all: &[Arc<Bureau>]) {
+        let Findings { faults, gaps, .. } = bureau.require_lists(&self.lists.list(), all);
+        for error in faults.into_iter().chain(gaps) {
+            tracing::error!(%error, bureau = bureau.about.code, "a new CA lacks valid revocation lists");
+        }
+    }
+
+    /// Reads the setting and the files again, and cuts every open connection whose certificate is no longer valid;
+    /// returns how many. Takes about 0.2 ms a connection: call it where blocking is allowed.
+    ///
+    /// # Errors
+    /// [`RevocationErrors`] names each list that is not used, and certificates that no list in the files covers. What
+    /// was in use stays in their place; all other lists are in force, and connections were cut by them.
+    pub fn reload_revocations(&self) -> Result<usize, RevocationErrors> {
+        let _turn = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+        self.lists.is_stale.store(false, Ordering::Relaxed);
+        let (listed, all) = (self.lists.list(), self.bureaus.load());
+        let mut findings = unassigned(&listed, &all);
+        all.iter().for_each(|bureau| findings.extend(self.reload_lists(bureau, &listed, &all)));
+        let Findings { mut faults, gaps, remarks } = findings;
+        faults.extend(gaps);
+        faults.dedup();
+        self.lists.was_refused.store(!faults.is_empty(), Ordering::Relaxed);
+        let remarks = Arc::new(remarks.iter().map(ToString::to_string).collect::<BTreeSet<_>>());
+        let before = self.lists.remarks.swap(Arc::clone(&remarks));
+        remarks.difference(&before).for_each(|remark| tracing::warn!("{remark}"));
+        let now = UnixTime::now();
+        let named = self.open.bearers().into_iter().filter(|bearer| !bearer.chain.is_empty());
+        let cut = named.filter(|bearer| self.cut_unless_valid(bearer, now)).count();
+        if faults.is_empty() { Ok(cut) } else { Err(RevocationErrors(faults)) }
+    }
+
+    /// A mistake in the files must neither lock a bureau out nor end its checks. So its first lists apply only when
+    /// they are complete, and its last ones stay.
+    fn reload_lists(&self, bureau: &Bureau, listed: &Listed, all: &[Arc<Bureau>]) -> Findings {
+        let (files, before, code) = (bureau.files(listed), bureau.list_file.load_full(), &bureau.about.code);
+        let Some(first) = files.first() else {
+            let gone = |file: Arc<PathBuf>| RevocationError {
+                file: PathBuf::clone(&file),
+                reason: format!(
+                    "`crls` no longer has a file for bureau {code}; its lists apply until a restart"
+                ),
+            };
+            return Findings { faults: before.map(gone).into_iter().collect(), ..Findings::default() };
+        };
+        let (lists, mut findings) = bureau.load_lists(&files, all);
+        if findings.is_complete() {
+            findings.faults.extend(self.uncovered(bureau, &lists.in_files(), first));
+        }
+        if before.is_some() || findings.is_complete() {
+            bureau.use_lists(lists, first);
+        } else {
+            let reason = format!("this process checks no list of bureau {code} until that is fixed");
+            findings.gaps.push(RevocationError { file: first.clone(), reason });
+        }
+        findings
+    }
+
+    /// Looks for a certificate that is connected, or was the last one of its issuer that was, of which `lists` don't say whether it is revoked: it
+    /// would be refused if they were all.
+    fn uncovered(&self, bureau: &Bureau, lists: &RevocationLists, file: &Path) -> Option<RevocationError> {
+        let now = UnixTime::now();
+        let open = self.open.bearers();
+        let newest = bureau.newest.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let is_newest = |shown: &Arc<Shown>| newest.values().any(|leaf| **leaf == *shown.chain[0]);
+        let last = bureau.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let last: Vec<_> = last.values().filter(|shown| is_newest(shown)).cloned().collect();
+        let open = open.iter().map(|bearer| (&bearer.chain, bearer.purpose));
+        for (chain, purpose) in open.chain(last.iter().map(|last| (&last.chain, last.purpose))) {
+            let Some(Ok(id)) = chain.first().map(|leaf| SpiffeId::of_certificate(leaf)) else { continue };
+            let verify = |lists: &RevocationLists| {
+                let lists = (lists, ExpirationPolicy::Enforce);
+                self.verify_under(bureau, lists, chain, purpose, now)
+            };
+            if id.trust_domain != bureau.about.trust_domain || verify(&bureau.revocations.load()).is_err() {
+                continue;
+            }
+            if let Err(error) = verify(lists)
+                && error != webpki::Error::CertRevoked
+            {
+                let reason = format!(
+                    "they do not cover the certificate of {id} ({error}). The lists in use do; after a \
+                     restart the certificate would be refused, unless it is replaced first"
+                );
+                return Some(RevocationError { file: file.to_owned(), reason });
+            }
+        }
+        None
+    }
+
+    /// Whether the last [`Trust::reload_revocations`] failed: a restart would fail, or refuse or accept others.
+    #[must_use]
+    pub fn refused_revocations(&self) -> bool {
+        self.lists.was_refused.load(Ordering::Relaxed)
+    }
+
+    /// Which lists are not used and why; before the first reload also which CAs have none.
+    #[must_use]
+    pub fn revocation_remarks(&self) -> Vec<String> {
+        self.lists.remarks.load().iter().cloned().collect()
+    }
+
+    /// The terms of each bureau's revocation lists. From the end of one on no connection with that bureau comes about.
+    #[must_use]
+    pub fn revocation_terms(&self) -> Vec<(BureauNumber, ListTerm)> {
+        let terms = |bureau: &Arc<Bureau>| {
+            let of_bureau = |term| (bureau.about.bureau, term);
+            bureau.revocations.load().terms().map(of_bureau).collect::<Vec<_>>()
+        };
+        self.bureaus.load().iter().flat_map(terms).collect()
+    }
+
+    /// The term of the revocation list that ends first, of those of which less than a quarter is left if there are any: a list for an hour
+    /// may always end before one that was forgotten for weeks.
+    #[must_use]
+    pub fn oldest_revocation_list(&self) -> Option<ListTerm> {
+        let now = ASN1Time::now().timestamp();
+        let is_young =
+            |term: &ListTerm| term.end.saturating_sub(now) >= term.end.saturating_sub(term.issued) / 4;
+        let terms = self.revocation_terms().into_iter().map(|(_, term)| term);
+        terms.min_by_key(|term| (is_young(term), term.end))
+    }
+
+    /// All files on which the lists depend.
+    pub(in crate::tls) fn revocation_files(&self) -> Vec<PathBuf> {
+        let files = self.lists.files.load();
+        let Listed { files: found, misnamed, .. } = files.list();
+        let named = files.setting.iter().map(|setting| &setting.file).chain(&files.directories).cloned();
+        named.chain(found.into_iter().map(|(_, file)| file)).chain(misnamed).collect()
+    }
+
+    /// Whether the CAs have changed since the last reload.
+    pub(in crate::tls) fn has_stale_revocations(&self) -> bool {
+        self.lists.is_stale.load(Ordering::Relaxed)
+    }
+}
+
+/// Checks the files that no CA in use reads.
+fn unassigned(listed: &Listed, all: &[Arc<Bureau>]) -> Findings {
+    let mut findings = Findings { faults: listed.faults.clone(), ..Findings::default() };
+    let misnamed = |file: &PathBuf| RevocationError {
+        file: file.clone(),
+        reason: "the file is ignored; name it CODE.crl, with its bureau's code".to_owned(),
+    };
+    findings.remarks.extend(listed.misnamed.iter().map(misnamed));
+    let known = authorities(all, |bureau| !bureau.about.is_former);
+    for (owner, file) in &listed.files {
+        let about = |reason| RevocationError { file: file.clone(), reason };
+        let of_owner: Vec<_> = all.iter().filter(|bureau| bureau.is(owner)).collect();
+        if of_owner.is_empty() {
+            match check_waiting(file, &known) {
+                Ok(None) => findings.remarks.push(about(format!(
+                    "the file is for {owner}, which is not among the members known here; it applies once that \
+                     bureau is"
+                ))),
+                Ok(Some(code)) => findings.faults.push(about(format!(
+                    "`crls` has the file for {owner}, which this ledger does not have; it is that of bureau {code}"
+                ))),
+                Err(reason) => findings.faults.push(about(reason)),
+            }
+        } else if of_owner.iter().all(|bureau| bureau.about.is_former) {
+            findings.remarks.push(about(format!("{owner} has left the ledger; remove its file from `crls`")));
+        }
+    }
+    findings
+}
+
+/// The CA certificates that are wanted, with the codes of their bureaus.
+fn authorities(all: &[Arc<Bureau>], is_wanted: impl Fn(&Bureau) -> bool) -> Vec<(&str, X509Certificate<'_>)> {
+    all.iter().filter(|it| is_wanted(it)).map(|bureau| (&*bureau.about.code, bureau.ca())).collect()
+}
+
+impl Bureau {
+    fn is(&self, owner: &Owner) -> bool {
+        match owner {
+            Owner::Number(number) => *number == self.about.bureau,
+            Owner::Code(code) => *code == self.about.code,
+        }
+    }
+
+    fn ca(&self) -> X509Certificate<'_> {
+        parse_x509_certificate(&self.about.ca_certificate).expect("it was parsed when it was opened").1
+    }
+
+    /// None for a CA that has left.
+    fn files(&self, listed: &Listed) -> Vec<PathBuf> {
+        let own = listed.files.iter().filter(|(owner, _)| self.is(owner) && !self.about.is_former);
+        own.map(|(_, file)| file.clone()).collect()
+    }
+
+    /// For a CA that is new here: if its bureau has files, its certificates need a list, whatever those files have.
+    fn require_lists(&self, listed: &Listed, all: &[Arc<Self>]) -> Findings {
+        let files = self.files(listed);
+        let Some(first) = files.first() else { return Findings::default() };
+        let (lists, findings) = self.load_lists(&files, all);
+        self.use_lists(lists, first);
+        findings
+    }
+
+    fn load_lists(&self, files: &[PathBuf], all: &[Arc<Self>]) -> (RevocationLists, Findings) {
+        let issuers = self.issuers.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let issuers: Vec<_> =
+            issuers.iter().filter_map(|der| Some(parse_x509_certificate(der).ok()?.1)).collect();
+        let is_own = |other: &Self| other.about.bureau == self.about.bureau;
+        let of_bureau: Vec<_> = all.iter().filter(|other| is_own(other)).map(|other| other.ca()).collect();
+        let of_others = authorities(all, |other| !is_own(other));
+        let signers =
+            Signers { ca: &self.ca(), issuers: &issuers, of_bureau: &of_bureau, of_others: &of_others };
+        RevocationLists::load(files, &signers, &self.revocations.load())
+    }
+
+    fn use_lists(&self, lists: RevocationLists, file: &Path) {
+        self.revocations.store(Arc::new(lists));
+        self.list_file.store(Some(Arc::new(file.to_owned())));
+    }
+}
+
+impl Findings {
+    const fn is_complete(&self) -> bool {
+        self.faults.is_empty() && self.gaps.is_empty()
+    }
+
+    fn extend(&mut self, other: Self) {
+        self.faults.extend(other.faults);
+        self.gaps.extend(other.gaps);
+        self.remarks.extend(other.remarks);
+    }
+}
