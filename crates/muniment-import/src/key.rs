@@ -1,6 +1,5 @@
 //! The key of an import: what only its bureau can compute of its own rows.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
@@ -14,6 +13,9 @@ use crate::origin::Fingerprint;
 
 /// How many streams all imports of a key share: a ledger knows some 50,000 at a time, for all its bureaus.
 const STREAMS: u16 = 4_096;
+/// A stream's name is this prefix, and so many bytes of a keyed hash as [`letters`].
+const STREAM_PREFIX: &str = "import-";
+const STREAM_BYTES: usize = 8;
 
 /// What a row, a file or a stream is known by here.
 pub(crate) type Name = [u8; 16];
@@ -24,7 +26,8 @@ pub(crate) struct ImportKey(pub(crate) [u8; 32]);
 
 impl ImportKey {
     pub(crate) fn read(file: &Path) -> anyhow::Result<Self> {
-        let key = fs::read(file).with_context(|| format!("read the import key {}", file.display()))?;
+        let key = muniment_io::read_small(file, 1024)
+            .with_context(|| format!("read the import key {}", file.display()))?;
         let key = key.try_into().map_err(|_| {
             Unusable(format!("{} is not an import key: it must have 32 bytes", file.display()))
         })?;
@@ -56,8 +59,16 @@ impl ImportKey {
     /// The stream for the rows of a file that begins with this event.
     pub(crate) fn stream(&self, first: &Name) -> String {
         let [high, low, ..] = self.name(b"file", first);
-        let number = u16::from_be_bytes([high, low]) % STREAMS;
-        format!("import-{}", letters(&self.name(b"stream", &number.to_be_bytes())[..8]))
+        self.numbered_stream(u16::from_be_bytes([high, low]) % STREAMS)
+    }
+
+    /// All streams that this key can write to.
+    pub(crate) fn streams(&self) -> impl Iterator<Item = String> {
+        (0..STREAMS).map(|number| self.numbered_stream(number))
+    }
+
+    fn numbered_stream(&self, number: u16) -> String {
+        format!("{STREAM_PREFIX}{}", letters(&self.name(b"stream", &number.to_be_bytes())[..STREAM_BYTES]))
     }
 
     /// Names the fact that a later build than 0.1.0 wrote an event.
@@ -78,6 +89,13 @@ impl ImportKey {
         name.copy_from_slice(&digest.0[..16]);
         name
     }
+}
+
+/// Whether a stream's name has the form that import keys give.
+pub(crate) fn is_import_stream(id: &str) -> bool {
+    id.strip_prefix(STREAM_PREFIX).is_some_and(|rest| {
+        rest.len() == 2 * STREAM_BYTES && rest.bytes().all(|letter| (b'a'..=b'p').contains(&letter))
+    })
 }
 
 /// Half bytes as letters from a to p: digits might look like somebody's telephone number.

@@ -14,15 +14,15 @@ use muniment_core::{BureauNumber, LeafIndex, Stub};
 use muniment_intake::event;
 use muniment_proto::v1::RecordFilter;
 
+use crate::Observer;
 use crate::key::{ImportKey, Name};
 use crate::origin::{Origin, written};
 use crate::tally::Tally;
-use crate::{Observer, Unusable};
 
 /// Name of the file in the state directory.
-const CACHE: &str = "import.cache";
+pub(crate) const CACHE: &str = "import.cache";
 /// Records of a page: as many as there may be.
-const PAGE_SIZE: u32 = 1_000;
+pub(crate) const PAGE_SIZE: u32 = 1_000;
 
 /// How often each event is in the ledger; which rows without ids are there, by where they stood in which file; and of each stream its
 /// next sequence.
@@ -37,22 +37,9 @@ pub(crate) struct Known {
     _turn: File,
 }
 
-/// Refuses to go on without the key of earlier imports: under a new one some of their rows would be written again. `dir` is the client's state directory.
-///
-/// # Errors
-/// If an import has run there, and the key is missing.
-pub fn insist_on_key(dir: &Path, key_file: &Path) -> Result<(), Unusable> {
-    let cache = dir.join(CACHE);
-    // The cache first: an import that runs beside this one makes it after the key.
-    if !cache.exists() || key_file.exists() {
-        return Ok(());
-    }
-    Err(Unusable(format!(
-        "the import key {} is missing, but earlier imports used one: restore it. If it is lost, delete {} \
-         to create a new key, and do not import old logs again",
-        key_file.display(),
-        cache.display()
-    )))
+/// Names the imports of one key, bureau and ledger in the state directory's files.
+pub(crate) fn mark(client: &Client, bureau: BureauNumber, key: &ImportKey) -> Name {
+    key.name(b"known", &[&client.trust().ledger_id.0[..], &bureau.0.to_be_bytes()].concat())
 }
 
 impl Known {
@@ -77,7 +64,7 @@ impl Known {
             }
             Err(TryLockError::Error(error)) => return Err(error).with_context(locking),
         }
-        let mark = key.name(b"known", &[&client.trust().ledger_id.0[..], &bureau.0.to_be_bytes()].concat());
+        let mark = mark(client, bureau, &key);
         Ok(Self { dir: dir.to_owned(), mark, bureau, key, _turn: turn })
     }
 

@@ -8,6 +8,7 @@
 mod answers;
 mod grants;
 mod key;
+mod key_check;
 mod known;
 mod moments;
 mod named;
@@ -27,7 +28,7 @@ use muniment_intake::{Import, Mapping};
 use thiserror::Error;
 
 pub use self::grants::grants;
-pub use self::known::insist_on_key;
+pub use self::key_check::check_key;
 pub use self::problems::check_rejects;
 pub use self::reader::{Counts, without_row};
 pub use self::run::run;

@@ -16,7 +16,7 @@ use crate::problems::Problems;
 use crate::reader::{Counts, Reader, Sent, TOGETHER};
 use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
-use crate::{Job, Observer, Progress, Report};
+use crate::{Job, Observer, Progress, Report, key_check};
 
 /// Rows that are read ahead of what is sent.
 const AHEAD: usize = 1_024;
@@ -34,7 +34,8 @@ struct Written {
     last_leaf: Option<u64>,
 }
 
-/// Imports files one after another. The client needs a state directory.
+/// Imports files one after another. The client needs a state directory. Call [`crate::check_key`] first,
+/// unless the user wants a new key.
 ///
 /// # Errors
 /// What ended the import early: [`crate::Unusable`], a [`muniment_intake::FileError`], a
@@ -44,6 +45,7 @@ pub async fn run(client: &Client, job: Job, observer: Arc<dyn Observer>) -> anyh
     let files: Vec<Named> = job.files.iter().map(|file| Named::new(file)).collect();
     let key = ImportKey::read(&job.key_file)?;
     let known = Known::open(dir, client, job.import.submitter, key.clone(), &*observer).await?;
+    key_check::accept(dir, client, job.import.submitter, &key)?;
     observer.progress(Progress::Reading(0));
     let events = known.read(client, |records| observer.progress(Progress::Reading(records))).await?;
 

@@ -189,6 +189,12 @@ pub(crate) struct ImportArguments {
     /// next to `again.log`.
     #[arg(long, value_name = "FILE")]
     rejects: Option<PathBuf>,
+    /// Go on although the import key is missing, or is not that of the bureau's earlier imports.
+    ///
+    /// Needed once on a further machine that imports other logs, or after the key was lost. Rows without IDs
+    /// that another key imported can be written again.
+    #[arg(long)]
+    new_key: bool,
     /// Print the first records and report bad rows, without contacting the ledger.
     #[arg(long, conflicts_with = "rejects")]
     dry_run: bool,

@@ -77,6 +77,8 @@ impl Logs {
         let mut arguments = vec!["record", "import", "-o", "json", "--mapping", mapping.to_str().unwrap()];
         arguments.extend(files.iter().map(|file| file.to_str().unwrap()));
         arguments.extend(more);
+        // Tests that share the ledger have a key each.
+        arguments.push("--new-key");
         let mut command = ledger().command_by(&self.contexts, "wuhu");
         command.args(arguments);
         command
@@ -270,7 +272,7 @@ fn many_files_are_imported_with_few_descriptors_and_any_name() {
         let name = &name[..255];
         fs::write(folder.join(name), row(&format!("many-{file}"), file)).unwrap();
     }
-    let script = r#"ulimit -n 100; cd "$1" && exec "$0" --config "$2" --context wuhu record import -o json --mapping "$3" *"#;
+    let script = r#"ulimit -n 100; cd "$1" && exec "$0" --config "$2" --context wuhu record import --new-key -o json --mapping "$3" *"#;
     let mut command = Command::new("sh");
     command.args(["-c", script, env!("CARGO_BIN_EXE_muniment")]);
     command.args([folder.as_os_str(), ledger().config().as_os_str(), mapping.as_os_str()]);
@@ -297,8 +299,9 @@ fn a_terminal_shows_rows_a_second_and_the_time_left() {
     let (mapping, log) = (logs.write("mapping.toml", MAPPING), logs.write("log", rows("seen", 0..10_000)));
     let [contexts, mapping, log] = [&logs.contexts, &mapping, &log].map(|path| path.display().to_string());
     let program = env!("CARGO_BIN_EXE_muniment");
-    let import =
-        format!("{program} --config {contexts} --context wuhu record import --mapping {mapping} {log}");
+    let import = format!(
+        "{program} --config {contexts} --context wuhu record import --new-key --mapping {mapping} {log}"
+    );
     // It runs the command on a terminal of its own.
     let mut terminal = Command::new("script");
     terminal.env("TERM", "xterm").args(["--quiet", "--return", "--command", &import, "/dev/null"]);

@@ -125,19 +125,6 @@ fn logs_that_are_joined_newest_first_and_piped_come_in_once() {
     assert_eq!(json(&again.expect_code(0))["duplicates"], 41);
 }
 
-#[test]
-fn a_key_that_is_gone_is_not_replaced_unasked() {
-    let logs = Logs::new(MAPPING);
-    let log = logs.write("log.jsonl", rows("keyless", 0..2));
-    let made = logs.run(&[&log], &[]).expect_code(0).stderr;
-    let (key, _) = made.strip_prefix("created the import key ").unwrap().split_once(": ").unwrap();
-    fs::remove_file(key).unwrap();
-    let said = logs.run(&[&log], &[]).expect_code(2).stderr;
-    assert!(said.contains("restore it"), "{said}");
-    logs.forget();
-    assert_eq!(logs.import(&[&log]), (0, 2));
-}
-
 /// Runs a ledger of one member in a directory, which stays, for as long as `work` takes.
 fn while_running(dir: &Path, work: impl FnOnce()) {
     let mut ledger = Command::new("sh")

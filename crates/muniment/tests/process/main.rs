@@ -29,11 +29,16 @@ mod import_errors;
 #[cfg(test)]
 mod import_exit;
 #[cfg(test)]
+mod import_keys;
+#[cfg(test)]
 mod import_memory;
 #[cfg(test)]
 mod import_nameless;
 #[cfg(test)]
 mod import_silence;
+#[cfg(test)]
+#[path = "../../../../tests/it/inputs.rs"]
+mod inputs;
 #[cfg(test)]
 mod keys;
 #[cfg(test)]
@@ -42,6 +47,8 @@ mod ledger;
 mod members;
 #[cfg(test)]
 mod muniment;
+#[cfg(test)]
+mod output_files;
 #[cfg(test)]
 mod proposals;
 #[cfg(test)]
@@ -54,6 +61,8 @@ mod recovery;
 mod registers;
 #[cfg(test)]
 mod replicas;
+#[cfg(test)]
+mod revocation;
 #[cfg(test)]
 mod setup;
 #[cfg(test)]

@@ -6,7 +6,7 @@ mod progress;
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::anyhow;
 use muniment_client::{Class, Client, Error};
 use muniment_core::Reason;
 use muniment_import::{Counts, Job, Report};
@@ -42,8 +42,9 @@ pub(super) async fn import(
     if arguments.dry_run {
         return preview::preview(&arguments.files, arguments.complete, &mapping, &import);
     }
-    let dir = client.state_dir().context("the client has no state directory")?;
-    muniment_import::insist_on_key(dir, key_file)?;
+    if !arguments.new_key {
+        Box::pin(muniment_import::check_key(client, submitter, key_file, &Bar::new())).await?;
+    }
     if !key_file.exists() {
         secret::create(key_file, "import key", &secret::random()?).map_err(|error| {
             let advice = "choose another path with `muniment context set NAME --import-key FILE`";

@@ -1,0 +1,117 @@
+//! Whether an import key is the one of the bureau's earlier imports.
+//!
+//! Rows without IDs, and rows whose IDs were withheld, are recognised only with the key that wrote them. A
+//! key's records are in streams whose names only that key gives, so the ledger shows whether it has been
+//! used.
+
+use std::collections::HashSet;
+use std::path::Path;
+
+use anyhow::Context as _;
+use futures::TryStreamExt as _;
+use muniment_client::{Client, ListOptions};
+use muniment_core::v1::Record;
+use muniment_core::{BureauNumber, LeafIndex};
+use muniment_intake::event::{self, WITHHELD};
+use muniment_io::draft::write_public;
+use muniment_io::read_small;
+use muniment_proto::v1::RecordFilter;
+
+use crate::key::{ImportKey, Name, is_import_stream};
+use crate::known::{CACHE, PAGE_SIZE, mark};
+use crate::{Observer, Progress, Unusable};
+
+/// The file in the state directory that names the key of the last import, so that a key is checked once.
+const ACCEPTED: &str = "import.accepted";
+
+/// How to go on with a new key.
+const NEW_KEY: &str = "If it is lost, or this machine imports other logs, pass --new-key once, and do not \
+     import the earlier logs with the new key";
+
+/// Refuses a key, or the lack of one, under which rows of earlier imports would be written again. A key that
+/// has written records of this bureau passes, so several machines can each have their own.
+///
+/// # Errors
+/// [`Unusable`] with the remedy, or a [`muniment_client::Error`].
+pub async fn check_key(
+    client: &Client,
+    bureau: BureauNumber,
+    key_file: &Path,
+    observer: &dyn Observer,
+) -> anyhow::Result<()> {
+    let (dir, shown) = (client.state_dir().context("the client has no state directory")?, key_file.display());
+    // The cache first: an import that runs beside this one makes it after the key.
+    if dir.join(CACHE).exists() && !key_file.exists() {
+        let what = "is missing, but earlier imports used one: restore it";
+        return Err(Unusable(format!("the import key {shown} {what}. {NEW_KEY}")).into());
+    }
+    if read(key_file)?.is_some_and(|key| is_accepted(dir, &mark(client, bureau, &key))) {
+        return Ok(());
+    }
+    let Some(leaf) = written_by_others(client, bureau, key_file, observer).await? else { return Ok(()) };
+    let state = if key_file.exists() { "does not match" } else { "is missing, but is needed for" };
+    Err(Unusable(format!(
+        "the import key {shown} {state} this bureau's earlier imports, such as leaf {leaf}, and their \
+         rows could be written again: copy their key to that path. {NEW_KEY}"
+    ))
+    .into())
+}
+
+/// Notes that an import runs with this key.
+pub(crate) fn accept(
+    dir: &Path,
+    client: &Client,
+    bureau: BureauNumber,
+    key: &ImportKey,
+) -> anyhow::Result<()> {
+    let mark = mark(client, bureau, key);
+    if !is_accepted(dir, &mark) {
+        write_public(&dir.join(ACCEPTED), &mark)?;
+    }
+    Ok(())
+}
+
+fn is_accepted(dir: &Path, mark: &Name) -> bool {
+    read_small(dir.join(ACCEPTED), mark.len()).is_ok_and(|found| found == mark)
+}
+
+/// The last imported record that needs another key to be recognised; `None` also if this key has written any.
+async fn written_by_others(
+    client: &Client,
+    bureau: BureauNumber,
+    key_file: &Path,
+    observer: &dyn Observer,
+) -> anyhow::Result<Option<LeafIndex>> {
+    let filter = Some(RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() });
+    let options = ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() };
+    let mut records = std::pin::pin!(client.list(options));
+    let (mut own_streams, mut last, mut count) = (None::<HashSet<String>>, None, 0);
+    while let Some(found) = records.try_next().await? {
+        count += 1;
+        observer.progress(Progress::Reading(count));
+        let Some(mut record) = found.record else { continue };
+        let Some(stream) = record.stream.take().filter(|stream| is_import_stream(&stream.id)) else {
+            continue;
+        };
+        if own_streams.is_none() {
+            // Read this late, because a concurrent first import may have created the key and written this
+            // record.
+            own_streams = Some(read(key_file)?.map(|key| key.streams().collect()).unwrap_or_default());
+        }
+        if own_streams.as_ref().is_some_and(|streams| streams.contains(&stream.id)) {
+            return Ok(None);
+        }
+        if needs_key(&mut record) {
+            last = Some(found.leaf);
+        }
+    }
+    Ok(last)
+}
+
+fn needs_key(record: &mut Record) -> bool {
+    !event::has_id(record) || event::exchange(record).is_some_and(|id| id.starts_with(WITHHELD))
+}
+
+fn read(key_file: &Path) -> anyhow::Result<Option<ImportKey>> {
+    key_file.exists().then(|| ImportKey::read(key_file)).transpose()
+}
