@@ -35,8 +35,12 @@ use crate::cli::{Cli, Command, ConfigCommand};
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
+/// The exit code of `serve` for a node that was removed or replaced. A service manager should not restart it.
+const EXIT_REMOVED: u8 = 3;
+
 fn main() -> ExitCode {
     let Cli { command } = Cli::parse();
+    let is_serve = matches!(command, Command::Serve(_));
     let done = match command {
         Command::Fsck(arguments) => return fsck::run(&arguments),
         Command::Setup(command) => setup::run(&command).and_then(|done| say(&done)),
@@ -65,7 +69,7 @@ fn main() -> ExitCode {
         Err(error) => {
             // Nobody is left to tell if standard error is closed.
             drop(writeln!(io::stderr(), "munimentd: {}", describe(&error)));
-            ExitCode::FAILURE
+            if is_serve && serve::was_removed(&error) { EXIT_REMOVED.into() } else { ExitCode::FAILURE }
         }
     }
 }
@@ -82,7 +86,8 @@ fn look(command: &ConfigCommand) -> anyhow::Result<()> {
     match command {
         ConfigCommand::Check { given, replica: true } => {
             let config = given.replica_config()?;
-            link::LinkFiles::of_replica(&config.link, &config.data)?;
+            let link = link::LinkFiles::of_replica(&config.link, &config.data)?;
+            files::list_remarks(&link.trust).iter().try_for_each(|remark| say(remark))?;
             say("the configuration is valid")
         }
         ConfigCommand::Check { given, replica: false } => {

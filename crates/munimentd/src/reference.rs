@@ -90,7 +90,8 @@ fn the_command_page_is_current() {
     let mut page = format!(
         "# munimentd\n\n{GENERATED}\n\n\
          `munimentd` is the node. It exits with code 0 on success, 1 on failure and 2 on a usage error; `fsck` has its\n\
-         own codes. [Configuration](configuration.md) lists the keys for `--config` and `--set`.\n"
+         own codes. `serve` exits with code 3 if the node was removed or replaced, which no restart changes.\n\
+         [Configuration](configuration.md) lists the keys for `--config` and `--set`.\n"
     );
     let mut command = Cli::command().bin_name("munimentd");
     command.build();

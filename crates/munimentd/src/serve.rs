@@ -9,9 +9,9 @@ pub(crate) mod signals;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, anyhow, bail};
 use muniment_peer::tls::{Credentials, Trust};
-use muniment_raft::NodeState;
+use muniment_raft::{AlarmCode, NodeState};
 use muniment_service::StartCheck;
 use tokio::runtime::Runtime;
 
@@ -81,6 +81,12 @@ pub(crate) fn run(config: &Config, given: Given) -> anyhow::Result<()> {
     serve_on(runtime, start)
 }
 
+/// Whether the node ended because it is no member any more, so that no restart can help.
+pub(crate) fn was_removed(error: &anyhow::Error) -> bool {
+    let code = format!("{}: ", AlarmCode::MemberRemoved);
+    error.chain().any(|cause| cause.to_string().starts_with(&code))
+}
+
 /// Runs a read replica until it is told to stop, or fails.
 ///
 /// # Errors
@@ -140,7 +146,7 @@ async fn serve(start: impl Future<Output = anyhow::Result<impl Served>>) -> anyh
         () = tokio::time::sleep(STOP_MAX) => Some(format!("shutdown took over {STOP_MAX:?}: exiting immediately; check the disk")),
     };
     match (failure, cut_short) {
-        (Some(reason), _) => bail!("the node failed: {reason}"),
+        (Some(reason), _) => Err(anyhow!(reason).context("the node failed")),
         (None, Some(why)) => bail!(why),
         (None, None) => Ok(()),
     }
@@ -158,9 +164,7 @@ async fn reload(credentials: &[Arc<Credentials>], trust: &Arc<Trust>) {
     }
     let trust = Arc::clone(trust);
     match tokio::task::spawn_blocking(move || trust.reload_revocations()).await {
-        Ok(Ok(cut)) => {
-            tracing::info!(cut, "revocation lists reloaded from the files that `crls` listed at start")
-        }
+        Ok(Ok(cut)) => tracing::info!(cut, "revocation lists reloaded"),
         Ok(Err(error)) => tracing::error!(%error, "some revocation lists were refused"),
         Err(error) => tracing::error!(%error, "cannot read revocation lists"),
     }
