@@ -28,7 +28,7 @@ pub(crate) struct Contexts {
 }
 
 /// One way to call a ledger. Paths are relative to the file's directory.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Context {
     /// Members, `host:port`.
@@ -60,7 +60,7 @@ pub(crate) struct Context {
 }
 
 /// A bureau's CA.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ContextAuthority {
     /// The trust domain that it speaks for. Default: that of the caller's own certificate.
@@ -88,7 +88,7 @@ fn user_dir(variable: &str, below_home: &str) -> anyhow::Result<PathBuf> {
 impl Contexts {
     /// Reads the file; none is there = no contexts.
     pub(crate) fn read(file: &Path) -> anyhow::Result<Self> {
-        let text = match fs::read_to_string(file) {
+        let text = match muniment_io::read_small_text(file) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Self::default()),
             Err(error) => return Err(UsageError(format!("read {}: {error}", file.display())).into()),
@@ -143,7 +143,17 @@ pub(crate) fn client(connection: &Connection) -> anyhow::Result<(Client, PathBuf
     let file = file(connection)?;
     let contexts = Contexts::read(&file)?;
     let (name, context) = contexts.chosen(connection.context.as_deref(), &file)?;
-    let at = |path: &Path| resolve(&file, path);
+    open(connection, &file, &name, context)
+}
+
+/// The same for any context of the contexts file `file`.
+pub(crate) fn open(
+    connection: &Connection,
+    file: &Path,
+    name: &str,
+    context: &Context,
+) -> anyhow::Result<(Client, PathBuf)> {
+    let at = |path: &Path| resolve(file, path);
     let identity = IdentityFiles { certificate: at(&context.certificate), key: at(&context.key) };
     let authorities = context
         .authorities

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
+use muniment_core::members::MemberList;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, Reason};
@@ -20,7 +21,7 @@ use crate::verbs::stale;
 /// Verbs of bureaus.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BureauVerb {
-    /// List the bureaus with their numbers, names and roles.
+    /// List the bureaus with their numbers, names and roles, and whether they have a member.
     List(ListArguments),
 }
 
@@ -87,9 +88,34 @@ impl Bureaus {
 
     /// The members that a trust file has, by their codes.
     pub(crate) fn of_trust(trust: &TrustFile) -> Self {
-        let members = trust.epochs.iter().flat_map(|epoch| &epoch.members);
+        Self::of_lists(&trust.epochs)
+    }
+
+    /// The members that these lists have, by their codes.
+    pub(crate) fn of_lists(lists: &[MemberList]) -> Self {
+        let members = lists.iter().flat_map(|epoch| &epoch.members);
         let bureau = |code: &String| Bureau { member: code.clone(), state: GetBureauResponse::default() };
         Self(members.map(|member| (member.number.0, bureau(&member.code))).collect())
+    }
+
+    /// The members that the client knows, and the bureau `number`. Unlike [`Self::read`], this works while
+    /// nothing is cosigned.
+    pub(super) async fn with(client: &Client, number: Option<u32>) -> anyhow::Result<Self> {
+        let mut bureaus = Self::of_trust(&client.current_trust());
+        if let Some(number) = number.filter(|number| *number != 0 && !bureaus.0.contains_key(number)) {
+            match Box::pin(client.bureau_state(BureauNumber(number), stale::freshness())).await {
+                Ok(state) => drop(bureaus.0.insert(number, Bureau { member: String::new(), state })),
+                Err(error) if error.reason() == Some(Reason::NotFound) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(bureaus)
+    }
+
+    /// A bureau's name within a sentence.
+    pub(super) fn label(&self, number: u32) -> String {
+        let name = self.0.get(&number).map(Bureau::short).filter(|name| !name.is_empty());
+        name.map_or_else(|| format!("bureau {number}"), str::to_owned)
     }
 
     /// The identifiers by which records name these parties. A bureau may have several, and all are meant.
@@ -159,15 +185,30 @@ impl Bureaus {
 pub(crate) async fn run(client: &Client, verb: BureauVerb) -> anyhow::Result<Exit> {
     let BureauVerb::List(arguments) = verb;
     let Bureaus(bureaus) = Bureaus::read(client).await?;
-    let mut rows = Rows::new(&["number", "member", "code", "name", "region", "roles", "state"]);
-    for (number, Bureau { member, state: bureau }) in bureaus {
+    let mut rows = Rows::new(&["number", "member", "code", "name", "region", "roles", "state", "membership"]);
+    let trust = client.current_trust();
+    for (number, Bureau { mut member, state: bureau }) in bureaus {
+        let is_member =
+            trust.epochs.last().is_some_and(|list| list.by_number(BureauNumber(number)).is_some());
+        let membership = match (is_member, member.is_empty()) {
+            (true, _) => "member",
+            (false, false) => "left",
+            (false, true) => "none",
+        };
         let state = if bureau.is_suspended { "suspended" } else { "active" };
         let roles = roles(bureau.roles());
         let GetBureauResponse { code, name, region, .. } = bureau;
         let json = json!({
             "number": number, "member": member, "code": code, "name": name, "region": region, "roles": roles, "state": state,
+            "membership": membership,
         });
-        rows.push(vec![number.to_string(), member, code, name, region, roles, state.to_owned()], json);
+        // Programs find the names of a former member's keys in this field.
+        if !is_member && matches!(arguments.output, RowsFormat::Table) {
+            member.clear();
+        }
+        let cells =
+            [number.to_string(), member, code, name, region, roles, state.to_owned(), membership.to_owned()];
+        rows.push(cells.into(), json);
     }
     rows.print(arguments.output)?;
     Ok(Exit::Ok)

@@ -1,6 +1,6 @@
 //! `muniment context`: names for ledgers and ways to call them.
 
-mod founders;
+pub(super) mod founders;
 
 use std::path::{Path, PathBuf};
 

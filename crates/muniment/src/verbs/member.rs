@@ -1,9 +1,10 @@
 //! `muniment member`: bureaus join, leave and replace their nodes.
 
 mod list;
+mod pending;
+mod sync;
 
-use std::fs::File;
-use std::io::{Read as _, Write as _};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -13,18 +14,18 @@ use muniment_core::invitation::{JoinRequest, MembershipDocument, NodeEntry, TEXT
 use muniment_core::roster::{Roster, Standing};
 use muniment_core::v1::MemberRemoved;
 use muniment_core::v1::record::Body;
-use muniment_io::draft::{Draft, Readers, write_public};
 
 pub(super) use self::list::answers;
 use super::proposal;
-use crate::cli::OutputFormat;
+use crate::cli::{Connection, OutputFormat};
 use crate::console;
 use crate::exit::{Exit, Missing, UsageError};
+use crate::output_file::OutputFile;
 
 /// Verbs of members.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MemberVerb {
-    /// List the members, and the nodes that are joining or leaving with what they wait for.
+    /// List the members, and the nodes that are proposed, joining or leaving with what they wait for.
     List(list::ListArguments),
     /// Propose that a bureau joins, and write the invitation file that it needs.
     ///
@@ -42,6 +43,14 @@ pub(crate) enum MemberVerb {
     Remove(RemoveArguments),
     /// Propose to cancel a bureau's invitation.
     Cancel(RemoveArguments),
+    /// After a change, update this bureau's trust files, the endpoints and CAs of its contexts, and the
+    /// roster.
+    ///
+    /// It covers every context in the contexts file that has this ledger and this bureau. One whose endpoints
+    /// do not name all members of some epoch, such as a replica's, keeps them. New members are verified by
+    /// their handovers. Changed addresses come only from your own member; all else also works with a
+    /// service's certificate.
+    Sync(sync::SyncArguments),
     /// Write the roster: the founding file, and all later members with their proofs, addresses and CAs.
     ///
     /// It can be used wherever the founding file is, and as the invitation file of any invited node.
@@ -81,15 +90,16 @@ pub(crate) struct RemoveArguments {
 }
 
 /// Runs a verb.
-pub(crate) async fn run(client: &Client, verb: MemberVerb) -> anyhow::Result<Exit> {
+pub(crate) async fn run(connection: &Connection, client: &Client, verb: MemberVerb) -> anyhow::Result<Exit> {
     match verb {
         MemberVerb::List(arguments) => list::run(client, &arguments).await,
         MemberVerb::Invite(arguments) => invite(client, arguments, false).await,
         MemberVerb::Replace(arguments) => invite(client, arguments, true).await,
         MemberVerb::Remove(arguments) => remove(client, arguments, Standing::Member).await,
         MemberVerb::Cancel(arguments) => remove(client, arguments, Standing::Invited).await,
+        MemberVerb::Sync(arguments) => sync::run(connection, client, arguments).await,
         MemberVerb::Export { file } => {
-            write_public(&file, &client.roster().await?.encode())?;
+            OutputFile::Roster.write(&file, &client.roster().await?.encode())?;
             console::note(format_args!("wrote {}", file.display()))?;
             Ok(Exit::Ok)
         }
@@ -116,7 +126,7 @@ async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> 
     let file = arguments.out.unwrap_or_else(|| format!("{code}.invitation").into());
     let writing = || format!("write {}", file.display());
     // Begun first, so that a proposal never lacks its file. A refused one leaves an earlier file as it is.
-    let mut draft = Draft::create(&file, Readers::All).with_context(writing)?;
+    let mut draft = OutputFile::Roster.create(&file)?;
     draft.write_all(&roster.encode()).with_context(writing)?;
     let body = MembershipDocument::Invitation(invitation.to_string().as_bytes()).to_body();
     let proposed = proposal::submit(client, body, arguments.output).await;
@@ -161,9 +171,7 @@ fn find<'a>(roster: &'a Roster, code: &str, standing: Standing) -> Option<&'a No
 }
 
 fn read_request(client: &Client, file: &Path) -> anyhow::Result<JoinRequest> {
-    let mut bytes = Vec::new();
-    File::open(file)
-        .and_then(|opened| opened.take(TEXT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
+    let bytes = muniment_io::read_small(file, TEXT_BYTES_MAX)
         .with_context(|| UsageError(format!("read {}", file.display())))?;
     let trust = client.trust();
     let request = JoinRequest::decode(&bytes);

@@ -3,16 +3,18 @@
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use muniment_client::{Client, Error, LedgerRecord, Submitted};
-use muniment_core::invitation::MembershipDocument;
+use muniment_core::invitation::{Invitation, MembershipDocument};
+use muniment_core::roster::Standing;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{ProposalWithdrawn, Record, Time};
-use muniment_core::{LeafIndex, UnixMillis};
+use muniment_core::{LeafIndex, NodeId, UnixMillis};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 use muniment_proto::v1::Proposal;
 use serde_json::{Value, json};
 
+use super::bureau::Bureaus;
 use super::view;
 use crate::cli::{OutputFormat, RowsFormat};
 use crate::exit::{Exit, Missing, Settled};
@@ -58,7 +60,8 @@ pub(crate) async fn run(client: &Client, verb: ProposalVerb) -> anyhow::Result<E
         ProposalVerb::List(arguments) => Box::pin(list(client, &arguments)).await,
         ProposalVerb::Show(arguments) => {
             let found = Found::of(client, arguments.leaf).await?;
-            found.print(client, arguments.output)
+            let summary = Box::pin(Summary::of(client, &found.record)).await?;
+            found.print(client, &summary, arguments.output)
         }
         ProposalVerb::Approve(arguments) => {
             let found = Found::of(client, arguments.leaf).await?;
@@ -78,6 +81,45 @@ pub(crate) async fn run(client: &Client, verb: ProposalVerb) -> anyhow::Result<E
             let withdrawn = ProposalWithdrawn { proposal, reason: String::new() };
             submit(client, Body::ProposalWithdrawn(withdrawn), arguments.output).await
         }
+    }
+}
+
+/// What a proposal does, for those who are asked to approve it.
+struct Summary {
+    /// The membership change, or else the record's kind. Invitations and cancellations have no kind of their
+    /// own.
+    action: &'static str,
+    what: String,
+}
+
+impl Summary {
+    async fn of(client: &Client, record: &LedgerRecord) -> anyhow::Result<Self> {
+        let body = record.record.as_ref().and_then(|record| record.body.as_ref());
+        let bureaus = Bureaus::with(client, body.and_then(view::numbered_bureau)).await?;
+        let mut what = view::about(record, &bureaus);
+        let action = match (body, body.and_then(MembershipDocument::of)) {
+            (Some(Body::MemberRemoved(removed)), _) => {
+                let standing = client.roster().await?.standing(NodeId(removed.node_id));
+                if standing.is_some_and(|standing| standing != Standing::Invited) {
+                    "removal"
+                } else {
+                    let (name, node) = (bureaus.label(removed.bureau), removed.node_id);
+                    what = format!("proposed: cancel the invitation of {name} (node {node})");
+                    "cancellation"
+                }
+            }
+            (_, Some(MembershipDocument::Invitation(text))) => {
+                let replaces = Invitation::decode(text).is_ok_and(|it| it.replaces().is_some());
+                if replaces { "replacement" } else { "invitation" }
+            }
+            _ => view::kind_name(record.stub.kind),
+        };
+        Ok(Self { action, what })
+    }
+
+    fn to_json(&self, proposal: &Proposal, needed: u32, record: &Value) -> Value {
+        let Self { action, what } = self;
+        json!({"proposal": to_json(proposal, needed), "record": record, "action": action, "what": what})
     }
 }
 
@@ -107,10 +149,14 @@ impl Found {
         self.record.leaf
     }
 
-    fn print(&self, client: &Client, output: OutputFormat) -> anyhow::Result<Exit> {
+    fn print(&self, client: &Client, summary: &Summary, output: OutputFormat) -> anyhow::Result<Exit> {
         let record = view::json(&self.record)?;
         let kind = view::kind_name(self.record.stub.kind);
-        let mut lines = vec![("kind", kind.to_owned()), ("state", state(&self.proposal, self.needed))];
+        let mut lines = vec![
+            ("kind", summary.action.to_owned()),
+            ("what", summary.what.clone()),
+            ("state", state(&self.proposal, self.needed)),
+        ];
         for approval in &self.proposal.approvals {
             let bureau = name(client, approval.bureau);
             let text = format!(
@@ -122,9 +168,8 @@ impl Found {
         }
         let body = &record["record"][kind];
         let document = self.record.record.as_ref().and_then(|it| MembershipDocument::of(it.body.as_ref()?));
-        match document {
-            Some(_) => lines.push(("content", view::about(&self.record))),
-            None => lines.push(("content", serde_json::to_string_pretty(body)?)),
+        if document.is_none() {
+            lines.push(("content", serde_json::to_string_pretty(body)?));
         }
         // In JSON it is base64, in which nobody reads what is to be approved.
         let body = self.record.record.as_ref().and_then(|record| record.body.as_ref());
@@ -133,8 +178,7 @@ impl Found {
         {
             lines.push(("document", text.escape_debug().to_string().replace("\\n", "\n")));
         }
-        let json = json!({"proposal": to_json(&self.proposal, self.needed), "record": record});
-        print_one(output, &lines, &json)?;
+        print_one(output, &lines, &summary.to_json(&self.proposal, self.needed, &record))?;
         Ok(Exit::Ok)
     }
 }
@@ -146,16 +190,19 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
         let Some(first) = proposal.approvals.first() else { continue };
         let leaf = LeafIndex(first.leaf_index);
         let record = client.get(RecordName::Leaf(leaf), Freshness::Linearizable).await?;
+        let summary = Box::pin(Summary::of(client, &record)).await?;
+        // Programs select by the record's kind.
+        let is_table = matches!(arguments.output, RowsFormat::Table);
+        let kind = if is_table { summary.action } else { view::kind_name(record.stub.kind) };
         let bureaus = proposal.approvals.iter().map(|approval| name(client, approval.bureau));
         let cells = vec![
             leaf.to_string(),
-            view::kind_name(record.stub.kind).to_owned(),
+            kind.to_owned(),
             state(proposal, known.needed),
             bureaus.collect::<Vec<_>>().join(" "),
-            view::about(&record),
+            summary.what.clone(),
         ];
-        let json = json!({"proposal": to_json(proposal, known.needed), "record": view::json(&record)?});
-        rows.push(cells, json);
+        rows.push(cells, summary.to_json(proposal, known.needed, &view::json(&record)?));
     }
     rows.print(arguments.output)?;
     Ok(Exit::Ok)

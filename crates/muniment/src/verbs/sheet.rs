@@ -45,7 +45,7 @@ pub(super) fn cells(record: &LedgerRecord, bureaus: &Bureaus) -> Vec<String> {
         format!("UTC{zone}"),
         flags(stub.verdict).join(" "),
         stub.verdict.flags().map(meaning).collect::<Vec<_>>().join("; "),
-        about(record),
+        about(record, bureaus),
     ]
 }
 

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use muniment_client::Client;
-use muniment_io::draft::write_public;
 
 use crate::cli::Connection;
 use crate::console;
 use crate::contexts::{self, Contexts};
 use crate::exit::Exit;
+use crate::output_file::OutputFile;
 
 /// Verbs of trust files.
 #[derive(Debug, Subcommand)]
@@ -18,7 +18,8 @@ pub(crate) enum TrustVerb {
     ///
     /// Each new list is verified by its handover, which a quorum of the previous members signed, so the
     /// responding member is not trusted. Receipts that verified before still do. Update after every membership
-    /// change: an older file still accepts the keys of members that have left.
+    /// change: an older file still accepts the keys of members that have left. `muniment member sync` does
+    /// this too, and updates the contexts.
     Update {
         /// Write here, and leave the context's trust file as it is.
         #[arg(long, value_name = "FILE")]
@@ -43,7 +44,7 @@ pub(crate) async fn run(connection: &Connection, client: &Client, verb: TrustVer
         )
     };
     if added > 0 || out.is_some() {
-        write_public(&file, trust.to_json().as_bytes())?;
+        OutputFile::Trust.write(&file, trust.to_json().as_bytes())?;
     }
     if let Some(list) = trust.epochs.last() {
         let codes: Vec<&str> = list.members.iter().map(|member| member.code.as_str()).collect();

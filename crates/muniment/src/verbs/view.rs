@@ -25,7 +25,7 @@ pub(super) fn cells(record: &LedgerRecord, bureaus: &Bureaus) -> Vec<String> {
         bureaus.name(record.stub.submitter),
         when(record),
         flags(record.stub.verdict).join(" "),
-        about(record),
+        about(record, bureaus),
     ]
 }
 
@@ -117,13 +117,13 @@ pub(super) fn end(ms: u64) -> String {
 }
 
 /// What a record is about, as far as this caller may know.
-pub(super) fn about(record: &LedgerRecord) -> String {
-    if record.is_withheld() { "(withheld)".to_owned() } else { what(record.record.as_ref()) }
+pub(super) fn about(record: &LedgerRecord, bureaus: &Bureaus) -> String {
+    if record.is_withheld() { "(withheld)".to_owned() } else { what(record.record.as_ref(), bureaus) }
 }
 
 /// What a record is about, in a few words.
-pub(crate) fn what(record: Option<&Record>) -> String {
-    let about = subject(record);
+pub(crate) fn what(record: Option<&Record>, bureaus: &Bureaus) -> String {
+    let about = subject(record, bureaus);
     if record.is_some_and(is_proposal) { format!("proposed: {about}") } else { about }
 }
 
@@ -153,7 +153,19 @@ fn about_members(document: MembershipDocument<'_>) -> String {
     format!("invite {} as node {}{replacing}, fingerprint {fingerprint}", node.code, node.node_id)
 }
 
-fn subject(record: Option<&Record>) -> String {
+/// The bureau that a body names only by its number.
+pub(super) const fn numbered_bureau(body: &Body) -> Option<u32> {
+    match body {
+        Body::BureauSuspended(it) => Some(it.number),
+        Body::MemberAdmitted(it) => Some(it.bureau),
+        Body::MemberRemoved(it) => Some(it.bureau),
+        Body::CertificateBound(it) => Some(it.bureau),
+        Body::CertificateRevoked(it) => Some(it.bureau),
+        _ => None,
+    }
+}
+
+fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
     match record.and_then(|record| record.body.as_ref()) {
         Some(Body::AccessExecuted(access)) => format!("{} by {}", access.data_set, access.consumer),
         Some(Body::DataDelivered(delivery)) => format!("{} to {}", delivery.data_set, delivery.consumer),
@@ -172,16 +184,19 @@ fn subject(record: Option<&Record>) -> String {
         Some(Body::BureauUpdated(bureau)) => {
             format!("bureau {}: {}, {}", bureau.number, bureau.name, roles(bureau.roles()))
         }
-        Some(Body::BureauSuspended(bureau)) => format!("bureau {}", bureau.number),
+        Some(Body::BureauSuspended(bureau)) => format!("suspend {}", bureaus.label(bureau.number)),
         Some(body @ Body::PolicyAdopted(policy)) => {
             MembershipDocument::of(body).map_or_else(|| format!("version {}", policy.version), about_members)
         }
-        Some(Body::MemberAdmitted(it)) => format!("node {} of bureau {}", it.node_id, it.bureau),
-        Some(Body::MemberRemoved(it)) => format!("node {} of bureau {}", it.node_id, it.bureau),
+        Some(Body::MemberAdmitted(it)) => format!("admit {} (node {})", bureaus.label(it.bureau), it.node_id),
+        Some(Body::MemberRemoved(it)) => format!("remove {} (node {})", bureaus.label(it.bureau), it.node_id),
         Some(Body::CalendarAdopted(calendar)) => format!("{}, version {}", calendar.year, calendar.version),
         Some(Body::VocabularyAdopted(words)) => format!("{}, version {}", words.name, words.version),
         Some(Body::RuleSetAdopted(rules)) => format!("version {}", rules.rules),
-        Some(Body::CertificateBound(bound)) => format!("bureau {}", bound.bureau),
+        Some(Body::CertificateBound(bound)) => format!("a certificate of {}", bureaus.label(bound.bureau)),
+        Some(Body::CertificateRevoked(revoked)) if revoked.bureau != 0 => {
+            format!("a certificate of {}", bureaus.label(revoked.bureau))
+        }
         Some(_) => record.and_then(cited).map_or_else(String::new, |leaf| format!("authorisation {leaf}")),
         None => String::new(),
     }

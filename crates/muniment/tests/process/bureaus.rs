@@ -256,8 +256,10 @@ impl Bureaus {
     pub(crate) fn wait_exit(&mut self, code: &str) -> String {
         let member = self.members.get_mut(code).unwrap();
         wait_until(&format!("{code} exits"), || member.try_wait().unwrap().is_some());
-        assert_eq!(self.members.remove(code).unwrap().wait().unwrap().code(), Some(1));
-        self.log(code).lines().last().unwrap().to_owned()
+        let said = self.log(code).lines().last().unwrap().to_owned();
+        let expected = if said.contains("MEMBER_REMOVED") { 3 } else { 1 };
+        assert_eq!(self.members.remove(code).unwrap().wait().unwrap().code(), Some(expected), "{said}");
+        said
     }
 
     pub(crate) fn log(&self, code: &str) -> String {
@@ -273,7 +275,8 @@ impl Bureaus {
     /// Waits until exactly these bureaus are members, all healthy, and no change is under way.
     pub(crate) fn wait_healthy(&self, asker: &str, codes: &[&str]) {
         wait_until(&format!("{codes:?} are the healthy members"), || {
-            let nodes = self.nodes(asker);
+            let mut nodes = self.nodes(asker);
+            nodes.retain(|node| node["state"] != "proposed");
             let is_there = |code: &&str| {
                 nodes.iter().any(|node| {
                     node["bureau"] == *code && node["health"] == "healthy" && node["waits_for"] == ""
@@ -363,9 +366,12 @@ pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> T {
 
 /// A record unlike any other.
 pub(crate) fn access() -> Record {
+    // Letters, because the ledger refuses digits that look like a telephone number.
+    let now = format!("{:?}", Instant::now());
+    let letters = now.bytes().filter(u8::is_ascii_digit).map(|digit| char::from(digit - b'0' + b'a'));
     let access = AccessExecuted {
         side: Side::Provider.into(),
-        exchange: format!("{:?}", Instant::now()).replace(|sign: char| !sign.is_ascii_digit(), ""),
+        exchange: letters.collect(),
         provider: "org:a".to_owned(),
         consumer: "org:b".to_owned(),
         data_set: "dataset:c".to_owned(),

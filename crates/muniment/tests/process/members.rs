@@ -2,6 +2,12 @@
 
 use std::fs;
 
+use muniment_core::invitation::{Invitation, JoinRequest};
+use muniment_core::keys::SigningKey;
+use muniment_core::roster::Roster;
+use muniment_core::{NodeId, key_file};
+use serde_json::{Value, json};
+
 use crate::bureaus::{Bureaus, FOUNDERS, Load, MEMBERS, block, wait_until};
 use crate::ledger::json;
 
@@ -11,8 +17,86 @@ const FOUR: [&str; 4] = ["hefei", "bozhou", "wuhu", "fuyang"];
 const STEPS: [&str; 5] =
     ["AddNodes", "member_admitted", "is_complete=false", "ReplaceAllVoters", "policy_adopted"];
 
+/// The settings of a member that has moved, except for the client address that it advertises.
+const MOVED: &str = "--set peer.listen=$PEER --set peer.advertise=$PEER --set client.listen=$CLIENT";
+
 fn has(signers: &[String], code: &str) -> bool {
     signers.iter().any(|signer| signer == code)
+}
+
+/// A context in a bureau's contexts file.
+fn context(bureaus: &Bureaus, code: &str, name: &str) -> Value {
+    let shown = bureaus.admin(code, &format!("muniment context show {name} -o json")).expect_code(0);
+    json(&shown)["context"].clone()
+}
+
+fn client_addresses(bureaus: &Bureaus, codes: &[&str]) -> Value {
+    codes.iter().map(|code| format!("127.0.0.1:{}", bureaus.ports(code)[1])).collect()
+}
+
+/// Runs the manual's command, and checks that both of the bureau's contexts then have these members, in
+/// order.
+fn sync(bureaus: &Bureaus, codes: &[&str]) -> String {
+    let said = bureaus.admin(codes[0], block(MEMBERS, "sync")).expect_code(0);
+    for name in [codes[0].to_owned(), format!("{}-admin", codes[0])] {
+        let context = context(bureaus, codes[0], &name);
+        assert_eq!(context["endpoints"], client_addresses(bureaus, codes), "{name}: {}", said.stderr);
+        assert_eq!(context["authorities"].as_array().unwrap().len(), codes.len(), "{context}");
+    }
+    said.stdout
+}
+
+/// Hefei's files after Fuyang has joined, while Bozhou is down.
+fn one_command_updates_the_bureau(bureaus: &Bureaus) {
+    bureaus.set_up_replica();
+    let [hefei, wuhu] = ["hefei", "wuhu"].map(|code| bureaus.ports(code)[1]);
+    let picked = format!(
+        "muniment context set picked --certificate hefei/client.pem --key hefei/client.key --trust second.json \
+         --endpoint 127.0.0.1:{hefei} --endpoint 127.0.0.1:{wuhu} --ca hefei/ca.pem --ca wuhu.example=wuhu/ca.pem"
+    );
+    fs::copy(bureaus.at("trust.json"), bureaus.at("second.json")).unwrap();
+    bureaus.admin("hefei", &picked).expect_code(0);
+    let chosen = || ["replica", "picked"].map(|name| context(bureaus, "hefei", name));
+    let (before, read) = (chosen(), |name| fs::read(bureaus.at(name)).unwrap());
+
+    let refused = bureaus.admin("hefei", "muniment member sync --roster hefei/trust.json").expect_code(2);
+    assert!(refused.stderr.contains("is not an earlier roster"), "{}", refused.stderr);
+    let alone = bureaus.admin("hefei", "muniment trust update --out alone.json").expect_code(0).stdout;
+    for said in [alone, sync(bureaus, &FOUR)] {
+        assert!(said.contains("epoch 1 (1 added): hefei, bozhou, wuhu, fuyang"), "{said}");
+    }
+    assert_eq!(chosen(), before);
+    assert_eq!([read("hefei/trust.json"), read("second.json")], [read("alone.json"), read("alone.json")]);
+    let roster = Roster::decode(&read("hefei/roster")).unwrap();
+    assert_eq!(roster.epoch(), 1);
+    // A service's certificate is enough, and a second run changes nothing.
+    let contexts = read("hefei/contexts.toml");
+    bureaus.admin("hefei", "muniment --context hefei member sync").expect_code(0);
+    assert_eq!(read("hefei/contexts.toml"), contexts);
+
+    // Fuyang signs another join request, in which its CA speaks for Wuhu.
+    let mut node = roster.node(NodeId(4)).unwrap().clone();
+    "wuhu.example".clone_into(&mut node.contact.trust_domain);
+    let seed = key_file::decode(&String::from_utf8(read("fuyang/keys/admission.key")).unwrap()).unwrap();
+    let (founding, number) = (roster.founding(), node.number);
+    let request = JoinRequest::sign(&founding.origin, founding.suite, node, &SigningKey::from_seed(&seed));
+    let mut forged = Roster::from(founding.clone());
+    forged.invite(Invitation::new(request.unwrap(), number, NodeId(4), None)).unwrap();
+    forged.hand_over(roster.handovers_to(1)[0].clone()).unwrap();
+    fs::write(bureaus.at("forged"), forged.encode()).unwrap();
+    let refused = bureaus.admin("hefei", "muniment context set hefei --founding forged").expect_code(2);
+    assert!(refused.stderr.contains("wuhu.example to both wuhu and fuyang"), "{}", refused.stderr);
+}
+
+/// Asserts that a row of `proposal list` has this kind and text, for people and for programs.
+fn assert_proposed(bureaus: &Bureaus, action: &str, kind: &str, what: &str) {
+    let table = bureaus.admin("hefei", "muniment proposal list").expect_code(0).stdout;
+    let row = table.lines().find(|row| row.contains(what)).unwrap_or_else(|| panic!("{what}: {table}"));
+    let [leaf, listed] = [0, 1].map(|column| row.split_whitespace().nth(column).unwrap());
+    assert_eq!(listed, action, "{table}");
+    let shown =
+        json(&bureaus.admin("hefei", &format!("muniment proposal show {leaf} -o json")).expect_code(0));
+    assert_eq!((&shown["action"], &shown["record"]["kind"]), (&json!(action), &json!(kind)), "{shown}");
 }
 
 #[test]
@@ -60,10 +144,8 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
         let listed = bureaus.admin("hefei", "muniment checkpoint show; muniment bureau list").expect_code(0);
         assert!(listed.stdout.contains("epoch 1") && listed.stdout.contains("fuyang"), "{}", listed.stdout);
     }
-    let updated = bureaus.admin("hefei", block(MEMBERS, "trust")).expect_code(0).stdout;
-    assert!(updated.contains("epoch 1 (1 added): hefei, bozhou, wuhu, fuyang"), "{updated}");
+    one_command_updates_the_bureau(&bureaus);
     bureaus.run("hefei", "muniment verify receipt --trust hefei/trust.json").expect_code(0);
-    bureaus.admin("hefei", block(MEMBERS, "export")).expect_code(0);
     let compared =
         bureaus.admin("hefei", "muniment --context hefei checkpoint compare -o json").expect_code(5);
     assert_eq!(json(&compared)[3]["holds"], true, "{}", compared.stdout);
@@ -76,7 +158,18 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     bureaus.decide("hefei", block(MEMBERS, "invite"));
     bureaus.admin("hefei", "muniment member invite fuyang/keys/join-request --out again").expect_code(7);
     assert!(!bureaus.at("again").exists(), "a refused invitation writes no file");
+    assert_proposed(&bureaus, "invitation", "policy_adopted", "invite fuyang as node 4");
+    let waiting = bureaus.admin("hefei", "muniment member list --wait 1 -o json").expect_code(5);
+    let proposed = &json(&waiting)[3];
+    assert_eq!((&proposed["bureau"], &proposed["state"]), (&json!("fuyang"), &json!("proposed")));
+    assert!(waiting.stderr.contains("its invitation has 1 of 2 approvals"), "{}", waiting.stderr);
     bureaus.decide("hefei", block(MEMBERS, "remove"));
+    assert_proposed(&bureaus, "removal", "member_removed", "remove wuhu (node 3)");
+    let leaving = &bureaus.nodes("hefei")[2];
+    assert_eq!(
+        (&leaving["state"], &leaving["proposals"][0]["change"]),
+        (&json!("member"), &json!("removal"))
+    );
     bureaus.admin("hefei", "muniment --context hefei member invite fuyang/keys/join-request").expect_code(6);
     bureaus.run("fuyang", block(MEMBERS, "finish")).expect_code(0);
     bureaus.start("fuyang");
@@ -85,8 +178,13 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     bureaus.wait_healthy("hefei", &FOUNDERS);
     bureaus.kill("fuyang");
 
+    // A rival proposal for the same node ID, which can never take effect once Fuyang has that.
+    bureaus.run("anqing", block(MEMBERS, "new")).expect_code(0);
+    bureaus.decide("wuhu", "muniment member invite anqing/keys/join-request");
     // The same invitation from a second bureau is its approval.
     assert!(bureaus.decide("bozhou", block(MEMBERS, "invite")).stdout.contains("in effect"));
+    // An invitation has no proof, so its address and CA are not taken.
+    sync(&bureaus, &FOUNDERS);
     bureaus.kill("bozhou");
     assert_eq!(bureaus.write("hefei"), ["hefei", "wuhu"]);
     // The member that receives the request judges it by what it sees itself.
@@ -97,8 +195,10 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     assert!(refused.stderr.contains("UNSAFE_MEMBERSHIP_CHANGE"), "{}", refused.stderr);
 
     bureaus.by_majority(&["hefei", "wuhu"], block(MEMBERS, "cancel"));
+    assert_proposed(&bureaus, "cancellation", "member_removed", "cancel the invitation of fuyang (node 4)");
     bureaus.start("bozhou");
     bureaus.wait_healthy("hefei", &FOUNDERS);
+    assert_eq!(bureaus.nodes("hefei").len(), 3, "the rival proposal is not listed");
     let request = fs::read_to_string(bureaus.at("fuyang/keys/join-request")).unwrap();
     fs::write(bureaus.at("changed"), request.replace("341200", "341300")).unwrap();
     for (file, why) in [("changed", "signature is invalid"), ("fuyang/keys/founder.toml", "line 1")] {
@@ -117,6 +217,14 @@ fn the_leader_is_removed_and_says_why_it_stops_at_every_start() {
     let said = bureaus.wait_exit(&leader);
     assert!(said.contains("MEMBER_REMOVED") && said.contains("was removed from the ledger"), "{said}");
     bureaus.wait_healthy(staying[0], &staying);
+    let listed = json(&bureaus.admin(staying[0], "muniment bureau list -o json").expect_code(0));
+    for (row, code) in listed.as_array().unwrap().iter().zip(FOUR) {
+        let membership = if code == leader { "left" } else { "member" };
+        assert_eq!((&row["member"], &row["membership"]), (&json!(code), &json!(membership)));
+    }
+    let table = bureaus.admin(staying[0], "muniment bureau list").expect_code(0).stdout;
+    assert_eq!(table.matches(&leader).count(), 1, "its code, and no member: {table}");
+    sync(&bureaus, &staying);
     bureaus.kill(staying[2]);
     assert_eq!(bureaus.write(staying[1]).len(), 2, "three members need two signatures");
     load.check();
@@ -159,9 +267,14 @@ fn a_member_whose_disk_keys_and_ca_are_gone_is_replaced() {
         "{}",
         refused.stderr
     );
-    bureaus.admin("hefei", block(MEMBERS, "export")).expect_code(0);
-    let compared = bureaus.admin("hefei", "muniment --context hefei checkpoint compare -o json");
-    assert_eq!(json(&compared)[2]["holds"], true, "the context has the new CA: {}", compared.stdout);
+    assert_proposed(&bureaus, "replacement", "policy_adopted", "invite wuhu as node 4 in place of node 3");
+    let by_hand = "muniment member export roster; muniment context set hefei --founding roster";
+    for (update, name) in [(by_hand, "hefei"), (block(MEMBERS, "sync"), "hefei-admin")] {
+        bureaus.admin("hefei", update).expect_code(0);
+        let compared =
+            bureaus.admin("hefei", &format!("muniment --context {name} checkpoint compare -o json"));
+        assert_eq!(json(&compared)[2]["holds"], true, "{name} has the new CA: {}", compared.stdout);
+    }
 }
 
 #[test]
@@ -200,13 +313,13 @@ fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() 
     }
     bureaus.start("wuhu");
     bureaus.wait_healthy("hefei", &FOUR);
+    sync(&bureaus, &FOUR);
+    let first_addresses = client_addresses(&bureaus, &FOUR);
 
     for code in ["bozhou", "wuhu"] {
         bureaus.kill(code);
         let [peer, client, _] = bureaus.move_ports(code).map(|port| format!("127.0.0.1:{port}"));
-        let settings = "--set peer.listen=$PEER --set peer.advertise=$PEER --set client.listen=$CLIENT \
-                        --set client.advertise=$CLIENT";
-        bureaus.start_with(code, settings);
+        bureaus.start_with(code, &format!("{MOVED} --set client.advertise=$CLIENT"));
         bureaus.wait_healthy("hefei", &FOUR);
         let listed =
             |node: &serde_json::Value| node["peer_address"] == *peer && node["client_address"] == *client;
@@ -215,8 +328,44 @@ fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() 
         let kept = || fs::read_to_string(bureaus.at("wuhu/data/ADDRESSES")).unwrap_or_default();
         wait_until("the address is kept", || kept().contains(&peer));
     }
+    contexts_follow_moved_members(&mut bureaus);
     bureaus.kill("hefei");
     assert_eq!(bureaus.write("wuhu"), FOUR[1..]);
+    // Fuyang knows the new addresses, but is not Hefei's own member.
+    let said = bureaus.admin("hefei", block(MEMBERS, "sync")).expect_code(0).stderr;
+    assert!(said.contains("changed addresses are not updated"), "{said}");
+    assert_eq!(context(&bureaus, "hefei", "hefei")["endpoints"], first_addresses);
+}
+
+/// Bozhou and Wuhu have moved.
+fn contexts_follow_moved_members(bureaus: &mut Bureaus) {
+    // A later joiner, and a bureau whose contexts have only the old address of its own member.
+    let orders = [["fuyang", "hefei", "bozhou", "wuhu"], ["wuhu", "hefei", "bozhou", "fuyang"]];
+    let wait_for = |bureaus: &Bureaus, asker: &str, endpoints: &Value| {
+        wait_until("the contexts have the advertised addresses", || {
+            bureaus.admin(asker, block(MEMBERS, "sync")).expect_code(0);
+            context(bureaus, asker, asker)["endpoints"] == *endpoints
+        });
+    };
+    for order in orders {
+        wait_for(bureaus, order[0], &client_addresses(bureaus, &order));
+        sync(bureaus, &order);
+    }
+
+    // Fuyang puts a replica first. Bozhou claims that address, to take its place when it moves on.
+    let (replica, honest) = (bureaus.replica_address(), client_addresses(bureaus, &orders[0]));
+    let addresses = honest.as_array().unwrap().iter().map(|address| address.as_str().unwrap());
+    let endpoints: Vec<&str> = [replica.as_str()].into_iter().chain(addresses).collect();
+    let set = format!("muniment context set fuyang --endpoint {}", endpoints.join(" --endpoint "));
+    bureaus.admin("fuyang", &set).expect_code(0);
+    let claimed = json!([honest[0], replica, honest[1], honest[3]]);
+    let moved_on = json!([honest[0], honest[2], honest[1], honest[3]]);
+    for (address, endpoints) in [(replica.as_str(), claimed), ("$CLIENT", moved_on)] {
+        bureaus.kill("bozhou");
+        bureaus.start_with("bozhou", &format!("{MOVED} --set client.advertise={address}"));
+        wait_for(bureaus, "fuyang", &endpoints);
+    }
+    bureaus.wait_healthy("hefei", &FOUR);
 }
 
 /// Lets a bureau join for each step, kills a node as soon as the leader has logged that step, and starts it again.

@@ -1,14 +1,17 @@
 //! `muniment context set --founding`: the members' addresses and CAs, from the founding file or a roster.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use muniment_core::contact::Contact;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::pem;
 use muniment_core::roster::{Roster, Standing};
 use muniment_core::trust::TrustFile;
+use muniment_io::draft::write_public;
 
 use crate::certificate::Certificate;
 use crate::contexts::{Context, ContextAuthority, resolve};
@@ -19,9 +22,10 @@ use crate::exit::UsageError;
 /// Endpoints that the context has already are kept and taken for its own member's, which services often reach by an
 /// internal address.
 pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> anyhow::Result<()> {
-    let roster = read(roster_file, Roster::decode)?;
+    let roster = read_roster(roster_file)?;
+    check_trust_domains(&roster)?;
     let trust_file = resolve(file, &context.trust);
-    let trust = read(&trust_file, TrustFile::from_json)?;
+    let trust = read_trust(&trust_file)?;
     // The ledger id is the founding file's digest, and handovers prove the rest, so the trust file vouches for the CAs.
     let contradicts =
         roster.lists().iter().any(|list| trust.epoch(list.epoch).is_some_and(|known| known != list));
@@ -65,26 +69,65 @@ pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> any
     if lacks_own && !context.endpoints.contains(&own.contact.client_address) {
         context.endpoints.insert(0, own.contact.client_address.clone());
     }
-    let dir = Path::new("authorities").join(trust.ledger_id.to_string());
     for NodeEntry { number, contact, .. } in members {
         if *number != own.number && !context.endpoints.contains(&contact.client_address) {
             context.endpoints.push(contact.client_address.clone());
         }
         if context.authorities.iter().all(|known| domain(known) != contact.trust_domain) {
-            let ca = dir.join(format!("{}.pem", contact.trust_domain));
-            let path = resolve(file, &ca);
-            fs::create_dir_all(resolve(file, &dir))
-                .and_then(|()| fs::write(&path, pem::certificate(&contact.ca_certificate)))
-                .with_context(|| format!("write {}", path.display()))?;
-            context
-                .authorities
-                .push(ContextAuthority { trust_domain: Some(contact.trust_domain.clone()), ca });
+            context.authorities.push(save_authority(file, &roster, contact)?);
         }
     }
     Ok(())
 }
 
+/// The directory for a ledger's CAs and addresses, relative to the contexts file.
+pub(in crate::verbs) fn ledger_dir(roster: &Roster) -> PathBuf {
+    Path::new("authorities").join(roster.founding().ledger_id().to_string())
+}
+
+/// Saves a bureau's CA for the contexts file `file`.
+pub(in crate::verbs) fn save_authority(
+    file: &Path,
+    roster: &Roster,
+    contact: &Contact,
+) -> anyhow::Result<ContextAuthority> {
+    let dir = ledger_dir(roster);
+    let (ca, dir) = (dir.join(format!("{}.pem", contact.trust_domain)), resolve(file, &dir));
+    fs::create_dir_all(&dir).with_context(|| format!("create {}", dir.display()))?;
+    write_public(&resolve(file, &ca), pem::certificate(&contact.ca_certificate).as_bytes())?;
+    Ok(ContextAuthority { trust_domain: Some(contact.trust_domain.clone()), ca })
+}
+
+/// Refuses a roster that gives two bureaus one trust domain. The rules allow no such invitation, but a bureau
+/// that joined can sign another join request and put it into a roster, so that its CA would speak for the
+/// other bureau.
+pub(in crate::verbs) fn check_trust_domains(roster: &Roster) -> Result<(), UsageError> {
+    let mut owners = BTreeMap::new();
+    for node in roster.nodes() {
+        let domain = &node.contact.trust_domain;
+        let owner = *owners.entry(domain).or_insert(node);
+        if owner.number != node.number {
+            return Err(UsageError(format!(
+                "the roster gives the trust domain {domain} to both {} and {}: get it from your own member",
+                owner.code, node.code
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Reads a roster or a founding file.
+pub(in crate::verbs) fn read_roster(file: &Path) -> Result<Roster, UsageError> {
+    read(file, Roster::decode)
+}
+
+/// Reads a trust file.
+pub(in crate::verbs) fn read_trust(file: &Path) -> Result<TrustFile, UsageError> {
+    read(file, TrustFile::from_json)
+}
+
 fn read<T, E: Display>(file: &Path, decode: impl Fn(&[u8]) -> Result<T, E>) -> Result<T, UsageError> {
-    let bytes = fs::read(file).map_err(|error| UsageError(format!("read {}: {error}", file.display())))?;
+    let bytes = muniment_io::read_small(file, muniment_core::trust::TRUST_BYTES_MAX)
+        .map_err(|error| UsageError(format!("read {}: {error}", file.display())))?;
     decode(&bytes).map_err(|error| UsageError(format!("{}: {error}", file.display())))
 }
