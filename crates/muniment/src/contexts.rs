@@ -50,8 +50,8 @@ pub(crate) struct Context {
     /// The bound key that signs writes for other bureaus' members.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) admission_key: Option<PathBuf>,
-    /// The secret from which the Go and Java libraries derive the blinds of stream records. Default: `stream.key`
-    /// beside the certificate's key.
+    /// The secret from which the blinds of stream records are derived. Default: `stream.key` beside the
+    /// certificate's key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) stream_key: Option<PathBuf>,
     /// The bureau in whose name records are submitted.

@@ -99,7 +99,7 @@ async fn verb(
     command: Command,
 ) -> anyhow::Result<Exit> {
     match command {
-        Command::Record(verb) => record::run(client, import_key, verb).await,
+        Command::Record(verb) => record::run(connection, client, import_key, verb).await,
         Command::Query(arguments) => Box::pin(query::run(client, &arguments)).await,
         Command::Explore(arguments) => explore::run(connection, client, &arguments).await,
         Command::Report(verb) => Box::pin(report::run(client, verb)).await,

@@ -5,6 +5,7 @@ mod explain;
 mod import;
 mod later;
 mod read;
+mod stream_blind;
 mod write;
 
 pub(crate) use example::example;
@@ -25,7 +26,7 @@ use muniment_proto::v1;
 use self::example::ExampleArguments;
 use super::bureau::Bureaus;
 use super::period::Period;
-use crate::cli::{OutputFormat, RowsFormat};
+use crate::cli::{Connection, OutputFormat, RowsFormat};
 use crate::exit::{Exit, UsageError};
 
 /// Longest name of a server that a record takes.
@@ -195,7 +196,7 @@ pub(crate) struct ImportArguments {
     /// that another key imported can be written again.
     #[arg(long)]
     new_key: bool,
-    /// Print the first records and report bad rows, without contacting the ledger.
+    /// Print the first records and report bad rows. It writes nothing, and reads only grants that the mapping cites.
     #[arg(long, conflicts_with = "rejects")]
     dry_run: bool,
     /// Output format.
@@ -249,11 +250,16 @@ impl FilterArguments {
 }
 
 /// Runs a verb.
-pub(crate) async fn run(client: &Client, import_key: &Path, verb: RecordVerb) -> anyhow::Result<Exit> {
+pub(crate) async fn run(
+    connection: &Connection,
+    client: &Client,
+    import_key: &Path,
+    verb: RecordVerb,
+) -> anyhow::Result<Exit> {
     match verb {
         RecordVerb::Example(arguments) => example(&arguments),
-        RecordVerb::Encode(arguments) => write::encode(client, &arguments),
-        RecordVerb::Submit(arguments) => write::submit(client, &arguments).await,
+        RecordVerb::Encode(arguments) => write::encode(connection, client, &arguments),
+        RecordVerb::Submit(arguments) => write::submit(connection, client, &arguments).await,
         RecordVerb::Get(arguments) => read::get(client, &arguments).await,
         RecordVerb::List(arguments) => read::list(client, &arguments).await,
         RecordVerb::Watch(arguments) => read::watch(client, &arguments).await,

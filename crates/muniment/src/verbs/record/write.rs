@@ -16,8 +16,8 @@ use muniment_proto::submission::Level;
 use serde_json::{Value, json};
 
 use super::super::view::flags;
-use super::{EncodeArguments, SubmitArguments, hex};
-use crate::cli::OutputFormat;
+use super::{EncodeArguments, SubmitArguments, hex, stream_blind};
+use crate::cli::{Connection, OutputFormat};
 use crate::console;
 use crate::exit::{Exit, UsageError};
 use crate::failure::Resend;
@@ -30,15 +30,23 @@ use crate::utc::{now, utc};
 const INPUT_BYTES_MAX: u64 = 1024 * 1024;
 
 /// Prints a record's bytes, blind, digest and request id.
-pub(super) fn encode(client: &Client, arguments: &EncodeArguments) -> anyhow::Result<Exit> {
-    let prepared = client.prepare(read_record(&read(&arguments.file)?)?)?;
+pub(super) fn encode(
+    connection: &Connection,
+    client: &Client,
+    arguments: &EncodeArguments,
+) -> anyhow::Result<Exit> {
+    let prepared = stream_blind::prepare(connection, client, read_record(&read(&arguments.file)?)?)?;
     console::result(serde_json::to_string_pretty(&to_json(&prepared))?)?;
     Ok(Exit::Ok)
 }
 
 /// Appends a record.
-pub(super) async fn submit(client: &Client, arguments: &SubmitArguments) -> anyhow::Result<Exit> {
-    let prepared = prepare(client, &read(&arguments.file)?)?;
+pub(super) async fn submit(
+    connection: &Connection,
+    client: &Client,
+    arguments: &SubmitArguments,
+) -> anyhow::Result<Exit> {
+    let prepared = prepare(connection, client, &read(&arguments.file)?)?;
     // Found out before anything is written.
     let begin = |path: &Path| match OutputFile::Receipt.create(path) {
         Ok(draft) => Ok((path.display().to_string(), draft)),
@@ -154,10 +162,10 @@ fn to_json(prepared: &Prepared) -> Value {
 }
 
 /// A record that is to be encoded, or one that is.
-fn prepare(client: &Client, text: &str) -> anyhow::Result<Prepared> {
+fn prepare(connection: &Connection, client: &Client, text: &str) -> anyhow::Result<Prepared> {
     let value: Option<Value> = serde_json::from_str(text).ok();
     let Some(encoded) = value.filter(|value| value.get("blind").is_some()) else {
-        return Ok(client.prepare(read_record(text)?)?);
+        return stream_blind::prepare(connection, client, read_record(text)?);
     };
     let wrong = |field: &str| {
         UsageError(format!(
