@@ -53,6 +53,8 @@ pub use copies::feed_server::{FeedError, FeedServer};
 pub use copies::progress::Progress;
 pub use copies::replica::{Following, Replica, ReplicaOptions};
 pub use copies::restore::has_been_used;
+pub use copies::salvage::losses::{Gap, Losses, LostPart};
+pub use copies::salvage::{Salvage, Salvaged};
 pub use environment::{Environment, SystemEnvironment};
 pub use handle::Handle;
 pub use health::confirmation::InitializeError;

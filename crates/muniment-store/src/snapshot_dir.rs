@@ -125,14 +125,6 @@ impl SnapshotDir {
         replace_file(&*self.disk, path, content)
     }
 
-    /// Makes the directory a ledger directory at the manifest's recovery point, without any check.
-    ///
-    /// # Errors
-    /// Those of the disk.
-    pub fn adopt(&self, manifest: &Manifest) -> Result<(), StorageError> {
-        manifest.current.store(&*self.disk, &self.dir)
-    }
-
     /// Removes all bytes that the manifest does not cover.
     ///
     /// # Errors

@@ -1,6 +1,5 @@
 //! `munimentd backup`.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -102,8 +101,9 @@ fn create(dir: &Path, given: &Given) -> anyhow::Result<String> {
 
 fn verify(arguments: &VerifyArguments) -> anyhow::Result<ExitCode> {
     let read_trust = |file: &Path| {
-        let trust =
-            fs::read(file).map_err(anyhow::Error::from).and_then(|json| Ok(TrustFile::from_json(&json)?));
+        let trust = muniment_io::read_small(file, muniment_core::trust::TRUST_BYTES_MAX)
+            .map_err(anyhow::Error::from)
+            .and_then(|json| Ok(TrustFile::from_json(&muniment_core::mailed::cleaned(&json))?));
         trust.with_context(|| format!("cannot read the trust file {}", file.display()))
     };
     let trust = arguments.trust.as_deref().map(read_trust).transpose()?;
@@ -167,7 +167,7 @@ fn restore(RestoreArguments { dir, given, replica, if_needed }: &RestoreArgument
         return Ok(format!("{} has been used, and is left as it is", data.display()));
     }
     ensure!(
-        Backup::is_at(dir),
+        Backup::is_at(dir)?,
         "{} is not a backup; name the directory that `backup create` wrote",
         dir.display()
     );

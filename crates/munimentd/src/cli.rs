@@ -58,6 +58,8 @@ pub(crate) enum Command {
     ///
     /// Writes each surviving history as a directory that `replica --offline` serves, the anchor records for the
     /// successor, and each bureau's decisions that are still in force.
+    ///
+    /// Exit code: 0 done, 1 failed, 3 done, but a source or a part of one could not be used.
     Recover(recover::Arguments),
     /// Run a development cluster in one process, with generated CAs and certificates.
     Dev(dev::Arguments),

@@ -58,7 +58,10 @@ fn main() -> ExitCode {
             Ok(code) => return code,
             Err(error) => Err(error),
         },
-        Command::Recover(arguments) => recover::run(&arguments).and_then(|report| say(&report)),
+        Command::Recover(arguments) => match recover::run(&arguments) {
+            Ok(code) => return code,
+            Err(error) => Err(error),
+        },
         Command::Dev(arguments) => dev::run(&arguments),
         Command::Config(command) => look(&command),
         Command::Completions { shell } => shell::completions(shell),

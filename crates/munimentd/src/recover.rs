@@ -1,28 +1,38 @@
 //! `munimentd recover`: what is left of a ledger that has lost its majority, and the way to its successor.
 
+mod decisions;
+mod doubts;
 mod histories;
+mod proofs;
 mod resubmit;
 mod sources;
 
 use std::fmt::Write as _;
 use std::fs;
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
+use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
+use muniment_raft::{Environment as _, SystemEnvironment};
 
 use crate::founding::{self, TRUST_FILE};
+use crate::say;
 use crate::setup::write;
-use histories::Survey;
+use histories::{History, Survey};
 use sources::Sources;
+
+/// The exit code if the results are written, but a source or a part of one could not be used.
+const INCOMPLETE: u8 = 3;
 
 /// Arguments of `munimentd recover`.
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// What has survived: data directories of stopped members and replicas, backups, receipts, and checkpoints.
-    /// They are only read.
+    /// What has survived: data directories of stopped members and replicas, backups, receipts, saved answers and
+    /// checkpoints. They are only read.
     #[arg(required = true, value_name = "SOURCE")]
     sources: Vec<PathBuf>,
     /// The old ledger's founding file, or a roster.
@@ -36,11 +46,11 @@ pub(crate) struct Arguments {
     out: PathBuf,
 }
 
-/// Writes the results, and returns the report.
+/// Writes the results, and prints the report.
 ///
 /// # Errors
 /// If the new origin is the old one, no source has a cosigned checkpoint, or a file cannot be written.
-pub(crate) fn run(Arguments { sources, founding, new_origin, out }: &Arguments) -> anyhow::Result<String> {
+pub(crate) fn run(Arguments { sources, founding, new_origin, out }: &Arguments) -> anyhow::Result<ExitCode> {
     let roster = founding::read(founding)?;
     ensure!(
         !new_origin.trim().eq_ignore_ascii_case(&roster.founding().origin),
@@ -49,61 +59,59 @@ pub(crate) fn run(Arguments { sources, founding, new_origin, out }: &Arguments) 
     );
     let is_used = fs::read_dir(out).is_ok_and(|mut entries| entries.next().is_some());
     ensure!(!is_used, "{} is not empty; name a new directory", out.display());
-    if let Some(missing) = sources.iter().find(|source| !source.exists()) {
+    if let Some(missing) = sources.iter().find(|source| matches!(source.try_exists(), Ok(false))) {
         anyhow::bail!("{} does not exist", missing.display());
     }
     let work = out.join("work");
-    let report = recover(sources, roster, new_origin, (out, &work));
+    let recovered = recover(sources, roster, new_origin, (out, &work));
     if work.exists() {
         fs::remove_dir_all(&work).with_context(|| format!("cannot remove {}", work.display()))?;
     }
-    report
+    let (report, is_complete) = recovered?;
+    say(&report)?;
+    if is_complete {
+        return Ok(ExitCode::SUCCESS);
+    }
+    let advice = "see \"What is missing\" in the report before you use the results";
+    writeln!(io::stderr(), "munimentd: not all of the sources could be used; {advice}")?;
+    Ok(ExitCode::from(INCOMPLETE))
 }
 
+/// Returns the report, and whether all of every source was used.
 fn recover(
     paths: &[PathBuf],
     roster: Roster,
     new_origin: &str,
     (out, work): (&Path, &Path),
-) -> anyhow::Result<String> {
-    let Sources { roster, archives, checkpoints, records, lines } = Sources::read(paths, roster, work)?;
+) -> anyhow::Result<(String, bool)> {
+    let Sources { roster, archives, checkpoints, mut leaves, lines, unused } =
+        Sources::read(paths, roster, work)?;
     let founding = roster.founding();
     let mut report = format!("Ledger {}, ID {}\n\nSources\n", founding.origin, founding.ledger_id());
     lines.iter().try_for_each(|line| writeln!(report, "  {line}"))?;
     ensure!(
         !checkpoints.is_empty(),
-        "no source has a cosigned checkpoint, so nothing can be recovered\n\n{report}"
+        "no source has a cosigned checkpoint, so nothing can be recovered\n\n{report}\n{}",
+        unused.join("\n")
     );
     let survey = Survey::of(archives, &checkpoints);
-    report.push_str(&survey.report());
+    let is_complete = unused.is_empty() && !survey.has_gaps();
+    write!(report, "{}{}", survey.survivors(), survey.missing(&unused))?;
+    leaves.extend(survey.unshared_decisions());
     for (number, checkpoint) in (1..).zip(survey.anchors()) {
         write(&out.join(format!("anchor-{number}.json")), anchor(checkpoint)?)?;
     }
     writeln!(report, "\nWritten to {}", out.display())?;
     for (number, history) in (1..).zip(survey.histories) {
-        let dir = out.join(format!("history-{number}"));
-        if let Some(checkpoint) = &history.checkpoint {
-            history.archive.keep(checkpoint, &roster)?;
-            write(&dir.join("checkpoint"), checkpoint.to_note())?;
-        }
-        writeln!(report, "  history-{number}/data: serve it with `munimentd replica --offline`")?;
-        match resubmit::decisions(&history.archive.view(), &roster, &records) {
-            Ok(files) => {
-                for (name, records) in files {
-                    write(&dir.join(&name), records.concat())?;
-                    writeln!(report, "  history-{number}/{name}: {} decisions in force", records.len())?;
-                }
-            }
-            Err(error) => {
-                writeln!(report, "  history-{number}: cannot list the decisions in force: {error}")?
-            }
-        }
-        let data = history.archive.dir();
-        drop(history);
-        fs::create_dir_all(&dir)
-            .and_then(|()| fs::rename(&data, dir.join("data")))
-            .and_then(|()| fs::File::open(&dir)?.sync_all())
-            .with_context(|| format!("cannot move {} to {}", data.display(), dir.display()))?;
+        let name = format!("history-{number}");
+        let use_of_it = match history.checkpoint {
+            Some(_) => "serve it with `munimentd replica --offline`",
+            None => "it cannot be served without a checkpoint of its leaves",
+        };
+        writeln!(report, "  {name}/data: {use_of_it}")?;
+        let decisions = decisions::of(&history.archive, &leaves, SystemEnvironment.now());
+        report.push_str(&resubmit::write_files(decisions, &roster, (out, &name))?);
+        keep(history, &roster, &out.join(name))?;
     }
     write(&out.join(TRUST_FILE), roster.trust_file().to_json())?;
     write(&out.join("roster"), roster.encode())?;
@@ -113,19 +121,32 @@ fn recover(
          1. Stop the old members for good, and keep the sources.\n  \
          2. Found a new ledger with --origin {new_origin} and new keys.\n  \
          3. Submit each anchor-*.json to it with `muniment record submit`.\n  \
-         4. Each bureau submits its decisions in force again.\n\
+         4. Each bureau submits its file in resubmit/, and decides anew about each line in review/.\n\
          Old receipts still verify with the old trust file."
     )?;
     write(&out.join("report.txt"), format!("{report}\n"))?;
-    Ok(report)
+    Ok((report, is_complete))
+}
+
+/// Moves a history's archive into `dir`, with its checkpoint.
+fn keep(History { archive, checkpoint, .. }: History, roster: &Roster, dir: &Path) -> anyhow::Result<()> {
+    if let Some(checkpoint) = &checkpoint {
+        archive.keep(checkpoint, roster)?;
+        write(&dir.join("checkpoint"), checkpoint.to_note())?;
+    }
+    let data = archive.dir();
+    drop(archive);
+    fs::create_dir_all(dir)
+        .and_then(|()| fs::rename(&data, dir.join("data")))
+        .and_then(|()| fs::File::open(dir)?.sync_all())
+        .with_context(|| format!("cannot move {} to {}", data.display(), dir.display()))
 }
 
 /// The record with which the successor anchors a checkpoint, as `muniment record submit` takes it.
 fn anchor(checkpoint: &Checkpoint) -> anyhow::Result<String> {
     use muniment_core::v1::{Actor, Anchor, Record, Time, anchor::Anchored, record::Body};
-    use muniment_raft::{Environment as _, SystemEnvironment};
 
-    resubmit::json_line(&Record {
+    resubmit::stream_lines(vec![Record {
         actor: Some(Actor { system: "system:munimentd-recover".to_owned(), ..Actor::default() }),
         occurred_at: Some(Time::at(SystemEnvironment.now())),
         // It is submitted once the successor runs, which may be days later.
@@ -134,5 +155,5 @@ fn anchor(checkpoint: &Checkpoint) -> anyhow::Result<String> {
             anchored: Some(Anchored::Checkpoint(checkpoint.to_note().into())),
         })),
         ..Record::default()
-    })
+    }])
 }

@@ -1,4 +1,4 @@
-//! Archives: all that a stopped node's directory or a backup holds, as a replica's directory. The source is only read.
+//! Archives: the leaves of a stopped node's directory or a backup, as a replica's directory.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -7,27 +7,28 @@ use std::sync::Arc;
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
-use muniment_core::{Hash, TreeSize};
+use muniment_core::{Hash, LeafIndex, Stub, TreeSize};
 use muniment_store::disk::Disk;
-use muniment_store::fsck::{Finding, check_leaves, fsck};
+use muniment_store::fsck::{check_leaves, fsck};
 use muniment_store::ledger::CheckpointAges;
-use muniment_store::snapshot_dir::SnapshotDir;
 use muniment_store::{DataDir, FileDisk, Identity, OpenError, ReadOnlyDisk, SEGMENT_BYTES, StorageError};
 
 use crate::apply::own_log::open_own_log;
 use crate::apply::published::LedgerView;
 use crate::apply::recovery::{open_machine, stored_roster};
 use crate::apply::start_error::StartError;
-use crate::copies::backup::{Backup, EVIDENCE};
+use crate::copies::backup::Backup;
 use crate::copies::error::CopyError;
 use crate::copies::local_copy::{LocalCopy, keep_roster, open_dir};
 use crate::copies::progress::Progress;
+use crate::copies::salvage::losses::{Losses, LostPart};
+use crate::lifecycle::RAFT_DIR;
 use crate::notary::root_at;
 
 /// What a data directory has that an archive does not need.
 const NOT_COPIED: [&str; 4] = ["LOCK", "lookup", "damaged", "lost+found"];
 /// Bytes of log that are read at once.
-const READ_BYTES: usize = 8 * 1024 * 1024;
+pub(super) const READ_BYTES: usize = 8 * 1024 * 1024;
 
 /// A locked directory that `munimentd replica --offline` can serve.
 pub struct Archive {
@@ -35,41 +36,40 @@ pub struct Archive {
     copy: LocalCopy,
     /// The given roster, with the later epochs that the source has.
     pub roster: Roster,
-    /// The source's latest checkpoint. It may cover fewer leaves than the archive has, or more.
+    /// The largest checkpoint of its leaves that it has. It may not cover all of them.
     pub checkpoint: Option<Checkpoint>,
-    /// What a check of every byte found damaged.
-    pub damage: Vec<Finding>,
+    /// What its leaves lack.
+    pub losses: Losses,
 }
 
 impl Archive {
-    /// Copies a backup, or the data directory of a stopped member or replica, to the new directory `dir`. A
-    /// member's whole Raft log is applied, since an entry may have been acknowledged without its knowledge.
-    ///
-    /// # Errors
-    /// [`CopyError`] says why the source cannot be used. The caller removes `dir`.
-    pub fn salvage(
+    /// Copies an intact backup to the new directory `dir`.
+    pub(super) fn of_backup(
         source: &Path,
         dir: &Path,
         roster: &Roster,
         progress: &Progress,
     ) -> Result<Self, CopyError> {
-        let (disk, founding): (Arc<dyn Disk>, _) = (Arc::new(FileDisk), roster.founding());
-        let damage = if Backup::is_at(source) {
-            let backup = Backup::open(source)?;
-            match backup.restore((dir, &Identity::of_replica(founding)), roster, SEGMENT_BYTES, progress) {
-                Err(CopyError::Invalid(_)) => {
-                    take_damaged(&backup, source, dir, roster)?;
-                    fsck(&disk, dir, &check_leaves)?.findings
-                }
-                restored => restored.map(|()| Vec::new())?,
-            }
-        } else {
-            convert(source, dir, roster)?;
-            fsck(&disk, dir, &check_leaves)?.findings
-        };
-        let (data_dir, roster) = (open_dir(dir, founding)?, stored_roster(roster.clone(), &*disk, dir)?);
-        let copy = LocalCopy::open(&data_dir, founding, None)?;
-        Ok(Self { checkpoint: copy.checkpoint(&roster)?, data_dir, copy, roster, damage })
+        let identity = Identity::of_replica(roster.founding());
+        Backup::open(source)?.restore((dir, &identity), roster, SEGMENT_BYTES, progress)?;
+        Self::open(dir, roster, Losses::default())
+    }
+
+    /// Copies the intact data directory of a stopped member or replica to the new directory `dir`. A member's whole
+    /// Raft log is applied, since an entry may have been acknowledged without its knowledge.
+    pub(super) fn of_data_dir(source: &Path, dir: &Path, roster: &Roster) -> Result<Self, CopyError> {
+        convert(source, dir, roster)?;
+        match fsck(&(Arc::new(FileDisk) as Arc<dyn Disk>), dir, &check_leaves)?.findings.first() {
+            Some(finding) => Err(CopyError::Invalid(finding.to_string())),
+            None => Self::open(dir, roster, Losses::default()),
+        }
+    }
+
+    pub(super) fn open(dir: &Path, roster: &Roster, losses: Losses) -> Result<Self, CopyError> {
+        let (data_dir, roster) =
+            (open_dir(dir, roster.founding())?, stored_roster(roster.clone(), &FileDisk, dir)?);
+        let copy = LocalCopy::open(&data_dir, roster.founding(), None)?;
+        Ok(Self { checkpoint: copy.checkpoint(&roster)?, data_dir, copy, roster, losses })
     }
 
     /// Its directory.
@@ -91,6 +91,20 @@ impl Archive {
         (size <= files.size()).then(|| root_at(self.roster.founding().suite, size, files).ok()).flatten()
     }
 
+    /// A leaf's stub; `None` if it is lost.
+    #[must_use]
+    pub fn stub(&self, leaf: LeafIndex) -> Option<Stub> {
+        let is_kept = self.losses.of(leaf.0) < Some(LostPart::Stub);
+        Stub::decode(&is_kept.then(|| self.copy.machine.files.stub(leaf))?.ok()?).ok()
+    }
+
+    /// A leaf's record; `None` if it is lost.
+    #[must_use]
+    pub fn record(&self, leaf: LeafIndex) -> Option<Vec<u8>> {
+        let is_kept = self.losses.of(leaf.0) < Some(LostPart::Record);
+        Some(is_kept.then(|| self.copy.machine.files.record(leaf))?.ok()?.1)
+    }
+
     /// Stores a checkpoint of its leaves that another source had, with the roster that proves it.
     ///
     /// # Errors
@@ -101,32 +115,21 @@ impl Archive {
     }
 }
 
-/// Copies a backup that a restore has refused as it is, so that its intact records can still be served.
-fn take_damaged(backup: &Backup, source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> {
-    fs::remove_dir_all(dir).map_err(|error| CopyError::io("remove", dir, &error))?;
-    let data_dir = open_dir(dir, roster.founding())?;
-    let ledger_dir = data_dir.ledger_dir();
-    copy_dir(&source.join(EVIDENCE), &ledger_dir).map_err(|error| CopyError::io("copy", source, &error))?;
-    SnapshotDir::new(data_dir.disk(), &ledger_dir, data_dir.identity().clone()).adopt(backup.manifest())?;
-    keep_roster(&data_dir, backup.roster())?;
-    Ok(LocalCopy::open(&data_dir, roster.founding(), None)?.sync(Some(backup.checkpoint()))?)
-}
-
 /// Copies a data directory, opens the copy as its node would, and keeps the evidence files.
 fn convert(source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> {
-    let identity = Identity::load(&ReadOnlyDisk, source).map_err(OpenError::from)?;
-    let neither = || CopyError::Refused("it is neither a data directory nor a backup".to_owned());
-    let identity = identity.ok_or_else(neither)?;
-    if identity.ledger_id != roster.founding().ledger_id() {
-        return Err(CopyError::Refused(format!("it belongs to another ledger, {}", identity.origin)));
-    }
     // Another failure means a read-only disk, on which no node runs.
     let lock = FileDisk.lock(&source.join("LOCK"));
     if lock.as_ref().is_err_and(|error| error.kind() == ErrorKind::WouldBlock) {
         return Err(OpenError::Locked { path: source.join("LOCK") }.into());
     }
+    let identity = Identity::load(&ReadOnlyDisk, source).map_err(OpenError::from)?;
+    let identity = identity.ok_or_else(|| CopyError::Invalid("its file `identity` is missing".to_owned()))?;
+    let has_log = fs::read_dir(source.join(RAFT_DIR)).is_ok_and(|mut segments| segments.next().is_some());
+    if !identity.is_replica() && !has_log {
+        return Err(CopyError::Invalid("its Raft log is missing".to_owned()));
+    }
     let work = dir.join("work");
-    copy_dir(source, &work).map_err(|error| CopyError::io("copy", source, &error))?;
+    copy_dir(source, &work)?;
     let mut opened = DataDir::open(Arc::new(FileDisk), &work, &identity)?;
     if !identity.is_replica() {
         apply_log(&mut opened, roster)?;
@@ -144,7 +147,8 @@ fn convert(source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> 
 /// Applies a member's log to its end, and makes a recovery point there.
 fn apply_log(data_dir: &mut DataDir, roster: &Roster) -> Result<(), StartError> {
     let replay = |error: &dyn std::fmt::Display| StartError::Replay(error.to_string());
-    let log = open_own_log(data_dir, SEGMENT_BYTES, true)?;
+    // As a node without peers, which refuses a damaged log instead of dropping entries.
+    let log = open_own_log(data_dir, SEGMENT_BYTES, false)?;
     let (machine, checkpoints) =
         open_machine(data_dir, roster.founding(), None, &log.tail, CheckpointAges::DESIGN, None)?;
     let mut copy = LocalCopy { machine, checkpoints };
@@ -157,20 +161,26 @@ fn apply_log(data_dir: &mut DataDir, roster: &Roster) -> Result<(), StartError> 
     }
 }
 
-fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
-    fs::create_dir_all(to)?;
-    for entry in fs::read_dir(from)? {
-        let (path, name) = entry.map(|entry| (entry.path(), entry.file_name()))?;
+/// Copies the files that an archive may need. An error names the file.
+pub(super) fn copy_dir(from: &Path, to: &Path) -> Result<(), CopyError> {
+    let failed = |error| CopyError::io("copy", from, &error);
+    fs::create_dir_all(to).map_err(failed)?;
+    for entry in fs::read_dir(from).map_err(failed)? {
+        let (path, name) = entry.map(|entry| (entry.path(), entry.file_name())).map_err(failed)?;
         if NOT_COPIED.iter().any(|skipped| name == *skipped) {
             continue;
         }
         if path.is_dir() {
             copy_dir(&path, &to.join(name))?;
         } else {
-            let mut copy = fs::File::create(to.join(name))?;
-            io::copy(&mut fs::File::open(&path)?, &mut copy)?;
-            copy.sync_all()?;
+            copy_file(&path, &to.join(name)).map_err(|error| CopyError::io("copy", &path, &error))?;
         }
     }
-    fs::File::open(to)?.sync_all()
+    fs::File::open(to).and_then(|dir| dir.sync_all()).map_err(failed)
+}
+
+fn copy_file(from: &Path, to: &Path) -> io::Result<()> {
+    let mut copy = fs::File::create(to)?;
+    io::copy(&mut fs::File::open(from)?, &mut copy)?;
+    copy.sync_all()
 }

@@ -4,13 +4,14 @@
 //! previous backup, or none.
 
 use std::fs;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures::executor::block_on;
 use muniment_core::checkpoint::Checkpoint;
+use muniment_core::reader::Reader;
 use muniment_core::roster::Roster;
 use muniment_core::{Suite, TreeSize, UnixMillis};
 use muniment_ledger::Ledger;
@@ -58,9 +59,15 @@ pub struct BackupCheck {
 
 impl Backup {
     /// Whether a directory is a backup, complete or not.
-    #[must_use]
-    pub fn is_at(dir: &Path) -> bool {
-        dir.join(BACKUP).exists() || dir.join(EVIDENCE).exists()
+    ///
+    /// # Errors
+    /// If it may not be read.
+    pub fn is_at(dir: &Path) -> Result<bool, CopyError> {
+        let has = |name| match dir.join(name).try_exists() {
+            Err(error) if error.kind() == ErrorKind::NotADirectory => Ok(false),
+            found => found.map_err(|error| CopyError::io("read", dir, &error)),
+        };
+        Ok(has(BACKUP)? || has(EVIDENCE)?)
     }
 
     /// When it was completed, by the clock of the machine that made it.
@@ -98,18 +105,25 @@ impl Backup {
 
     /// The backup, or what is wrong with its file `BACKUP`.
     fn read(dir: &Path) -> Result<Result<Self, String>, CopyError> {
-        let path = dir.join(BACKUP);
-        let read = fs::metadata(&path).and_then(|found| match found.len() {
-            0..=BACKUP_BYTES_MAX => fs::read(&path),
-            _ => Ok(Vec::new()),
-        });
-        match read {
+        match Self::bytes_at(dir) {
             Ok(bytes) => Ok(Self::decode(dir, &bytes)),
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 Ok(Err("it is missing, so the backup is incomplete".to_owned()))
             }
-            Err(error) => Err(CopyError::io("read", &path, &error)),
+            Err(error) => Err(CopyError::io("read", &dir.join(BACKUP), &error)),
         }
+    }
+
+    /// The content of a directory's file `BACKUP`; empty if it is too large.
+    pub(super) fn bytes_at(dir: &Path) -> io::Result<Vec<u8>> {
+        let path = dir.join(BACKUP);
+        if fs::metadata(&path)?.len() > BACKUP_BYTES_MAX { Ok(Vec::new()) } else { fs::read(&path) }
+    }
+
+    /// The roster and the offer in a file `BACKUP` that may be damaged. A block that cannot be found is empty.
+    pub(super) fn blocks(bytes: &[u8]) -> (&[u8], &[u8]) {
+        let mut reader = Reader::new(bytes.get(MAGIC.len() + size_of::<u64>()..).unwrap_or_default());
+        (reader.block().unwrap_or_default(), reader.block().unwrap_or_default())
     }
 
     fn decode(dir: &Path, bytes: &[u8]) -> Result<Self, String> {
@@ -134,7 +148,7 @@ impl Backup {
     /// # Errors
     /// If the directory is no backup, or cannot be read. Damage is in the report.
     pub fn verify(dir: &Path, progress: &Progress) -> Result<BackupCheck, CopyError> {
-        if !Self::is_at(dir) {
+        if !Self::is_at(dir)? {
             let what = "is not a backup; name the directory that `munimentd backup create` wrote";
             return Err(CopyError::Refused(format!("{} {what}", dir.display())));
         }
@@ -246,7 +260,7 @@ fn claim(dir: &Path, roster: &Roster) -> Result<(Box<dyn DiskLock>, Option<Backu
     let create = |dir: &Path| fs::DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(failed);
     create(dir)?;
     let is_used = FileDisk.list(dir).map_err(failed)?.iter().any(|entry| entry.name != "lost+found");
-    if is_used && !Backup::is_at(dir) {
+    if is_used && !Backup::is_at(dir)? {
         return Err(refused("is neither empty nor a backup; name a new directory".to_owned()));
     }
     create(&dir.join(EVIDENCE))?;

@@ -12,4 +12,5 @@ mod local_copy;
 pub(crate) mod progress;
 pub(crate) mod replica;
 pub(crate) mod restore;
+pub(crate) mod salvage;
 mod transfer;

@@ -214,7 +214,7 @@ impl Writer {
     }
 
     /// Writes an extent; the part of it that the files already hold is compared.
-    fn write(&mut self, extent: &Extent) -> Result<(), StorageError> {
+    pub(super) fn write(&mut self, extent: &Extent) -> Result<(), StorageError> {
         let Extent { file, offset, bytes } = extent;
         let held = self.held.get(file).copied().unwrap_or(0);
         let known = usize::try_from(held.saturating_sub(*offset)).unwrap_or(usize::MAX).min(bytes.len());
@@ -288,6 +288,6 @@ fn insist_on_shape(batch: &AppendBatch<'_>) -> Result<(), StorageError> {
     Ok(())
 }
 
-fn length(bytes: usize) -> u32 {
+pub(super) fn length(bytes: usize) -> u32 {
     u32::try_from(bytes).expect("what a batch of 1 MiB holds is far below 4 GiB")
 }

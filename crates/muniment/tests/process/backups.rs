@@ -1,12 +1,15 @@
 //! Backups, by the commands of `docs/operate/recovery.md`.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 
 use crate::bureaus::{Bureaus, FOUNDERS, Load, RECOVERY, REPLICAS, block, wait_until};
-use crate::ledger::json;
-use crate::muniment::{Ended, copy_dir};
+use crate::ledger::{json, munimentd};
+use crate::muniment::{Ended, copy_dir, ended};
+use crate::recovery::{NEW_ORIGIN, recover};
 
 fn guide(bureaus: &Bureaus, code: &str, label: &str) -> Ended {
     bureaus.run(code, &format!("BACKUP=backup\n{}", block(RECOVERY, label)))
@@ -18,7 +21,7 @@ fn leaves(bureaus: &Bureaus) -> u64 {
         .unwrap()
 }
 
-fn files(dir: &Path) -> Vec<PathBuf> {
+pub(crate) fn files(dir: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
     paths.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
 }
@@ -72,6 +75,27 @@ fn verify_names_a_changed_byte_a_missing_file_and_a_truncation_in_every_file() {
     let alone =
         bureaus.run("hefei", "munimentd backup restore backup --config hefei/munimentd.toml --set data=new");
     assert!(alone.expect_code(1).stderr.contains("would sign a second history"));
+}
+
+#[test]
+fn a_backup_that_may_not_be_read_is_said_to_be_that() {
+    let dir = tempfile::tempdir().unwrap();
+    let (backup, mode) = (dir.path().join("backup"), fs::Permissions::from_mode);
+    fs::create_dir_all(backup.join("evidence")).unwrap();
+    fs::set_permissions(&backup, mode(0o000)).unwrap();
+    // Root may read anything. Another user may not reach the program by its full path.
+    let program = munimentd();
+    let mut verify = Command::new(&program);
+    if rustix::process::geteuid().is_root() {
+        let copy = dir.path().join("munimentd");
+        fs::hard_link(&program, &copy).or_else(|_| fs::copy(&program, &copy).map(drop)).unwrap();
+        fs::set_permissions(dir.path(), mode(0o755)).unwrap();
+        verify = Command::new(copy);
+        verify.uid(65_534);
+    }
+    let said = ended(verify.args(["backup", "verify"]).arg(&backup)).expect_code(2).stderr;
+    fs::set_permissions(&backup, mode(0o700)).unwrap();
+    assert!(said.contains("Permission denied") && !said.contains("is not a backup"), "{said}");
 }
 
 #[test]
@@ -165,6 +189,12 @@ fn a_restored_member_votes_only_after_all_others_have_responded_and_loses_nothin
     bureaus.kill("hefei");
     assert!(bureaus.write("bozhou").contains(&"bozhou".to_owned()));
     bureaus.admin("bozhou", &format!("muniment record get {}", bureaus.digest_in("later"))).expect_code(0);
+
+    // Its log starts after the backup's state, from where `recover` applies it again.
+    bureaus.kill("bozhou");
+    fs::remove_dir_all(bureaus.at("bozhou/data/ledger/tree")).unwrap();
+    let report = recover(&bureaus, "bozhou/data receipt", NEW_ORIGIN).expect_code(0).stdout;
+    assert!(report.contains("DAMAGED") && report.contains("nothing that these sources prove"), "{report}");
 }
 
 #[test]
@@ -196,4 +226,16 @@ fn a_backup_seeds_a_replica_and_the_replacement_of_a_dead_member() {
     bureaus.wait_healthy("hefei", &FOUNDERS);
     bureaus.kill("bozhou");
     assert!(bureaus.write("wuhu").contains(&"wuhu".to_owned()));
+
+    // Without its log and its state, `recover` judges the leaves of both epochs again.
+    bureaus.kill("wuhu");
+    ["raft", "ledger/world"]
+        .iter()
+        .for_each(|dir| fs::remove_dir_all(bureaus.at("wuhu/data").join(dir)).unwrap());
+    let report = recover(&bureaus, "wuhu/data receipt", NEW_ORIGIN).expect_code(3).stdout;
+    assert!(report.contains("its Raft log is missing") && !report.contains("were cosigned, as"), "{report}");
+    bureaus.kill("replica");
+    bureaus.start_replica(block(RECOVERY, "archive"));
+    let read = format!("muniment --stale record get {}", bureaus.digest_in("receipt"));
+    bureaus.ask_replica(&read).expect_code(0);
 }

@@ -1,5 +1,7 @@
 //! A lost majority and a fork, by the commands of `docs/operate/recovery.md`.
 
+mod damage;
+
 use std::fs;
 use std::path::PathBuf;
 
@@ -11,10 +13,10 @@ use crate::bureaus::{Bureaus, FOUNDERS, RECOVERY, block, wait_until};
 use crate::ledger::{json, now_ms};
 use crate::muniment::{Ended, copy_dir};
 
-const NEW_ORIGIN: &str = "anhui.example/ledger/2027";
+pub(crate) const NEW_ORIGIN: &str = "anhui.example/ledger/2027";
 const LIST: &str = "record list --limit 1000 -o csv";
 
-fn recover(bureaus: &Bureaus, sources: &str, origin: &str) -> Ended {
+pub(crate) fn recover(bureaus: &Bureaus, sources: &str, origin: &str) -> Ended {
     bureaus.run("hefei", &format!("SOURCES='{sources}' NEW_ORIGIN={origin}\n{}", block(RECOVERY, "recover")))
 }
 
@@ -88,11 +90,12 @@ fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
     let refused = recover(&old, sources, "anhui.example/ledger/2026").expect_code(1);
     assert!(refused.stderr.contains("is the old ledger's origin"), "{}", refused.stderr);
     let point = fs::read(old.at("hefei/data/ledger/CURRENT")).unwrap();
-    let report = recover(&old, sources, NEW_ORIGIN).expect_code(0).stdout;
+    let report = recover(&old, sources, NEW_ORIGIN).expect_code(3).stdout;
     for line in [
         &format!("history 1: {size} leaves, {size} of them cosigned; from hefei/data, backup"),
         &format!("leaves {size} to {size} were cosigned, as lost proves"),
         "hefei/ca.pem: NOT USED: it is neither a receipt nor a checkpoint",
+        "What is missing\n  hefei/ca.pem was not used",
     ] {
         assert!(report.contains(line) && !report.contains("history 2"), "{line}\n{report}");
     }
@@ -106,7 +109,14 @@ fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
     let new = Bureaus::found_as(NEW_ORIGIN, &FOUNDERS, "");
     copy_dir(&old.at("recovered"), &new.at("recovered"));
     new.admin("hefei", block(RECOVERY, "anchor")).expect_code(0);
-    new.admin("hefei", block(RECOVERY, "resubmit")).expect_code(0);
+    // An interrupted resubmission, and then all of both steps again.
+    let first = "read -r record <recovered/history-1/resubmit/hefei.jsonl; printf '%s' \"$record\"";
+    new.admin("hefei", &format!("{first} | muniment record submit -")).expect_code(0);
+    for step in ["anchor", "resubmit", "resubmit"] {
+        new.admin("hefei", block(RECOVERY, step)).expect_code(0);
+    }
+    let refused = new.admin("hefei", "muniment record submit recovered/history-1/review/hefei.jsonl");
+    assert!(refused.code != 0 && refused.stderr.contains("review"), "{}", refused.stderr);
     new.write("wuhu");
     assert_successor(&old, &new);
 }
@@ -135,6 +145,9 @@ fn a_damaged_backup_is_recovered_and_a_lost_revocation_keeps_its_grant_from_the_
     let revocation = json!({"authorisation": {"index": 2}, "effective_ms": now_ms()});
     let leaf = decide(&old, "authorisation_revoked", &revocation);
     old.admin("hefei", &format!("muniment receipt get {leaf} >revoked")).expect_code(0);
+    let late = json!({"licence": "licence:l", "issuer": "org:a", "effective_ms": now_ms()});
+    decide(&old, "licence_revoked", &late);
+    old.admin("hefei", "muniment query --kind licence_revoked --save answer").expect_code(0);
     old.destroy("hefei");
     let damaged = old.run("hefei", "echo backup/*/records/*/*").stdout;
     let has_access =
@@ -144,10 +157,23 @@ fn a_damaged_backup_is_recovered_and_a_lost_revocation_keeps_its_grant_from_the_
     *bytes.last_mut().unwrap() ^= 1;
     fs::write(&damaged, bytes).unwrap();
 
-    let report = recover(&old, "backup revoked", NEW_ORIGIN).expect_code(0).stdout;
-    assert!(report.contains("backup: 11 leaves, 11 of them cosigned; DAMAGED"), "{report}");
+    let report = recover(&old, "backup revoked answer", NEW_ORIGIN).expect_code(3).stdout;
+    let reason = format!("the authorisation_revoked at leaf {leaf}, which revoked proves, changes it");
+    for line in [
+        "backup: 11 leaves, 11 of them cosigned; DAMAGED",
+        "history 1: leaves 10 to 10 have lost the records",
+        "resubmit/hefei.jsonl: 1 decisions in force",
+        "review/hefei.jsonl: 3 decisions to review, which must NOT be submitted",
+        &format!("leaf 2: {reason}"),
+        "leaf 3: leaf 6 suspends it",
+        "which answer proves, changes it",
+    ] {
+        assert!(report.contains(line), "{line}\n{report}");
+    }
     let read = |dir| fs::read_to_string(old.at(&format!("recovered/history-1/{dir}/hefei.jsonl"))).unwrap();
     assert!(read("review").contains("org:amended") && !read("resubmit").contains("org:amended"));
+    let first: Value = serde_json::from_str(read("review").lines().next().unwrap()).unwrap();
+    assert_eq!(first["review"], json!({"leaf": 2, "reasons": [reason]}));
     old.set_up_replica();
     old.start_replica(block(RECOVERY, "archive"));
     old.ask_replica("muniment receipt get 2").expect_code(0);

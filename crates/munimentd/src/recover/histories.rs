@@ -2,10 +2,16 @@
 
 use std::cmp::Reverse;
 
+use muniment_core::LeafIndex;
 use muniment_core::checkpoint::Checkpoint;
-use muniment_raft::Archive;
+use muniment_raft::{Archive, Gap, LostPart};
 
+use super::decisions::read;
+use super::proofs::{ProvenLeaf, is_decision};
 use super::sources::Named;
+
+/// Ranges of damaged leaves that the report names, of each history.
+const GAPS_NAMED_MAX: usize = 50;
 
 /// An archive whose leaves no other archive has all of.
 pub(super) struct History {
@@ -55,13 +61,17 @@ impl History {
 
 impl Survey {
     pub(super) fn of(mut archives: Vec<Named<Archive>>, checkpoints: &[Named<Checkpoint>]) -> Self {
-        archives.sort_by_key(|(_, archive)| (Reverse(archive.view().size), archive.damage.len()));
+        archives.sort_by_key(|(_, Archive { losses, .. })| (losses.gaps.len(), losses.not_in_state.len()));
+        archives.sort_by_key(|(_, archive)| Reverse(archive.view().size));
         let mut histories: Vec<History> = Vec::new();
         for (name, archive) in archives {
             let (size, root) = (archive.view().size, archive.view().root);
             // A damaged archive may lack records that a shorter one has.
+            let lacks_too = |Gap { leaves, part }: &Gap| {
+                (leaves.start..leaves.end.min(size.0)).all(|leaf| archive.losses.of(leaf) >= Some(*part))
+            };
             let contains = |other: &&mut History| {
-                other.archive.damage.is_empty() && other.archive.root_at(size) == Some(root)
+                other.archive.root_at(size) == Some(root) && other.archive.losses.gaps.iter().all(lacks_too)
             };
             if let Some(other) = histories.iter_mut().find(contains) {
                 other.sources.push(name);
@@ -94,8 +104,27 @@ impl Survey {
         self.branches().chain(self.unmatched.iter().map(|(_, checkpoint)| checkpoint))
     }
 
-    /// What survives and what is missing, for the operator.
-    pub(super) fn report(&self) -> String {
+    /// The decisions of each history that another one lacks. A revocation in one concerns them all.
+    pub(super) fn unshared_decisions(&self) -> Vec<Named<ProvenLeaf>> {
+        let mut found = Vec::new();
+        for (number, history) in (1..).zip(&self.histories) {
+            let shared = self.histories.iter().map(|other| history.shared_with(other)).min().unwrap_or(0);
+            for index in (shared..history.size()).map(LeafIndex) {
+                let stub = history.archive.stub(index).filter(is_decision);
+                let leaf = stub.map(|stub| ProvenLeaf { index, stub, record: read(&history.archive, index) });
+                found.extend(leaf.map(|leaf| (format!("history {number}"), leaf)));
+            }
+        }
+        found
+    }
+
+    /// Whether a history has damaged leaves.
+    pub(super) fn has_gaps(&self) -> bool {
+        self.histories.iter().any(|history| !history.archive.losses.gaps.is_empty())
+    }
+
+    /// What survives, for the operator.
+    pub(super) fn survivors(&self) -> String {
         let mut lines = vec!["\nWhat survives".to_owned()];
         for (number, history) in (1..).zip(&self.histories) {
             let (size, cosigned, sources) = (history.size(), history.cosigned(), history.sources.join(", "));
@@ -108,8 +137,8 @@ impl Survey {
                     leaves(cosigned, size)
                 ));
             }
-            if !history.archive.damage.is_empty() {
-                lines.push("    it is DAMAGED, so shorter copies are kept as further histories".to_owned());
+            if !history.archive.losses.gaps.is_empty() {
+                lines.push("    some of its leaves are DAMAGED; see below".to_owned());
             }
             let shared = history.shared_with(&self.histories[0]);
             if number > 1 && shared < size {
@@ -125,28 +154,49 @@ impl Survey {
                     .to_owned(),
             );
         }
-        lines.push("\nWhat is missing".to_owned());
+        lines.join("\n")
+    }
+
+    /// What is missing, for the operator. `unused` are the sources and parts of them that could not be used.
+    pub(super) fn missing(&self, unused: &[String]) -> String {
+        let mut lines: Vec<String> = unused.iter().map(|line| format!("  {line}")).collect();
+        for (number, History { archive, .. }) in (1..).zip(&self.histories) {
+            for Gap { leaves: range, part } in archive.losses.gaps.iter().take(GAPS_NAMED_MAX) {
+                let what = match part {
+                    LostPart::Admission => "the admission, so they can get no receipts",
+                    LostPart::Record => "the records",
+                    LostPart::Stub => "the stubs, so their records cannot be proven",
+                };
+                lines
+                    .push(format!("  history {number}: {} have lost {what}", leaves(range.start, range.end)));
+            }
+            let more =
+                archive.losses.gaps.iter().skip(GAPS_NAMED_MAX).map(|gap| gap.leaves.end - gap.leaves.start);
+            if let more @ 1.. = more.sum::<u64>() {
+                lines.push(format!("  history {number}: {more} later leaves are damaged too"));
+            }
+        }
         let held = self.histories.iter().map(History::size).max().unwrap_or(0);
         for (name, checkpoint) in &self.unmatched {
             let size = checkpoint.body.size.0;
             lines.push(match size > held {
                 true => format!(
-                    "  {} were cosigned, as {name} proves, but no directory has them",
+                    "  {} were cosigned, as {name} proves, but no history has them",
                     leaves(held, size)
                 ),
                 false => {
-                    format!("  {name} proves a different history of {size} leaves, which no directory has")
+                    format!("  {name} proves a different history of {size} leaves, which was not recovered")
                 }
             });
         }
-        if self.unmatched.is_empty() {
+        if lines.is_empty() {
             lines.push("  nothing that these sources prove".to_owned());
         }
         lines.push(
             "  Lost members may have had later records. Add every bureau's newest receipts to find out.\n"
                 .to_owned(),
         );
-        lines.join("\n")
+        format!("\n\nWhat is missing\n{}", lines.join("\n"))
     }
 }
 

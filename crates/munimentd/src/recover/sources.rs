@@ -1,19 +1,14 @@
-//! Reading what has survived. A source that cannot be used is reported, and the others are still read.
+//! Reading what has survived. What cannot be used is reported, and the rest is still read.
 
-use std::fs::{self, File};
-use std::io::Read as _;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use muniment_core::LeafIndex;
 use muniment_core::checkpoint::Checkpoint;
-use muniment_core::receipt::{RECEIPT_BYTES_MAX, Receipt};
 use muniment_core::roster::Roster;
-use muniment_core::v1::Record;
-use muniment_core::verify::verify;
-use muniment_raft::{Archive, CopyError};
-use muniment_store::{OpenError, StorageError};
+use muniment_raft::{Archive, CopyError, Salvage, Salvaged};
 
+use super::proofs::{Proof, ProvenLeaf};
 use crate::describe;
 use crate::progress::shown;
 
@@ -25,12 +20,14 @@ pub(super) struct Sources {
     /// With the later epochs that the directories have.
     pub(super) roster: Roster,
     pub(super) archives: Vec<Named<Archive>>,
-    /// Each source's latest, verified.
+    /// Each source's latest, and the largest that each archive matches. All are verified.
     pub(super) checkpoints: Vec<Named<Checkpoint>>,
-    /// The records that receipts prove.
-    pub(super) records: Vec<(LeafIndex, Record)>,
+    /// The decisions that receipts and answers prove.
+    pub(super) leaves: Vec<Named<ProvenLeaf>>,
     /// One line about each source.
     pub(super) lines: Vec<String>,
+    /// One line about each source, or part of one, that could not be used.
+    pub(super) unused: Vec<String>,
 }
 
 impl Sources {
@@ -39,68 +36,80 @@ impl Sources {
     /// # Errors
     /// If a node still runs on a source, or `work` cannot be written: going on would report too little.
     pub(super) fn read(paths: &[PathBuf], roster: Roster, work: &Path) -> anyhow::Result<Self> {
-        let (archives, checkpoints, records, lines) = Default::default();
-        let mut sources = Self { roster, archives, checkpoints, records, lines };
+        let (archives, checkpoints, leaves, lines, unused) = Default::default();
+        let mut sources = Self { roster, archives, checkpoints, leaves, lines, unused };
         fs::create_dir_all(work).with_context(|| format!("cannot create {}", work.display()))?;
         // Directories first: they may know the members that signed a file.
         let (dirs, files): (Vec<_>, Vec<_>) = paths.iter().partition(|path| path.is_dir());
+        let mut begun = Vec::new();
         for (number, path) in dirs.into_iter().enumerate() {
             let (name, dir) = (path.display().to_string(), work.join(number.to_string()));
-            let line = match shown(|progress| Archive::salvage(path, &dir, &sources.roster, progress)) {
-                Ok(archive) => sources.add_archive(&name, archive),
-                Err(
-                    error @ (CopyError::Open(OpenError::Locked { .. })
-                    | CopyError::Storage(StorageError::Full { .. })),
-                ) => {
-                    bail!(error)
+            match shown(|progress| Salvage::begin(path, &dir, &sources.roster, progress)) {
+                Ok(salvage) => {
+                    sources.roster = salvage.roster.clone();
+                    begun.push((name, salvage));
                 }
-                Err(error) => format!("NOT USED: {error}"),
-            };
-            sources.lines.push(format!("{name}: {line}"));
-        }
-        for path in files {
-            let name = path.display().to_string();
-            match sources.checkpoint_in(path) {
-                Ok(checkpoint) => {
-                    sources.lines.push(format!("{name}: proves {} leaves", checkpoint.body.size));
-                    sources.checkpoints.push((name, checkpoint));
-                }
-                Err(error) => sources.lines.push(format!("{name}: NOT USED: {}", describe(&error))),
+                Err(CopyError::Refused(why)) => sources.refuse(&name, &why),
+                Err(error) => bail!(error),
             }
         }
+        for (name, salvage) in &begun {
+            sources.checkpoints.extend(salvage.checkpoint(&sources.roster).map(|it| (name.clone(), it)));
+        }
+        sources.read_files(&files);
+        // One source's checkpoint or files may prove the leaves of another, which is damaged.
+        let others: Vec<PathBuf> = begun.iter().map(|(_, salvage)| salvage.files()).collect();
+        let checkpoints: Vec<Checkpoint> = sources.checkpoints.iter().map(|(_, it)| it.clone()).collect();
+        for (name, salvage) in begun {
+            let damage = salvage.damage.clone();
+            let salvaged =
+                shown(|progress| salvage.finish(&sources.roster, (&checkpoints, &others), progress));
+            sources.add(&name, damage, salvaged.with_context(|| format!("cannot rebuild {name}"))?);
+        }
+        sources.lines.sort_by_key(|line| {
+            paths.iter().position(|path| line.starts_with(&format!("{}: ", path.display())))
+        });
         Ok(sources)
     }
 
-    fn add_archive(&mut self, name: &str, archive: Archive) -> String {
-        let size = archive.view().size;
-        let cosigned = archive.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.body.size.0.min(size.0));
-        let damage = archive.damage.first().map(|first| format!("; DAMAGED: {first}")).unwrap_or_default();
-        self.roster = archive.roster.clone();
-        self.checkpoints.extend(archive.checkpoint.clone().map(|checkpoint| (name.to_owned(), checkpoint)));
-        if size.0 > 0 {
-            self.archives.push((name.to_owned(), archive));
-        }
-        format!("{size} leaves, {cosigned} of them cosigned{damage}")
+    fn refuse(&mut self, name: &str, why: &str) {
+        self.lines.push(format!("{name}: NOT USED: {why}"));
+        self.unused.push(format!("{name} was not used"));
     }
 
-    /// The checkpoint of a receipt, or a checkpoint by itself. Keeps a receipt's record.
-    fn checkpoint_in(&mut self, path: &Path) -> anyhow::Result<Checkpoint> {
-        let mut bytes = Vec::new();
-        File::open(path)?.take(RECEIPT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes)?;
-        let text = muniment_core::mailed::cleaned(&bytes);
-        let mut trust = self.roster.trust_file();
-        let checkpoint = match (Receipt::decode(&text), Checkpoint::parse(&text)) {
-            (Ok(receipt), _) => {
-                let proven = verify(&text, &trust).proven;
-                self.records.extend(proven.and_then(|proven| Some((proven.index, proven.record?))));
-                trust.follow(&receipt.handovers)?;
-                receipt.checkpoint
+    fn add(&mut self, name: &str, damage: Option<String>, Salvaged { archive, unused }: Salvaged) {
+        let damage = damage.map(|damage| format!("; DAMAGED: {damage}")).unwrap_or_default();
+        match archive.filter(|archive| archive.view().size.0 > 0) {
+            None => self.refuse(name, &format!("it has no leaf that can be proven{damage}")),
+            Some(archive) => {
+                let (size, checkpoint) = (archive.view().size, archive.checkpoint.clone());
+                let cosigned = checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.body.size.0);
+                self.lines.push(format!("{name}: {size} leaves, {cosigned} of them cosigned{damage}"));
+                self.checkpoints.extend(checkpoint.map(|checkpoint| (name.to_owned(), checkpoint)));
+                self.archives.push((name.to_owned(), archive));
             }
-            (_, Ok(checkpoint)) => checkpoint,
-            (Err(error), Err(_)) => bail!("it is neither a receipt nor a checkpoint ({error})"),
-        };
-        let members = trust.epochs.iter().rfind(|list| list.from <= checkpoint.body.size);
-        checkpoint.verify(members.context("the roster has no members")?)?;
-        Ok(checkpoint)
+        }
+        self.unused.extend(unused.iter().map(|part| format!("{name}: {part}")));
+    }
+
+    fn read_files(&mut self, files: &[&PathBuf]) {
+        let mut trust = self.roster.trust_file();
+        let first: Vec<_> = files.iter().map(|path| Proof::read(path, &mut trust)).collect();
+        for (path, proof) in files.iter().zip(first) {
+            let name = path.display().to_string();
+            // A later file may have had the handovers that this one needs.
+            match proof.or_else(|_| Proof::read(path, &mut trust)) {
+                Ok(Proof { checkpoint, leaves, damage }) => {
+                    let said =
+                        damage.as_ref().map(|damage| format!("; DAMAGED: {damage}")).unwrap_or_default();
+                    self.lines.push(format!("{name}: proves {} leaves{said}", checkpoint.body.size));
+                    self.unused
+                        .extend(damage.map(|_| format!("{name}: not all of its records could be verified")));
+                    self.leaves.extend(leaves.into_iter().map(|leaf| (name.clone(), leaf)));
+                    self.checkpoints.push((name, checkpoint));
+                }
+                Err(error) => self.refuse(&name, &describe(&error)),
+            }
+        }
     }
 }

@@ -1,0 +1,53 @@
+//! What a rebuilt archive lacks.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use muniment_core::LeafIndex;
+
+/// The part of a leaf that is lost, from the least to the most serious.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum LostPart {
+    /// The record is proven, but no receipt can be made.
+    Admission,
+    /// Only the stub is proven.
+    Record,
+    /// Only the leaf's hash is known.
+    Stub,
+}
+
+/// Adjacent leaves that lack the same part.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Gap {
+    /// The leaves.
+    pub leaves: Range<u64>,
+    /// What they lack.
+    pub part: LostPart,
+}
+
+/// What no source had intact. Empty for a whole archive.
+#[derive(Clone, Debug, Default)]
+pub struct Losses {
+    /// Ascending.
+    pub gaps: Vec<Gap>,
+    /// If the state was rebuilt from the leaves: the last leaf of each kind whose effect it lacks. A leaf whose
+    /// stub is lost has no kind.
+    pub not_in_state: BTreeMap<Option<u8>, LeafIndex>,
+}
+
+impl Losses {
+    /// What a leaf lacks.
+    #[must_use]
+    pub fn of(&self, leaf: u64) -> Option<LostPart> {
+        let gap = self.gaps.get(self.gaps.partition_point(|gap| gap.leaves.end <= leaf))?;
+        gap.leaves.contains(&leaf).then_some(gap.part)
+    }
+
+    /// Notes the loss of a leaf that is later than all noted so far.
+    pub(super) fn note(&mut self, leaf: u64, part: LostPart) {
+        match self.gaps.last_mut() {
+            Some(last) if last.part == part && last.leaves.end == leaf => last.leaves.end += 1,
+            _ => self.gaps.push(Gap { leaves: leaf..leaf + 1, part }),
+        }
+    }
+}

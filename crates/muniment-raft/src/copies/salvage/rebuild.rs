@@ -1,0 +1,161 @@
+//! Writing a new replica's directory from the leaves that were found.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::sync::atomic::Ordering;
+
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::roster::Roster;
+use muniment_core::{Blind, LeafIndex, Stub, TreeSize, Verdict};
+use muniment_ledger::Ledger;
+use muniment_ledger::replay::{Deviation, Replay, Submitted};
+use muniment_store::DataDir;
+use muniment_store::ledger::{EntryPosition, OpenLedger, Remains};
+
+use super::hashes::{Hashes, Roots};
+use super::leaves::{Found, Group, Leaves};
+use super::losses::{Losses, LostPart};
+use crate::apply::machine::Machine;
+use crate::apply::start_error::StartError;
+use crate::copies::archive::Archive;
+use crate::copies::error::CopyError;
+use crate::copies::local_copy::{LocalCopy, keep_roster, open_dir};
+use crate::copies::progress::Progress;
+use crate::log::type_config::{RaftLogId, RaftLogLeader, RaftStoredMembership};
+
+/// What a directory is rebuilt from.
+pub(super) struct Rebuild<'a> {
+    pub(super) dir: &'a Path,
+    pub(super) roster: &'a Roster,
+    /// The source's files, then those of the others.
+    pub(super) copies: &'a [Remains],
+    pub(super) roots: &'a Roots,
+    pub(super) progress: &'a Progress,
+}
+
+/// A state, and the entry that led to it.
+pub(super) type State = (Ledger, Option<EntryPosition>);
+
+/// A rebuilt directory that has no recovery point yet.
+pub(super) struct Rebuilt {
+    data_dir: DataDir,
+    pub(super) copy: LocalCopy,
+    pub(super) losses: Losses,
+    /// An admission whose key is not its submitter's.
+    pub(super) wrong_signer: Option<String>,
+}
+
+impl Rebuild<'_> {
+    /// Writes the first `size` leaves in place of an earlier attempt. Without their `state`, it is rebuilt from them.
+    pub(super) fn write(&self, size: u64, state: Option<State>) -> Result<Rebuilt, CopyError> {
+        if self.dir.exists() {
+            fs::remove_dir_all(self.dir).map_err(|error| CopyError::io("remove", self.dir, &error))?;
+        }
+        let founding = self.roster.founding();
+        let data_dir = open_dir(self.dir, founding)?;
+        let OpenLedger { mut writer, view, checkpoints, .. } =
+            muniment_store::ledger::open(data_dir.disk(), &data_dir.ledger_dir(), data_dir.identity())?;
+        let mut judge = Judge { replay: Replay::new(self.roster), previous: None };
+        let (mut losses, mut signers) = (Losses::default(), BTreeMap::new());
+        self.progress.begin(TreeSize(size), 0);
+        let done = self.progress.check(size, judge.replay.view()).checked_leaves;
+        let hashes =
+            (0..size).zip(Hashes::new(founding.suite, self.copies, self.roots)).map(|(_, hash)| hash);
+        for Group { leaves, admission, signer } in Leaves::new(founding, self.copies, hashes) {
+            // A leaf that the ledger wrote itself is proven without an admission.
+            let is_own = |found: &Found| found.checked.as_ref().is_some_and(|it| it.record.is_none());
+            let admission = admission.or_else(|| (!leaves.iter().all(is_own)).then(Vec::new));
+            let has_lost_admission = admission.as_ref().is_some_and(Vec::is_empty);
+            for (index, found) in (writer.size().0..).zip(&leaves) {
+                let stub = found.leaf.stub.and_then(|stub| Stub::decode(&stub).ok());
+                match (&stub, &found.checked) {
+                    (None, _) => losses.note(index, LostPart::Stub),
+                    (_, None) => losses.note(index, LostPart::Record),
+                    _ if has_lost_admission => losses.note(index, LostPart::Admission),
+                    _ => {}
+                }
+                if let Some(signed) = signer.zip(stub.map(|stub| stub.submitter)) {
+                    signers.entry(signed).or_insert(LeafIndex(index));
+                }
+                if state.is_none() && !judge.apply(stub, found) {
+                    losses.not_in_state.insert(stub.map(|stub| stub.kind), LeafIndex(index));
+                }
+            }
+            let leaves: Vec<_> = leaves.into_iter().map(|found| found.leaf).collect();
+            writer.append_salvaged(admission.as_deref(), &leaves)?;
+            done.store(writer.size().0, Ordering::Relaxed);
+        }
+        writer.publish();
+        let (ledger, position) = state.map_or_else(|| judge.state(self.roster), Ok)?;
+        let world = ledger.view();
+        let wrong_signer = signers
+            .iter()
+            .find_map(|((key, bureau), leaf)| world.insist_on_signer(*leaf, *bureau, key).err());
+        let position = position.map(|at| RaftLogId::new(RaftLogLeader::new(at.raft_term.0), at.log_index.0));
+        let machine = Machine::new(ledger, writer, view, position, RaftStoredMembership::default());
+        Ok(Rebuilt { data_dir, copy: LocalCopy { machine, checkpoints }, losses, wrong_signer })
+    }
+}
+
+impl Rebuilt {
+    /// Makes its recovery point, and opens it.
+    pub(super) fn finish(
+        self,
+        checkpoint: Option<&Checkpoint>,
+        roster: &Roster,
+    ) -> Result<Archive, CopyError> {
+        let Self { data_dir, copy, losses, .. } = self;
+        keep_roster(&data_dir, roster)?;
+        copy.sync(checkpoint)?;
+        let dir = data_dir.path().to_owned();
+        drop((copy, data_dir));
+        Archive::open(&dir, roster, losses)
+    }
+}
+
+/// Rebuilds the state by judging each leaf again.
+struct Judge {
+    replay: Replay,
+    previous: Option<Stub>,
+}
+
+impl Judge {
+    /// Judges the next leaf, and returns whether the state has its effect.
+    fn apply(&mut self, stub: Option<Stub>, found: &Found) -> bool {
+        let record = found.leaf.payload.get(size_of::<Blind>()..).zip(found.checked.as_ref());
+        let submitted = record.and_then(|(bytes, checked)| {
+            Some(Submitted { record: checked.record.as_ref()?, bytes, digest: &checked.record_digest })
+        });
+        // A leaf without a stub must still take its index. Only its time and its rules version matter for that.
+        let stub = stub.or(self.previous).unwrap_or_else(|| self.first_stub());
+        self.previous = Some(stub);
+        let judged = self.replay.leaf(&stub, submitted);
+        record.is_some() && !matches!(judged, Err(Deviation::Refused(_) | Deviation::Duplicate))
+    }
+
+    fn first_stub(&self) -> Stub {
+        let view = self.replay.view();
+        Stub {
+            kind: 0,
+            rules: view.head().rules,
+            class: muniment_core::RetentionClass::Permanent,
+            historic: false,
+            confidential: false,
+            imprecise: false,
+            submitter: muniment_core::BureauNumber(0),
+            accepted_at: view.head().accepted_at,
+            verdict: Verdict::NONE,
+            occurred_at: view.head().accepted_at,
+            content: muniment_core::Hash([0; 32]),
+        }
+    }
+
+    /// Leaves do not tell their log position, so the state claims the first.
+    fn state(&self, roster: &Roster) -> Result<State, StartError> {
+        let (founding, view, mut dump) = (roster.founding(), self.replay.view(), Vec::new());
+        view.dump(&founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));
+        let position = EntryPosition { log_index: view.head().log_index, raft_term: view.head().raft_term };
+        Ok((Ledger::restore(founding, &dump)?, Some(position)))
+    }
+}

@@ -1,0 +1,186 @@
+//! The decisions of a history that have not ended: catalogue entries, authorisations and licences, each with its
+//! latest terms.
+
+use std::collections::BTreeMap;
+
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{self, Record};
+use muniment_core::{BureauNumber, Kind, LeafIndex, Stub, UnixMillis, record};
+use muniment_ledger::WorldView;
+use muniment_ledger::world::entities::{Authorisation, CatalogueEntry, Licence, Suspension};
+use muniment_raft::Archive;
+use prost::Message as _;
+
+use super::doubts::Doubts;
+use super::proofs::ProvenLeaf;
+use super::sources::Named;
+
+/// The kinds with which a decision begins.
+const FIRST: [Kind; 3] = [Kind::CataloguePublished, Kind::AuthorisationGranted, Kind::LicenceIssued];
+/// The reason if the state was rebuilt without an earlier record that a decision needs.
+const NOT_IN_STATE: &str = "its later changes are unknown, because an earlier leaf is damaged";
+
+/// A decision with its latest terms.
+pub(super) struct Decision {
+    pub(super) leaf: LeafIndex,
+    pub(super) submitter: BureauNumber,
+    /// `None` if it is lost.
+    pub(super) record: Option<Record>,
+    /// Why it must not be submitted as it stands: that might allow more than the old ledger does, or disclose more.
+    pub(super) reasons: Vec<String>,
+}
+
+/// Reads a leaf's record; `None` if it is lost.
+pub(super) fn read(archive: &Archive, leaf: LeafIndex) -> Option<Record> {
+    Record::decode(&archive.record(leaf)?[..]).ok()
+}
+
+/// Lists them by leaf. `proven` are the decisions of other sources, which the archive may lack.
+pub(super) fn of(archive: &Archive, proven: &[Named<ProvenLeaf>], now: UnixMillis) -> Vec<Decision> {
+    let is_first = |stub: &Stub| FIRST.iter().any(|kind| kind.number() == stub.kind);
+    let (view, mut doubts) = (archive.view(), Doubts::about(archive, proven));
+    let (mut found, mut licence_changes) = (Vec::new(), BTreeMap::new());
+    for leaf in (0..view.size.0).map(LeafIndex) {
+        match archive.stub(leaf) {
+            Some(stub) if is_first(&stub) => found.push((leaf, stub.submitter)),
+            Some(stub) if stub.kind != Kind::LicenceChanged.number() => {}
+            _ => match read(archive, leaf).and_then(|record| record.body) {
+                Some(Body::LicenceChanged(it)) => {
+                    drop(licence_changes.insert((it.issuer.clone(), it.licence.clone()), it))
+                }
+                _ => doubts.add_licence_change(leaf),
+            },
+        }
+    }
+    let terms = Terms { archive, world: &view.world, licence_changes, now };
+    let mut decisions = Vec::new();
+    for (leaf, submitter) in found {
+        let (mut record, mut reasons) = (read(archive, leaf), Vec::new());
+        match record.as_mut().map(|record| terms.update(leaf, record, &mut reasons)) {
+            Some(true) => decisions.push(Decision { leaf, submitter, record, reasons }),
+            None if !doubts.lacking.iter().any(|(_, it)| it.index == leaf) => {
+                decisions.push(Decision {
+                    leaf,
+                    submitter,
+                    record,
+                    reasons: vec!["its record is damaged".to_owned()],
+                });
+            }
+            _ => {}
+        }
+    }
+    for (source, ProvenLeaf { index, stub, record }) in
+        doubts.lacking.iter().filter(|(_, it)| is_first(&it.stub))
+    {
+        let reasons = vec![format!("only {source} has it, so its later changes are unknown")];
+        decisions.push(Decision { leaf: *index, submitter: stub.submitter, record: record.clone(), reasons });
+    }
+    for Decision { leaf, record, reasons, .. } in &mut decisions {
+        let Some(record) = record else { continue };
+        reasons.extend(record::is_confidential(record).then(|| "it is confidential".to_owned()));
+        reasons.extend(doubts.reasons(*leaf, record));
+    }
+    decisions.sort_by_key(|decision| decision.leaf);
+    decisions
+}
+
+/// Where the latest terms come from. Each method updates a decision's record, adds the reasons for a review, and
+/// returns false if the decision has ended.
+struct Terms<'a> {
+    archive: &'a Archive,
+    world: &'a WorldView,
+    /// The last change of each licence, by issuer and number.
+    licence_changes: BTreeMap<(String, String), v1::LicenceChanged>,
+    now: UnixMillis,
+}
+
+impl Terms<'_> {
+    fn update(&self, leaf: LeafIndex, record: &mut Record, reasons: &mut Vec<String>) -> bool {
+        let is_open = match &mut record.body {
+            Some(Body::CataloguePublished(entry)) => {
+                let state = self.world.get::<CatalogueEntry>(&entry.data_set);
+                state.map(|state| self.catalogue_entry(state, record, reasons))
+            }
+            Some(Body::AuthorisationGranted(terms)) => {
+                self.world.get::<Authorisation>(&leaf).map(|state| self.authorisation(state, terms, reasons))
+            }
+            Some(Body::LicenceIssued(issued)) => {
+                let state = self.world.get::<Licence>(&(issued.issuer.clone(), issued.licence.clone()));
+                state.map(|state| self.licence(state, issued, reasons))
+            }
+            _ => None,
+        };
+        reasons.extend(is_open.is_none().then(|| NOT_IN_STATE.to_owned()));
+        is_open.unwrap_or(true)
+    }
+
+    fn latest(&self, leaf: LeafIndex, reasons: &mut Vec<String>) -> Option<Record> {
+        let record = read(self.archive, leaf);
+        reasons
+            .extend(record.is_none().then(|| format!("leaf {leaf}, which has its latest terms, is damaged")));
+        record
+    }
+
+    fn catalogue_entry(
+        &self,
+        state: &CatalogueEntry,
+        record: &mut Record,
+        reasons: &mut Vec<String>,
+    ) -> bool {
+        if let Some(latest) = state.versions.last().and_then(|version| self.latest(version.leaf, reasons)) {
+            *record = latest;
+        }
+        if let Some(Body::CatalogueUpdated(v1::CatalogueUpdated { entry: Some(entry) })) = &record.body {
+            record.body =
+                Some(Body::CataloguePublished(v1::CataloguePublished { version: 1, ..entry.clone() }));
+        }
+        state.withdrawn.is_none()
+    }
+
+    fn authorisation(
+        &self,
+        state: &Authorisation,
+        terms: &mut v1::AuthorisationGranted,
+        reasons: &mut Vec<String>,
+    ) -> bool {
+        let Some(latest) = state.versions.last() else { return false };
+        if let Some(Body::AuthorisationAmended(v1::AuthorisationAmended { terms: Some(amended), .. })) =
+            self.latest(latest.leaf, reasons).and_then(|record| record.body)
+        {
+            *terms = amended;
+        }
+        terms.application = None;
+        let is_pending = latest.effective > self.now;
+        let is_listed =
+            |data_set| self.world.get::<CatalogueEntry>(data_set).is_some_and(|it| it.withdrawn.is_none());
+        let special = [
+            (is_pending, "an amendment has yet to take effect"),
+            (latest.quota_rows > 0, "the successor would count its quota from zero"),
+            (!latest.data_sets.iter().all(is_listed), "one of its data sets is not in the catalogue"),
+        ];
+        reasons
+            .extend(special.into_iter().filter(|(applies, _)| *applies).map(|(_, reason)| reason.to_owned()));
+        self.is_unrevoked(state.revoked_from, &state.suspensions, reasons)
+            && (is_pending || latest.valid.until > self.now)
+    }
+
+    fn licence(&self, state: &Licence, issued: &mut v1::LicenceIssued, reasons: &mut Vec<String>) -> bool {
+        if let Some(change) = self.licence_changes.get(&(issued.issuer.clone(), issued.licence.clone())) {
+            (issued.valid, issued.consent_required) = (change.valid, change.consent_required);
+            issued.digest.clone_from(&change.digest);
+        }
+        self.is_unrevoked(state.revoked_from, &state.suspensions, reasons) && state.valid.until > self.now
+    }
+
+    fn is_unrevoked(
+        &self,
+        from: Option<UnixMillis>,
+        suspensions: &[Suspension],
+        reasons: &mut Vec<String>,
+    ) -> bool {
+        reasons.extend(from.map(|_| "its revocation has yet to take effect".to_owned()));
+        let lasting = suspensions.iter().filter(|suspension| suspension.period.until > self.now);
+        reasons.extend(lasting.map(|suspension| format!("leaf {} suspends it", suspension.leaf)));
+        from.is_none_or(|from| from > self.now)
+    }
+}
