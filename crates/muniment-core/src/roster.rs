@@ -70,6 +70,9 @@ pub enum RosterError {
     /// A member list has a node for whose keys there is no join request.
     #[error("roster: node {0} has no invitation with its keys")]
     Uninvited(NodeId),
+    /// A member claims the trust domain of another bureau.
+    #[error("roster: node {0} has the trust domain of another bureau; get the roster from another member")]
+    ForeignDomain(NodeId),
     /// It belongs to another founding file.
     #[error("roster: it belongs to another ledger")]
     OtherLedger,
@@ -148,8 +151,17 @@ impl Roster {
     pub fn hand_over(&mut self, handover: Handover) -> Result<(), RosterError> {
         let list = handover.verify(self.members())?;
         for member in &list.members {
-            if self.node(member.node_id).is_none_or(|node| node.member() != *member) {
-                return Err(RosterError::Uninvited(member.node_id));
+            let node = self.node(member.node_id).filter(|node| node.member() == *member);
+            let node = node.ok_or(RosterError::Uninvited(member.node_id))?;
+            // The handover covers only keys, and their holder can sign a second join request with any trust domain.
+            // The rules admit no node with another bureau's.
+            let is_owner = |other: &NodeEntry| {
+                other.number != node.number
+                    && other.contact.trust_domain == node.contact.trust_domain
+                    && self.was_member(other.node_id)
+            };
+            if self.nodes().any(is_owner) {
+                return Err(RosterError::ForeignDomain(member.node_id));
             }
         }
         // The rules start no change before the previous one is complete.

@@ -43,6 +43,18 @@ fn sample(suite: Suite) -> Roster {
 }
 
 #[test]
+fn a_member_cannot_take_another_bureau_s_trust_domain_by_a_second_join_request() {
+    let (suite, bureau) = (Suite::Blake3, Bureau::new(Suite::Blake3, 4));
+    let (mut roster, joined) = invited(suite);
+    let mut node = bureau.founder(suite);
+    node.contact.trust_domain = roster.founding().founders[0].contact.trust_domain.clone();
+    let request = JoinRequest::sign(ORIGIN, suite, node, &bureau.admission).unwrap();
+    roster.invite(Invitation::new(request, BureauNumber(4), FOUR, None)).unwrap();
+    let genuine = handover(suite, &joined, &bureaus(suite, 4));
+    assert_eq!(roster.hand_over(genuine), Err(RosterError::ForeignDomain(FOUR)));
+}
+
+#[test]
 fn the_texts_are_read_back_also_as_mail_delivers_them() {
     let mailed = |text: String| format!("\u{feff}{}\r\n", text.replace('\n', "\r\n")).into_bytes();
     for suite in Suite::ALL {
