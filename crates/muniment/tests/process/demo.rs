@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use crate::muniment::{copy_dir, demo, played, say, xroad_file};
+use crate::inputs::{public_data, synthetic};
+use crate::muniment::{copy_dir, demo, played, say};
 
 const MADE_UP: &str = "3070 rows, 3070 leaves, 2985 authorised, 5 A01, 5 exchange ids used 2 times, \
                        90 of 90 violations found, 0 false positives, 0 lost";
@@ -15,7 +16,7 @@ const XROAD: &str = "5230 rows, 5230 leaves, 3810 authorised, 1420 A01, 1 exchan
 
 /// Plays scenes over the real records where they are, else over made-up ones; answers how it ended and what is to be said.
 fn demo_of_records(dir: &Path, more: &[&str]) -> (crate::muniment::Ended, &'static str) {
-    let input = xroad_file();
+    let input = public_data("xroad_opmon_records.jsonl.gz");
     let mut arguments: Vec<&OsStr> = more.iter().map(OsStr::new).collect();
     if let Some(input) = &input {
         arguments.extend(["--input".as_ref(), input.as_os_str()]);
@@ -175,9 +176,9 @@ fn a_directory_that_holds_something_is_left_alone() {
 
 #[test]
 fn several_files_are_streams_of_several_bureaus_and_two_of_one_name_are_refused() {
-    let Some(input) = xroad_file() else { return };
+    let input = synthetic("xroad-opmon.jsonl");
     let dir = tempfile::tempdir().unwrap();
-    let (second, third) = (dir.path().join("second.jsonl.gz"), dir.path().join("third.jsonl.gz"));
+    let (second, third) = (dir.path().join("second.jsonl"), dir.path().join("third.jsonl"));
     fs::copy(&input, &second).unwrap();
     fs::copy(&input, &third).unwrap();
     let inputs = [&input, &second, &third].map(|path| ["--input".as_ref(), path.as_os_str()]);
@@ -185,7 +186,7 @@ fn several_files_are_streams_of_several_bureaus_and_two_of_one_name_are_refused(
     let scenes = [["--scenes".as_ref(), "1,4".as_ref()]];
     let arguments = [&scenes[..], &inputs[..]].concat();
     let ended = demo(&dir.path().join("demo"), arguments.as_flattened()).expect_code(0);
-    let expected = "15690 rows, 15690 leaves, 11430 authorised, 4260 A01, ";
+    let expected = "54 rows, 54 leaves, 42 authorised, 12 A01, ";
     assert!(ended.figures().starts_with(expected), "{}", ended.stdout);
 
     let inputs = [&input, &input].map(|path| ["--input".as_ref(), path.as_os_str()]);

@@ -79,22 +79,6 @@ pub(crate) fn played() -> PathBuf {
     made.path().to_owned()
 }
 
-/// The real file beside the checkout; says so loudly when it is not there.
-pub(crate) fn xroad_file() -> Option<PathBuf> {
-    shared_file("xroad_opmon_records.jsonl.gz")
-}
-
-/// Any file of that folder.
-pub(crate) fn shared_file(name: &str) -> Option<PathBuf> {
-    let start = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let found =
-        start.ancestors().map(|folder| folder.join("shared/data").join(name)).find(|path| path.is_file());
-    if found.is_none() {
-        say(&format!("SKIPPED: ../shared/data/{name} IS NOT BESIDE THE CHECKOUT"));
-    }
-    found
-}
-
 /// Says something where `cargo test` does not swallow it.
 pub(crate) fn say(what: &str) {
     writeln!(std::io::stderr(), "{what}").expect("stderr is open");

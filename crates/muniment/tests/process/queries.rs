@@ -7,8 +7,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
+use crate::inputs::{public_data, synthetic};
 use crate::ledger::{Ledger, json, now_ms};
-use crate::muniment::{Ended, muniment, xroad_file};
+use crate::muniment::{Ended, muniment};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -190,9 +191,19 @@ fn reports_classify_each_exchange_and_compare_two_periods() {
 
 #[test]
 fn the_x_road_sample_reconciles_and_a_removed_and_a_changed_row_are_found() {
-    let Some(file) = xroad_file() else { return };
+    let Some(file) = public_data("xroad_opmon_records.jsonl.gz") else { return };
     let mut text = String::new();
     flate2::read::GzDecoder::new(fs::File::open(file).unwrap()).read_to_string(&mut text).unwrap();
+    check_x_road_reconciliation(&text, 2_612, 100, 2_000);
+}
+
+#[test]
+fn synthetic_x_road_rows_reconcile_and_a_removed_and_a_changed_row_are_found() {
+    check_x_road_reconciliation(&fs::read_to_string(synthetic("xroad-opmon.jsonl")).unwrap(), 6, 0, 2);
+}
+
+/// Reconciles the rows as they are, and again with one removed and the first success from `change_from` on changed.
+fn check_x_road_reconciliation(text: &str, matched: u64, remove_at: usize, change_from: usize) {
     let reconcile = |rows: &[Value]| {
         let ledger = Ledger::of_members("1 --auditor");
         fs::write(ledger.dir.join("rows"), rows.iter().map(|row| row.to_string() + "\n").collect::<String>())
@@ -204,13 +215,13 @@ fn the_x_road_sample_reconciles_and_a_removed_and_a_changed_row_are_found() {
     };
     let mut rows: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let counts = |matched, broken| json!({"matched": matched, "mismatched": broken, "one_sided": broken, "pending": 0, "ambiguous": 1});
-    assert_eq!(reconcile(&rows)["counts"], counts(2_612, 0));
-    let removed = rows.remove(100);
-    let changed = rows.iter_mut().skip(2_000).find(|row| row["succeeded"] == true).unwrap();
+    assert_eq!(reconcile(&rows)["counts"], counts(matched, 0));
+    let removed = rows.remove(remove_at);
+    let changed = rows.iter_mut().skip(change_from).find(|row| row["succeeded"] == true).unwrap();
     changed["succeeded"] = false.into();
     let changed = changed["messageId"].clone();
     let found = reconcile(&rows);
-    assert_eq!(found["counts"], counts(2_610, 1));
+    assert_eq!(found["counts"], counts(matched - 2, 1));
     let listed = |status: &str| {
         found["exchanges"].as_array().unwrap().iter().find(|it| it["status"] == status).unwrap()
     };

@@ -4,8 +4,8 @@ use std::fs;
 
 use serde_json::{Value, json};
 
+use crate::inputs::public_data;
 use crate::ledger::{Ledger, json};
-use crate::muniment::shared_file;
 use crate::queries::run;
 
 /// Imports the file `rows`. Returns how many records were appended, present, flagged, and bad or refused.
@@ -22,7 +22,7 @@ fn query(ledger: &Ledger, options: &str) -> Vec<Value> {
 
 #[test]
 fn the_nhs_releases_are_judged_against_their_agreements() {
-    let Some(file) = shared_file("nhs_data_uses_register_sample.jsonl") else { return };
+    let Some(file) = public_data("nhs_data_uses_register_sample.jsonl") else { return };
     let ledger = Ledger::of_members("1 --auditor");
     fs::copy(file, ledger.dir.join("rows")).unwrap();
     assert_eq!(import(&ledger, "catalogue"), [11, 1, 0, 0]);

@@ -108,12 +108,23 @@ fn a_replica_lends_a_caller_no_rights_and_is_no_peer() {
     let refused = ask("hefei", "client", govern).expect_code(6);
     assert!(refused.stderr.contains("requires an administrator's certificate"), "{}", refused.stderr);
     ask("hefei", "client", "muniment member list").expect_code(6);
-    assert!(ask("hefei", "admin", "muniment member list").expect_code(0).stdout.contains("bozhou"));
     bureaus.wait_healthy("hefei", &FOUNDERS);
+    for script in ["muniment member list", govern] {
+        let refused = ask("hefei", "admin", script).expect_code(5);
+        assert!(refused.stderr.contains("must call a member directly"), "{}", refused.stderr);
+    }
+    assert!(!bureaus.admin("wuhu", "muniment proposal list").expect_code(0).stdout.contains("hefei"));
+    let member = format!("127.0.0.1:{}", bureaus.ports("hefei")[1]);
+    let both = format!("muniment context set c --endpoint {address} --endpoint {member}\n{govern}");
     wait_until("the administrator's proposal", || {
-        !ask("hefei", "admin", govern).stderr.contains("are healthy")
+        !ask("hefei", "admin", &both).stderr.contains("are healthy")
     });
     assert!(bureaus.admin("wuhu", "muniment proposal list").expect_code(0).stdout.contains("hefei"));
+    let written = "muniment record example licence_used | muniment record submit - -o json";
+    let line = format!("first_leaf={} ", json(&bureaus.ask_replica(written))["leaf"]);
+    let is_logged =
+        |text: &str| ["forwarded write", "replica=127.0.0.1:", &line].iter().all(|it| text.contains(it));
+    wait_until("the member logs the write", || bureaus.log("hefei").lines().any(is_logged));
     let write =
         "muniment context set c --bureau 2; muniment record example licence_used | muniment record submit -";
     let refused = ask("bozhou", "client", write);
