@@ -12,8 +12,8 @@ mod made_up;
 mod queries;
 mod rates;
 mod reads;
-mod rights;
 #[cfg(test)]
+mod rights;
 mod scans;
 mod streams;
 mod submits;

@@ -89,10 +89,9 @@ impl Running {
         let incarnation = init::incarnation(&config.data)?;
         let runtime = PeerRuntime::start(peer_threads()).context("cannot start the peer threads")?;
         let transport = transport_options(config, &files, runtime.handle());
-        let peers = Arc::clone(&transport.peers);
+        let (ledger_id, peers) = (transport.ledger_id, Arc::clone(&transport.peers));
         let transport = GrpcTransport::new(transport)?;
         let Files { roster, keys, trust, client, peer } = files;
-        let ledger_id = roster.founding().ledger_id();
         let options = Options {
             environment: SystemEnvironment,
             disk: Arc::new(FileDisk),
@@ -112,9 +111,8 @@ impl Running {
         let handle =
             runtime.handle().spawn(Node::start_here(options)).await.context("cannot start the node")??;
         init::note_ports(config);
-        runtime
-            .handle()
-            .spawn(handle.guard("addresses", addresses::keep(config.data.clone(), Arc::clone(&peers))));
+        let keeping = addresses::keep(config.data.clone(), Arc::clone(&peers));
+        runtime.handle().spawn(handle.guard("addresses", keeping));
         let server = PeerServer::start(PeerServerOptions {
             ledger_id,
             me: config.node,
