@@ -7,7 +7,8 @@
 //! A bureau can record objects alone, so two limits keep it from recording its way into others' records:
 //!
 //! - An object counts only for records that come after it.
-//! - Having recorded an object gives no right to a confidential record. The bureau must be named.
+//! - Having recorded an object gives no right to a confidential record. The bureau must be named. The exception is an
+//!   authorisation: the record's submitter chose to cite it, and its grantor could name any bureau as processor.
 
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, record, v1};
@@ -36,8 +37,7 @@ pub enum MayAsk {
     Yes,
     /// It may not.
     No,
-    /// It may unless a record cited one of the question's authorisations before that was granted. The question's
-    /// other conditions would reveal what that record says.
+    /// It may unless a record that it may not read cited one of the question's authorisations before the grant.
     IfNotCitedEarly,
 }
 
@@ -74,8 +74,8 @@ pub fn may_read_authorisation(
     is_overseer(bureau) || Reader::of_state(caller, world).is_party_of(authorisation)
 }
 
-/// Whether the bureau `caller` may ask a question. The answer must not reveal what a withheld record says, beyond
-/// its stub and that it cites one of the caller's authorisations.
+/// Whether the bureau `caller` may ask a question: it may read every match, or matching looks only at stubs.
+/// Verifiers rely on that, and reject any other answer with a withheld record.
 #[must_use]
 pub fn may_ask(question: &v1::Question, caller: BureauNumber, world: &WorldView) -> MayAsk {
     fn only<T>(values: &[T], is_own: impl Fn(&T) -> bool) -> bool {
@@ -90,20 +90,8 @@ pub fn may_ask(question: &v1::Question, caller: BureauNumber, world: &WorldView)
     {
         return MayAsk::Yes;
     }
-    let has_other_terms = question.term_lists().len() > 1;
-    // Such a question must be one whose confidential matches the caller may read, from the grant on.
-    let probes_confidential = has_other_terms && !question.misses_confidential();
-    let is_party = |index: &u64| {
-        let leaf = LeafIndex(index.saturating_add(1));
-        let reader =
-            if probes_confidential { Reader { leaf, is_confidential: true, ..reader } } else { reader };
-        reader.is_party_of_leaf(Some(&v1::Leaf { index: *index }))
-    };
-    match (only(&question.authorisations, is_party), has_other_terms) {
-        (false, _) => MayAsk::No,
-        (true, false) => MayAsk::Yes,
-        (true, true) => MayAsk::IfNotCitedEarly,
-    }
+    let is_party = |index: &u64| reader.is_party_of_leaf(Some(&v1::Leaf { index: *index }));
+    if only(&question.authorisations, is_party) { MayAsk::IfNotCitedEarly } else { MayAsk::No }
 }
 
 /// Whether the bureau has the role of an auditor or a supervisor.
@@ -268,13 +256,11 @@ impl<'a> Reader<'a> {
     }
 
     fn is_party_of(&self, authorisation: &Authorisation) -> bool {
-        // The grantor could name itself as processor afterwards.
-        let mut versions =
-            authorisation.versions.iter().filter(|it| !self.is_confidential || it.leaf < self.leaf);
+        let open = Self { is_confidential: false, ..*self };
         self.am_among(&[&authorisation.grantor, &authorisation.grantee])
-            || versions.any(|version| self.is_me(&version.processor))
-            || self.recorded_for(&authorisation.grantor, authorisation.submitter)
-            || authorisation.applicant.is_some_and(|bureau| self.recorded_for(&authorisation.grantee, bureau))
+            || authorisation.versions.iter().any(|version| self.is_me(&version.processor))
+            || open.recorded_for(&authorisation.grantor, authorisation.submitter)
+            || authorisation.applicant.is_some_and(|bureau| open.recorded_for(&authorisation.grantee, bureau))
     }
 
     /// Parties of the authorisation at a leaf.

@@ -1,6 +1,7 @@
 //! Every kind, every role, every relation: who may read is this table and nothing else.
 
 use muniment_core::founding::Founding;
+use muniment_core::terms::{Term, terms_of};
 use muniment_core::v1::Role;
 use muniment_core::{Suite, UnixMillis};
 
@@ -310,16 +311,13 @@ fn recorded_by_the_stranger() -> World {
     world
         .objects
         .put(&LeafIndex(APPLICATION), Application { submitter, applicant: consumer(), data_sets, state });
-    let mut granted = Authorisation {
+    let granted = Authorisation {
         submitter,
         applicant: Some(submitter),
         grantor: provider(),
         grantee: consumer(),
         ..authorisation()
     };
-    let amended =
-        AuthorisationVersion { leaf: LATER, processor: code(STRANGER), ..(*granted.versions[0]).clone() };
-    granted.versions.push(amended.into());
     world.objects.put(&LeafIndex(AUTHORISATION), granted);
     let objection = Objection { submitter, provider: provider(), data_set: String::new(), answered: None };
     world.objects.put(&LeafIndex(OBJECTION), objection);
@@ -342,7 +340,7 @@ fn record(body: Body, visibility: v1::Visibility) -> v1::Record {
 }
 
 #[test]
-fn recording_an_object_opens_no_earlier_and_no_confidential_record() {
+fn recording_an_object_opens_no_earlier_record_and_no_confidential_one_that_does_not_cite_its_grant() {
     let (world, mut gained) = (recorded_by_the_stranger().view(), Vec::new());
     for row in Kind::TABLE.iter().filter(|row| row.kind.is_submitted() && row.nature != Nature::Governance) {
         let (body, parties) = sample(row.kind);
@@ -351,8 +349,10 @@ fn recording_an_object_opens_no_earlier_and_no_confidential_record() {
         };
         if parties != EVERYBODY {
             assert!(!found(LeafIndex(1), v1::Visibility::Unspecified), "an earlier {}", row.name);
-            assert!(!found(LATER, v1::Visibility::Hidden), "a hidden {}", row.name);
-            assert!(!found(LATER, v1::Visibility::Deferred), "a deferred {}", row.name);
+            let cites_grant = terms_of(&record(body.clone(), v1::Visibility::Hidden), row.kind)
+                .contains(&Term::authorisation(AUTHORISATION));
+            assert_eq!(found(LATER, v1::Visibility::Hidden), cites_grant, "a hidden {}", row.name);
+            assert_eq!(found(LATER, v1::Visibility::Deferred), cites_grant, "a deferred {}", row.name);
             gained.extend(found(LATER, v1::Visibility::Unspecified).then_some(row.kind));
         }
     }
@@ -378,18 +378,4 @@ fn named_parties_read_confidential_records_and_a_bureau_takes_over_the_rights_to
         (recorded_by_the_stranger(), record(sample(Kind::SharingApplied).0, v1::Visibility::Unspecified));
     world.objects.put(&"org:health".to_owned(), BureauCode(BureauNumber(PROVIDER)));
     assert!(reads(&applied, PROVIDER, &world.view()) && !reads(&applied, STRANGER, &world.view()));
-}
-
-#[test]
-fn a_question_by_authorisation_cannot_probe_a_record_that_is_withheld() {
-    let by_grant = v1::Question { authorisations: vec![AUTHORISATION], ..Default::default() };
-    let by_consumer = v1::Question { consumers: vec!["org:police".to_owned()], ..by_grant.clone() };
-    let by_tag = v1::Question { subject_tags: vec![vec![1; 32]], ..by_consumer.clone() };
-    let asks = |caller, world: &WorldView| {
-        [&by_grant, &by_consumer, &by_tag].map(|question| may_ask(question, BureauNumber(caller), world))
-    };
-    let (yes, no, maybe) = (MayAsk::Yes, MayAsk::No, MayAsk::IfNotCitedEarly);
-    assert_eq!(asks(PROVIDER, &world(PROVIDER, &[])), [yes, maybe, maybe]);
-    assert_eq!(asks(STRANGER, &world(STRANGER, &[])), [no; 3]);
-    assert_eq!(asks(STRANGER, &recorded_by_the_stranger().view()), [yes, no, maybe]);
 }

@@ -1,5 +1,6 @@
 //! `Query`: one page of matches, with its proofs and the signatures that say it is complete.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use muniment_core::answer::{PAGE_RECORDS_MAX, Statement};
@@ -17,7 +18,6 @@ use tracing::instrument;
 use super::blocking;
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
-use super::lookup::Lookups;
 use super::proofs::{not_cosigned, prove_error, sized};
 use super::search::search;
 use crate::gate::Call;
@@ -39,8 +39,7 @@ pub(crate) async fn query(
     let may_ask = may_ask(&question, call.caller.bureau, &view.world);
     if may_ask == MayAsk::No {
         let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
-                       provider, consumer or submitter, or to authorisations that it is a party to. If these do \
-                       not name it, add no party, data set, exchange or certificate";
+                       provider, consumer or submitter, or to authorisations that it is a party to";
         return Err(Refused::new(Reason::NotPermitted, message));
     }
     let from = LeafIndex(request.from_leaf);
@@ -57,14 +56,17 @@ pub(crate) async fn query(
     };
     let tree = TreeAt { suite, tree: Tree::Ledger, size };
     let (lookups, own, held) = (service.lookups.clone(), Arc::clone(&view), Arc::clone(&permit));
-    let asked = question.clone();
+    let (asked, caller) = (question.clone(), call.caller.bureau);
     let (root, mut matches) = blocking(move || {
         let (_held, limits) = (held, ScanLimits { records, bytes: RECORDS_BYTES_MAX });
-        if may_ask == MayAsk::IfNotCitedEarly {
-            refuse_early_citations(&lookups, &own, &asked.authorisations)?;
-        }
         let root = tree.root(&own.files).map_err(prove_error)?;
-        Ok((root, search(&lookups, &own, &asked, from..size.next_leaf(), limits)?))
+        let matches = search(&lookups, &own, &asked, from..size.next_leaf(), limits)?;
+        if may_ask == MayAsk::IfNotCitedEarly {
+            // With the leaf at which the page ends, since that may be the next match.
+            let reader = LeafReader { view: &own, lookups: &lookups, caller, decode: false };
+            refuse_early_citations(&reader, &asked, from..LeafIndex(matches.until.0 + 1))?;
+        }
+        Ok((root, matches))
     })
     .await?;
     let (ledger_id, digest) = (service.ledger_id, question.digest(suite));
@@ -75,8 +77,7 @@ pub(crate) async fn query(
         page.signatures = sign(service, call, (&question, &empty), &mut matches).await?;
     }
     page.statement = empty.with_matches(suite, matches.until, &matches.leaves).encode();
-    let (header, caller, lookups) =
-        (Some(service.header_at(view.size)), call.caller.bureau, service.lookups.clone());
+    let (header, lookups) = (Some(service.header_at(view.size)), service.lookups.clone());
     let page = blocking(move || {
         let (_held, reader) = (permit, LeafReader { view: &view, lookups: &lookups, caller, decode: false });
         page.records =
@@ -96,21 +97,32 @@ pub(crate) async fn query(
     })
 }
 
-/// Refuses a question if a record cites one of its authorisations before the grant. It blocks.
-fn refuse_early_citations(lookups: &Lookups, view: &LedgerView, grants: &[u64]) -> Answer<()> {
-    for grant in grants {
-        let citing = evidence::Question { authorisations: vec![*grant], ..Default::default() };
-        let (mut from, limits) = (LeafIndex(0), ScanLimits { records: 1, bytes: usize::MAX });
-        while from.0 < *grant {
-            let found = search(lookups, view, &citing, from..LeafIndex(*grant), limits)?;
-            if !found.leaves.is_empty() {
-                let message = format!(
-                    "a record cites authorisation {grant} before its grant, and gives its parties no right to read: \
-                     ask by the authorisation alone"
-                );
-                return Err(Refused::new(Reason::NotPermitted, message));
+/// Refuses a page with a record that cites one of the question's authorisations before the grant, and that the caller
+/// may not read. Conditions on its body play no part, or the refusal would reveal whether it meets them. It blocks.
+fn refuse_early_citations(
+    reader: &LeafReader<'_>,
+    asked: &evidence::Question,
+    page: Range<LeafIndex>,
+) -> Answer<()> {
+    let evidence::Question { flags_any, kinds, submitters, accepted, .. } = asked.clone();
+    let mut citing = evidence::Question { flags_any, kinds, submitters, accepted, ..Default::default() };
+    let limits = ScanLimits { records: PAGE_RECORDS_MAX, bytes: usize::MAX };
+    for &grant in &asked.authorisations {
+        citing.authorisations = vec![grant];
+        let mut range = page.start..page.end.min(LeafIndex(grant));
+        while range.start < range.end {
+            let found = search(reader.lookups, reader.view, &citing, range.clone(), limits)?;
+            for leaf in found.leaves {
+                if !reader.may_read(leaf, reader.decoded(leaf, &reader.stub(leaf)?)?.2.as_ref())? {
+                    let message = format!(
+                        "leaf {leaf} cited authorisation {grant} before it was granted, and is withheld from the \
+                         caller. Ask for the records that were accepted from the time of leaf {grant} on \
+                         (`--accepted --since TIME`), or name your bureau as provider or consumer"
+                    );
+                    return Err(Refused::new(Reason::NotPermitted, message));
+                }
             }
-            from = found.until;
+            range.start = found.until;
         }
     }
     Ok(())

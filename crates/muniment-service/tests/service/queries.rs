@@ -20,7 +20,7 @@ fn random(seed: u64) -> impl FnMut(u8) -> u8 {
 }
 
 /// The leaves of a verified answer, and how many are withheld.
-async fn ask(
+pub(crate) async fn ask(
     cluster: &Cluster,
     client: &mut Ledger,
     mut request: v1::QueryRequest,
@@ -46,7 +46,7 @@ async fn ask(
     }
 }
 
-fn request(question: Question) -> v1::QueryRequest {
+pub(crate) fn request(question: Question) -> v1::QueryRequest {
     v1::QueryRequest { question: Some(question), ..v1::QueryRequest::default() }
 }
 

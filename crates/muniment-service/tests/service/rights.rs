@@ -2,12 +2,14 @@
 
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self as records, Question, Record, Visibility};
+use muniment_core::{LeafIndex, Stub};
 use muniment_proto::v1;
 use muniment_proto::v1::get_record_request::Name;
 use muniment_service::ServiceLimits;
 
 use crate::cluster::{Cluster, Ledger};
 use crate::made_up::{access, of, reason, submit};
+use crate::queries::{ask, request};
 
 const BOZHOU: u32 = 2;
 const WUHU: u32 = 3;
@@ -79,14 +81,14 @@ async fn issuing_a_licence_opens_only_its_later_uses_that_are_not_confidential()
 #[tokio::test(flavor = "multi_thread")]
 async fn a_grant_at_a_leaf_that_a_record_cited_earlier_neither_opens_nor_probes_it() {
     let cluster = Cluster::start().await;
-    let (id, wuhu, data_set) = (cluster.ledger_id(), "bureau:wuhu".to_owned(), "dataset:bait".to_owned());
+    let (id, clinic, data_set) = (cluster.ledger_id(), "org:clinic".to_owned(), "dataset:bait".to_owned());
     let mut citing = access(&id, BOZHOU);
     let Some(Body::AccessExecuted(body)) = &mut citing.body else { unreachable!() };
     body.authorisation = Some(records::Leaf { index: 2 });
     write(&cluster, &citing).await;
     let entry = records::CataloguePublished {
         data_set: data_set.clone(),
-        provider: wuhu.clone(),
+        provider: clinic.clone(),
         title: "Bait".to_owned(),
         share_class: 1,
         version: 1,
@@ -94,21 +96,29 @@ async fn a_grant_at_a_leaf_that_a_record_cited_earlier_neither_opens_nor_probes_
     };
     write(&cluster, &of(&id, WUHU, Body::CataloguePublished(entry))).await;
     let granted = records::AuthorisationGranted {
-        grantor: wuhu,
-        grantee: "org:anyone".to_owned(),
+        grantor: clinic,
+        grantee: "bureau:bozhou".to_owned(),
         data_sets: vec![data_set.clone()],
         valid: Some(records::Period { from_ms: 1, to_ms: 0 }),
         ..Default::default()
     };
     assert_eq!(write(&cluster, &of(&id, WUHU, Body::AuthorisationGranted(granted))).await, 2);
-    let later = write(&cluster, &citing).await;
+    let hidden = Record { visibility: Visibility::Hidden.into(), supervisor: 1, ..citing.clone() };
+    let later = vec![write(&cluster, &citing).await, write(&cluster, &hidden).await];
     let mut client = cluster.client(WUHU, 3).await;
-    assert_eq!(readable(&mut client).await, [later]);
-    let mut ask = async |data_sets| {
-        let question = Some(Question { authorisations: vec![2], data_sets, ..Default::default() });
-        client.query(v1::QueryRequest { question, ..Default::default() }).await
-    };
-    ask(Vec::new()).await.unwrap();
-    assert_eq!(reason(ask(vec![data_set]).await), "NOT_PERMITTED");
+    assert_eq!(readable(&mut client).await, later);
+
+    // Verifiers reject an answer with a withheld match, so none is given. The refusal does not depend on its body.
+    let by_grant = Question { authorisations: vec![2], ..Default::default() };
+    for data_sets in [vec![], vec![data_set], vec!["catalogue:307009001/15".to_owned()]] {
+        let asked = request(Question { data_sets, ..by_grant.clone() });
+        assert_eq!(reason(ask(&cluster, &mut client, asked).await), "NOT_PERMITTED");
+    }
+    let granted = cluster.node(3).view().unwrap().files.stub(LeafIndex(2)).unwrap();
+    let accepted = Some(records::Period { from_ms: Stub::decode(&granted).unwrap().accepted_at.0, to_ms: 0 });
+    let since_grant = request(Question { accepted, ..by_grant.clone() });
+    assert_eq!(ask(&cluster, &mut client, since_grant).await.unwrap(), (later, 0));
+    let of_grantee = ask(&cluster, &mut cluster.client(BOZHOU, 2).await, request(by_grant)).await;
+    assert_eq!(of_grantee.unwrap(), (vec![0, 3, 4], 0), "its own early citation is no obstacle");
     cluster.stop().await;
 }
