@@ -146,7 +146,7 @@ fn keep(History { archive, checkpoint, .. }: History, roster: &Roster, dir: &Pat
 fn anchor(checkpoint: &Checkpoint) -> anyhow::Result<String> {
     use muniment_core::v1::{Actor, Anchor, Record, Time, anchor::Anchored, record::Body};
 
-    resubmit::stream_lines(vec![Record {
+    let line = resubmit::line(&Record {
         actor: Some(Actor { system: "system:munimentd-recover".to_owned(), ..Actor::default() }),
         occurred_at: Some(Time::at(SystemEnvironment.now())),
         // It is submitted once the successor runs, which may be days later.
@@ -155,5 +155,6 @@ fn anchor(checkpoint: &Checkpoint) -> anyhow::Result<String> {
             anchored: Some(Anchored::Checkpoint(checkpoint.to_note().into())),
         })),
         ..Record::default()
-    }])
+    })?;
+    Ok(format!("{line}\n"))
 }

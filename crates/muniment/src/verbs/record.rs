@@ -5,6 +5,7 @@ mod explain;
 mod import;
 mod later;
 mod read;
+mod recovered;
 mod stream_blind;
 mod write;
 

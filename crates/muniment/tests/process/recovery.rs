@@ -109,16 +109,26 @@ fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
     let new = Bureaus::found_as(NEW_ORIGIN, &FOUNDERS, "");
     copy_dir(&old.at("recovered"), &new.at("recovered"));
     new.admin("hefei", block(RECOVERY, "anchor")).expect_code(0);
-    // An interrupted resubmission, and then all of both steps again.
-    let first = "read -r record <recovered/history-1/resubmit/hefei.jsonl; printf '%s' \"$record\"";
-    new.admin("hefei", &format!("{first} | muniment record submit -")).expect_code(0);
+    let file = fs::read_to_string(new.at("recovered/history-1/resubmit/hefei.jsonl")).unwrap();
+    let submit_line = |code, number| {
+        fs::write(new.at("line"), file.lines().nth(number).unwrap()).unwrap();
+        new.admin(code, "muniment record submit line")
+    };
+    assert!(submit_line("wuhu", 0).expect_code(2).stderr.contains("of hefei, and would become wuhu's"));
+    // An interrupted resubmission with a line left out, and then all of both steps again.
+    submit_line("hefei", 0).expect_code(0);
+    submit_line("hefei", 2).expect_code(0);
     for step in ["anchor", "resubmit", "resubmit"] {
         new.admin("hefei", block(RECOVERY, step)).expect_code(0);
     }
     let refused = new.admin("hefei", "muniment record submit recovered/history-1/review/hefei.jsonl");
-    assert!(refused.code != 0 && refused.stderr.contains("review"), "{}", refused.stderr);
+    assert!(refused.code == 2 && refused.stderr.contains("is under review"), "{}", refused.stderr);
     new.write("wuhu");
     assert_successor(&old, &new);
+    let mut row = json(&new.admin("wuhu", "muniment record example licence_used"));
+    row["stream"] = json!({"id": "outbox", "sequence": 0});
+    let submit = format!("printf '%s' '{row}' | muniment record submit - -o json");
+    assert_eq!([(); 2].map(|()| json(&new.admin("wuhu", &submit))["duplicate"].clone()), [false, true]);
 }
 
 fn assert_successor(old: &Bureaus, new: &Bureaus) {
@@ -129,9 +139,10 @@ fn assert_successor(old: &Bureaus, new: &Bureaus) {
     assert!(fs::read(old.at("lost")).unwrap().ends_with(&anchored(1)));
     new.run("hefei", "muniment verify recovered/anchor-1.json.receipt --trust trust.json").expect_code(0);
     assert_eq!(body(2, "catalogue_published")["title"], "Second title");
-    assert_eq!(body(3, "authorisation_granted")["purposes"], json!(["research"]));
-    assert_eq!(body(4, "licence_issued")["consent_required"], true);
+    assert_eq!(body(4, "authorisation_granted")["purposes"], json!(["research"]));
+    assert_eq!(body(3, "licence_issued")["consent_required"], true);
     assert_eq!(records.as_array().unwrap().len(), 6, "{records:#}");
+    assert!((0..5).all(|leaf| records[leaf]["flags"] == json!([])), "{records:#}");
     let review = fs::read_to_string(old.at("recovered/history-1/review/hefei.jsonl")).unwrap();
     assert!(review.lines().count() == 1 && review.contains("org:suspended"), "{review}");
 }

@@ -7,8 +7,7 @@ use std::sync::LazyLock;
 
 use anyhow::Context as _;
 use muniment_core::roster::Roster;
-use muniment_core::v1::{Record, Stream};
-use muniment_core::{Suite, canonical};
+use muniment_core::v1::Record;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
 use serde_json::{Value, json};
 
@@ -47,17 +46,11 @@ pub(super) fn write_files(
             for Decision { leaf, reasons, .. } in decisions.iter().take(NAMED_MAX) {
                 writeln!(report, "    leaf {leaf}: {}", reasons.join("; "))?;
             }
-            write(
-                &out.join(name),
-                decisions.into_iter().map(review_line).collect::<anyhow::Result<String>>()?,
-            )?;
         } else {
             writeln!(report, "  {name}: {count} decisions in force")?;
-            write(
-                &out.join(name),
-                stream_lines(decisions.into_iter().filter_map(|it| it.record.map(again)).collect())?,
-            )?;
         }
+        let lines = decisions.into_iter().map(|decision| decision_line(decision, &code));
+        write(&out.join(name), lines.collect::<anyhow::Result<String>>()?)?;
     }
     Ok(report)
 }
@@ -67,28 +60,24 @@ fn again(Record { region, actor, occurred_at, visibility, supervisor, body, .. }
     Record { region, actor, occurred_at, visibility, supervisor, body, historic: true, ..Record::default() }
 }
 
-/// No record has a field `review`, so `muniment record submit` refuses the line until someone removes it.
-fn review_line(Decision { leaf, record, reasons, .. }: Decision) -> anyhow::Result<String> {
-    let mut line = to_json(&record.map(again).unwrap_or_default())?;
-    line["review"] = json!({"leaf": leaf.0, "reasons": reasons});
+/// The line for a decision of the bureau `code`. `muniment record submit` refuses one that has the field `review`.
+fn decision_line(Decision { leaf, record, reasons, .. }: Decision, code: &str) -> anyhow::Result<String> {
+    let mut line = line(&record.map(again).unwrap_or_default())?;
+    line["recovered"]["bureau"] = code.into();
+    if !reasons.is_empty() {
+        line["review"] = json!({"leaf": leaf.0, "reasons": reasons});
+    }
     Ok(format!("{line}\n"))
 }
 
-/// Records as lines for `muniment record submit`. They are numbered as a stream, so that the successor takes each
-/// only once. The stream is named after its content, because other records under the same numbers could be dropped
-/// as duplicates.
+/// A record for `muniment record submit`, which takes one with the field `recovered` only once.
 ///
 /// # Errors
 /// If this build's schema lacks records.
-pub(super) fn stream_lines(records: Vec<Record>) -> anyhow::Result<String> {
-    let content: Vec<u8> = records.iter().flat_map(canonical::encode).collect();
-    // Half of the digest is enough for a name.
-    let id: String = format!("recovered-{}", Suite::Sha256.hash(&[&content])).chars().take(42).collect();
-    let line = |(sequence, record): (u64, Record)| -> anyhow::Result<String> {
-        let record = Record { stream: Some(Stream { id: id.clone(), sequence }), ..record };
-        Ok(format!("{}\n", to_json(&record)?))
-    };
-    (0..).zip(records).map(line).collect()
+pub(super) fn line(record: &Record) -> anyhow::Result<Value> {
+    let mut line = to_json(record)?;
+    line["recovered"] = json!({});
+    Ok(line)
 }
 
 fn to_json(record: &Record) -> anyhow::Result<Value> {

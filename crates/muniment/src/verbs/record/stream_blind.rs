@@ -23,10 +23,16 @@ pub(super) fn prepare(
     client: &Client,
     record: v1::Record,
 ) -> anyhow::Result<Prepared> {
+    if record.stream.is_none() { Ok(client.prepare(record)?) } else { repeatable(connection, client, record) }
+}
+
+/// Prepares a record so that it has the same digest each time, if the context has a stream key.
+pub(super) fn repeatable(
+    connection: &Connection,
+    client: &Client,
+    record: v1::Record,
+) -> anyhow::Result<Prepared> {
     let random = client.prepare(record.clone())?;
-    if record.stream.is_none() {
-        return Ok(random);
-    }
     let Some(key) = stream_key(connection)? else {
         console::note(
             "this context has no stream key, so submitting the record again would append it twice; set one with \

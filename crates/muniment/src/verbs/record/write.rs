@@ -11,12 +11,12 @@ use muniment_client::{Client, Prepared};
 use muniment_core::digest::record_digest;
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
-use muniment_core::{Blind, RequestId, record, v1};
+use muniment_core::{Blind, RequestId, record};
 use muniment_proto::submission::Level;
 use serde_json::{Value, json};
 
 use super::super::view::flags;
-use super::{EncodeArguments, SubmitArguments, hex, stream_blind};
+use super::{EncodeArguments, SubmitArguments, hex, recovered, stream_blind};
 use crate::cli::{Connection, OutputFormat};
 use crate::console;
 use crate::exit::{Exit, UsageError};
@@ -35,7 +35,7 @@ pub(super) fn encode(
     client: &Client,
     arguments: &EncodeArguments,
 ) -> anyhow::Result<Exit> {
-    let prepared = stream_blind::prepare(connection, client, read_record(&read(&arguments.file)?)?)?;
+    let prepared = prepare_new(connection, client, &read(&arguments.file)?)?;
     console::result(serde_json::to_string_pretty(&to_json(&prepared))?)?;
     Ok(Exit::Ok)
 }
@@ -147,8 +147,14 @@ pub(in crate::verbs) fn read(path: &Path) -> anyhow::Result<String> {
     Ok(text.trim_start_matches('\u{feff}').to_owned())
 }
 
-fn read_record(text: &str) -> anyhow::Result<v1::Record> {
-    proto_json::from_json("muniment.v1.Record", text)
+/// Encodes a record that is given in JSON.
+fn prepare_new(connection: &Connection, client: &Client, text: &str) -> anyhow::Result<Prepared> {
+    match serde_json::from_str(text) {
+        Ok(Value::Object(line)) if line.contains_key(recovered::FIELD) => {
+            recovered::prepare(connection, client, line)
+        }
+        _ => stream_blind::prepare(connection, client, proto_json::from_json("muniment.v1.Record", text)?),
+    }
 }
 
 /// What `encode` prints.
@@ -165,7 +171,7 @@ fn to_json(prepared: &Prepared) -> Value {
 fn prepare(connection: &Connection, client: &Client, text: &str) -> anyhow::Result<Prepared> {
     let value: Option<Value> = serde_json::from_str(text).ok();
     let Some(encoded) = value.filter(|value| value.get("blind").is_some()) else {
-        return stream_blind::prepare(connection, client, read_record(text)?);
+        return prepare_new(connection, client, text);
     };
     let wrong = |field: &str| {
         UsageError(format!(
