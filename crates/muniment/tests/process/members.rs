@@ -82,10 +82,18 @@ fn one_command_updates_the_bureau(bureaus: &Bureaus) {
     let request = JoinRequest::sign(&founding.origin, founding.suite, node, &SigningKey::from_seed(&seed));
     let mut forged = Roster::from(founding.clone());
     forged.invite(Invitation::new(request.unwrap(), number, NodeId(4), None)).unwrap();
-    forged.hand_over(roster.handovers_to(1)[0].clone()).unwrap();
-    fs::write(bureaus.at("forged"), forged.encode()).unwrap();
-    let refused = bureaus.admin("hefei", "muniment context set hefei --founding forged").expect_code(2);
-    assert!(refused.stderr.contains("wuhu.example to both wuhu and fuyang"), "{}", refused.stderr);
+    let invitation =
+        |text: &str| text.lines().find(|line| line.starts_with("invitation ")).unwrap().to_owned();
+    let (genuine, invited) = (roster.to_string(), forged.to_string());
+    let admitted = genuine.replace(&invitation(&genuine), &invitation(&invited));
+    for (text, why) in [
+        (invited, "wuhu.example to both wuhu and fuyang"),
+        (admitted, "node 4 has the trust domain of another"),
+    ] {
+        fs::write(bureaus.at("forged"), text).unwrap();
+        let refused = bureaus.admin("hefei", "muniment context set hefei --founding forged").expect_code(2);
+        assert!(refused.stderr.contains(why), "{}", refused.stderr);
+    }
 }
 
 /// Asserts that a row of `proposal list` has this kind and text, for people and for programs.
