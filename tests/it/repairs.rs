@@ -148,6 +148,11 @@ fn findings(dir: &Path) -> Vec<String> {
 
 /// It serves and signs again: what it holds is what the others hold, and its signature counts.
 async fn recovered(scene: &mut Scene, name: &str, damaged: &[u8]) {
+    recovered_from(scene, name, name, damaged).await;
+}
+
+/// The same where the damage in the file `name` showed in the file `found`.
+async fn recovered_from(scene: &mut Scene, found: &str, name: &str, damaged: &[u8]) {
     until("member 2 is repaired", || {
         let status = scene.cluster.node(2).status();
         status.damaged.is_empty() && status.signs
@@ -170,7 +175,7 @@ async fn recovered(scene: &mut Scene, name: &str, damaged: &[u8]) {
     let aside = fs::read(kept.join(name)).expect("the damaged file is kept");
     // It may have grown between damage and repair.
     assert!(aside.starts_with(damaged), "the damaged file is kept as it was");
-    assert!(fs::read_to_string(kept.join("findings.txt")).expect("and why").contains(name));
+    assert!(fs::read_to_string(kept.join("findings.txt")).expect("and why").contains(found));
     for id in 1..=3 {
         scene.stop(id).await;
         assert_eq!(findings(&scene.dir(id)), Vec::<String>::new(), "node {id}");
@@ -320,7 +325,11 @@ async fn a_hash_of_the_tree_that_rots_under_a_running_leader_is_found_by_the_scr
     let name = "tree/01/0000";
     flip(&file(&scene, 2, name), 3 * 32);
     let damaged = fs::read(file(&scene, 2, name)).expect("it is there");
-    until("it says so", || node.status().damaged.iter().any(|finding| finding.file == name)).await;
+    // The scrub may just have passed that file. It then finds the mismatch at the parent, and waits for the repair.
+    let places = [(name, 3 * 32), ("tree/02/0000", 32)];
+    until("it says so", || node.status().damaged.iter().any(|it| places.contains(&(&it.file, it.offset))))
+        .await;
+    let found = node.status().damaged.swap_remove(0).file;
     until("another leads", || {
         let leader = scene.cluster.node(1).status().leader;
         leader.is_some_and(|leader| leader != NodeId(2))
@@ -331,7 +340,7 @@ async fn a_hash_of_the_tree_that_rots_under_a_running_leader_is_found_by_the_scr
     let kept = fs::read(file(&scene, 2, name)).expect("it is there");
     assert!(kept.starts_with(&damaged), "nothing is changed yet");
     tap.turn(OPEN);
-    recovered(&mut scene, name, &kept).await;
+    recovered_from(&mut scene, &found, name, &kept).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

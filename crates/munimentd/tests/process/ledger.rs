@@ -142,7 +142,17 @@ impl Ledger {
 
     /// Sends a signal to a member that runs.
     pub(crate) fn signal(&self, member: usize, signal: Signal) {
-        kill_process(self.pid(member), signal).expect("it is ours");
+        let pid = self.pid(member);
+        kill_process(pid, signal).expect("it is ours");
+        // On a busy machine, other threads go on serving until the one that got the signal runs.
+        let (status, deadline) =
+            (format!("/proc/{}/status", pid.as_raw_nonzero()), Instant::now() + PATIENCE);
+        while signal == Signal::STOP
+            && !std::fs::read_to_string(&status).expect("it exists").contains("State:\tT")
+        {
+            assert!(Instant::now() < deadline, "member {member} did not stop");
+            std::thread::sleep(Duration::from_millis(1));
+        }
     }
 
     pub(crate) fn pid(&self, member: usize) -> Pid {
