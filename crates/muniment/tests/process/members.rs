@@ -314,7 +314,14 @@ fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() 
     bureaus.start("fuyang");
     bureaus.admin("hefei", block(MEMBERS, "wait")).expect_code(0);
     while bureaus.leader("fuyang") != "fuyang" {
+        // A process keeps the election timeout that it drew at its start. With a long one, Fuyang would never win.
+        bureaus.kill("fuyang");
+        bureaus.start("fuyang");
+        bureaus.write("fuyang");
         let leader = bureaus.leader("fuyang");
+        if leader == "fuyang" {
+            break;
+        }
         bureaus.kill(&leader);
         bureaus.start(&leader);
         bureaus.write("fuyang");
