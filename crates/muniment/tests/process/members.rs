@@ -313,16 +313,16 @@ fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() 
     bureaus.invite("fuyang", "invite", &["hefei", "bozhou"]);
     bureaus.start("fuyang");
     bureaus.admin("hefei", block(MEMBERS, "wait")).expect_code(0);
-    while bureaus.leader("fuyang") != "fuyang" {
-        // A process keeps the election timeout that it drew at its start. With a long one, Fuyang would never win.
-        bureaus.kill("fuyang");
-        bureaus.start("fuyang");
-        bureaus.write("fuyang");
+    loop {
         let leader = bureaus.leader("fuyang");
         if leader == "fuyang" {
             break;
         }
-        bureaus.kill(&leader);
+        // A leader that is killed mostly resumes its term. One that stops without a majority hands over in vain,
+        // and so forces an election. Fuyang's restart also gives it a new election timeout.
+        bureaus.kill("fuyang");
+        bureaus.stop(&leader);
+        bureaus.start("fuyang");
         bureaus.start(&leader);
         bureaus.write("fuyang");
     }
