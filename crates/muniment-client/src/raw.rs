@@ -14,12 +14,13 @@ use crate::client::Client;
 use crate::error::Error;
 
 /// The methods that a [`RawRead`] can name. None of them writes.
-const PATHS: [&str; 7] = [
+const PATHS: [&str; 8] = [
     "/muniment.v1.LedgerService/GetBureau",
     "/muniment.v1.LedgerService/GetCheckpoint",
     "/muniment.v1.LedgerService/GetMembers",
     "/muniment.v1.LedgerService/GetReceipt",
     "/muniment.v1.LedgerService/GetStatistics",
+    "/muniment.v1.LedgerService/ListParties",
     "/muniment.v1.LedgerService/ListRecords",
     "/muniment.v1.LedgerService/Query",
 ];
@@ -33,7 +34,7 @@ pub struct RawRead {
 
 impl RawRead {
     /// The method of this name: `GetBureau`, `GetCheckpoint`, `GetMembers`, `GetReceipt`, `GetStatistics`,
-    /// `ListRecords` or `Query`.
+    /// `ListParties`, `ListRecords` or `Query`.
     ///
     /// ```
     /// use muniment_client::RawRead;

@@ -223,6 +223,40 @@ impl Client {
         Ok(answer)
     }
 
+    /// Every bureau's own names and party list: one member's word.
+    ///
+    /// # Errors
+    /// [`Error`]. Members before 0.3.0 do not have the method.
+    pub async fn parties(&self, freshness: Freshness) -> Result<v1::ListPartiesResponse, Error> {
+        const CALL: &str = "ListParties";
+        let request = v1::ListPartiesRequest { stale_ok: freshness.into() };
+        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+            ledger.list_parties(request).await
+        });
+        let Answered { answer, member } = answered.await?;
+        self.header(CALL, &member.address, answer.header.clone())?;
+        Ok(answer)
+    }
+
+    /// Counts of the objects in force that a bureau holds, or that a proposed party list would move: one member's word.
+    ///
+    /// # Errors
+    /// [`Error`]. Members before 0.3.0 do not have the method.
+    pub async fn holdings(
+        &self,
+        of: v1::count_holdings_request::Of,
+        freshness: Freshness,
+    ) -> Result<v1::CountHoldingsResponse, Error> {
+        const CALL: &str = "CountHoldings";
+        let request = v1::CountHoldingsRequest { of: Some(of), stale_ok: freshness.into() };
+        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+            ledger.count_holdings(request).await
+        });
+        let Answered { answer, member } = answered.await?;
+        self.header(CALL, &member.address, answer.header.clone())?;
+        Ok(answer)
+    }
+
     /// What members' bureaus proposed about the ledger itself in the last 30 days, and who approved it: one member's word. The
     /// records can be read and proven by their leaves.
     ///

@@ -158,7 +158,7 @@ impl<'a> Identifier<'a> {
             "gbt2260" => check_region(value, offset)?,
             "catalogue" => check_catalogue_code(value, offset)?,
             "xroad" => check_xroad_path(value, offset)?,
-            _ => check_other(scheme, value, offset)?,
+            _ => check_generic(scheme, value, offset)?,
         }
         Ok(Self { scheme, value })
     }
@@ -301,7 +301,7 @@ pub(crate) const fn is_hidden(character: char) -> bool {
 }
 
 /// Whether a character is a space of any width: Unicode's category Zs.
-const fn is_space(character: char) -> bool {
+pub(crate) const fn is_space(character: char) -> bool {
     matches!(
         character,
         ' ' | '\u{a0}' | '\u{1680}' | '\u{2000}'..='\u{200a}' | '\u{202f}' | '\u{205f}' | '\u{3000}'
@@ -314,7 +314,7 @@ fn without_personal_data(value: &str) -> Result<(), IdentifierError> {
 
 /// Any other scheme: its name is plain, its value visible, and it is no person's number (a Chinese driving licence's
 /// number is its holder's identity number).
-fn check_other(scheme: &str, value: &str, offset: usize) -> Result<(), IdentifierError> {
+pub(crate) fn check_generic(scheme: &str, value: &str, offset: usize) -> Result<(), IdentifierError> {
     let plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     if !(2..=32).contains(&scheme.len()) || !scheme.bytes().all(plain) {
         return Err(IdentifierError::Scheme);

@@ -143,8 +143,10 @@ impl RulesVersion {
     pub const FIRST: Self = Self(1);
     /// The first version under which members can join and leave.
     pub const MEMBERSHIP: Self = Self(2);
+    /// The first version under which a bureau's names are one party, and a majority can assign names.
+    pub const PARTIES: Self = Self(3);
     /// The newest version that this build knows.
-    pub const NEWEST: Self = Self::MEMBERSHIP;
+    pub const NEWEST: Self = Self::PARTIES;
 }
 
 impl RequestId {

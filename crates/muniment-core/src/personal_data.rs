@@ -7,6 +7,7 @@
 use std::fmt;
 
 use crate::identifier;
+use crate::v1::Time;
 
 /// How often a text may have been escaped, one upon the other.
 const ESCAPED_TIMES_MAX: usize = 3;
@@ -69,7 +70,7 @@ fn look(text: &str) -> Option<PersonalData> {
     let groups = digit_groups(&text);
     (0..groups.len()).find_map(|first| {
         let groups = &groups[first..];
-        if is_resident_number(groups) {
+        if resident_birth_day(groups).is_some() {
             Some(PersonalData::ResidentNumber)
         } else if mobile_groups(groups).is_some() {
             Some(PersonalData::MobileNumber)
@@ -87,6 +88,14 @@ fn look(text: &str) -> Option<PersonalData> {
 /// touches them. One long number in ten passes a bank card's check, and digests are full of digits.
 #[must_use]
 pub fn find_in_code(text: &str) -> Option<PersonalData> {
+    find_in_serial(text, None)
+}
+
+/// As [`find_in_code`], for the ID of something that happened at a claimed time. Serial numbers often consist of a region,
+/// the date and a counter, and one in eleven has a resident number's check digit. So a number whose date is within a day of
+/// that time is no resident number.
+#[must_use]
+pub fn find_in_serial(text: &str, claimed: Option<Time>) -> Option<PersonalData> {
     // Most codes end here. Without an early exit from the loop, the compiler handles many bytes at a time.
     let (digits, is_plain) = text.bytes().fold((0_u8, true), |(digits, is_plain), byte| {
         (digits.wrapping_add(byte.is_ascii_digit().into()), is_plain & byte.is_ascii() & (byte != b'%'))
@@ -94,7 +103,7 @@ pub fn find_in_code(text: &str) -> Option<PersonalData> {
     if is_plain && text.len() <= u8::MAX.into() && usize::from(digits) < MOBILE_DIGITS {
         return None;
     }
-    let found = |text: &str| may_hold_a_number(text).then(|| look_in_code(text)).flatten();
+    let found = |text: &str| may_hold_a_number(text).then(|| look_in_code(text, claimed)).flatten();
     found(text).or_else(|| if is_plain { None } else { unescaped(text).find_map(|text| found(&text)) })
 }
 
@@ -157,12 +166,12 @@ const fn is_separator(byte: u8) -> bool {
     matches!(byte, b' ' | b'-' | b'.' | b'_' | b'/' | b'(' | b')')
 }
 
-fn look_in_code(text: &str) -> Option<PersonalData> {
+fn look_in_code(text: &str, claimed: Option<Time>) -> Option<PersonalData> {
     let text = normalise(text)?;
     let groups = digit_groups(&text);
     (0..groups.len()).find_map(|first| {
         let groups = &groups[first..];
-        if is_resident_number(groups) {
+        if resident_birth_day(groups).is_some_and(|day| !claimed.is_some_and(|time| is_near(day, time))) {
             return Some(PersonalData::ResidentNumber);
         }
         let stands_alone = |count: usize| groups[0].before.is_empty() && !groups[count - 1].letter_follows;
@@ -234,12 +243,18 @@ fn plain(character: char) -> char {
     }
 }
 
-/// Whether a resident number starts with the first group: 18 digits in any grouping, or 17 and X.
-fn is_resident_number(groups: &[DigitGroup<'_>]) -> bool {
+/// Whether a day, counted from 1970, is a UTC day of a claimed time or next to one.
+fn is_near(day: i64, time: Time) -> bool {
+    let day_of = |ms: u64| i64::try_from(ms / 86_400_000).unwrap_or(i64::MAX);
+    day_of(time.from_ms) <= day + 1 && day - 1 <= day_of(time.end().0.saturating_sub(1))
+}
+
+/// The birth day of the resident number that starts with the first group, if one does: 18 digits in any grouping, or 17 and X.
+fn resident_birth_day(groups: &[DigitGroup<'_>]) -> Option<i64> {
     let mut number = Vec::with_capacity(18);
     for group in groups {
         if number.len() + group.digits.len() > 18 {
-            return false;
+            return None;
         }
         number.extend_from_slice(group.digits);
         if number.len() == 17 && group.x_follows {
@@ -250,10 +265,10 @@ fn is_resident_number(groups: &[DigitGroup<'_>]) -> bool {
         }
     }
     let Some((digits, [check])) = number.split_at_checked(17) else {
-        return false;
+        return None;
     };
     // It begins with a region, and none of those with 0.
-    digits[0] != b'0' && is_birth_date(&digits[6..14]) && *check == resident_check(digits)
+    birth_day(&digits[6..14]).filter(|_| digits[0] != b'0' && *check == resident_check(digits))
 }
 
 /// The check character of 17 digits by ISO 7064 MOD 11-2 (GB 11643).
@@ -262,8 +277,8 @@ fn resident_check(digits: &[u8]) -> u8 {
     RESIDENT_CHECKS[usize::try_from(sum % 11).expect("a remainder of 11 fits")]
 }
 
-/// Eight digits YYYYMMDD of a day from 1900 to 2099.
-fn is_birth_date(digits: &[u8]) -> bool {
+/// The days since 1970 of eight digits YYYYMMDD, if they are a date from 1900 to 2099.
+fn birth_day(digits: &[u8]) -> Option<i64> {
     let number = |digits: &[u8]| digits.iter().fold(0, |number, digit| number * 10 + value(*digit));
     let (year, month, day) = (number(&digits[..4]), number(&digits[4..6]), number(&digits[6..8]));
     let leap = year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
@@ -274,7 +289,11 @@ fn is_birth_date(digits: &[u8]) -> bool {
         1..=12 => 31,
         _ => 0,
     };
-    (1900..=2099).contains(&year) && (1..=days).contains(&day)
+    ((1900..=2099).contains(&year) && (1..=days).contains(&day)).then(|| {
+        // Years are counted from March, so that a leap day ends its year.
+        let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
+        i64::from(365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day) - 719_469
+    })
 }
 
 /// Splits the text into its runs of digits.
@@ -411,7 +430,7 @@ mod tests {
             after in "[a-f0-9 X._-]{0,8}",
         ) {
             for text in [format!("{before}{number}{after}"), format!("{before}{after}"), number] {
-                prop_assert!(may_hold_a_number(&text) || look_in_code(&text).is_none(), "{}", text);
+                prop_assert!(may_hold_a_number(&text) || look_in_code(&text, None).is_none(), "{}", text);
             }
         }
     }
@@ -423,6 +442,29 @@ mod tests {
         for text in texts {
             assert_eq!(find(text), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn a_serial_with_the_date_of_its_record_is_no_resident_number() {
+        // 2026-12-16T00:00:00Z.
+        let (start, day) = (1_797_379_200_000, 86_400_000);
+        let at = |from_ms| Some(Time { from_ms, until_ms: 0 });
+        let (serial, found) = ("340100-20261216-0005", Some(PersonalData::ResidentNumber));
+        for (claimed, expected) in [
+            (None, found),
+            (at(start - day - 1), found),
+            (at(start - day), None),
+            (at(start + 2 * day - 1), None),
+            (at(start + 2 * day), found),
+            (Some(Time { from_ms: start - 15 * day, until_ms: start + 16 * day }), None),
+        ] {
+            assert_eq!(find_in_serial(serial, claimed), expected, "{claimed:?}");
+        }
+        assert_eq!(find_in_serial(&format!("{serial}#{RESIDENT}"), at(start)), found);
+        assert_eq!(
+            [b"19700101", b"20000229", b"19691231"].map(|date| birth_day(date)),
+            [0, 11_016, -1].map(Some)
+        );
     }
 
     #[test]
@@ -461,10 +503,10 @@ mod tests {
     #[test]
     fn a_date_must_exist_in_the_calendar() {
         for date in ["19000228", "20000229", "19960229", "19900131", "20991231"] {
-            assert!(is_birth_date(date.as_bytes()), "{date}");
+            assert!(birth_day(date.as_bytes()).is_some(), "{date}");
         }
         for date in ["19000229", "20010229", "19900431", "19900100", "19900001", "18991231", "21000101"] {
-            assert!(!is_birth_date(date.as_bytes()), "{date}");
+            assert!(birth_day(date.as_bytes()).is_none(), "{date}");
         }
     }
 

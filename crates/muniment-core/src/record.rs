@@ -10,7 +10,7 @@ use crate::canonical::{self, CanonicalError};
 use crate::limits::RECORD_BYTES_MAX;
 use crate::shape::{self, Fault};
 use crate::v1::{Period, Record, Time, Visibility};
-use crate::{Blind, Kind, LedgerId, Reason, UnixMillis};
+use crate::{Blind, Kind, LedgerId, Reason, RulesVersion, UnixMillis};
 
 /// A record as its client made it: kept, with its blind and its submission's id, for every retry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -145,6 +145,28 @@ pub fn check(record: &Record, ledger: Option<&LedgerId>) -> Result<(), RecordErr
         });
     }
     Ok(())
+}
+
+/// Checks what earlier rules versions refuse although [`check`] accepts it.
+///
+/// # Errors
+/// [`RecordError`] with reason PERSONAL_DATA: before version 3, for an exchange ID that looks like a resident number.
+pub fn check_rules(record: &Record, rules: RulesVersion) -> Result<(), RecordError> {
+    if rules >= RulesVersion::PARTIES {
+        return Ok(());
+    }
+    shape::exchange_id(record, None).map_err(|fault| {
+        let detail = "appears to contain a resident identity number: if it is a serial number with the record's \
+                      date, adopt rules version 3 with `muniment cluster upgrade`";
+        RecordError { detail: detail.to_owned(), ..fault.into() }
+    })
+}
+
+/// Whether a stream has a name that the importer gives: `import-` and 16 letters from `a` to `p`. Its order is a file's.
+#[must_use]
+pub fn is_import_stream(id: &str) -> bool {
+    let is_name = |rest: &str| rest.len() == 16 && rest.bytes().all(|letter| (b'a'..=b'p').contains(&letter));
+    id.strip_prefix("import-").is_some_and(is_name)
 }
 
 /// The kind of a record; none when it has no body, which [`decode`] refuses.

@@ -15,6 +15,7 @@ mod rule;
 
 use std::fmt::Write as _;
 
+pub(crate) use self::access::exchange_id;
 use crate::Reason;
 use crate::v1::Record;
 

@@ -10,7 +10,7 @@ use thiserror::Error;
 
 use crate::applied::Rejection;
 use crate::judge::Candidate;
-use crate::rules::{V1, V2};
+use crate::rules::{V1, V2, V3};
 use crate::world::WorldView;
 use crate::world::period::Period;
 
@@ -51,6 +51,10 @@ pub fn check_access(
         occurred: Period::claimed(record.occurred_at.as_ref()),
         side: None,
     };
-    let check = if rules == RulesVersion::FIRST { V1::check_use } else { V2::check_use };
+    let check = match rules {
+        RulesVersion::FIRST => V1::check_use,
+        RulesVersion::MEMBERSHIP => V2::check_use,
+        _ => V3::check_use,
+    };
     Ok(check(world, &candidate)?)
 }

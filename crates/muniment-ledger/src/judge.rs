@@ -10,6 +10,7 @@ use crate::applied::Rejection;
 use crate::world::World;
 use crate::world::entities::Bureau;
 use crate::world::exchanges::SideUse;
+use crate::world::names::Names;
 use crate::world::object::{Entity, Object, encode_key};
 use crate::world::period::Period;
 
@@ -71,6 +72,7 @@ impl World {
         let Effects { objects, side, members, rules } = effects;
         for (key, object) in objects {
             let is_bureau = Bureau::of(&object).is_some();
+            Names::note(&mut self.names, &key, &object);
             let is_new = self.objects.put_encoded(key, object);
             self.bureaus += usize::from(is_bureau && is_new);
         }

@@ -9,7 +9,7 @@ use muniment_core::{Hash, LedgerId, terms};
 use crate::applied::{Applied, EntryPosition, Halt};
 use crate::apply;
 use crate::judge::Rules;
-use crate::rules::{V1, V2};
+use crate::rules::{V1, V2, V3};
 use crate::verify::{VerifiedBatch, VerifyContext};
 use crate::world::dump::RestoreError;
 use crate::world::{World, WorldView};
@@ -81,7 +81,8 @@ impl Ledger {
         });
         let context =
             VerifyContext { suite, origin: founding.origin.as_str().into(), ledger_id: founding.ledger_id() };
-        let versions: Vec<Arc<dyn Rules>> = vec![Arc::new(V1), Arc::new(V2::new(founding))];
+        let versions: Vec<Arc<dyn Rules>> =
+            vec![Arc::new(V1), Arc::new(V2::new(founding)), Arc::new(V3::new(founding))];
         Self { context, world, versions, flag_keys: Arc::new(flag_keys) }
     }
 

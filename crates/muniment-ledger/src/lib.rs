@@ -13,6 +13,7 @@
 mod applied;
 mod apply;
 mod check_access;
+mod holdings;
 pub mod judge;
 mod ledger;
 mod may_read;
@@ -28,6 +29,7 @@ pub use applied::{
 };
 pub use apply::untimely;
 pub use check_access::{CheckAccessError, check_access};
+pub use holdings::Holding;
 pub use ledger::Ledger;
 pub use may_read::{MayAsk, MayRead, may_ask, may_read, may_read_authorisation};
 pub use verify::{DecodedBatch, VerifiedBatch, VerifiedPart, VerifyContext, verify_batch};

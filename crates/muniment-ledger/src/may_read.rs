@@ -1,6 +1,6 @@
 //! Who may read a record's body: one answer for get, list, watch and evidence.
 //!
-//! The readers are the record's submitter and supervisor, the bureaus that it names, the parties of the objects that it
+//! The readers are the record's submitter and supervisor, the owners of the names in it, the parties of the objects that it
 //! refers to, and auditors and supervisors. Decisions about the ledger itself concern every bureau, and handovers show
 //! them to every verifier anyway. All others get the stub and the proof, which still verify.
 //!
@@ -17,7 +17,7 @@ use crate::world::WorldView;
 use crate::world::entities::{
     Application, Authorisation, Bureau, CatalogueEntry, Dispute, Licence, Objection,
 };
-use crate::world::object::{BureauCode, Case, Entity, Hold};
+use crate::world::object::{Case, Entity, Hold};
 
 /// Whether a bureau may read a record's body.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -125,17 +125,17 @@ impl<'a> Reader<'a> {
         submitter == self.caller && !self.is_confidential
     }
 
-    /// The same for an object in somebody's name. The right ends when a bureau gets that name.
-    fn recorded_for(&self, name: &String, submitter: BureauNumber) -> bool {
-        self.recorded(submitter) && self.world.get::<BureauCode>(name).is_none()
+    /// The same for an object in somebody's name. The right ends when that name gets an owner.
+    fn recorded_for(&self, name: &str, submitter: BureauNumber) -> bool {
+        self.recorded(submitter) && self.world.names().owner(name).is_none()
     }
 
-    /// Whether an identifier names the caller.
-    fn is_me(&self, identifier: &String) -> bool {
-        self.world.get::<BureauCode>(identifier).is_some_and(|BureauCode(bureau)| *bureau == self.caller)
+    /// Whether the caller owns a name: as its own, or by its party list.
+    fn is_me(&self, identifier: &str) -> bool {
+        self.world.names().owner(identifier) == Some(self.caller)
     }
 
-    /// Whether one of several identifiers names the caller.
+    /// Whether the caller owns one of several names.
     fn am_among(&self, identifiers: &[&String]) -> bool {
         identifiers.iter().any(|identifier| self.is_me(identifier))
     }

@@ -3,6 +3,9 @@
 
 mod v1;
 mod v2;
+mod v3;
 
 pub use v1::V1;
+pub(crate) use v1::proposal::digest as proposal_digest;
 pub use v2::{V2, draft_invitation};
+pub use v3::V3;

@@ -11,6 +11,7 @@ pub mod history;
 pub mod layout;
 pub(crate) mod look;
 mod lookup;
+pub mod names;
 pub mod object;
 pub(crate) mod objects;
 pub mod period;
@@ -28,6 +29,7 @@ use muniment_core::{BureauNumber, LeafIndex, LogIndex, RaftTerm, RulesVersion, S
 use self::entities::{AdmissionKey, Bureau, Head, Node};
 use self::exchanges::ExchangeWindow;
 use self::history::StreamClock;
+use self::names::Names;
 use self::object::{BureauCode, Entity, Proposals};
 use self::objects::{Located, Objects};
 use self::requests::RequestWindow;
@@ -52,6 +54,8 @@ pub struct World {
     pub(crate) exchanges: ExchangeWindow,
     /// Follows from the streams among the objects.
     pub(crate) streams: Streams,
+    /// Follows from the bureaus and party lists among the objects.
+    pub(crate) names: Arc<Names>,
 }
 
 impl World {
@@ -59,12 +63,14 @@ impl World {
     #[must_use]
     pub fn found(founding: &Founding) -> Self {
         let mut objects = Objects::new(founding.suite);
+        let mut names = Names::default();
         for founder in &founding.founders {
             let key = AdmissionKey { bureau: founder.number, certificate: None, retired: false };
             let node = Node { bureau: founder.number, rules_max: founding.rules, removed: false };
             for identifier in founder.identifiers() {
                 objects.put(&identifier, BureauCode(founder.number));
             }
+            names.add_bureau(founder.number, founder.identifiers(), false, None);
             objects.put(&founder.number, Bureau::of_node(founder));
             objects.put(&founder.admission_key, key);
             objects.put(&founder.node_id, node);
@@ -89,6 +95,7 @@ impl World {
             requests: RequestWindow::new(),
             exchanges: ExchangeWindow::new(),
             streams: Streams::default(),
+            names: Arc::new(names),
         }
     }
 
@@ -179,6 +186,12 @@ impl World {
         self.objects.get(key)
     }
 
+    /// The bureaus' names and party lists.
+    #[must_use]
+    pub fn names(&self) -> &Names {
+        &self.names
+    }
+
     /// The window of request ids.
     #[must_use]
     pub const fn requests(&self) -> &RequestWindow {
@@ -211,6 +224,7 @@ impl World {
             head: self.head.clone(),
             members: Arc::clone(&self.members),
             objects: self.objects.clone(),
+            names: Arc::clone(&self.names),
             requests: self.requests.log(),
             exchanges: self.exchanges.log(),
         }

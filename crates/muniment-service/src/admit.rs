@@ -7,7 +7,9 @@ use muniment_core::batch::{Part, SubmittedRecord, encode_admission_part};
 use muniment_core::digest::record_digests;
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::record::NewRecord;
-use muniment_core::{BureauNumber, Kind, Nature, Reason, RequestId, UnixMillis, record, v1 as records};
+use muniment_core::{
+    BureauNumber, Kind, Nature, Reason, RequestId, RulesVersion, UnixMillis, record, v1 as records,
+};
 use muniment_ledger::Rejection;
 use muniment_proto::error_report::ErrorReport;
 use muniment_proto::field_error::{FieldError, RequestError};
@@ -57,7 +59,12 @@ pub(crate) fn decode_into(
     bytes: &[u8],
 ) -> Result<(), FieldError> {
     let decoded = record::decode_into(record, bytes, Some(&service.ledger_id));
-    decoded.map_err(|error| FieldError::from(error).within("record"))?;
+    // Apply refuses it too, but only after the record has entered the log.
+    let within_rules = |()| {
+        let in_force = || service.node.view().map_or(RulesVersion::FIRST, |view| view.world.head().rules);
+        record::check_rules(record, RulesVersion::FIRST).or_else(|_| record::check_rules(record, in_force()))
+    };
+    decoded.and_then(within_rules).map_err(|error| FieldError::from(error).within("record"))?;
     if record.submitter != caller.bureau.0 {
         let detail = format!("is not bureau {}, to which the caller's certificate belongs", caller.bureau);
         return Err(FieldError::new(Reason::NotPermitted, "record.submitter", detail));

@@ -10,8 +10,8 @@ use tonic::{Request, Response, Status, Streaming};
 use crate::gate::Call;
 use crate::rate_limit::hold_back;
 use crate::read::{
-    authorisation, bureau, check_access, get_record, list_records, proofs, proposals, query, statistics,
-    watch_records,
+    authorisation, bureau, check_access, get_record, list_records, parties, proofs, proposals, query,
+    statistics, watch_records,
 };
 use crate::refused::{Answer, Refused};
 use crate::service::Service;
@@ -164,6 +164,22 @@ impl LedgerService for LedgerApi {
     ) -> Result<Response<v1::GetBureauResponse>, Status> {
         let call = call_of(&request)?;
         answer(bureau::get_bureau(&self.0, &call, request.into_inner()).await)
+    }
+
+    async fn list_parties(
+        &self,
+        request: Request<v1::ListPartiesRequest>,
+    ) -> Result<Response<v1::ListPartiesResponse>, Status> {
+        let call = call_of(&request)?;
+        answer(parties::list_parties(&self.0, &call, request.into_inner()).await)
+    }
+
+    async fn count_holdings(
+        &self,
+        request: Request<v1::CountHoldingsRequest>,
+    ) -> Result<Response<v1::CountHoldingsResponse>, Status> {
+        let call = call_of(&request)?;
+        answer(parties::count_holdings(&self.0, &call, request.into_inner()).await)
     }
 
     async fn list_proposals(

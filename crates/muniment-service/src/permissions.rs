@@ -51,6 +51,8 @@ const TABLE: &[(&str, Access)] = &[
     ("/muniment.v1.LedgerService/GetStatistics", Access::Clients),
     ("/muniment.v1.LedgerService/GetAuthorisation", Access::Clients),
     ("/muniment.v1.LedgerService/GetBureau", Access::Clients),
+    ("/muniment.v1.LedgerService/ListParties", Access::Clients),
+    ("/muniment.v1.LedgerService/CountHoldings", Access::Clients),
     ("/muniment.v1.LedgerService/ListProposals", Access::Clients),
     ("/muniment.v1.LedgerService/GetMembers", Access::Clients),
     ("/muniment.admin.v1.ClusterService/GetStatus", Access::Admins),

@@ -8,6 +8,7 @@ pub(crate) mod leaf_reader;
 pub(crate) mod licence_issues;
 pub(crate) mod list_records;
 pub(crate) mod lookup;
+pub(crate) mod parties;
 pub(crate) mod proofs;
 pub(crate) mod proposals;
 pub(crate) mod query;

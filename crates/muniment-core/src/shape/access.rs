@@ -1,17 +1,19 @@
 //! What happened to data: accesses, deliveries, usage, recall and destruction.
 
 use super::rule::{
-    any, digest, identifier, item_codes, known, known_or_unstated, optional, optional_digest, remark,
-    required, subject_tags, text, time_ms,
+    any, digest, identifier, item_codes, known, known_or_unstated, optional, optional_digest, printable,
+    remark, required, subject_tags, text, time_ms, without_personal_data,
 };
 use super::{At as _, Checked, Fault, shapes};
 use crate::limits::SUBJECT_TAGS_MAX;
-use crate::v1::{AccessExecuted, Outcome, Side};
+use crate::v1::record::Body;
+use crate::v1::{AccessExecuted, Outcome, Record, Side, Time};
+use crate::{Kind, personal_data};
 
 shapes! {
     AccessExecuted {
         side: known::<Side>(),
-        exchange: text(1..=128),
+        exchange: printable(1..=128),
         authorisation: optional(),
         provider: identifier(),
         consumer: identifier(),
@@ -31,13 +33,13 @@ shapes! {
         response_bytes: any,
     } => subjects_stated_once;
     SubjectsListed {
-        exchange: text(1..=128),
+        exchange: printable(1..=128),
         side: known::<Side>(),
         subject_set: digest(),
         subject_tags: subject_tags(1..=SUBJECT_TAGS_MAX),
     }
     DataDelivered {
-        exchange: text(1..=128),
+        exchange: printable(1..=128),
         authorisation: optional(),
         provider: identifier(),
         consumer: identifier(),
@@ -49,7 +51,7 @@ shapes! {
         digest: optional_digest(),
     }
     DeliveryAcknowledged {
-        exchange: text(1..=128),
+        exchange: printable(1..=128),
         provider: identifier(),
         consumer: identifier(),
         rows: any,
@@ -91,4 +93,19 @@ fn subjects_stated_once(access: &AccessExecuted) -> Checked {
     }
     Err(Fault::invalid("cannot be combined with subject_tags: set up to 8 tags, or the root of a larger set"))
         .at("subject_set")
+}
+
+/// Refuses personal data in a record's exchange ID. With the claimed time, a serial number of that date passes.
+pub(crate) fn exchange_id(record: &Record, claimed: Option<Time>) -> Checked {
+    let Some(body) = &record.body else { return Ok(()) };
+    let id = match body {
+        Body::AccessExecuted(it) => &it.exchange,
+        Body::SubjectsListed(it) => &it.exchange,
+        Body::DataDelivered(it) => &it.exchange,
+        Body::DeliveryAcknowledged(it) => &it.exchange,
+        _ => return Ok(()),
+    };
+    without_personal_data(personal_data::find_in_serial(id, claimed))
+        .at("exchange")
+        .at(Kind::of(body).row().name)
 }

@@ -54,6 +54,7 @@ shapes! {
 /// The body, and the fields of a record that depend on each other.
 fn whole_record(record: &Record) -> Checked {
     body(record.body.as_ref())?;
+    super::exchange_id(record, record.occurred_at)?;
     let is_fact = record::kind(record).is_some_and(|kind| kind.row().nature == Nature::Fact);
     if is_fact && record.actor.is_none() {
         return Err(Fault::invalid("is missing: a fact must name the system that acted")).at("actor");

@@ -33,6 +33,11 @@ pub(super) fn text(bytes: RangeInclusive<usize>) -> impl Fn(&String) -> Checked 
     }
 }
 
+/// Text of so many bytes, without control characters. A rule over the whole record looks for personal data in it.
+pub(super) fn printable(bytes: RangeInclusive<usize>) -> impl Fn(&String) -> Checked {
+    move |value| length(value.len(), &bytes, "bytes").and_then(|()| without_controls(value))
+}
+
 /// Text that a person wrote: of so many bytes, without control characters and without personal data.
 pub(super) fn free_text(bytes: RangeInclusive<usize>) -> impl Fn(&String) -> Checked {
     move |value| {
@@ -42,7 +47,7 @@ pub(super) fn free_text(bytes: RangeInclusive<usize>) -> impl Fn(&String) -> Che
     }
 }
 
-fn without_personal_data(found: Option<PersonalData>) -> Checked {
+pub(super) fn without_personal_data(found: Option<PersonalData>) -> Checked {
     found.map_or(Ok(()), |found| {
         let detail =
             format!("appears to contain {found}: remove it, and refer to persons only by pseudonymous tags");

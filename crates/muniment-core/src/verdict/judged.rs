@@ -1,6 +1,6 @@
 //! Which flags a record could have got. Without this a verdict without flags reads as if every rule had been kept.
 
-use crate::record::is_confidential;
+use crate::record::{is_confidential, is_import_stream};
 use crate::v1::Record;
 use crate::v1::record::Body;
 use crate::{Flag, Kind, Nature, RulesVersion, Stub, Verdict};
@@ -19,6 +19,7 @@ pub struct Judged {
 #[derive(Clone, Copy)]
 struct Stated {
     stream: bool,
+    import_stream: bool,
     authorisation: bool,
     items: bool,
     purpose: bool,
@@ -51,6 +52,7 @@ impl Judged {
         let cites = is_use(kind) && may_cite;
         let stated = |is_stated: bool, authorisation| Stated {
             stream: is_stated && !verdict.has(Flag::I01),
+            import_stream: false,
             authorisation,
             items: is_stated,
             purpose: is_stated,
@@ -84,6 +86,7 @@ impl Marks {
         if rules == RulesVersion::FIRST || !is_submitted || verdict.has(Flag::X01) {
             return first;
         }
+        let is_in_file_order = rules >= RulesVersion::PARTIES && stated.import_stream;
         let second = [
             (Flag::A09, first.has(Flag::A05)),
             (Flag::A10, is_use(kind)),
@@ -91,7 +94,7 @@ impl Marks {
             (Flag::C01, stated.certificate && !historic),
             (Flag::L01, kind == Kind::LicenceUsed),
             (Flag::L02, kind == Kind::LicenceUsed),
-            (Flag::T03, nature == Nature::Fact && stated.stream && !historic),
+            (Flag::T03, nature == Nature::Fact && stated.stream && !historic && !is_in_file_order),
             (Flag::V01, confidential),
         ];
         second.into_iter().filter(|(_, applies)| *applies).fold(first, |all, (flag, _)| all.with(flag))
@@ -112,7 +115,8 @@ impl Stated {
         };
         let certificate = record.actor.as_ref().is_some_and(|actor| !actor.certificate.is_empty());
         let (stream, authorisation) = (record.stream.is_some(), authorisation.is_some());
-        Self { stream, authorisation, items, purpose, certificate }
+        let import_stream = record.stream.as_ref().is_some_and(|stream| is_import_stream(&stream.id));
+        Self { stream, import_stream, authorisation, items, purpose, certificate }
     }
 }
 
@@ -207,7 +211,7 @@ mod tests {
             (201, Verdict::NONE, ", perhaps "),
         ] {
             assert_eq!(told(1, kind, verdict).as_deref(), Some(expected), "kind {kind}, flags {verdict}");
-            assert_eq!(told(3, kind, verdict), None, "nobody knows what a later version judges");
+            assert_eq!(told(4, kind, verdict), None, "nobody knows what a later version judges");
         }
         for (kind, expected) in [
             (50, "A01 A02 A03 A04 A05 A07 A09 A10 A11 T01 T02 S03 S04 X01, perhaps C01 T03 S01 S02 I01"),
@@ -215,7 +219,9 @@ mod tests {
             (36, "X01, perhaps C01 S01 S02 I01"),
             (100, "X01, perhaps S01 S02 I01"),
         ] {
-            assert_eq!(told(2, kind, Verdict::NONE).as_deref(), Some(expected), "kind {kind}");
+            for rules in [2, 3] {
+                assert_eq!(told(rules, kind, Verdict::NONE).as_deref(), Some(expected), "kind {kind}");
+            }
         }
         assert_eq!(told(1, 199, Verdict::NONE), None, "a later kind");
     }

@@ -1,11 +1,14 @@
 //! One admission: its signer, its submissions against the window of request ids, its records one by one.
 
+use std::borrow::Cow;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use muniment_core::admission::{KeptAdmission, Submission, is_timely};
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
-use muniment_core::{BureauNumber, Flag, Kind, Nature, Reason, RequestId, UnixMillis, Verdict};
+use muniment_core::{
+    BureauNumber, Flag, Kind, Nature, Reason, RequestId, RulesVersion, UnixMillis, Verdict, record,
+};
 
 use super::Run;
 use super::commit::Admitted;
@@ -79,6 +82,7 @@ impl Run<'_> {
                 return AdmissionOutcome { outcomes, dropped: Some(rejection) };
             }
         };
+        let records = &*within_rules(records, self.ledger.world.head.rules);
         let holding = records.iter().filter_map(|record| record.content.as_ref().ok());
         self.ledger.world.exchanges.fetch(holding.filter_map(|checked| checked.side.as_ref()));
         let leaves_before = self.applied.leaves.len();
@@ -352,6 +356,17 @@ fn check_submitter(
         return refuse(Reason::BadSignature, detail);
     }
     Ok(())
+}
+
+/// The records as a build without later rules versions verifies them: what those versions first accept is malformed.
+fn within_rules(records: &[VerifiedRecord], rules: RulesVersion) -> Cow<'_, [VerifiedRecord]> {
+    let mut within = Cow::Borrowed(records);
+    for (position, verified) in records.iter().enumerate() {
+        if let Ok(Err(error)) = verified.content.as_ref().map(|it| record::check_rules(&it.record, rules)) {
+            within.to_mut()[position].content = Err(error.into());
+        }
+    }
+    within
 }
 
 fn is_checked_without_stream(record: &VerifiedRecord) -> bool {

@@ -7,7 +7,9 @@ use muniment_core::{Suite, UnixMillis};
 
 use super::*;
 use crate::World;
+use crate::judge::Effects;
 use crate::world::entities::{ApplicationState, AuthorisationVersion, CatalogueVersion, Matter};
+use crate::world::object::BureauCode;
 use crate::world::period::Period;
 
 const SUBMITTER: u32 = 1;
@@ -79,8 +81,8 @@ fn world_of(caller: u32, roles: &[Role]) -> World {
             suspended: false,
         };
         world.objects.put(&BureauNumber(number), bureau);
-        world.objects.put(&code(number), BureauCode(BureauNumber(number)));
-        world.objects.put(&format!("bureau:{number}"), BureauCode(BureauNumber(number)));
+        world.carry_out(Effects::of(&code(number), BureauCode(BureauNumber(number))));
+        world.carry_out(Effects::of(&format!("bureau:{number}"), BureauCode(BureauNumber(number))));
     }
     world.objects.put(&DATA_SET.to_owned(), catalogue_entry(PROVIDER, code(PROVIDER)));
     let application = Application {
@@ -376,6 +378,6 @@ fn named_parties_read_confidential_records_and_a_bureau_takes_over_the_rights_to
 
     let (mut world, applied) =
         (recorded_by_the_stranger(), record(sample(Kind::SharingApplied).0, v1::Visibility::Unspecified));
-    world.objects.put(&"org:health".to_owned(), BureauCode(BureauNumber(PROVIDER)));
+    world.carry_out(Effects::of(&"org:health".to_owned(), BureauCode(BureauNumber(PROVIDER))));
     assert!(reads(&applied, PROVIDER, &world.view()) && !reads(&applied, STRANGER, &world.view()));
 }

@@ -14,6 +14,7 @@ use super::World;
 use super::entities::{Bureau, Head};
 use super::exchanges::{EXCHANGE_SIDES_MAX, ExchangeSide, ExchangeWindow, SideName, SideUse};
 use super::layout::{Layout, LayoutError};
+use super::names::Names;
 use super::object::{Entity as _, Object, PREFIX_EXCHANGE, PREFIX_HEAD, PREFIX_MEMBERS, PREFIX_REQUEST};
 use super::objects::{BUCKETS, Objects, bucket_of};
 use super::requests::{REFUSED, Request, RequestKey, RequestWindow};
@@ -84,6 +85,7 @@ struct Collected {
     contents: BTreeSet<(u32, [u8; 16], u8)>,
     sides: Vec<(SideName, ExchangeSide)>,
     streams: Streams,
+    names: Arc<Names>,
 }
 
 impl World {
@@ -152,6 +154,7 @@ impl Collected {
             // A large dump holds little else than sides.
             sides: Vec::with_capacity(dump_bytes / SIDE_BYTES),
             streams: Streams::default(),
+            names: Arc::default(),
         }
     }
 
@@ -183,6 +186,7 @@ impl Collected {
                 if let Some(stream) = Stream::of(&object) {
                     self.streams.note(read(key, 1).map_err(layout)?, None, stream);
                 }
+                Names::note(&mut self.names, key, &object);
                 self.objects.put_encoded(key.to_vec(), object);
             }
         }
@@ -224,6 +228,7 @@ impl Collected {
             requests: self.requests,
             exchanges,
             streams: self.streams,
+            names: self.names,
         })
     }
 }

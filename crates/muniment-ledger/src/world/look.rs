@@ -1,8 +1,9 @@
 //! Reading objects of the world state, as it is or as a view has it: for rules that only look.
 
-use muniment_core::{BureauNumber, Suite, UnixMillis};
+use muniment_core::{BureauNumber, RulesVersion, Suite, UnixMillis};
 
-use super::entities::{AdmissionKey, Certificate};
+use super::entities::{AdmissionKey, Certificate, Licence};
+use super::names::Names;
 use super::object::Entity;
 use super::{World, WorldView};
 
@@ -13,11 +14,47 @@ pub(crate) trait Look {
 
     /// The ledger's hash suite.
     fn suite(&self) -> Suite;
+
+    /// The rules version in force.
+    fn rules(&self) -> RulesVersion;
+
+    /// The bureaus' names and party lists.
+    fn names(&self) -> &Names;
+
+    /// Whether two names are one party: equal or, from rules version 3, two names of one bureau.
+    fn is_same_party(&self, one: &str, other: &str) -> bool {
+        let bureau = |name| self.names().bureau(name);
+        one == other
+            || self.rules() >= RulesVersion::PARTIES && bureau(one).is_some() && bureau(one) == bureau(other)
+    }
+
+    /// A name, and then the other names of the same party.
+    fn names_of_party<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        let bureau = self.names().bureau(name).filter(|_| self.rules() >= RulesVersion::PARTIES);
+        let is_other = move |(other, of): &(&str, BureauNumber)| Some(*of) == bureau && *other != name;
+        let others = bureau.into_iter().flat_map(|_| self.names().own_names()).filter(is_other);
+        std::iter::once(name).chain(others.map(|(other, _)| other))
+    }
+
+    /// The key of a licence: with the name of its issuer under which it was issued, or else the one given.
+    fn licence_key(&self, issuer: &str, licence: &str) -> (String, String) {
+        let key = |issuer: &str| (issuer.to_owned(), licence.to_owned());
+        let issued = self.names_of_party(issuer).map(key).find(|key| self.look::<Licence>(key).is_some());
+        issued.unwrap_or_else(|| key(issuer))
+    }
 }
 
 impl Look for World {
     fn suite(&self) -> Suite {
         self.suite
+    }
+
+    fn rules(&self) -> RulesVersion {
+        self.head.rules
+    }
+
+    fn names(&self) -> &Names {
+        &self.names
     }
 
     fn look<E: Entity>(&self, key: &E::Key) -> Option<&E> {
@@ -28,6 +65,14 @@ impl Look for World {
 impl Look for WorldView {
     fn suite(&self) -> Suite {
         self.suite
+    }
+
+    fn rules(&self) -> RulesVersion {
+        self.head.rules
+    }
+
+    fn names(&self) -> &Names {
+        &self.names
     }
 
     fn look<E: Entity>(&self, key: &E::Key) -> Option<&E> {

@@ -10,6 +10,7 @@ use super::entities::{
 };
 use super::history::{Consents, HistoryStart, LicenceHistory, RowsUsed, StreamClock, Withdrawal};
 use super::layout::{Layout, LayoutError};
+use super::names::PartyList;
 use super::stream::Stream;
 use super::streams::StreamName;
 
@@ -142,6 +143,8 @@ entities! {
     0x1a Consents(Consents): (LeafIndex, String),
     /// As its stream.
     0x1b StreamClock(StreamClock): StreamName,
+    /// By the bureau that owns its names.
+    0x1c PartyList(PartyList): BureauNumber,
 }
 
 /// Declares a type of object over a shared layout.
@@ -301,6 +304,8 @@ mod tests {
         check(&Policy(Adopted { version: 1, leaf: LeafIndex(2) }));
         check(&Calendar(Adopted { version: 3, leaf: LeafIndex(4) }));
         check(&Vocabulary(Adopted { version: 5, leaf: LeafIndex(6) }));
+        let party = crate::world::names::Party { code: text("org:a*"), title: text("A") };
+        check(&PartyList { leaf: LeafIndex(7), parties: vec![party] });
     }
 
     #[test]

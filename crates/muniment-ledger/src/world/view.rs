@@ -12,7 +12,8 @@ use super::entities::{AdmissionKey, Head};
 use super::exchanges::{ExchangeLog, ExchangeSide, SideUse};
 use super::layout::{Layout as _, put_count};
 use super::look;
-use super::object::{Entity, PREFIX_EXCHANGE, PREFIX_HEAD, PREFIX_MEMBERS, PREFIX_REQUEST};
+use super::names::Names;
+use super::object::{Entity, Object, PREFIX_EXCHANGE, PREFIX_HEAD, PREFIX_MEMBERS, PREFIX_REQUEST};
 use super::objects::{BUCKETS, Objects, bucket_of};
 use super::requests::{Request, RequestKey, RequestLog};
 
@@ -32,6 +33,7 @@ pub struct WorldView {
     pub(super) head: Head,
     pub(super) members: Arc<MemberList>,
     pub(super) objects: Objects,
+    pub(super) names: Arc<Names>,
     pub(super) requests: RequestLog,
     pub(super) exchanges: ExchangeLog,
 }
@@ -130,6 +132,17 @@ impl WorldView {
     #[must_use]
     pub fn get<E: Entity>(&self, key: &E::Key) -> Option<&E> {
         self.objects.get(key)
+    }
+
+    /// The bureaus' names and party lists.
+    #[must_use]
+    pub fn names(&self) -> &Names {
+        &self.names
+    }
+
+    /// All objects outside the windows.
+    pub(crate) fn objects(&self) -> impl Iterator<Item = &Object> {
+        (0..BUCKETS).flat_map(|bucket| self.objects.bucket(bucket)).map(|(_, object)| object)
     }
 
     /// Whether a key may have signed the admission of a bureau's leaf, as far as this state tells: it may be older than the leaf, and

@@ -96,7 +96,10 @@ pub(crate) fn founding(suite: Suite) -> Founding {
 
 impl Scene {
     pub(crate) fn new(suite: Suite) -> Self {
-        let founding = founding(suite);
+        Self::of(founding(suite))
+    }
+
+    pub(crate) fn of(founding: Founding) -> Self {
         let ledger = Ledger::found(&founding);
         Self {
             replay: Some(Replay::new(&founding.clone().into())),
@@ -110,9 +113,7 @@ impl Scene {
 
     /// A ledger that is founded with the newest rules.
     pub(crate) fn newest(suite: Suite) -> Self {
-        let founding = Founding { rules: RulesVersion::NEWEST, ..founding(suite) };
-        let (ledger, replay) = (Ledger::found(&founding), Some(Replay::new(&founding.clone().into())));
-        Self { founding, ledger, replay, ..Self::new(suite) }
+        Self::of(Founding { rules: RulesVersion::NEWEST, ..founding(suite) })
     }
 
     /// A record of this ledger as a bureau submits it now.

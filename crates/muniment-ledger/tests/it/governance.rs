@@ -299,15 +299,16 @@ fn rules_are_raised_one_by_one_when_every_member_knows_them() {
     scene.agree(adopted(2));
     assert_eq!(scene.ledger.world().head().rules.0, 2);
     for bureau in [HEFEI, BOZHOU, WUHU] {
-        scene.append(bureau, capabilities(bureau.into(), 3));
+        scene.append(bureau, capabilities(bureau.into(), 4));
     }
     scene.agree(adopted(3));
-    // This build does not know version 3: it halts before the next entry, whatever that names.
+    scene.agree(adopted(4));
+    // This build does not know version 4: it halts before the next entry, whatever that names.
     let batch =
         verify_batch(&scene.ledger.context(), encode_batch(&scene.header(), &[] as &[Vec<u8>]).into());
     let log_index = LogIndex(scene.log_index + 1);
     let halted = scene.ledger.apply(EntryPosition { log_index, raft_term: RaftTerm(1) }, &batch);
-    let (needed, known) = (RulesVersion(3), RulesVersion(2));
+    let (needed, known) = (RulesVersion(4), RulesVersion(3));
     assert_eq!(halted, Err(Halt::UnknownRules { log_index, needed, known }));
 }
 

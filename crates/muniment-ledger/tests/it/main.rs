@@ -13,4 +13,5 @@ mod membership;
 mod misuse;
 mod names;
 mod oversight;
+mod parties;
 mod restore;

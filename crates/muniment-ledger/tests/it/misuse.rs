@@ -1,8 +1,9 @@
 //! The flags of rules version 2: a hit, a near miss and the time boundary of each. Every fact is also given to
 //! `check_access` first, and every leaf to a replay, and all three must agree.
 
+use muniment_core::founding::Founding;
 use muniment_core::v1::{self, Period, Record, Time};
-use muniment_core::{BureauNumber, Flag, LeafIndex, Suite, UnixMillis, Verdict};
+use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, Suite, UnixMillis, Verdict};
 use muniment_ledger::{Ledger, Outcome, check_access};
 
 use crate::fixture::*;
@@ -11,11 +12,11 @@ const LICENCE: &str = "licence:driving/1";
 const THIRD: &str = "org:insurer";
 
 fn scene() -> Scene {
-    Scene::newest(Suite::Blake3)
+    Scene::of(Founding { rules: RulesVersion::MEMBERSHIP, ..founding(Suite::Blake3) })
 }
 
 /// The flags of a fact, without those of repeated exchanges and gaps, which `check_access` does not judge.
-fn flags_of(scene: &mut Scene, record: Record) -> String {
+pub(crate) fn flags_of(scene: &mut Scene, record: Record) -> String {
     let (submitter, body) = (record.submitter, record.body.clone().unwrap());
     let checked =
         check_access(&scene.ledger.view(), &record, &body, BureauNumber(submitter), UnixMillis(scene.now));
@@ -34,7 +35,7 @@ fn period(from_ms: u64, to_ms: u64) -> Option<Period> {
     Some(Period { from_ms, to_ms })
 }
 
-fn issued(valid: Option<Period>, consent_required: bool) -> v1::LicenceIssued {
+pub(crate) fn issued(valid: Option<Period>, consent_required: bool) -> v1::LicenceIssued {
     let (licence, issuer, r#type) = (LICENCE.to_owned(), PROVIDER.to_owned(), "driving".to_owned());
     let (holder_tag, digest) = (vec![1; 32], vec![2; 32]);
     v1::LicenceIssued { licence, r#type, issuer, holder_tag, valid, digest, consent_required }
@@ -45,7 +46,7 @@ fn changed(valid: Option<Period>, consent_required: bool) -> v1::LicenceChanged 
     v1::LicenceChanged { licence, issuer, valid, digest: vec![3; 32], consent_required }
 }
 
-fn used() -> v1::LicenceUsed {
+pub(crate) fn used() -> v1::LicenceUsed {
     let (licence, issuer, relying) = (LICENCE.to_owned(), PROVIDER.to_owned(), CONSUMER.to_owned());
     v1::LicenceUsed { licence, issuer, relying, mode: v1::LicenceUse::Shown.into(), ..Default::default() }
 }

@@ -58,6 +58,7 @@ pub(crate) async fn check_access(
         ..records::Record::default()
     };
     record::check(&record, None).map_err(FieldError::from)?;
+    record::check_rules(&record, view.world.head().rules).map_err(FieldError::from)?;
     let cited = match &body {
         Body::AccessExecuted(body) => body.authorisation,
         Body::DataDelivered(body) => body.authorisation,

@@ -197,6 +197,20 @@ impl LedgerService for Liar {
         self.real().get_bureau(request.into_inner()).await
     }
 
+    async fn list_parties(
+        &self,
+        request: Request<v1::ListPartiesRequest>,
+    ) -> Answer<v1::ListPartiesResponse> {
+        self.real().list_parties(request.into_inner()).await
+    }
+
+    async fn count_holdings(
+        &self,
+        request: Request<v1::CountHoldingsRequest>,
+    ) -> Answer<v1::CountHoldingsResponse> {
+        self.real().count_holdings(request.into_inner()).await
+    }
+
     async fn list_proposals(
         &self,
         request: Request<v1::ListProposalsRequest>,

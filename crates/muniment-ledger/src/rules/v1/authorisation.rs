@@ -11,6 +11,7 @@ use crate::world::World;
 use crate::world::entities::{
     Application, ApplicationState, Authorisation, AuthorisationVersion, Suspension,
 };
+use crate::world::look::Look as _;
 use crate::world::period::Period;
 
 /// Versions, and suspensions, that an authorisation may have: it stays small enough to change at once.
@@ -26,7 +27,7 @@ pub(super) fn applied(
     let field = "sharing_applied.data_sets";
     let providers = body.data_sets.iter().map(|data_set| Ok(&entry(world, data_set, field)?.provider));
     let providers = providers.collect::<Result<Vec<_>, Rejection>>()?;
-    if providers.windows(2).any(|pair| pair[0] != pair[1]) {
+    if providers.windows(2).any(|pair| !world.is_same_party(pair[0], pair[1])) {
         return Err(refuse(field, "are of several providers: apply to each by itself"));
     }
     let application = Application {
@@ -74,7 +75,7 @@ pub(super) fn granted(
         let field = field("application");
         let (leaf, application) = open_application(world, body.application.as_ref(), &field)?;
         check_grantor(world, candidate, &body.grantor, &application.data_sets, &field)?;
-        if application.applicant != body.grantee {
+        if !world.is_same_party(&application.applicant, &body.grantee) {
             return Err(refuse(&field, "was made by another applicant than the grantee"));
         }
         authorisation.applicant = Some(application.submitter);
@@ -106,7 +107,9 @@ pub(super) fn amended(
     let field = |name: &str| format!("authorisation_amended.{name}");
     let (leaf, authorisation) = unrevoked(world, candidate, body.authorisation.as_ref())?;
     let terms = body.terms.as_ref().ok_or_else(|| refuse(&field("terms"), "is missing"))?;
-    if terms.grantor != authorisation.grantor || terms.grantee != authorisation.grantee {
+    if !world.is_same_party(&terms.grantor, &authorisation.grantor)
+        || !world.is_same_party(&terms.grantee, &authorisation.grantee)
+    {
         return Err(refuse(&field("terms"), "must keep grantor and grantee: grant a new authorisation"));
     }
     check_grantor(world, candidate, &terms.grantor, &terms.data_sets, &field("terms.data_sets"))?;
@@ -205,7 +208,7 @@ pub(super) fn by_grantor(
     provider: &str,
 ) -> Result<Effects, Rejection> {
     let (_, authorisation) = own(world, candidate, leaf)?;
-    if authorisation.grantor != provider {
+    if !world.is_same_party(&authorisation.grantor, provider) {
         let field = format!("{}.provider", candidate.kind.row().name);
         return Err(refuse(&field, "is not the authorisation's grantor"));
     }
@@ -246,13 +249,13 @@ fn unrevoked<'a>(
 fn check_grantor(
     world: &World,
     candidate: &Candidate<'_>,
-    grantor: &String,
+    grantor: &str,
     data_sets: &[String],
     field: &str,
 ) -> Result<(), Rejection> {
     for data_set in data_sets {
         let entry = entry(world, data_set, field)?;
-        if entry.provider != *grantor {
+        if !world.is_same_party(&entry.provider, grantor) {
             return Err(refuse(field, "is not the provider of every data set"));
         }
         if !decides(world, candidate, &entry.provider, entry.submitter) {

@@ -8,6 +8,7 @@ use crate::applied::Rejection;
 use crate::judge::{Candidate, Effects};
 use crate::world::World;
 use crate::world::entities::{CatalogueEntry, CatalogueVersion};
+use crate::world::look::Look as _;
 
 /// Versions that an entry may have.
 const VERSIONS_MAX: usize = 10_000;
@@ -45,7 +46,7 @@ pub(super) fn updated(
     let field = |name: &str| format!("catalogue_updated.entry.{name}");
     let body = body.entry.as_ref().ok_or_else(|| refuse("catalogue_updated.entry", "is missing"))?;
     let entry = own_entry(world, candidate, &body.data_set, &field("data_set"))?;
-    if body.provider != entry.provider {
+    if !world.is_same_party(&body.provider, &entry.provider) {
         return Err(refuse(&field("provider"), "can't change: publish the data set under a new code"));
     }
     if usize::try_from(body.version) != Ok(entry.versions.len() + 1) || entry.versions.len() == VERSIONS_MAX {

@@ -33,7 +33,7 @@ pub(in crate::rules) fn check_member(world: &World, candidate: &Candidate<'_>) -
 }
 
 /// What a decision about the ledger does.
-fn decided(world: &World, candidate: &Candidate<'_>) -> Result<Effects, Rejection> {
+pub(in crate::rules) fn decided(world: &World, candidate: &Candidate<'_>) -> Result<Effects, Rejection> {
     let adopt = |known: Option<&Adopted>, version: u32| adopted(candidate, known, version);
     let not_yet = |detail: &str| Err(refuse(candidate.kind.row().name, detail));
     match candidate.body {

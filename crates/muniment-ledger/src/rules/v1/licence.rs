@@ -9,6 +9,7 @@ use crate::applied::Rejection;
 use crate::judge::{Candidate, Effects};
 use crate::world::World;
 use crate::world::entities::{Licence, Suspension};
+use crate::world::look::Look as _;
 use crate::world::period::Period;
 
 /// Suspensions that a licence may have.
@@ -21,7 +22,7 @@ pub(super) fn issued(
     body: &v1::LicenceIssued,
 ) -> Result<Effects, Rejection> {
     speaks_for(world, candidate, &body.issuer, "licence_issued.issuer")?;
-    if world.get::<Licence>(&(body.issuer.clone(), body.licence.clone())).is_some() {
+    if world.get::<Licence>(&world.licence_key(&body.issuer, &body.licence)).is_some() {
         return Err(refuse("licence_issued.licence", "was issued before: change it, or use a new number"));
     }
     let licence = Licence {
@@ -32,7 +33,7 @@ pub(super) fn issued(
         suspensions: Vec::new(),
         revoked_from: None,
     };
-    Ok(Effects::of(&(body.issuer.clone(), body.licence.clone()), licence))
+    Ok(Effects::of(&world.licence_key(&body.issuer, &body.licence), licence))
 }
 
 /// Validity and consent rule are replaced.
@@ -44,7 +45,7 @@ pub(super) fn changed(
     let licence = own(world, candidate, (&body.issuer, &body.licence))?;
     let valid = Period::of(body.valid.as_ref());
     let changed = Licence { valid, consent_required: body.consent_required, ..licence.clone() };
-    Ok(Effects::of(&(body.issuer.clone(), body.licence.clone()), changed))
+    Ok(Effects::of(&world.licence_key(&body.issuer, &body.licence), changed))
 }
 
 /// A licence is suspended for a period.
@@ -60,7 +61,7 @@ pub(super) fn suspended(
     let mut licence = licence.clone();
     let period = Period::of(body.period.as_ref());
     licence.suspensions.push(Suspension { leaf: candidate.leaf, period });
-    Ok(Effects::of(&(body.issuer.clone(), body.licence.clone()), licence))
+    Ok(Effects::of(&world.licence_key(&body.issuer, &body.licence), licence))
 }
 
 /// A licence ends, or its end is brought forward.
@@ -76,7 +77,7 @@ pub(super) fn revoked(
         return Err(refuse("licence_revoked.effective_ms", detail));
     }
     Ok(Effects::of(
-        &(body.issuer.clone(), body.licence.clone()),
+        &world.licence_key(&body.issuer, &body.licence),
         Licence { revoked_from: Some(from), ..licence.clone() },
     ))
 }
@@ -88,7 +89,7 @@ fn own<'a>(
     (issuer, licence): (&String, &String),
 ) -> Result<&'a Licence, Rejection> {
     let field = format!("{}.licence", candidate.kind.row().name);
-    let known = world.get::<Licence>(&(issuer.clone(), licence.clone()));
+    let known = world.get::<Licence>(&world.licence_key(issuer, licence));
     let known = known.filter(|known| decides(world, candidate, &known.issuer, known.submitter));
     let known = known.ok_or_else(|| refuse(&field, "was not issued by this issuer through this bureau"))?;
     if known.revoked_from.is_some_and(|from| from <= candidate.accepted_at) {

@@ -5,7 +5,7 @@
 //! signature, and the record that completes the majority carries the effect. The state keeps a digest of the body and who submitted
 //! it. Before the majority each record is judged, too, so that what is impossible is told to the first who proposes it.
 
-use muniment_core::{BureauNumber, LeafIndex, v1};
+use muniment_core::{BureauNumber, LeafIndex, Suite, v1};
 
 use super::refuse;
 use crate::applied::Rejection;
@@ -26,7 +26,7 @@ pub(in crate::rules) fn count(
     candidate: &Candidate<'_>,
     adopted: Effects,
 ) -> Result<Effects, Rejection> {
-    let digest = world.suite().hash(&[LABEL, body_bytes(candidate.bytes)]).0;
+    let digest = digest(world.suite(), candidate.bytes);
     let mut proposals = recent(world, candidate);
     let find = |is_it: &dyn Fn(&Proposal) -> bool| {
         proposals.iter().position(|proposal| proposal.digest == digest && is_it(proposal))
@@ -60,6 +60,11 @@ pub(in crate::rules) fn count(
     }
     effects.put(&(), Proposals(proposals));
     Ok(effects)
+}
+
+/// What identifies a proposal: the digest of the body among a record's canonical bytes.
+pub(crate) fn digest(suite: Suite, record: &[u8]) -> [u8; 32] {
+    suite.hash(&[LABEL, body_bytes(record)]).0
 }
 
 /// What a bureau said to a proposal.

@@ -28,7 +28,9 @@ pub(super) fn judge(world: &impl Look, candidate: &Candidate<'_>) -> Verdict {
         };
         match (world.look::<Authorisation>(&LeafIndex(leaf.index)), used) {
             (None, _) => Verdict::NONE.with(Flag::A02),
-            (Some(known), Some(used)) => covered(known, candidate, |version| against(known, version, &used)),
+            (Some(known), Some(used)) => {
+                covered(known, candidate, |version| against(world, known, version, &used))
+            }
             (Some(_), None) => Verdict::NONE,
         }
     };
@@ -123,6 +125,7 @@ fn in_force_within(authorisation: &Authorisation, instants: Period) -> bool {
 }
 
 pub(in crate::rules) fn against(
+    world: &impl Look,
     authorisation: &Authorisation,
     version: &AuthorisationVersion,
     used: &Use<'_>,
@@ -139,8 +142,9 @@ pub(in crate::rules) fn against(
     if !version.purposes.is_empty() && !used.purpose.is_empty() && lacks(&version.purposes, used.purpose) {
         verdict.raise(Flag::A08);
     }
-    let is_processor = !version.processor.is_empty() && version.processor == used.consumer;
-    if authorisation.grantee != used.consumer && !is_processor {
+    let is_processor =
+        !version.processor.is_empty() && world.is_same_party(&version.processor, used.consumer);
+    if !world.is_same_party(&authorisation.grantee, used.consumer) && !is_processor {
         verdict.raise(Flag::A07);
     }
     verdict

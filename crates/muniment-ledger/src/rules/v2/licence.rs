@@ -28,7 +28,7 @@ pub(super) fn changed(
     body: &v1::LicenceChanged,
     effects: &mut Effects,
 ) -> Result<(), Rejection> {
-    let key = (body.issuer.clone(), body.licence.clone());
+    let key = world.licence_key(&body.issuer, &body.licence);
     let mut terms = history(world, candidate, &key);
     if terms.len() >= TERMS_MAX {
         return Err(refuse("licence_changed.licence", "was changed too often: issue a new licence"));
@@ -54,7 +54,7 @@ fn history(world: &impl Look, candidate: &Candidate<'_>, key: &(String, String))
 
 /// Judges a use by the terms that are best for it within the claimed time. An unknown licence raises nothing.
 pub(super) fn used(world: &impl Look, candidate: &Candidate<'_>, body: &v1::LicenceUsed) -> Verdict {
-    let key = (body.issuer.clone(), body.licence.clone());
+    let key = world.licence_key(&body.issuer, &body.licence);
     let Some(licence) = world.look::<Licence>(&key) else { return Verdict::NONE };
     let unknown = LicenceTerms { from: UnixMillis(0), valid: Period::ALWAYS, consent_required: false };
     let all: Vec<LicenceTerms> = std::iter::once(unknown).chain(history(world, candidate, &key)).collect();

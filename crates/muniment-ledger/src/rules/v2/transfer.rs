@@ -2,7 +2,7 @@
 
 use muniment_core::limits::FUTURE_MS;
 use muniment_core::v1::record::Body;
-use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict, v1};
+use muniment_core::{Flag, LeafIndex, RulesVersion, UnixMillis, Verdict, v1};
 
 use super::history_start;
 use crate::applied::Rejection;
@@ -12,7 +12,6 @@ use crate::rules::v1::usage::{Use, against, covered};
 use crate::world::entities::{Authorisation, AuthorisationVersion, CatalogueEntry};
 use crate::world::history::{Consent, Consents, RowsUsed, Withdrawal};
 use crate::world::look::Look;
-use crate::world::object::BureauCode;
 use crate::world::period::Period;
 
 /// The most consents for one recipient under one authorisation.
@@ -50,9 +49,10 @@ impl<'a> Transfer<'a> {
     }
 
     /// Whether the grantee or its processor hands the data over, instead of the grantor.
-    fn is_onward(&self, known: &Authorisation) -> bool {
-        let is_processor = known.versions.iter().any(|version| version.processor == self.provider);
-        self.provider != known.grantor && (self.provider == known.grantee || is_processor)
+    fn is_onward(&self, world: &impl Look, known: &Authorisation) -> bool {
+        let provides = |name: &str| world.is_same_party(name, self.provider);
+        let is_processor = || known.versions.iter().any(|version| provides(&version.processor));
+        !provides(&known.grantor) && (provides(&known.grantee) || is_processor())
     }
 }
 
@@ -84,7 +84,7 @@ pub(super) fn judge(world: &impl Look, candidate: &Candidate<'_>, accepted: &mut
     }
     let Some(leaf) = transfer.cited.map(|cited| LeafIndex(cited.index)) else { return };
     let Some(known) = world.look::<Authorisation>(&leaf) else { return };
-    let is_onward = transfer.is_onward(known);
+    let is_onward = transfer.is_onward(world, known);
     // Passing rows on takes no more from the grantor, and nor does a repeated report.
     let takes_rows = transfer.rows > 0 && !is_onward && !accepted.verdict.has(Flag::S04);
     let total = takes_rows.then(|| count(world, candidate, (leaf, known), &transfer, &mut accepted.effects));
@@ -94,7 +94,7 @@ pub(super) fn judge(world: &impl Look, candidate: &Candidate<'_>, accepted: &mut
     }
     let has_consent = is_onward && has_consent(world, candidate, leaf, transfer.used.consumer);
     let of_terms = covered(known, candidate, |version| {
-        let mut verdict = against(known, version, &transfer.used);
+        let mut verdict = against(world, known, version, &transfer.used);
         if is_onward && verdict.has(Flag::A07) {
             verdict = without(verdict, &[Flag::A07]);
             if !version.onward_allowed && !has_consent {
@@ -124,11 +124,13 @@ fn count(
         if transfer.side == v1::Side::Consumer { &mut used.by_consumer } else { &mut used.by_provider };
     *side = side.saturating_add(transfer.rows);
     let (total, submitter) = (*side, candidate.submitter);
-    let processors = known.versions.iter().map(|version| &version.processor);
-    let mut names = [&known.grantor, &known.grantee].into_iter().chain(processors);
-    if known.submitter == submitter
-        || known.applicant == Some(submitter)
-        || names.any(|name| world.look::<BureauCode>(name) == Some(&BureauCode(submitter)))
+    let holds = |name: &str, recorded_by| world.names().owner(name).or(recorded_by) == Some(submitter);
+    // Before version 3, a bureau that recorded the grant or its application counts even after it has lost the name.
+    let has_recorded = known.submitter == submitter || known.applicant == Some(submitter);
+    if has_recorded && world.rules() < RulesVersion::PARTIES
+        || holds(&known.grantor, Some(known.submitter))
+        || holds(&known.grantee, known.applicant)
+        || known.versions.iter().any(|version| holds(&version.processor, None))
     {
         effects.put(&leaf, used);
     }
@@ -144,8 +146,9 @@ fn has_consent(world: &impl Look, candidate: &Candidate<'_>, leaf: LeafIndex, re
             Period { from: consent.period.from.max(UnixMillis(earliest)), until: consent.period.until };
         period.overlap(&candidate.occurred).is_some()
     };
-    let consents = world.look::<Consents>(&(leaf, recipient.to_owned()));
-    consents.is_some_and(|consents| consents.given.iter().any(covers))
+    let all =
+        world.names_of_party(recipient).filter_map(|name| world.look::<Consents>(&(leaf, name.to_owned())));
+    all.flat_map(|consents| &consents.given).any(covers)
 }
 
 /// Whether a data set was withdrawn or not shared at every instant of the claimed time.

@@ -1,0 +1,98 @@
+//! `ListParties` and `CountHoldings`: names, their owners, and what is recorded in them.
+
+use std::collections::BTreeMap;
+
+use muniment_core::v1::Word;
+use muniment_core::{BureauNumber, parties};
+use muniment_ledger::world::entities::Bureau;
+use muniment_ledger::world::names::Party;
+use muniment_ledger::world::object::Vocabulary;
+use muniment_ledger::{Holding, WorldView};
+use muniment_proto::field_error::FieldError;
+use muniment_proto::v1;
+use muniment_proto::v1::count_holdings_request::Of;
+
+use crate::gate::Call;
+use crate::read::blocking;
+use crate::refused::{Answer, Refused};
+use crate::service::Service;
+
+/// The most names in one response.
+const UNOWNED_NAMES_MAX: usize = 1_024;
+
+/// Every bureau's own names and list. All bureaus may read the records that gave them.
+pub(crate) async fn list_parties(
+    service: &Service,
+    call: &Call,
+    request: v1::ListPartiesRequest,
+) -> Answer<v1::ListPartiesResponse> {
+    let view = service.view(request.stale_ok.into(), call.deadline).await?;
+    let mut bureaus = BTreeMap::new();
+    for (name, bureau) in view.world.names().own_names() {
+        let parties = bureaus.entry(bureau).or_insert_with(|| listed(&view.world, bureau));
+        parties.own_names.push(name.to_owned());
+    }
+    Ok(v1::ListPartiesResponse {
+        header: Some(service.header_at(view.size)),
+        rules: view.world.head().rules.0.into(),
+        bureaus: bureaus.into_values().collect(),
+    })
+}
+
+fn listed(world: &WorldView, bureau: BureauNumber) -> v1::BureauParties {
+    let list = world.names().list(bureau);
+    let word = |party: &Party| Word { code: party.code.clone(), label: party.title.clone() };
+    v1::BureauParties {
+        bureau: bureau.0,
+        own_names: Vec::new(),
+        is_suspended: world.names().is_suspended(bureau),
+        parties: list.iter().flat_map(|list| &list.parties).map(word).collect(),
+        version: world.get(&parties::list_name(bureau)).map_or(0, |Vocabulary(adopted)| adopted.version),
+        leaf_index: list.map(|list| list.leaf.0),
+    }
+}
+
+/// Counts for every bureau. Names only for an administrator who may have to find them a new owner.
+pub(crate) async fn count_holdings(
+    service: &Service,
+    call: &Call,
+    request: v1::CountHoldingsRequest,
+) -> Answer<v1::CountHoldingsResponse> {
+    let view = service.view(request.stale_ok.into(), call.deadline).await?;
+    let of = request.of.ok_or_else(|| FieldError::missing("of"))?;
+    let (header, now) =
+        (Some(service.header_at(view.size)), view.world.head().accepted_at.max(Service::now()));
+    let (caller, is_admin) = (call.caller.bureau, call.caller.lacks_admin().is_none());
+    blocking(move || match of {
+        Of::Bureau(number) => {
+            let (world, bureau) = (&view.world, BureauNumber(number));
+            let state = world.get::<Bureau>(&bureau);
+            let state = state.ok_or_else(|| Refused::not_found(format!("there is no bureau {number}")))?;
+            let (held, names) = Holding::of_bureau(world, bureau, now);
+            let shown = if is_admin && (bureau == caller || state.suspended) { UNOWNED_NAMES_MAX } else { 0 };
+            let holdings = (held != Holding::default()).then(|| holding([bureau, BureauNumber(0)], held));
+            let unowned_names = names.into_iter().take(shown).map(str::to_owned).collect();
+            Ok(v1::CountHoldingsResponse { header, holdings: holdings.into_iter().collect(), unowned_names })
+        }
+        Of::Proposed(list) => {
+            let moved = Holding::moved_by(&view.world, &list, now);
+            let moved =
+                moved.ok_or_else(|| Refused::not_found("no proposal of this party list waits".to_owned()))?;
+            let holdings = moved.into_iter().map(|(bureaus, held)| holding(bureaus, held)).collect();
+            Ok(v1::CountHoldingsResponse { header, holdings, unowned_names: Vec::new() })
+        }
+    })
+    .await
+}
+
+const fn holding([bureau, new_bureau]: [BureauNumber; 2], held: Holding) -> v1::Holding {
+    let Holding { data_sets, applications, authorisations, licences } = held;
+    v1::Holding {
+        bureau: bureau.0,
+        new_bureau: new_bureau.0,
+        data_sets,
+        applications,
+        authorisations,
+        licences,
+    }
+}
