@@ -139,8 +139,10 @@ async fn an_empty_directory_under_an_old_id_begins_no_ledger_and_is_filled_when_
     let mut scene = begin().await;
     scene.submit(1, 20).await;
     for (id, up) in [(3, 1), (1, 3)] {
-        scene.stop(id).await;
         scene.stop(2).await;
+        // Only with this member's signature is the record cosigned, so `up` has seen a promise of it.
+        scene.submit(up, 1).await;
+        scene.stop(id).await;
         fs::remove_dir_all(scene.dir(id)).expect("it is wiped");
         scene.start(id).await;
         // Whoever made the directory anew may have asked for a first start, too.
