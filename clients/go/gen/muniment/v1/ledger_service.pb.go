@@ -26,7 +26,7 @@ var File_muniment_v1_ledger_service_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 	"\n" +
-	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x19muniment/v1/members.proto\x1a\x17muniment/v1/proof.proto\x1a\x17muniment/v1/query.proto\x1a\x16muniment/v1/read.proto\x1a\x18muniment/v1/submit.proto2\xfa\v\n" +
+	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x19muniment/v1/members.proto\x1a\x19muniment/v1/parties.proto\x1a\x17muniment/v1/proof.proto\x1a\x17muniment/v1/query.proto\x1a\x16muniment/v1/read.proto\x1a\x18muniment/v1/submit.proto2\xa4\r\n" +
 	"\rLedgerService\x12A\n" +
 	"\x06Submit\x12\x1a.muniment.v1.SubmitRequest\x1a\x1b.muniment.v1.SubmitResponse\x12P\n" +
 	"\vSubmitBatch\x12\x1f.muniment.v1.SubmitBatchRequest\x1a .muniment.v1.SubmitBatchResponse\x12W\n" +
@@ -44,7 +44,9 @@ const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 	"\fWatchRecords\x12 .muniment.v1.WatchRecordsRequest\x1a!.muniment.v1.WatchRecordsResponse0\x01\x12V\n" +
 	"\rGetStatistics\x12!.muniment.v1.GetStatisticsRequest\x1a\".muniment.v1.GetStatisticsResponse\x12_\n" +
 	"\x10GetAuthorisation\x12$.muniment.v1.GetAuthorisationRequest\x1a%.muniment.v1.GetAuthorisationResponse\x12J\n" +
-	"\tGetBureau\x12\x1d.muniment.v1.GetBureauRequest\x1a\x1e.muniment.v1.GetBureauResponse\x12V\n" +
+	"\tGetBureau\x12\x1d.muniment.v1.GetBureauRequest\x1a\x1e.muniment.v1.GetBureauResponse\x12P\n" +
+	"\vListParties\x12\x1f.muniment.v1.ListPartiesRequest\x1a .muniment.v1.ListPartiesResponse\x12V\n" +
+	"\rCountHoldings\x12!.muniment.v1.CountHoldingsRequest\x1a\".muniment.v1.CountHoldingsResponse\x12V\n" +
 	"\rListProposals\x12!.muniment.v1.ListProposalsRequest\x1a\".muniment.v1.ListProposalsResponse\x12M\n" +
 	"\n" +
 	"GetMembers\x12\x1e.muniment.v1.GetMembersRequest\x1a\x1f.muniment.v1.GetMembersResponseB6Z4muniment.example/muniment/gen/muniment/v1;munimentv1b\x06proto3"
@@ -66,26 +68,30 @@ var file_muniment_v1_ledger_service_proto_goTypes = []any{
 	(*GetStatisticsRequest)(nil),        // 13: muniment.v1.GetStatisticsRequest
 	(*GetAuthorisationRequest)(nil),     // 14: muniment.v1.GetAuthorisationRequest
 	(*GetBureauRequest)(nil),            // 15: muniment.v1.GetBureauRequest
-	(*ListProposalsRequest)(nil),        // 16: muniment.v1.ListProposalsRequest
-	(*GetMembersRequest)(nil),           // 17: muniment.v1.GetMembersRequest
-	(*SubmitResponse)(nil),              // 18: muniment.v1.SubmitResponse
-	(*SubmitBatchResponse)(nil),         // 19: muniment.v1.SubmitBatchResponse
-	(*SubmitStreamResponse)(nil),        // 20: muniment.v1.SubmitStreamResponse
-	(*CheckAccessResponse)(nil),         // 21: muniment.v1.CheckAccessResponse
-	(*EncodeRecordResponse)(nil),        // 22: muniment.v1.EncodeRecordResponse
-	(*GetRecordResponse)(nil),           // 23: muniment.v1.GetRecordResponse
-	(*ListRecordsResponse)(nil),         // 24: muniment.v1.ListRecordsResponse
-	(*QueryResponse)(nil),               // 25: muniment.v1.QueryResponse
-	(*GetReceiptResponse)(nil),          // 26: muniment.v1.GetReceiptResponse
-	(*GetInclusionProofResponse)(nil),   // 27: muniment.v1.GetInclusionProofResponse
-	(*GetConsistencyProofResponse)(nil), // 28: muniment.v1.GetConsistencyProofResponse
-	(*GetCheckpointResponse)(nil),       // 29: muniment.v1.GetCheckpointResponse
-	(*WatchRecordsResponse)(nil),        // 30: muniment.v1.WatchRecordsResponse
-	(*GetStatisticsResponse)(nil),       // 31: muniment.v1.GetStatisticsResponse
-	(*GetAuthorisationResponse)(nil),    // 32: muniment.v1.GetAuthorisationResponse
-	(*GetBureauResponse)(nil),           // 33: muniment.v1.GetBureauResponse
-	(*ListProposalsResponse)(nil),       // 34: muniment.v1.ListProposalsResponse
-	(*GetMembersResponse)(nil),          // 35: muniment.v1.GetMembersResponse
+	(*ListPartiesRequest)(nil),          // 16: muniment.v1.ListPartiesRequest
+	(*CountHoldingsRequest)(nil),        // 17: muniment.v1.CountHoldingsRequest
+	(*ListProposalsRequest)(nil),        // 18: muniment.v1.ListProposalsRequest
+	(*GetMembersRequest)(nil),           // 19: muniment.v1.GetMembersRequest
+	(*SubmitResponse)(nil),              // 20: muniment.v1.SubmitResponse
+	(*SubmitBatchResponse)(nil),         // 21: muniment.v1.SubmitBatchResponse
+	(*SubmitStreamResponse)(nil),        // 22: muniment.v1.SubmitStreamResponse
+	(*CheckAccessResponse)(nil),         // 23: muniment.v1.CheckAccessResponse
+	(*EncodeRecordResponse)(nil),        // 24: muniment.v1.EncodeRecordResponse
+	(*GetRecordResponse)(nil),           // 25: muniment.v1.GetRecordResponse
+	(*ListRecordsResponse)(nil),         // 26: muniment.v1.ListRecordsResponse
+	(*QueryResponse)(nil),               // 27: muniment.v1.QueryResponse
+	(*GetReceiptResponse)(nil),          // 28: muniment.v1.GetReceiptResponse
+	(*GetInclusionProofResponse)(nil),   // 29: muniment.v1.GetInclusionProofResponse
+	(*GetConsistencyProofResponse)(nil), // 30: muniment.v1.GetConsistencyProofResponse
+	(*GetCheckpointResponse)(nil),       // 31: muniment.v1.GetCheckpointResponse
+	(*WatchRecordsResponse)(nil),        // 32: muniment.v1.WatchRecordsResponse
+	(*GetStatisticsResponse)(nil),       // 33: muniment.v1.GetStatisticsResponse
+	(*GetAuthorisationResponse)(nil),    // 34: muniment.v1.GetAuthorisationResponse
+	(*GetBureauResponse)(nil),           // 35: muniment.v1.GetBureauResponse
+	(*ListPartiesResponse)(nil),         // 36: muniment.v1.ListPartiesResponse
+	(*CountHoldingsResponse)(nil),       // 37: muniment.v1.CountHoldingsResponse
+	(*ListProposalsResponse)(nil),       // 38: muniment.v1.ListProposalsResponse
+	(*GetMembersResponse)(nil),          // 39: muniment.v1.GetMembersResponse
 }
 var file_muniment_v1_ledger_service_proto_depIdxs = []int32{
 	0,  // 0: muniment.v1.LedgerService.Submit:input_type -> muniment.v1.SubmitRequest
@@ -104,28 +110,32 @@ var file_muniment_v1_ledger_service_proto_depIdxs = []int32{
 	13, // 13: muniment.v1.LedgerService.GetStatistics:input_type -> muniment.v1.GetStatisticsRequest
 	14, // 14: muniment.v1.LedgerService.GetAuthorisation:input_type -> muniment.v1.GetAuthorisationRequest
 	15, // 15: muniment.v1.LedgerService.GetBureau:input_type -> muniment.v1.GetBureauRequest
-	16, // 16: muniment.v1.LedgerService.ListProposals:input_type -> muniment.v1.ListProposalsRequest
-	17, // 17: muniment.v1.LedgerService.GetMembers:input_type -> muniment.v1.GetMembersRequest
-	18, // 18: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
-	19, // 19: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
-	20, // 20: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
-	21, // 21: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
-	22, // 22: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
-	23, // 23: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
-	24, // 24: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
-	25, // 25: muniment.v1.LedgerService.Query:output_type -> muniment.v1.QueryResponse
-	26, // 26: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
-	27, // 27: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
-	28, // 28: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
-	29, // 29: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
-	30, // 30: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
-	31, // 31: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
-	32, // 32: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
-	33, // 33: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
-	34, // 34: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
-	35, // 35: muniment.v1.LedgerService.GetMembers:output_type -> muniment.v1.GetMembersResponse
-	18, // [18:36] is the sub-list for method output_type
-	0,  // [0:18] is the sub-list for method input_type
+	16, // 16: muniment.v1.LedgerService.ListParties:input_type -> muniment.v1.ListPartiesRequest
+	17, // 17: muniment.v1.LedgerService.CountHoldings:input_type -> muniment.v1.CountHoldingsRequest
+	18, // 18: muniment.v1.LedgerService.ListProposals:input_type -> muniment.v1.ListProposalsRequest
+	19, // 19: muniment.v1.LedgerService.GetMembers:input_type -> muniment.v1.GetMembersRequest
+	20, // 20: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
+	21, // 21: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
+	22, // 22: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
+	23, // 23: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
+	24, // 24: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
+	25, // 25: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
+	26, // 26: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
+	27, // 27: muniment.v1.LedgerService.Query:output_type -> muniment.v1.QueryResponse
+	28, // 28: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
+	29, // 29: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
+	30, // 30: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
+	31, // 31: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
+	32, // 32: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
+	33, // 33: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
+	34, // 34: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
+	35, // 35: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
+	36, // 36: muniment.v1.LedgerService.ListParties:output_type -> muniment.v1.ListPartiesResponse
+	37, // 37: muniment.v1.LedgerService.CountHoldings:output_type -> muniment.v1.CountHoldingsResponse
+	38, // 38: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
+	39, // 39: muniment.v1.LedgerService.GetMembers:output_type -> muniment.v1.GetMembersResponse
+	20, // [20:40] is the sub-list for method output_type
+	0,  // [0:20] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name
@@ -138,6 +148,7 @@ func file_muniment_v1_ledger_service_proto_init() {
 	}
 	file_muniment_v1_check_proto_init()
 	file_muniment_v1_members_proto_init()
+	file_muniment_v1_parties_proto_init()
 	file_muniment_v1_proof_proto_init()
 	file_muniment_v1_query_proto_init()
 	file_muniment_v1_read_proto_init()

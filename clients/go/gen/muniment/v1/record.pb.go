@@ -5617,7 +5617,8 @@ func (x *Word) GetLabel() string {
 	return ""
 }
 
-// A vocabulary (purposes, matters, licence types) comes into force.
+// A vocabulary (purposes, matters, licence types) comes into force. From rules version 3, the one named
+// `parties/<bureau number>` is that bureau's party list (docs/reference/names.md).
 type VocabularyAdopted struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name, 1 to 64 bytes.
