@@ -112,6 +112,18 @@ def check_records(suite: str, files: dict[str, Any], trust: v.Trust) -> Checks:
         yield f"record {case}", v.check_content(stub, {"open": opened}, record, trust).hex(), digests["record_digest"]
 
 
+def check_judged(_: str, files: dict[str, Any], trust: v.Trust) -> Checks:
+    for case in files["judged"]["cases"]:
+        record = trust.schema.decode("Record", unhex(case["record"]), v.TAMPERED) if case["record"] else {}
+        bits = v.CONFIDENTIAL * case["confidential"] + v.HISTORIC * case["historic"]
+        raised = sum(1 << bit for bit, code in v.FLAG_CODES.items() if code in case["raised"].split())
+        found = v.describe_judged(v.Stub(1, case["kind"], case["rules"], bits, 0, 0, raised, 0, b""), record, trust.schema)
+        if case["judged"] is None:
+            yield f"judged {case}", found.startswith("not known"), True
+        else:
+            yield f"judged {case}", set(found.split()), set(f"{case['judged']} {case['if_stated']}".split() or ["nothing"])
+
+
 def changed(text: bytes, case: dict[str, Any]) -> bytes:
     return text[: case["at"]] + case["inserted"].encode() + text[case["at"] + case["removed"] :]
 
@@ -145,7 +157,7 @@ def run(paths: list[Path], schema: v.Schema) -> Checks:
     for suite in v.COSIGNING_KEY:
         own = {name: file.get(suite, file) for name, file in files.items()}
         trust = v.read_trust(json.dumps(own["receipt"]["trust"]).encode(), schema)
-        for check in (check_trees, check_signatures, check_records, check_trust_files, check_files):
+        for check in (check_trees, check_signatures, check_records, check_judged, check_trust_files, check_files):
             try:
                 yield from check(suite, own, trust)
             except v.Failure as failure:

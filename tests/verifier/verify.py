@@ -752,6 +752,7 @@ FLAG_CODES = dict(enumerate(FLAGS.split())) | {63: "X01"}
 FACTS, USES = (*range(48, 52), 60, 64, 67, 72, 84, 85, 90, 94, 112), (ACCESS_EXECUTED, DATA_DELIVERED)
 DELIVERY_ACKNOWLEDGED, LICENCE_USED, USAGE_REPORTED, DATA_DESTROYED = 51, 60, 64, 67
 GOVERNANCE = (*range(20, 23), *range(100, 109))
+RULES_VERSIONS, IMPORT_STREAM = (1, 2, 3), re.compile(rb"import-[a-p]{16}")
 
 
 def find_judged(stub: Stub, record: Fields, schema: Schema) -> list[str]:
@@ -760,9 +761,11 @@ def find_judged(stub: Stub, record: Fields, schema: Schema) -> list[str]:
     raised = {code for bit, code in FLAG_CODES.items() if stub.verdict >> bit & 1}
     cites = "authorisation" in body or not record and "A01" not in raised
     has_terms = cites and kind in (*USES, LICENCE_USED) and "A02" not in raised
+    has_stream = "stream" in record or not record and "I01" not in raised
+    is_imported = stub.rules >= 3 and IMPORT_STREAM.fullmatch(record.get("stream", {}).get("id", b""))
     table = {
         "X01": kind < FIRST_OF_LEDGER,
-        "S01 S02": kind < FIRST_OF_LEDGER and ("stream" in record or not record),
+        "S01 S02": kind < FIRST_OF_LEDGER and has_stream,
         "I01": kind < FIRST_OF_LEDGER and "stream" not in record,
         "T01 T02": kind in FACTS,
         "S03 S04": kind in (*USES, DELIVERY_ACKNOWLEDGED),
@@ -774,12 +777,12 @@ def find_judged(stub: Stub, record: Fields, schema: Schema) -> list[str]:
         "A06": has_terms and kind == ACCESS_EXECUTED and ("items" in body or not record),
         "A08": has_terms and kind == ACCESS_EXECUTED and ("purpose" in body or not record),
     }
-    if stub.rules == 2 and kind < FIRST_OF_LEDGER and kind not in GOVERNANCE:
+    if stub.rules >= 2 and kind < FIRST_OF_LEDGER and kind not in GOVERNANCE:
         table |= {
             "A09 A11": has_terms and kind in USES,
             "A10": kind in USES,
             "L01 L02": kind == LICENCE_USED,
-            "T03": kind in FACTS and ("stream" in record or not record),
+            "T03": kind in FACTS and has_stream and not is_imported,
             "C01": "certificate" in record.get("actor", {}) or not record,
             "V01": bool(stub.bits & CONFIDENTIAL),
         }
@@ -787,6 +790,15 @@ def find_judged(stub: Stub, record: Fields, schema: Schema) -> list[str]:
     judged -= {"T01", "A04", "T03", "C01"} if stub.bits & HISTORIC else set()
     judged &= {"X01", "S01", "S02", "I01"} if "X01" in raised else judged
     return [code for code in FLAG_CODES.values() if code in judged]
+
+
+def describe_judged(stub: Stub, record: Fields, schema: Schema) -> str:
+    """The codes of the flags that were judged, or why this verifier cannot tell."""
+    if stub.kind not in {DERIVED, PRUNE, *schema.bodies}:
+        return f"not known here of kind {stub.kind}"
+    if stub.rules not in RULES_VERSIONS:
+        return f"not known here of rules version {stub.rules}"
+    return " ".join(find_judged(stub, record, schema)) or "nothing"
 
 
 def verify_receipt(file: bytes, trust: Trust) -> Result:
@@ -807,11 +819,7 @@ def verify_receipt(file: bytes, trust: Trust) -> Result:
 
     # Of two bureaus or more, no single one and no f of them can make this time too early.
     existed_s = times[min(members.quorum, max(members.faults, 1) + 1) - 1]
-    judged = " ".join(find_judged(stub, record, trust.schema)) or "nothing"
-    if stub.rules not in (1, 2):
-        judged = f"not known here of rules version {stub.rules}"
-    if stub.kind not in {DERIVED, PRUNE, *trust.schema.bodies}:
-        judged = f"not known here of kind {stub.kind}"
+    judged = describe_judged(stub, record, trust.schema)
     flags = [FLAG_CODES.get(bit, f"bit {bit}") for bit in range(64) if stub.verdict >> bit & 1]
     message = f"verified: leaf {receipt.index} of {trust.origin} is a record of kind {stub.kind}; {signer}; flags: "
     message += f"{' '.join(flags) or 'none'}; judged: {judged}; accepted at {stub.accepted_at_ms} ms, existed by second {existed_s}"

@@ -1,9 +1,17 @@
 package verify
 
 import (
+	"regexp"
+
 	munimentv1 "muniment.example/muniment/gen/muniment/v1"
 	"muniment.example/muniment/internal/canonical"
 )
+
+// newestRules is the latest rules version that this package knows.
+const newestRules = 3
+
+// importStream matches the names of the importer's streams. Their order is a file's, not a clock's.
+var importStream = regexp.MustCompile(`^import-[a-p]{16}$`)
 
 // Judged returns the flags that the ledger's rules evaluated for this record. The absence of any other flag
 // means nothing. For a withheld record, it returns all that may have been evaluated.
@@ -11,15 +19,18 @@ import (
 // It returns false if this version does not know the record's kind or the version of the rules.
 func (l *Leaf) Judged() (Flags, bool) {
 	rules := l.stub.rules()
-	if rules != 1 && rules != 2 || !isKnown(l.Kind) {
+	if rules == 0 || rules > newestRules || !isKnown(l.Kind) {
 		return 0, false
 	}
 	if l.Kind >= firstLedgerKind {
 		return 0, true
 	}
 	judged := l.judgedByVersion1()
-	if rules == 2 && !l.Flags.Has(X01) && !isGovernance(l.Kind) {
+	if rules >= 2 && !l.Flags.Has(X01) && !isGovernance(l.Kind) {
 		judged |= l.addedByVersion2(judged)
+	}
+	if rules >= 3 && importStream.MatchString(l.Record.GetStream().GetId()) {
+		judged &^= FlagsOf(T03)
 	}
 	return judged, true
 }

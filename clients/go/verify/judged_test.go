@@ -4,7 +4,45 @@ import (
 	"testing"
 
 	munimentv1 "muniment.example/muniment/gen/muniment/v1"
+	"muniment.example/muniment/internal/canonical"
+	"muniment.example/muniment/internal/testenv"
 )
+
+func TestJudgedVectors(t *testing.T) {
+	vectors := testenv.Vectors[struct {
+		Cases []struct {
+			Name, Raised           string
+			Rules, Kind            byte
+			Historic, Confidential bool
+			Record                 *testenv.Hex
+			Judged                 *string
+			IfStated               string `json:"if_stated"`
+		}
+	}](t, "judged")
+	if len(vectors.Cases) == 0 {
+		t.Fatal("no vectors")
+	}
+	for _, c := range vectors.Cases {
+		leaf := Leaf{Kind: munimentv1.Kind(c.Kind), Flags: flagsByCodes(c.Raised), Withheld: c.Record == nil}
+		leaf.stub = stub{1, c.Kind, c.Rules}
+		if c.Historic {
+			leaf.stub[3] |= historicBit
+		}
+		if c.Confidential {
+			leaf.stub[3] |= confidentialBit
+		}
+		if c.Record != nil {
+			leaf.Record = new(munimentv1.Record)
+			if err := canonical.Unmarshal(*c.Record, leaf.Record); err != nil {
+				t.Fatalf("%s: %v", c.Name, err)
+			}
+		}
+		got, known := leaf.Judged()
+		if known != (c.Judged != nil) || known && got != flagsByCodes(*c.Judged)|flagsByCodes(c.IfStated) {
+			t.Errorf("%s, version %d: known %v, judged %v", c.Name, c.Rules, known, got)
+		}
+	}
+}
 
 func TestRulesVersion2JudgesMoreFlags(t *testing.T) {
 	type record = munimentv1.Record
@@ -50,8 +88,8 @@ func TestRulesVersion2JudgesMoreFlags(t *testing.T) {
 		if second, ok := judgedBy(2); !ok || second&first != first || second&^first != flagsByCodes(c.added) {
 			t.Errorf("%s: version 2 adds %v, want %q", what, second^first, c.added)
 		}
-		if _, ok := judgedBy(3); ok {
-			t.Errorf("%s: version 3 is known", what)
+		if _, ok := judgedBy(4); ok {
+			t.Errorf("%s: version 4 is known", what)
 		}
 	}
 }

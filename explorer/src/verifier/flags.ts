@@ -38,8 +38,14 @@ export interface Judged {
   readonly ifStated: readonly FlagCode[];
 }
 
-/** The optional parts of a record on which some rules depend. */
-type Stated = Readonly<Record<"stream" | "certificate" | "authorisation" | "items" | "purpose", boolean>>;
+/** The optional parts of a record on which some rules depend. A `clockedStream` is not the importer's. */
+type Stated = Readonly<
+  Record<"stream" | "clockedStream" | "certificate" | "authorisation" | "items" | "purpose", boolean>
+>;
+
+const NEWEST_RULES = 3;
+/** The order of the importer's streams is a file's, not a clock's. */
+const IMPORT_STREAM = /^import-[a-p]{16}$/;
 
 const FACTS = new Set([48, 49, 50, 51, 60, 64, 67, 72, 84, 85, 90, 94, 112]);
 const GOVERNANCE = new Set([20, 21, 22, 100, 101, 102, 103, 104, 105, 106, 107, 108]);
@@ -78,7 +84,7 @@ function judgedIf(stub: Stub, stated: Stated): FlagCode[] {
     [hasTerms && isTransfer, "A09", "A11"],
     [isTransfer, "A10"],
     [LICENCE_USE.has(kind), "L01", "L02"],
-    [isFact && stated.stream && !historic, "T03"],
+    [isFact && (stub.rules >= 3 ? stated.clockedStream : stated.stream) && !historic, "T03"],
     [!GOVERNANCE.has(kind) && stated.certificate && !historic, "C01"],
     [!GOVERNANCE.has(kind) && stub.confidential, "V01"],
   ];
@@ -92,6 +98,7 @@ function statedIn({ stream, actor, body }: LedgerRecord): Stated {
   const access = body.case === "accessExecuted" ? body.value : undefined;
   return {
     stream: stream !== undefined,
+    clockedStream: stream !== undefined && !IMPORT_STREAM.test(stream.id),
     certificate: Boolean(actor?.certificate.length),
     authorisation:
       body.value !== undefined && "authorisation" in body.value && Boolean(body.value.authorisation),
@@ -105,6 +112,7 @@ function statedIfWithheld(stub: Stub, assumed: boolean): Stated {
   const any = (...codes: FlagCode[]): boolean => codes.some((code) => isRaised(stub, code));
   return {
     stream: any("S01", "S02", "T03") || (assumed && !any("I01")),
+    clockedStream: any("T03") || (assumed && !any("I01")),
     certificate: assumed || any("C01"),
     authorisation: TRANSFERS.has(stub.kind) ? !any("A01") : assumed || any("A02", "A03", "A04"),
     items: assumed || any("A06"),
@@ -120,7 +128,7 @@ export function judgedFlags({
   readonly stub: Stub;
   readonly record: LedgerRecord | undefined;
 }): Judged | undefined {
-  if ((stub.rules !== 1 && stub.rules !== 2) || !KIND_NAMES.has(stub.kind)) return undefined;
+  if (stub.rules < 1 || stub.rules > NEWEST_RULES || !KIND_NAMES.has(stub.kind)) return undefined;
   if (stub.kind >= FIRST_LEDGER_KIND) return { flags: [], ifStated: [] };
   const least = judgedIf(stub, record ? statedIn(record) : statedIfWithheld(stub, false));
   const most = record ? least : judgedIf(stub, statedIfWithheld(stub, true));

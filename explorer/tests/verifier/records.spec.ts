@@ -132,7 +132,31 @@ test("the flags judged in a withheld record depend on what it states", () => {
   const judged = judgedFlags({ stub: stubWith({ kind: 48, rules: 2 }, "A01"), record: undefined });
   expect(judged?.flags.join(" ")).toBe("A01 A10 T01 T02 S03 S04 X01");
   expect(judged?.ifStated.join(" ")).toBe("C01 T03 S01 S02 I01");
-  expect(judgedFlags({ stub: stubWith({ kind: 48, rules: 3 }), record: undefined })).toBeUndefined();
+  expect(judgedFlags({ stub: stubWith({ kind: 48, rules: 4 }), record: undefined })).toBeUndefined();
+});
+
+test("a gap shows that a withheld record has a stream, but not whether it is the importer's", () => {
+  const judged = (rules: number) =>
+    judgedFlags({ stub: stubWith({ kind: 48, rules }, "S01"), record: undefined });
+  expect(judged(2)?.flags).toContain("T03");
+  expect(judged(3)?.flags).not.toContain("T03");
+  expect(judged(3)?.ifStated).toContain("T03");
+});
+
+test("the flags that later rules versions judged", () => {
+  type Case = Pick<Stub, "rules" | "kind" | "historic" | "confidential"> &
+    Record<"name" | "raised", string> &
+    Record<"record" | "judged" | "if_stated", string | null>;
+  const { cases } = vectors<{ cases: Case[] }>("judged");
+  expect(cases).not.toEqual([]);
+  for (const { name, raised, record, judged, if_stated, ...fields } of cases) {
+    const found = judgedFlags({
+      stub: stubWith(fields, raised),
+      record: record === null ? undefined : decodeCanonical(RecordSchema, unhex(record)),
+    });
+    const codes = found ? [found.flags.join(" "), found.ifStated.join(" ")] : [null, null];
+    expect(codes, `${name}, version ${fields.rules}`).toEqual([judged, if_stated]);
+  }
 });
 
 test("only canonical bytes decode, and unknown fields are undecidable", () => {

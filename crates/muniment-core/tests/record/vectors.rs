@@ -1,16 +1,23 @@
 //! `tests/vectors/record.json`: records, their terms and digests, and refused encodings, for every implementation in
-//! any language. The file is data, never made anew: what it holds must stay true.
+//! any language. `judged.json` has the flags that later rules versions judge. The files are data, never made anew: what they
+//! hold must stay true.
 
 use std::collections::BTreeSet;
 
 use muniment_core::digest::{Salt, content_digest, record_digest, terms_digest};
 use muniment_core::identifier::Identifier;
-use muniment_core::{Blind, Flag, Judged, RulesVersion, Suite, Verdict, record, terms};
+use muniment_core::v1::Record;
+use muniment_core::{
+    Blind, BureauNumber, Flag, Hash, Judged, RetentionClass, RulesVersion, Stub, Suite, UnixMillis, Verdict,
+    record, terms,
+};
+use prost::Message as _;
 use serde_json::Value;
 
 use crate::draw::submitted_kinds;
 
 const FILE: &str = include_str!("../../../../tests/vectors/record.json");
+const JUDGED: &str = include_str!("../../../../tests/vectors/judged.json");
 
 fn vectors() -> Value {
     serde_json::from_str(FILE).expect("the vectors are JSON")
@@ -33,6 +40,40 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
+fn flags(codes: &str) -> Verdict {
+    let flags = codes.split_whitespace().map(|code| Flag::from_code(code).expect("a flag"));
+    flags.fold(Verdict::NONE, Verdict::with)
+}
+
+#[test]
+fn later_rules_versions_judge_the_flags_of_the_vectors() {
+    let vectors: Value = serde_json::from_str(JUDGED).expect("the vectors are JSON");
+    let mut known = BTreeSet::new();
+    for row in rows(&vectors, "cases") {
+        let number = |field: &str| u8::try_from(row[field].as_u64().expect("a number")).expect("a byte");
+        let stub = Stub {
+            kind: number("kind"),
+            rules: RulesVersion(number("rules")),
+            class: RetentionClass::Permanent,
+            historic: row["historic"] == true,
+            confidential: row["confidential"] == true,
+            imprecise: false,
+            submitter: BureauNumber(1),
+            accepted_at: UnixMillis(1),
+            verdict: flags(text(row, "raised")),
+            occurred_at: UnixMillis(1),
+            content: Hash([0; 32]),
+        };
+        let record = row["record"].as_str().map(|hex| Record::decode(&bytes(hex)[..]).expect("a record"));
+        let expected = row["judged"]
+            .as_str()
+            .map(|judged| Judged { flags: flags(judged), if_stated: flags(text(row, "if_stated")) });
+        assert_eq!(Judged::of_leaf(&stub, record.as_ref()), expected, "{row}");
+        known.extend(expected.map(|_| stub.rules.0));
+    }
+    assert_eq!(known, (2..=RulesVersion::NEWEST.0).collect(), "every version after the first has vectors");
+}
+
 #[test]
 fn the_records_of_the_vectors_have_their_terms_and_digests_in_every_suite() {
     let vectors = vectors();
@@ -50,8 +91,7 @@ fn the_records_of_the_vectors_have_their_terms_and_digests_in_every_suite() {
         assert_eq!(Value::from(shown), row["terms"], "{name}");
         let verdict = Verdict(u64::from_str_radix(text(row, "verdict"), 16).expect("a verdict"));
         for (raised, judged) in row["judged"].as_object().expect("flags by flags") {
-            let raised = raised.split_whitespace().map(|code| Flag::from_code(code).expect("a flag"));
-            let verdict = raised.fold(Verdict::NONE, Verdict::with);
+            let verdict = flags(raised);
             let found = Judged::of_record(RulesVersion(1), verdict, &record).expect("a known version");
             assert_eq!(found.flags.to_string(), judged.as_str().expect("flags"), "{name} with {verdict}");
         }

@@ -175,6 +175,14 @@ public final class Leaf {
     return new Verdict(stub.verdict());
   }
 
+  /**
+   * Returns which flags the rules judged, or nothing if this library does not know the rules
+   * version or the kind. The absence of a flag that was not judged means nothing.
+   */
+  public Optional<Judged> judged() {
+    return Rules.judged(stub, message);
+  }
+
   /** Returns the version of the rules that judged the record. */
   public int rulesVersion() {
     return stub.rules();
