@@ -11,7 +11,9 @@ import (
 func TestTheManualsSnippetsAreTakenFromTests(t *testing.T) {
 	words := func(text []byte) string { return strings.Join(strings.Fields(string(text)), " ") }
 	var compiled string
-	for _, file := range []string{"example_test.go", "verify/example_test.go", "munimenttest/munimenttest_test.go"} {
+	for _, file := range []string{
+		"example_test.go", "verify/example_test.go", "munimenttest/munimenttest_test.go", "spelling/spelling_test.go",
+	} {
 		compiled += words(testenv.RepositoryFile(t, "clients/go/"+file))
 	}
 	manual := testenv.RepositoryFile(t, "docs/clients/go.md")
