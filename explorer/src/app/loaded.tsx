@@ -32,7 +32,7 @@ export function ProblemNotice({ problem, retry }: { problem: Problem; retry?: ()
   );
 }
 
-function InputNotice({ error: { field, value, form } }: { error: InputError }): JSX.Element {
+function InputNotice({ error: { field, value, form, fault } }: { error: InputError }): JSX.Element {
   const text = useText(SEARCH_TEXT);
   const values = { field: text.fields[field], value: <Quoted text={value} />, form: text.forms[form] };
   return (
@@ -40,6 +40,7 @@ function InputNotice({ error: { field, value, form } }: { error: InputError }): 
       <p>
         <Fill text={text.expected} values={values} />
       </p>
+      {fault && <p>{text.faults[fault]}</p>}
     </Notice>
   );
 }

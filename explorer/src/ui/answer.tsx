@@ -8,7 +8,7 @@ import { SCHEMA_TEXT } from "../text/schema";
 import { grouped } from "../text/table";
 import { flagCodes, toHex } from "../verifier";
 import type { AnswerVerifier, Leaf } from "../verifier";
-import { Bureau, Fill, Joined, Kind, Members, Period, Quoted, Time } from "./inline";
+import { AnyTime, Bureau, Fill, Joined, Kind, Members, Period, Quoted, Time } from "./inline";
 import { Fact, Facts } from "./layout";
 import { useText } from "./preferences";
 import { checkpointMs, OldKeysWarning } from "./receipt";
@@ -18,7 +18,7 @@ export const ANY_FLAG = 2n ** 64n - 1n;
 
 type Condition = readonly [name: string, values: readonly ComponentChildren[]];
 
-/** The conditions that a question sets. */
+/** The conditions that a question sets, and always its period. */
 export function useConditions(question: Question): Condition[] {
   const [text, { field }] = [useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
   const quoted = (values: readonly (string | bigint)[]): JSX.Element[] =>
@@ -43,7 +43,10 @@ export function useConditions(question: Question): Condition[] {
     [text.occurred, period(question.occurred)],
     [text.accepted, period(question.accepted)],
   ];
-  return all.filter(([, values]) => values.length > 0);
+  const set = all.filter(([, values]) => values.length > 0);
+  if (set.length === 0) set.push([text.question, [text.everything]]);
+  if (!question.occurred && !question.accepted) set.push([text.askedPeriod, [<AnyTime />]]);
+  return set;
 }
 
 export function QuestionFacts(props: { question: Question; valuesMax?: number }): JSX.Element {
@@ -51,7 +54,6 @@ export function QuestionFacts(props: { question: Question; valuesMax?: number })
   const [text, conditions] = [useText(COMMON_TEXT), useConditions(question)];
   return (
     <Facts>
-      {conditions.length === 0 && <Fact name={text.question}>{text.everything}</Fact>}
       {conditions.map(([name, values]) => (
         <Fact key={name} name={name}>
           <Joined items={values.slice(0, valuesMax)} />

@@ -9,7 +9,7 @@ import { SCHEMA_TEXT } from "../text/schema";
 import { KIND_NAMES } from "../verifier";
 import type { Member } from "../verifier";
 import { useText } from "./preferences";
-import { formatTime } from "./time";
+import { formatTime, zoneName } from "./time";
 
 export type Target = "record" | "authorisation" | "licence" | "exchange";
 
@@ -55,6 +55,11 @@ export function Period({ fromMs, toMs }: { fromMs: bigint; toMs: bigint }): JSX.
   const text = useText(COMMON_TEXT);
   const template = toMs === 0n ? text.periodFrom : fromMs === 0n ? text.periodBefore : text.period;
   return <Fill text={template} values={{ from: <Time ms={fromMs} />, to: <Time ms={toMs} /> }} />;
+}
+
+/** The period of a question that sets none. */
+export function AnyTime(): JSX.Element {
+  return <Fill text={useText(COMMON_TEXT).anyTime} values={{ zone: zoneName() }} />;
 }
 
 export function Bureau({ number }: { number: number }): JSX.Element {

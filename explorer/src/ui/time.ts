@@ -16,6 +16,11 @@ export function zoneAt(ms: number): string {
   return `UTC${offset > 0 ? "+" : "-"}${hours}${minutes ? `:${String(minutes).padStart(2, "0")}` : ""}`;
 }
 
+/** Such as `Asia/Shanghai`. */
+export function zoneName(): string {
+  return new Intl.DateTimeFormat().resolvedOptions().timeZone;
+}
+
 export function utcDate(ms: number): string {
   return ms < YEAR_10000_MS ? new Date(ms).toISOString().slice(0, "2026-12-16".length) : `${ms} ms`;
 }

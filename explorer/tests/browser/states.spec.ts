@@ -1,20 +1,9 @@
 // Ledgers other than the sample: empty, with hostile text, with other members, and down.
 
-import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
-
-import type { DevLedger } from "../support/programs";
 import { muniment } from "../support/programs";
 import { card, choose, download, expect, listed, printedPages, test } from "./fixtures";
 
 const MARKUP = '<img src="x" onerror="alert(1)"><script>alert(2)</script> {note} &amp;';
-
-async function submit(ledger: DevLedger, body: object): Promise<void> {
-  const file = join(ledger.dir, "record.json");
-  const envelope = { actor: { system: "system:test" }, occurred_at: { from_ms: Date.now() } };
-  await writeFile(file, JSON.stringify({ ...envelope, ...body }));
-  await ledger.run("hefei", "record", "submit", file);
-}
 
 function access(exchange: string): object {
   const parties = { provider: "bureau:hefei", consumer: "bureau:bozhou" };
@@ -38,7 +27,7 @@ test("an empty ledger says so, and its first record appears without moving the f
   await expect(page.getByRole("alert")).toHaveCount(0);
 
   await page.getByLabel("Record number").focus();
-  await submit(ledger, access("first"));
+  await ledger.submit("hefei", access("first"));
   await expect(card(page, "Latest records")).toContainText("bureau:bozhou accessed dataset:test");
   await expect(page.getByLabel("Record number")).toBeFocused();
 });
@@ -51,8 +40,8 @@ test("markup in a record of an sm3 ledger stays text, online and offline", async
 }) => {
   const ledger = await newLedger("--suite", "sm3");
   const note = `${MARKUP} ${"A long remark. ".repeat(120)}`.trim();
-  await submit(ledger, access("first"));
-  await submit(ledger, { annotated: { target: {}, note } });
+  await ledger.submit("hefei", access("first"));
+  await ledger.submit("hefei", { annotated: { target: {}, note } });
   const expectText = async (): Promise<void> => {
     await expect(page.locator(".sentence bdi", { hasText: MARKUP })).toHaveText(note);
     await expect(page.locator("main :is(img, script)")).toHaveCount(0);
@@ -98,16 +87,16 @@ test("a licence number that two issuers use has two timelines, and a later revoc
   const [licence, digest] = ["licence:7", Buffer.alloc(32, 1).toString("base64")];
   for (const issuer of ["org:east", "org:west"]) {
     const terms = { type: "trade", holder_tag: digest, digest, valid: { from_ms: 1 } };
-    await submit(ledger, { licence_issued: { licence, issuer, ...terms } });
+    await ledger.submit("hefei", { licence_issued: { licence, issuer, ...terms } });
   }
-  await submit(ledger, { licence_revoked: { licence, issuer: "org:west", effective_ms: 1 } });
+  await ledger.submit("hefei", { licence_revoked: { licence, issuer: "org:west", effective_ms: 1 } });
   await open(`licence/${licence}`, await ledger.explore("auditor"));
   await expect(page.getByRole("heading", { level: 3 })).toHaveText([/org:east/, /org:west/]);
   await expect(page.locator(".figure", { hasText: "Revocation" })).toHaveText([/None recorded/, /UTC/]);
   await expect(page.locator(".timeline .sentence").last()).toHaveText("org:west revoked licence:7.");
 
   const effective_ms = Date.UTC(2200, 5, 15, 12);
-  await submit(ledger, { licence_revoked: { licence, issuer: "org:east", effective_ms } });
+  await ledger.submit("hefei", { licence_revoked: { licence, issuer: "org:east", effective_ms } });
   await page.reload();
   await expect(page.getByText("This takes effect on")).toContainText("2200-06-1");
 });

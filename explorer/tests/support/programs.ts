@@ -2,7 +2,7 @@
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -86,6 +86,14 @@ export class DevLedger {
 
   async json<T>(context: string, ...args: string[]): Promise<T> {
     return JSON.parse(await this.run(context, ...args, "-o", "json"));
+  }
+
+  /** Submits a record with this body, dated now. */
+  async submit(context: string, body: object): Promise<void> {
+    const file = join(this.dir, "record.json");
+    const envelope = { actor: { system: "system:test" }, occurred_at: { from_ms: Date.now() } };
+    await writeFile(file, JSON.stringify({ ...envelope, ...body }));
+    await this.run(context, "record", "submit", file);
   }
 
   query(...conditions: string[]): Promise<Listed[]> {

@@ -28,6 +28,8 @@ const FETCHED_PAGE_STEPS = [...PAGE_STEPS, "question"] as const;
 /** The context with which the local program reads. */
 interface Context {
   readonly name: string;
+  /** The number of its bureau, if it states one. */
+  readonly bureau: number | null;
   readonly stale: boolean;
   /** The text of its trust file. */
   readonly trust: string;

@@ -1,10 +1,12 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
+import { COMMON_TEXT } from "../../text/common";
 import { RECONCILIATION_TEXT } from "../../text/reconciliation";
 import { SHELL_TEXT } from "../../text/shell";
 import { grouped } from "../../text/table";
-import { Card, Title } from "../../ui/layout";
+import { AnyTime, Period } from "../../ui/inline";
+import { Card, Fact, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice, Unproven } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
@@ -42,6 +44,17 @@ function Basis({ report: { basis, not_independent } }: { report: Report }): JSX.
   );
 }
 
+function AskedPeriod({ params }: { params: URLSearchParams }): JSX.Element {
+  const { sinceMs = 0, untilMs = 0 } = readPeriod(params);
+  return (
+    <Facts>
+      <Fact name={useText(COMMON_TEXT).askedPeriod}>
+        {sinceMs || untilMs ? <Period fromMs={BigInt(sinceMs)} toMs={BigInt(untilMs)} /> : <AnyTime />}
+      </Fact>
+    </Facts>
+  );
+}
+
 function ReportView({ report, params }: { report: Report; params: URLSearchParams }): JSX.Element {
   const text = useText(RECONCILIATION_TEXT);
   const [shown, setShown] = useState(
@@ -58,6 +71,7 @@ function ReportView({ report, params }: { report: Report; params: URLSearchParam
   return (
     <>
       <Basis report={report} />
+      <AskedPeriod params={params} />
       <div class="totals">
         {STATUSES.map((status) => (
           <button key={status} type="button" aria-pressed={status === shown} onClick={() => show(status)}>

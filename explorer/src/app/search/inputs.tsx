@@ -3,6 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 
+import { spellText } from "../../names/spelling";
 import { SEARCH_TEXT } from "../../text/search";
 import { Icon } from "../../ui/icon";
 import { useText } from "../../ui/preferences";
@@ -25,8 +26,9 @@ export function RouteForm({ page, fixed, children }: FormProps): JSX.Element {
   const submit = (form: HTMLFormElement): void => {
     const params = new URLSearchParams(fixed);
     new FormData(form).forEach((entry, name) => {
-      const value = typeof entry === "string" ? entry.trim() : "";
-      if (value) params.append(name, TIMES.some((time) => time === name) ? new Date(value).toJSON() : value);
+      const value = typeof entry === "string" ? entry : "";
+      if (spellText(value))
+        params.append(name, TIMES.some((time) => time === name) ? new Date(value).toJSON() : value);
     });
     navigate(pageHref(page, params));
   };

@@ -1,10 +1,10 @@
-// A search while it runs, and whether its answer is complete.
+// A search while it runs, what it asked, and whether its answer is complete.
 
 import type { ComponentChildren, JSX } from "preact";
 
 import { SEARCH_TEXT } from "../../text/search";
 import { grouped } from "../../text/table";
-import { AnswerReservations, LeafCount, ProvenComplete } from "../../ui/answer";
+import { AnswerReservations, LeafCount, ProvenComplete, QuestionFacts } from "../../ui/answer";
 import { Fill } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Loading, Notice } from "../../ui/status";
@@ -31,8 +31,8 @@ function Incomplete({
   );
 }
 
-function Completeness({ answer: { verifier, leaves, gap, file } }: { answer: Answer }): JSX.Element {
-  const text = useText(SEARCH_TEXT);
+function Completeness({ answer, ifEmpty }: { answer: Answer; ifEmpty: ComponentChildren }): JSX.Element {
+  const [text, { verifier, leaves, gap, file }] = [useText(SEARCH_TEXT), answer];
   return (
     <>
       {gap ? (
@@ -43,18 +43,26 @@ function Completeness({ answer: { verifier, leaves, gap, file } }: { answer: Ans
         </ProvenComplete>
       )}
       <AnswerReservations answer={verifier} />
-      {!gap && leaves.length === 0 && <p class="empty">{text.noMatch}</p>}
+      <QuestionFacts question={verifier.question} />
+      {leaves.length === 0 && gap !== "cancelled" && (
+        <>
+          <p class="empty">{gap ? text.noMatchUnproven : text.noMatch}</p>
+          {ifEmpty}
+        </>
+      )}
     </>
   );
 }
 
 interface Props {
   search: Search;
+  /** Shown below the line that says that nothing matches. */
+  ifEmpty?: ComponentChildren;
   children: (answer: Answer) => ComponentChildren;
 }
 
 /** Shows records only once the search has ended without a failure. */
-export function SearchOutcome({ search: { load, progress, cancel }, children }: Props): JSX.Element {
+export function SearchOutcome({ search: { load, progress, cancel }, ifEmpty, children }: Props): JSX.Element {
   const text = useText(SEARCH_TEXT);
   if (load.state === "loading") {
     return (
@@ -71,7 +79,7 @@ export function SearchOutcome({ search: { load, progress, cancel }, children }: 
     <Loaded load={load}>
       {(answer) =>
         answer ? (
-          [<Completeness answer={answer} />, children(answer)]
+          [<Completeness answer={answer} ifEmpty={ifEmpty} />, children(answer)]
         ) : (
           <Incomplete gap="cancelled" leaves={[]} />
         )

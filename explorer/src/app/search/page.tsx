@@ -2,7 +2,6 @@ import type { JSX } from "preact";
 
 import { SEARCH_TEXT } from "../../text/search";
 import { SHELL_TEXT } from "../../text/shell";
-import { QuestionFacts } from "../../ui/answer";
 import { Card, Title } from "../../ui/layout";
 import { LeafTable } from "../../ui/leaf-table";
 import { useText } from "../../ui/preferences";
@@ -15,6 +14,7 @@ import { useSearch } from "../data/use-search";
 import { SearchForm } from "./form";
 import { SearchOutcome } from "./outcome";
 import { namesBureaus, readQuestion } from "./question";
+import { Suggestions } from "./suggestions";
 
 function byStatedTime(leaves: readonly Leaf[]): Leaf[] {
   return [...leaves].sort((one, other) => Number(one.stub.occurredAtMs - other.stub.occurredAtMs));
@@ -24,22 +24,20 @@ function Results({ params }: { params: URLSearchParams }): JSX.Element {
   const [text, ledger] = [useText(SEARCH_TEXT), useLedger()];
   const search = useSearch(async (options) => {
     const bureaus = namesBureaus(params) ? await readBureaus(ledger, options.signal) : [];
-    return ask(ledger, readQuestion(params, bureaus), { ...options, unproven: params.has("unproven") });
+    const question = readQuestion(params, bureaus, ledger.context.bureau);
+    return ask(ledger, question, { ...options, unproven: params.has("unproven") });
   });
   const byAcceptance = params.has("accepted");
   return (
     <Card title={text.results} isResult>
-      <SearchOutcome search={search}>
-        {({ verifier, leaves }) => (
-          <>
-            <QuestionFacts question={verifier.question} />
-            {leaves.length > 0 && (
-              <Paged items={byAcceptance ? leaves : byStatedTime(leaves)}>
-                {(page) => <LeafTable leaves={page} byAcceptance={byAcceptance} />}
-              </Paged>
-            )}
-          </>
-        )}
+      <SearchOutcome search={search} ifEmpty={<Suggestions params={params} />}>
+        {({ leaves }) =>
+          leaves.length > 0 && (
+            <Paged items={byAcceptance ? leaves : byStatedTime(leaves)}>
+              {(page) => <LeafTable leaves={page} byAcceptance={byAcceptance} />}
+            </Paged>
+          )
+        }
       </SearchOutcome>
     </Card>
   );

@@ -4,11 +4,13 @@ import { create } from "@bufbuild/protobuf";
 
 import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
 import type { Question } from "../../gen/muniment/v1/answer_pb";
+import { ownerOf } from "../../names/owner";
+import { spellText } from "../../names/spelling";
 import { ANY_FLAG } from "../../ui/answer";
 import { FLAGS, KIND_NAMES } from "../../verifier";
 import type { BureauEntry } from "../data/bureaus";
 import { parseLeafIndex } from "../route";
-import { parseDigest, parseIdentifier, readPeriod, readValues } from "./values";
+import { parseDigest, readExchanges, readPeriod, readSpellings, readValues } from "./values";
 import type { FieldName } from "./values";
 
 export function namesBureaus(params: URLSearchParams): boolean {
@@ -24,16 +26,43 @@ function parseKind(text: string): number | undefined {
   return [...KIND_NAMES].find(([, name]) => name === text)?.[0];
 }
 
+function findBureau(text: string, bureaus: readonly BureauEntry[]): BureauEntry | undefined {
+  return (
+    bureaus.find(({ ownNames }) => ownNames.includes(text)) ??
+    bureaus.find(({ aliases }) => aliases.includes(text.toLowerCase()))
+  );
+}
+
+/** What a typed party stands for: its spellings, and all names of a bureau that has one of them. */
+function partyNames(field: FieldName, typed: string, bureaus: readonly BureauEntry[]): string[] {
+  const named = findBureau(spellText(typed), bureaus);
+  if (named && !named.ownNames.includes(spellText(typed))) return named.ownNames;
+  return readSpellings(field, "party", typed).flatMap((name) => findBureau(name, bureaus)?.ownNames ?? name);
+}
+
+/** Only auditors and supervisors may ask by others' names, so any other caller asks for those that it owns. */
+function askable(names: string[], bureaus: readonly BureauEntry[], caller: number | null): string[] {
+  if (bureaus.some(({ bureau, oversees }) => bureau === caller && oversees)) return names;
+  const owned = names.filter((name) => ownerOf(name, bureaus) === caller);
+  return owned.length > 0 ? owned : names;
+}
+
+function distinct(values: readonly string[]): string[] {
+  return [...new Set(values)];
+}
+
 /** `bureaus` is needed only if the search `namesBureaus`. */
-export function readQuestion(params: URLSearchParams, bureaus: readonly BureauEntry[]): Question {
-  const find = (text: string): BureauEntry | undefined =>
-    bureaus.find(({ identifiers }) => identifiers.includes(text)) ??
-    bureaus.find(({ names }) => names.includes(text.toLowerCase()));
-  // A bureau can have several identifiers, and all are meant.
-  const parseParty = (text: string): readonly string[] | undefined =>
-    find(text)?.identifiers ?? (parseIdentifier(text) ? [text] : undefined);
+export function readQuestion(
+  params: URLSearchParams,
+  bureaus: readonly BureauEntry[],
+  caller: number | null,
+): Question {
   const parties = (field: FieldName): string[] =>
-    [...new Set(readValues(params, field, "party", parseParty).flat())].sort();
+    distinct(
+      params.getAll(field).flatMap((typed) => askable(partyNames(field, typed, bureaus), bureaus, caller)),
+    ).sort();
+  const identifiers = (field: FieldName): string[] =>
+    distinct(params.getAll(field).flatMap((typed) => readSpellings(field, "identifier", typed)));
   const digests = (field: FieldName): Uint8Array[] => readValues(params, field, "digest", parseDigest);
 
   const { sinceMs, untilMs } = readPeriod(params);
@@ -42,16 +71,18 @@ export function readQuestion(params: URLSearchParams, bureaus: readonly BureauEn
   return create(QuestionSchema, {
     providers: parties("provider"),
     consumers: parties("consumer"),
-    dataSets: readValues(params, "data_set", "identifier", parseIdentifier),
+    dataSets: identifiers("data_set"),
     authorisations: readValues(params, "authorisation", "leaf", parseLeafIndex),
-    licences: readValues(params, "licence", "identifier", parseIdentifier),
+    licences: identifiers("licence"),
     subjectTags: digests("subject_tag"),
     holderTags: digests("holder_tag"),
-    exchanges: params.getAll("exchange"),
+    exchanges: distinct(readExchanges(params)),
     certificates: digests("certificate"),
     flagsAny: readValues(params, "flag", "choice", parseFlag).reduce((all, bits) => all | bits, 0n),
     kinds: readValues(params, "kind", "choice", parseKind),
-    submitters: readValues(params, "submitter", "bureau", (text) => (text === "0" ? 0 : find(text)?.number)),
+    submitters: readValues(params, "submitter", "bureau", (text) =>
+      text === "0" ? 0 : findBureau(text, bureaus)?.bureau,
+    ),
     [params.has("accepted") ? "accepted" : "occurred"]: period,
   });
 }

@@ -1,23 +1,30 @@
 // Reads the conditions in a route's parameters. A mistyped value would get an empty answer that is proven
 // complete, so whatever cannot occur in a record is refused.
 
+import { hasHidden, identifierFault } from "../../names/identifier";
+import { spellIdentifier, spellings, spellText } from "../../names/spelling";
 import type { SEARCH_TEXT } from "../../text/search";
 import { formatTime } from "../../ui/time";
+import { utf8 } from "../../verifier/bytes";
+
+const EXCHANGE_BYTES_MAX = 128;
 
 export type FieldName = keyof typeof SEARCH_TEXT.en.fields;
 export type Form = keyof typeof SEARCH_TEXT.en.forms;
+type Fault = keyof typeof SEARCH_TEXT.en.faults;
 
 export class InputError extends Error {
   constructor(
     readonly field: FieldName,
     readonly value: string,
     readonly form: Form,
+    readonly fault?: Fault,
   ) {
     super(`invalid ${field}`);
   }
 }
 
-/** All values of a field. `parse` gives `undefined` for one that does not have the `form`. */
+/** All values of a field, spelled as plain text. `parse` gives `undefined` for one that does not have the `form`. */
 export function readValues<T>(
   params: URLSearchParams,
   field: FieldName,
@@ -25,14 +32,32 @@ export function readValues<T>(
   parse: (text: string) => T | undefined,
 ): T[] {
   return params.getAll(field).map((text) => {
-    const value = parse(text);
+    const value = parse(spellText(text));
     if (value === undefined) throw new InputError(field, text, form);
     return value;
   });
 }
 
-export function parseIdentifier(text: string): string | undefined {
-  return /^[^:\s]+:.*\S$/.test(text) ? text : undefined;
+/** The spellings of a typed identifier: at least one. */
+export function readSpellings(field: FieldName, form: Form, typed: string): string[] {
+  const all = spellings(typed);
+  if (all.length === 0) throw new InputError(field, typed, form, identifierFault(spellIdentifier(typed)));
+  return all;
+}
+
+function exchangeFault(id: string): Fault | undefined {
+  if (id === "") return "blank";
+  if (utf8(id).length > EXCHANGE_BYTES_MAX) return "longExchange";
+  return hasHidden(id) ? "invisible" : undefined;
+}
+
+/** Each exchange ID in its spelling, and exactly as typed: records from the API may have it so. */
+export function readExchanges(params: URLSearchParams): string[] {
+  return params.getAll("exchange").flatMap((typed) => {
+    const ids = [spellText(typed), typed].filter((id) => exchangeFault(id) === undefined);
+    if (ids.length === 0) throw new InputError("exchange", typed, "text", exchangeFault(spellText(typed)));
+    return ids;
+  });
 }
 
 /** 32 bytes in hexadecimal or base64. */

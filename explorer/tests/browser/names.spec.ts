@@ -1,0 +1,121 @@
+// What people type, and the names that are asked for.
+
+import type { DevLedger } from "../support/programs";
+import { card, expect, fact, listed, test } from "./fixtures";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+
+function access(exchange: string, provider: string, data_set: string): object {
+  return { access_executed: { side: "SIDE_PROVIDER", exchange, provider, consumer: "org:shop", data_set } };
+}
+
+function publication(data_set: string, provider: string, title: string): object {
+  const share_class = "SHARE_CLASS_UNCONDITIONAL";
+  return { catalogue_published: { data_set, provider, title, share_class, version: 1 } };
+}
+
+/** A majority gives Hefei a party list. */
+async function assignNames(ledger: DevLedger): Promise<void> {
+  const words = [
+    { code: "org:clinic", label: MARKUP },
+    { code: "org:health/*", label: "Health offices" },
+  ];
+  for (const context of ["hefei-admin", "bozhou-admin"]) {
+    await ledger.submit(context, { vocabulary_adopted: { name: "parties/1", version: 1, words } });
+  }
+}
+
+test("typed names find their records, and an owner asks only for its own spellings", async ({
+  page,
+  open,
+  newLedger,
+}) => {
+  const ledger = await newLedger("--auditor");
+  await assignNames(ledger);
+  await ledger.submit("hefei", access("Zürich 1", "org:health/east", "dataset:Land%20Register"));
+  await ledger.submit("wuhu", access("other", "org:health%2Feast", "dataset:other"));
+  const results = card(page, "Results");
+
+  await open("search", await ledger.explore("hefei"));
+  await page.getByRole("textbox", { name: "Provider" }).fill(" org:health/east");
+  await page.getByRole("textbox", { name: "Data set" }).fill("dataset:Land Register");
+  await page.keyboard.press("Enter");
+  await expect(listed(results)).toHaveCount(1);
+  await expect(fact(results, "Provider")).toHaveText("org:health/east");
+  await expect(fact(results, "Data set")).toHaveText("dataset:Land%20Register");
+  await expect(fact(results, "Period")).toHaveText("Any time. Times are shown in the zone Asia/Shanghai.");
+
+  const auditor = await ledger.explore("auditor");
+  await open("search?provider=org:health/east&since=2001-01-01T00:00Z", auditor);
+  await expect(listed(results)).toHaveCount(2);
+  await expect(fact(results, "Provider")).toHaveText("org:health%2Feast, org:health/east");
+  await expect(fact(results, "Stated time")).toHaveText("from 2001-01-01 08:00:00 UTC+8");
+  await expect(fact(results, "Period")).toHaveCount(0);
+  await open(`search?${new URLSearchParams({ exchange: "Zu\u0308rich\u00a01\u3000" })}`, auditor);
+  await expect(listed(results)).toHaveCount(1);
+
+  // Owning is not being: the names on a bureau's list are not its names.
+  await open("search?provider=bureau:hefei", auditor);
+  await expect(fact(results, "Provider")).toHaveText(/^bureau:hefei, uscc:\w+$/);
+});
+
+test("an empty answer offers the closest names that the caller may read", async ({
+  page,
+  open,
+  newLedger,
+}) => {
+  const ledger = await newLedger();
+  await assignNames(ledger);
+  await ledger.submit("hefei", publication("dataset:Land%20Register", "org:clinic", "不动产登记"));
+  await ledger.submit("wuhu", publication("dataset:land-registry", "bureau:wuhu", "Not for Hefei"));
+  const [hefei, results] = [await ledger.explore("hefei"), card(page, "Results")];
+
+  await open("search?submitter=hefei&provider=org:clinc&data_set=dataset:land+registr", hefei);
+  await expect(results.getByText("No record matches.", { exact: true })).toBeVisible();
+  await expect(results.getByText("did you mean")).toHaveText([
+    `Provider: instead of “org:clinc”, did you mean org:clinic (${MARKUP})?`,
+    "Data set: instead of “dataset:land registr”, did you mean dataset:Land%20Register (不动产登记)?",
+  ]);
+  await results.getByRole("link", { name: "org:clinic" }).click();
+  await expect(results.getByText("did you mean")).toHaveText([/^Data set/]);
+  await results.getByRole("link", { name: "dataset:Land%20Register" }).click();
+  await expect(listed(results)).toHaveCount(1);
+
+  await page.getByRole("button", { name: "中文" }).click();
+  await open("search?submitter=hefei&data_set=dataset:不动产&unproven=on", hefei);
+  await expect(page.getByText("所查询的节点未找到符合条件的记录。")).toBeVisible();
+  await expect(page.getByText("相近的有")).toContainText("dataset:Land%20Register（不动产登记）");
+});
+
+test("a value that no record can have is refused with the reason", async ({ page, open }) => {
+  const mistakes = [
+    [{ provider: MARKUP }, `Provider: “${MARKUP}” is not valid`],
+    [{ data_set: "Land Register" }, "no scheme"],
+    [{ data_set: "Dataset:a" }, "out of a–z"],
+    [{ licence: "licence: " }, "no value"],
+    [{ consumer: "uscc:91350100M000100Y44" }, "the last one checks the others"],
+    [{ consumer: "org:a\u200bb" }, "invisible character"],
+    [{ exchange: "e".repeat(129) }, "at most 128 bytes"],
+  ] as const;
+  for (const [condition, reason] of mistakes) {
+    await open(`search?${new URLSearchParams(condition)}`);
+    await expect(page.getByRole("alert")).toContainText(reason);
+  }
+  await page.getByRole("button", { name: "中文" }).click();
+  await expect(page.getByRole("alert")).toContainText("交换编号最长 128 字节");
+});
+
+test("a bureau's names are also found at a member without party lists", async ({ page, open }) => {
+  const json = { class: "other", reason: null, message: "Unimplemented" };
+  await page.route("**/api/ListParties", (route) => route.fulfill({ status: 502, json }));
+  await open("search?provider=hefei");
+  await expect(fact(page, "Provider")).toHaveText(/^bureau:hefei, uscc:\w+$/);
+});
+
+test("timelines and reconciliations show what was asked", async ({ page, open, sample }) => {
+  await open(`authorisation/${sample.grant}`);
+  await expect(fact(card(page, "Timeline"), "Authorisation")).toHaveText(String(sample.grant));
+  await expect(card(page, "Timeline")).toContainText("Asia/Shanghai");
+  await open("reconciliation?until=2001-01-01T00:00Z");
+  await expect(fact(page, "Period")).toHaveText("before 2001-01-01 08:00:00 UTC+8");
+});
