@@ -20,6 +20,7 @@ use crate::verbs::flag::FlagVerb;
 use crate::verbs::key::KeyVerb;
 use crate::verbs::licence::LicenceVerb;
 use crate::verbs::member::MemberVerb;
+use crate::verbs::party::PartyVerb;
 use crate::verbs::proposal::ProposalVerb;
 use crate::verbs::query::QueryArguments;
 use crate::verbs::receipt::ReceiptVerb;
@@ -114,9 +115,12 @@ pub(crate) enum Command {
     /// Inspect licences.
     #[command(subcommand)]
     Licence(LicenceVerb),
-    /// List the bureaus, with the names that other commands accept and print.
+    /// List the bureaus, with the names that other commands accept and print, or suspend one.
     #[command(subcommand)]
     Bureau(BureauVerb),
+    /// Assign the names of providers, consumers and issuers to bureaus.
+    #[command(subcommand)]
+    Party(PartyVerb),
     /// List flagged records.
     #[command(subcommand)]
     Flag(FlagVerb),

@@ -13,6 +13,7 @@ pub(crate) mod key;
 pub(crate) mod licence;
 pub(crate) mod listing;
 pub(crate) mod member;
+pub(crate) mod party;
 mod period;
 pub(crate) mod proposal;
 pub(crate) mod query;
@@ -23,6 +24,7 @@ mod sheet;
 pub(crate) mod shell;
 mod stale;
 pub(crate) mod trust;
+mod typed;
 mod view;
 pub(crate) mod zone;
 
@@ -110,6 +112,7 @@ async fn verb(
         Command::Authorisation(verb) => authorisation::run(client, verb).await,
         Command::Licence(verb) => licence::run(client, verb).await,
         Command::Bureau(verb) => bureau::run(client, verb).await,
+        Command::Party(verb) => Box::pin(party::run(client, verb)).await,
         Command::Flag(verb) => flag::run(client, verb).await,
         Command::Proposal(verb) => proposal::run(client, verb).await,
         Command::Cluster(verb) => cluster::run(client, verb).await,

@@ -1,18 +1,22 @@
 //! `muniment access check`: what the rules would find.
 
+use std::collections::BTreeSet;
+
 use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Leaf, Record, Side, Time};
-use muniment_core::{Flag, Judged, RulesVersion, UnixMillis, Verdict};
+use muniment_core::{Flag, Judged, RulesVersion, UnixMillis, Verdict, spelling};
 use muniment_proto::v1::CheckAccessRequest;
 use muniment_proto::v1::check_access_request::Access;
 use serde_json::json;
 
 use super::record::meaning;
+use super::typed::identifier;
 use super::view;
 use crate::cli::OutputFormat;
 use crate::exit::Exit;
+use crate::proto_json;
 use crate::rows::print_one;
 use crate::typed_time::exact_time;
 use crate::utc::utc;
@@ -34,28 +38,28 @@ pub(crate) enum AccessVerb {
 #[derive(Debug, Args)]
 pub(crate) struct CheckArguments {
     /// Data set, as SCHEME:VALUE.
-    #[arg(long, value_name = "CODE")]
+    #[arg(long, value_name = "CODE", value_parser = identifier)]
     data_set: String,
     /// Provider of the data set, as SCHEME:VALUE.
-    #[arg(long, value_name = "CODE")]
+    #[arg(long, value_name = "CODE", value_parser = identifier)]
     provider: String,
     /// Recipient of the data, as SCHEME:VALUE.
-    #[arg(long, value_name = "CODE")]
+    #[arg(long, value_name = "CODE", value_parser = identifier)]
     consumer: String,
     /// Leaf index of the authorisation that the access relies on.
     #[arg(long, value_name = "LEAF")]
     authorisation: Option<u64>,
-    /// Requested data item. May be repeated, in ascending order.
+    /// Requested data item. May be repeated.
     #[arg(long = "item", value_name = "CODE")]
     items: Vec<String>,
     /// Purpose of the access. Without it, a grant that is limited to certain purposes covers the access.
     #[arg(long, value_name = "CODE", default_value = "")]
     purpose: String,
-    /// Number of rows that would be read.
-    #[arg(long, value_name = "COUNT", default_value_t = 0)]
+    /// Number of rows that would be read. The default finds a quota that is spent.
+    #[arg(long, value_name = "COUNT", default_value_t = 1)]
     rows: u64,
     /// System that would make the access, as SCHEME:VALUE.
-    #[arg(long, value_name = "CODE")]
+    #[arg(long, value_name = "CODE", value_parser = identifier)]
     system: Option<String>,
     /// SHA-256 of the certificate that the system would use, in hexadecimal or base64.
     #[arg(long, value_name = "DIGEST", value_parser = super::query::digest, requires = "system")]
@@ -71,27 +75,48 @@ pub(crate) struct CheckArguments {
     output: OutputFormat,
 }
 
+impl CheckArguments {
+    fn access(&self) -> AccessExecuted {
+        let items: BTreeSet<String> =
+            self.items.iter().map(|item| spelling::text(item).into_owned()).collect();
+        AccessExecuted {
+            side: Side::Provider.into(),
+            authorisation: self.authorisation.map(|index| Leaf { index }),
+            provider: self.provider.clone(),
+            consumer: self.consumer.clone(),
+            data_set: self.data_set.clone(),
+            items: items.into_iter().collect(),
+            purpose: spelling::text(&self.purpose).into_owned(),
+            rows: self.rows,
+            ..AccessExecuted::default()
+        }
+    }
+}
+
+/// The access as it is evaluated.
+fn in_words(access: &AccessExecuted) -> String {
+    let AccessExecuted { data_set, provider, consumer, rows, .. } = access;
+    let parts = [
+        Some(format!("{data_set} from {provider} to {consumer}")),
+        access.authorisation.map(|leaf| format!("authorisation {}", leaf.index)),
+        (!access.items.is_empty()).then(|| format!("items {:?}", access.items)),
+        (!access.purpose.is_empty()).then(|| format!("purpose {:?}", access.purpose)),
+        Some(format!("{rows} row{}", if *rows == 1 { "" } else { "s" })),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
 /// Runs a verb.
 pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exit> {
     let AccessVerb::Check(arguments) = verb;
-    let has_purpose = !arguments.purpose.is_empty();
-    let access = AccessExecuted {
-        side: Side::Provider.into(),
-        authorisation: arguments.authorisation.map(|index| Leaf { index }),
-        provider: arguments.provider,
-        consumer: arguments.consumer,
-        data_set: arguments.data_set,
-        items: arguments.items,
-        purpose: arguments.purpose,
-        rows: arguments.rows,
-        ..AccessExecuted::default()
-    };
+    let access = arguments.access();
+    let has_purpose = !access.purpose.is_empty();
     let certificate = arguments.certificate.map(Vec::from).unwrap_or_default();
     let actor = arguments.system.map(|system| Actor { system, certificate, ..Actor::default() });
     let body = Some(Body::AccessExecuted(access.clone()));
     let record = Record { actor: actor.clone(), body, ..Record::default() };
     let request = CheckAccessRequest {
-        access: Some(Access::AccessExecuted(access)),
+        access: Some(Access::AccessExecuted(access.clone())),
         occurred_at: arguments.at.map(Time::at),
         actor,
         stale_ok: super::stale::freshness().into(),
@@ -110,6 +135,7 @@ pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exi
     );
     let mut lines = vec![
         ("covered", if flags.is_empty() { "yes".to_owned() } else { "no".to_owned() }),
+        ("access", in_words(&access)),
         ("rules", format!("version {}, {judged_by}", answer.rules)),
         ("judged at", judged_at.clone()),
     ];
@@ -119,6 +145,7 @@ pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exi
     lines.extend(verdict.flags().map(|flag| ("flag", format!("{}: {}", flag.code(), meaning(flag)))));
     let json = json!({
         "covered": flags.is_empty(),
+        "access": proto_json::to_json("muniment.v1.AccessExecuted", &access)?,
         "purpose_checked": has_purpose,
         "flags": flags,
         "flags_judged": judged.map(view::flags),

@@ -1,28 +1,49 @@
-//! `muniment bureau list`, and the names by which people know bureaus.
+//! `muniment bureau`, and the names by which people know bureaus.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
+use muniment_core::invitation::NodeEntry;
 use muniment_core::members::MemberList;
 use muniment_core::trust::TrustFile;
+use muniment_core::v1::BureauSuspended;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, Reason};
-use muniment_proto::v1::{GetBureauResponse, RecordFilter};
+use muniment_core::{BureauNumber, Kind, Reason, spelling};
+use muniment_proto::v1::{BureauParties, GetBureauResponse, RecordFilter};
 use serde_json::json;
 
 use super::view::roles;
-use crate::cli::RowsFormat;
+use crate::cli::{OutputFormat, RowsFormat};
 use crate::exit::{Exit, UsageError};
 use crate::rows::Rows;
-use crate::verbs::stale;
+use crate::verbs::{proposal, stale};
 
 /// Verbs of bureaus.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BureauVerb {
     /// List the bureaus with their numbers, names and roles, and whether they have a member.
     List(ListArguments),
+    /// Propose to suspend a bureau. Requires an administrator's certificate.
+    ///
+    /// A suspension cannot be ended. The bureau can still report facts, but can no longer decide or approve, and its names
+    /// can go to a successor with `muniment party add`.
+    Suspend(SuspendArguments),
+}
+
+/// Arguments of `muniment bureau suspend`.
+#[derive(Debug, Args)]
+pub(crate) struct SuspendArguments {
+    /// The bureau, by name or number.
+    #[arg(value_name = "BUREAU")]
+    name: String,
+    /// Why, for the record.
+    #[arg(long, default_value = "", hide_default_value = true)]
+    reason: String,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
 }
 
 /// Arguments of `muniment bureau list`.
@@ -118,35 +139,27 @@ impl Bureaus {
         name.map_or_else(|| format!("bureau {number}"), str::to_owned)
     }
 
-    /// The identifiers by which records name these parties. A bureau may have several, and all are meant.
+    /// Each bureau's own names, for members that lack `ListParties`.
     ///
     /// # Errors
-    /// If a name without a scheme is no bureau's.
-    pub(super) async fn identifiers(&self, client: &Client, names: &[String]) -> anyhow::Result<Vec<String>> {
-        if names.is_empty() {
-            return Ok(Vec::new());
-        }
+    /// When the roster cannot be read.
+    pub(super) async fn own_names(&self, client: &Client) -> anyhow::Result<Vec<BureauParties>> {
         let roster = client.roster().await?;
-        let members = roster.nodes().filter(|node| self.0.contains_key(&node.number.0));
-        let of_nodes = members.flat_map(|node| node.identifiers().map(|name| (node.number.0, name)));
-        let registered = self.0.iter().map(|(number, bureau)| (*number, bureau.state.code.clone()));
-        let known: Vec<(u32, String)> =
-            of_nodes.chain(registered.filter(|(_, code)| code.contains(':'))).collect();
-        let mut all = BTreeSet::new();
-        for name in names {
-            let number = if name.contains(':') {
-                all.insert(name.clone());
-                known.iter().find(|(_, identifier)| identifier == name).map(|(number, _)| *number)
-            } else {
-                let number = self.find(name)?.0;
-                anyhow::ensure!(number != 0, UsageError("the ledger itself is no party".to_owned()));
-                Some(number)
-            };
-            all.extend(
-                known.iter().filter(|it| Some(it.0) == number).map(|(_, identifier)| identifier.clone()),
-            );
-        }
-        Ok(all.into_iter().collect())
+        let of_bureau = |(number, Bureau { state, .. }): (&u32, &Bureau)| {
+            let nodes = roster.nodes().filter(|node| node.number.0 == *number);
+            let registered = Some(state.code.clone()).filter(|code| code.contains(':'));
+            let mut own_names: Vec<String> =
+                nodes.flat_map(NodeEntry::identifiers).chain(registered).collect();
+            own_names.sort_unstable();
+            own_names.dedup();
+            BureauParties {
+                bureau: *number,
+                own_names,
+                is_suspended: state.is_suspended,
+                ..Default::default()
+            }
+        };
+        Ok(self.0.iter().map(of_bureau).collect())
     }
 
     /// What people call a bureau; its number where it has no name.
@@ -168,6 +181,7 @@ impl Bureaus {
         if text == "0" {
             return Ok(BureauNumber(0));
         }
+        let text = &*spelling::text(text);
         let number: Option<u32> = text.parse().ok();
         let is_named = |bureau: &Bureau| bureau.names().iter().any(|name| name.eq_ignore_ascii_case(text));
         let found = self.0.iter().find(|(found, bureau)| number == Some(**found) || is_named(bureau));
@@ -183,8 +197,17 @@ impl Bureaus {
 
 /// Runs a verb.
 pub(crate) async fn run(client: &Client, verb: BureauVerb) -> anyhow::Result<Exit> {
-    let BureauVerb::List(arguments) = verb;
-    let Bureaus(bureaus) = Bureaus::read(client).await?;
+    let bureaus = Bureaus::read(client).await?;
+    match verb {
+        BureauVerb::List(arguments) => list(client, bureaus, &arguments),
+        BureauVerb::Suspend(SuspendArguments { name, reason, output }) => {
+            let suspended = BureauSuspended { number: bureaus.find(&name)?.0, reason };
+            Box::pin(proposal::submit(client, Body::BureauSuspended(suspended), output)).await
+        }
+    }
+}
+
+fn list(client: &Client, Bureaus(bureaus): Bureaus, arguments: &ListArguments) -> anyhow::Result<Exit> {
     let mut rows = Rows::new(&["number", "member", "code", "name", "region", "roles", "state", "membership"]);
     let trust = client.current_trust();
     for (number, Bureau { mut member, state: bureau }) in bureaus {

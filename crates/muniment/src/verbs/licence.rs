@@ -9,6 +9,7 @@ use muniment_proto::v1::RecordFilter;
 use super::bureau::Bureaus;
 use super::listing::Listing;
 use super::period::Period;
+use super::typed::Spellings;
 use crate::cli::RowsFormat;
 use crate::console;
 use crate::exit::{Exit, Missing};
@@ -28,8 +29,8 @@ pub(crate) enum LicenceVerb {
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
     /// Licence, as SCHEME:VALUE.
-    #[arg(value_name = "LICENCE")]
-    licence: String,
+    #[arg(value_name = "LICENCE", value_parser = Spellings::of_identifier)]
+    licence: Spellings,
     #[command(flatten)]
     period: Period,
     /// Output format.
@@ -55,7 +56,7 @@ pub(crate) async fn run(client: &Client, verb: LicenceVerb) -> anyhow::Result<Ex
     let mut is_meant = |record: &LedgerRecord| {
         withheld += u64::from(record.is_withheld());
         let body = record.record.as_ref().and_then(|record| record.body.as_ref());
-        body.and_then(licence) == Some(&arguments.licence)
+        body.and_then(licence).is_some_and(|licence| arguments.licence.0.contains(licence))
     };
     let bureaus = Bureaus::read(client).await?;
     let (period, shown) = (&arguments.period, (&bureaus, arguments.output));
@@ -69,7 +70,7 @@ pub(crate) async fn run(client: &Client, verb: LicenceVerb) -> anyhow::Result<Ex
         let text = format!(
             "no readable record about licence {:?}; {withheld} licence records are withheld from this \
              caller",
-            arguments.licence
+            arguments.licence.0[0]
         );
         return Err(Missing(text).into());
     }

@@ -16,6 +16,7 @@ use muniment_core::v1::MemberRemoved;
 use muniment_core::v1::record::Body;
 
 pub(super) use self::list::answers;
+use super::party::change::left_behind;
 use super::proposal;
 use crate::cli::{Connection, OutputFormat};
 use crate::console;
@@ -154,7 +155,11 @@ async fn remove(client: &Client, arguments: RemoveArguments, standing: Standing)
         Missing(format!("{code} {what}"))
     })?;
     let body = MemberRemoved { bureau: node.number.0, node_id: node.node_id.0, reason: arguments.reason };
+    // Asked first: the member that answers may be the one that leaves.
+    let advice =
+        if standing == Standing::Member { left_behind(client, node.number, &node.code).await? } else { None };
     proposal::submit(client, Body::MemberRemoved(body), arguments.output).await?;
+    advice.map(console::note).transpose()?;
     let left = roster.members().members.len() - 1;
     if standing == Standing::Member && left < 3 {
         console::note(format_args!(

@@ -111,3 +111,9 @@ pub(super) fn local(time: UnixMillis) -> Option<DateTime<Local>> {
     let time = DateTime::from_timestamp_millis(i64::try_from(time.0).ok()?)?;
     Some(time.with_timezone(&Local))
 }
+
+/// A time by this machine's clocks, with its offset from UTC.
+pub(super) fn in_words(time: UnixMillis) -> String {
+    local(time)
+        .map_or_else(|| format!("{time} ms"), |time| time.format("%Y-%m-%d %H:%M:%S%.f %:z").to_string())
+}

@@ -15,6 +15,7 @@ use muniment_proto::v1::Proposal;
 use serde_json::{Value, json};
 
 use super::bureau::Bureaus;
+use super::party::change::Change;
 use super::view;
 use crate::cli::{OutputFormat, RowsFormat};
 use crate::exit::{Exit, Missing, Settled};
@@ -61,7 +62,13 @@ pub(crate) async fn run(client: &Client, verb: ProposalVerb) -> anyhow::Result<E
         ProposalVerb::Show(arguments) => {
             let found = Found::of(client, arguments.leaf).await?;
             let summary = Box::pin(Summary::of(client, &found.record)).await?;
-            found.print(client, &summary, arguments.output)
+            let change = match found.record.record.as_ref().and_then(|record| record.body.as_ref()) {
+                Some(Body::VocabularyAdopted(list)) if found.proposal.adopted_leaf_index.is_none() => {
+                    Box::pin(Change::of(client, list)).await?
+                }
+                _ => None,
+            };
+            found.print(client, &summary, change, arguments.output)
         }
         ProposalVerb::Approve(arguments) => {
             let found = Found::of(client, arguments.leaf).await?;
@@ -149,7 +156,13 @@ impl Found {
         self.record.leaf
     }
 
-    fn print(&self, client: &Client, summary: &Summary, output: OutputFormat) -> anyhow::Result<Exit> {
+    fn print(
+        &self,
+        client: &Client,
+        summary: &Summary,
+        change: Option<Change>,
+        output: OutputFormat,
+    ) -> anyhow::Result<Exit> {
         let record = view::json(&self.record)?;
         let kind = view::kind_name(self.record.stub.kind);
         let mut lines = vec![
@@ -168,7 +181,11 @@ impl Found {
         }
         let body = &record["record"][kind];
         let document = self.record.record.as_ref().and_then(|it| MembershipDocument::of(it.body.as_ref()?));
-        if document.is_none() {
+        let mut json = summary.to_json(&self.proposal, self.needed, &record);
+        if let Some(change) = change {
+            lines.extend(change.lines);
+            json["party_list"] = change.json;
+        } else if document.is_none() {
             lines.push(("content", serde_json::to_string_pretty(body)?));
         }
         // In JSON it is base64, in which nobody reads what is to be approved.
@@ -178,7 +195,7 @@ impl Found {
         {
             lines.push(("document", text.escape_debug().to_string().replace("\\n", "\n")));
         }
-        print_one(output, &lines, &summary.to_json(&self.proposal, self.needed, &record))?;
+        print_one(output, &lines, &json)?;
         Ok(Exit::Ok)
     }
 }

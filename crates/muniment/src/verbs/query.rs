@@ -1,5 +1,9 @@
 //! `muniment query`: a search whose answer is proven complete.
 
+mod suggest;
+mod words;
+
+use std::collections::BTreeSet;
 use std::io::{BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -10,13 +14,16 @@ use clap::Args;
 use muniment_client::{Answer, Client, QueryError, QueryOptions};
 use muniment_core::answer::{AnswerVerifier, file};
 use muniment_core::v1::{Period, Question};
-use muniment_core::{Flag, Kind, UnixMillis};
+use muniment_core::{BureauNumber, Flag, Kind, Reason, UnixMillis};
 use muniment_io::draft::Draft;
 
+pub(crate) use self::words::{in_words, period_in_words};
 use super::bureau::Bureaus;
 use super::listing::Listing;
+use super::party::Parties;
 use super::record::{flag, hex, kind};
-use super::stale;
+use super::typed::Spellings;
+use super::{period, stale};
 use crate::cli::RowsFormat;
 use crate::console;
 use crate::exit::{Exit, UsageError};
@@ -33,14 +40,14 @@ pub(crate) struct QueryArguments {
     #[arg(long = "consumer", value_name = "NAME")]
     consumers: Vec<String>,
     /// Data set, as SCHEME:VALUE.
-    #[arg(long = "data-set", value_name = "CODE", value_parser = identifier)]
-    data_sets: Vec<String>,
+    #[arg(long = "data-set", value_name = "CODE", value_parser = Spellings::of_identifier)]
+    data_sets: Vec<Spellings>,
     /// Leaf of a grant. Selects the records that cite or change it, not the grant itself.
     #[arg(long = "authorisation", value_name = "LEAF")]
     authorisations: Vec<u64>,
     /// Licence, as SCHEME:VALUE.
-    #[arg(long = "licence", value_name = "CODE", value_parser = identifier)]
-    licences: Vec<String>,
+    #[arg(long = "licence", value_name = "CODE", value_parser = Spellings::of_identifier)]
+    licences: Vec<Spellings>,
     /// Tag of a person concerned: 32 bytes in hexadecimal or base64.
     #[arg(long = "subject-tag", value_name = "TAG", value_parser = digest)]
     subject_tags: Vec<[u8; 32]>,
@@ -48,8 +55,8 @@ pub(crate) struct QueryArguments {
     #[arg(long = "holder-tag", value_name = "TAG", value_parser = digest)]
     holder_tags: Vec<[u8; 32]>,
     /// Exchange ID.
-    #[arg(long = "exchange", value_name = "ID")]
-    exchanges: Vec<String>,
+    #[arg(long = "exchange", value_name = "ID", value_parser = Spellings::of_exchange)]
+    exchanges: Vec<Spellings>,
     /// SHA-256 of a certificate that was used, bound or revoked, in hexadecimal or base64.
     #[arg(long = "certificate", value_name = "DIGEST", value_parser = digest)]
     certificates: Vec<[u8; 32]>,
@@ -89,23 +96,41 @@ pub(crate) struct QueryArguments {
     output: RowsFormat,
 }
 
-/// A mistyped value would get an empty answer that is proven complete.
-fn identifier(text: &str) -> Result<String, String> {
-    match text.split_once(':') {
-        Some((scheme, value)) if !scheme.is_empty() && !value.is_empty() && text.trim() == text => {
-            Ok(text.to_owned())
-        }
-        _ => Err("expected SCHEME:VALUE, as in the records".to_owned()),
-    }
-}
-
 pub(super) fn digest(text: &str) -> Result<[u8; 32], String> {
     let from_base64 = || STANDARD.decode(text).ok()?.try_into().ok();
     hex(text).or_else(from_base64).ok_or_else(|| "expected 32 bytes in hexadecimal or base64".to_owned())
 }
 
+/// The identifiers by which records name typed parties: all spellings, and all names of a bureau. With `owner`, only those
+/// that it owns, wherever it owns any.
+fn identifiers(
+    typed: &[String],
+    (bureaus, parties): (&Bureaus, &Parties),
+    owner: Option<BureauNumber>,
+) -> Result<Vec<String>, UsageError> {
+    let mut all = BTreeSet::new();
+    for name in typed {
+        let mut names = if name.contains(':') {
+            let spellings =
+                Spellings::of_identifier(name).map_err(|error| UsageError(format!("{name:?}: {error}")))?;
+            spellings.0.iter().flat_map(|name| parties.names_of(name)).cloned().collect()
+        } else {
+            let bureau = parties.of(bureaus.find(name)?);
+            bureau.ok_or_else(|| UsageError("the ledger itself is no party".to_owned()))?.own_names.clone()
+        };
+        let is_owned = |name: &String| owner.is_some() && parties.owner(name) == owner;
+        if names.iter().any(is_owned) {
+            names.retain(is_owned);
+        }
+        all.extend(names);
+    }
+    Ok(all.into_iter().collect())
+}
+
 impl QueryArguments {
-    async fn question(&self, client: &Client, bureaus: &Bureaus) -> anyhow::Result<Question> {
+    fn question(&self, names: (&Bureaus, &Parties), owner: Option<BureauNumber>) -> anyhow::Result<Question> {
+        let bureaus = names.0;
+        let spelled = |values: &[Spellings]| values.iter().flat_map(|value| value.0.clone()).collect();
         let (from_ms, to_ms) = (self.since.map_or(0, |time| time.0), self.until.map_or(0, |time| time.0));
         if self.until.is_some() && to_ms <= from_ms {
             return Err(UsageError("--until must be later than --since".to_owned()).into());
@@ -115,14 +140,14 @@ impl QueryArguments {
         let any = if self.flagged { u64::MAX } else { 0 };
         let submitters = self.submitters.iter().map(|name| bureaus.find(name).map(|number| number.0));
         let question = Question {
-            providers: bureaus.identifiers(client, &self.providers).await?,
-            consumers: bureaus.identifiers(client, &self.consumers).await?,
-            data_sets: self.data_sets.clone(),
+            providers: identifiers(&self.providers, names, owner)?,
+            consumers: identifiers(&self.consumers, names, owner)?,
+            data_sets: spelled(&self.data_sets),
             authorisations: self.authorisations.clone(),
-            licences: self.licences.clone(),
+            licences: spelled(&self.licences),
             subject_tags: bytes(&self.subject_tags),
             holder_tags: bytes(&self.holder_tags),
-            exchanges: self.exchanges.clone(),
+            exchanges: spelled(&self.exchanges),
             certificates: bytes(&self.certificates),
             flags_any: self.flags.iter().fold(any, |bits, flag| bits | 1 << flag.bit()),
             kinds: self.kinds.iter().map(|kind| kind.number().into()).collect(),
@@ -138,10 +163,8 @@ impl QueryArguments {
 /// Prints nothing, and saves nothing, before the whole answer is verified.
 pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::Result<Exit> {
     let bureaus = Bureaus::read(client).await?;
-    let question = arguments.question(client, &bureaus).await?;
-    let (freshness, unproven) = (stale::freshness(), arguments.unproven);
-    let options = QueryOptions { question, freshness, unproven, page_size: None };
-    let mut answer = Box::pin(client.query(options)).await.map_err(failure)?;
+    let parties = Parties::read(client).await?;
+    let mut answer = Box::pin(ask(client, arguments, (&bureaus, &parties))).await?;
     let mut saved = match &arguments.save {
         Some(path) => Some(Saved::begin(path, &answer).await?),
         None => None,
@@ -156,11 +179,40 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
     }
     saved.map(Saved::finish).transpose()?;
     listing.print()?;
+    let question = answer.verified().question();
+    let always = if question.occurred.or(question.accepted).is_none() { "; at any time" } else { "" };
+    console::note(format_args!("question: {}{always}", in_words(question, period::in_words)))?;
+    if count == 0 {
+        console::note("no record matches this question")?;
+        Box::pin(suggest::lines(client, &parties, question)).await.iter().try_for_each(console::note)?;
+    }
     console::note(format_args!("{}, {}", records(count, withheld), extent(answer.verified())))?;
     if answer.verified().question().misses_confidential() {
         console::note(CONFIDENTIAL)?;
     }
     Ok(Exit::Ok)
+}
+
+/// Asks for every spelling. A bureau may be permitted to ask only by those that it owns.
+async fn ask(
+    client: &Client,
+    arguments: &QueryArguments,
+    names: (&Bureaus, &Parties),
+) -> anyhow::Result<Answer> {
+    let ask = |question| {
+        let (freshness, unproven) = (stale::freshness(), arguments.unproven);
+        Box::pin(client.query(QueryOptions { question, freshness, unproven, page_size: None }))
+    };
+    let is_refused = |asked: &Result<Answer, QueryError>| matches!(asked, Err(QueryError::Call(error)) if error.reason() == Some(Reason::NotPermitted));
+    let (all, owned) = (arguments.question(names, None)?, arguments.question(names, client.bureau())?);
+    let mut asked = ask(all.clone()).await;
+    if is_refused(&asked) && owned != all {
+        asked = ask(owned).await;
+    }
+    if is_refused(&asked) {
+        suggest::lines(client, names.1, &all).await.iter().try_for_each(console::note)?;
+    }
+    asked.map_err(failure)
 }
 
 /// What an answer by licence or tag leaves out.

@@ -4,6 +4,8 @@ mod effectiveness;
 mod exchanges;
 pub(super) mod reconcile;
 
+use std::ops::Range;
+
 use clap::Subcommand;
 use futures::TryStreamExt as _;
 use muniment_client::{Client, LedgerRecord, ListOptions, QueryOptions};
@@ -12,7 +14,7 @@ use muniment_core::{Kind, UnixMillis};
 use muniment_proto::v1::RecordFilter;
 use serde::Serialize;
 
-use super::{query, stale};
+use super::{period, query, stale};
 use crate::exit::Exit;
 
 /// Records are read from this long before a period: the other side's clock may differ.
@@ -34,6 +36,15 @@ pub(super) async fn run(client: &Client, verb: ReportVerb) -> anyhow::Result<Exi
     match verb {
         ReportVerb::Reconcile(arguments) => reconcile::run(client, &arguments).await,
         ReportVerb::Effectiveness(arguments) => effectiveness::run(client, &arguments).await,
+    }
+}
+
+/// A period in local time.
+fn period_in_words(period: &Range<UnixMillis>) -> String {
+    match (period.start.0, period.end.0) {
+        (0, u64::MAX) => "at any time".to_owned(),
+        (from_ms, u64::MAX) => query::period_in_words(Period { from_ms, to_ms: 0 }, period::in_words),
+        (from_ms, to_ms) => query::period_in_words(Period { from_ms, to_ms }, period::in_words),
     }
 }
 

@@ -10,6 +10,8 @@ use crate::cli::Command;
 use crate::console;
 use crate::exit::UsageError;
 
+use super::bureau::BureauVerb;
+use super::party::PartyVerb;
 use super::record::RecordVerb;
 
 /// Set once, before the command runs.
@@ -30,7 +32,8 @@ pub(super) const fn applies_to(command: &Command) -> bool {
             | Command::Checkpoint(_)
             | Command::Authorisation(_)
             | Command::Licence(_)
-            | Command::Bureau(_)
+            | Command::Bureau(BureauVerb::List(_))
+            | Command::Party(PartyVerb::List(_))
             | Command::Flag(_)
     )
 }

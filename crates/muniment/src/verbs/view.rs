@@ -5,7 +5,7 @@ use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::terms::{Field, terms_of};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Role};
-use muniment_core::{Judged, Kind, LeafIndex, Nature, Stub, UnixMillis, Verdict, record};
+use muniment_core::{Judged, Kind, LeafIndex, Nature, Stub, UnixMillis, Verdict, parties, record};
 use serde_json::{Value, json};
 
 use super::bureau::Bureaus;
@@ -154,9 +154,10 @@ fn about_members(document: MembershipDocument<'_>) -> String {
 }
 
 /// The bureau that a body names only by its number.
-pub(super) const fn numbered_bureau(body: &Body) -> Option<u32> {
+pub(super) fn numbered_bureau(body: &Body) -> Option<u32> {
     match body {
         Body::BureauSuspended(it) => Some(it.number),
+        Body::VocabularyAdopted(it) => parties::bureau_of(&it.name).map(|bureau| bureau.0),
         Body::MemberAdmitted(it) => Some(it.bureau),
         Body::MemberRemoved(it) => Some(it.bureau),
         Body::CertificateBound(it) => Some(it.bureau),
@@ -191,7 +192,10 @@ fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
         Some(Body::MemberAdmitted(it)) => format!("admit {} (node {})", bureaus.label(it.bureau), it.node_id),
         Some(Body::MemberRemoved(it)) => format!("remove {} (node {})", bureaus.label(it.bureau), it.node_id),
         Some(Body::CalendarAdopted(calendar)) => format!("{}, version {}", calendar.year, calendar.version),
-        Some(Body::VocabularyAdopted(words)) => format!("{}, version {}", words.name, words.version),
+        Some(Body::VocabularyAdopted(words)) => match parties::bureau_of(&words.name) {
+            Some(owner) => format!("party list of {}, version {}", bureaus.label(owner.0), words.version),
+            None => format!("{}, version {}", words.name, words.version),
+        },
         Some(Body::RuleSetAdopted(rules)) => format!("version {}", rules.rules),
         Some(Body::CertificateBound(bound)) => format!("a certificate of {}", bureaus.label(bound.bureau)),
         Some(Body::CertificateRevoked(revoked)) if revoked.bureau != 0 => {

@@ -11,21 +11,20 @@ use muniment_core::answer::file::{FileVerifier, LINE_BYTES_MAX, TITLE_START};
 use muniment_core::answer::{AnswerFailure, AnswerLeaf, AnswerVerifier};
 use muniment_core::mailed::cleaned;
 use muniment_core::trust::TrustFile;
-use muniment_core::v1::{Period, Question};
-use muniment_core::{TreeSize, UnixMillis, Verdict};
+use muniment_core::{TreeSize, UnixMillis};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::basis::Basis;
+use super::lies;
 use super::trusted::Trusted;
-use super::{kind_name, lies};
 use crate::cli::{OutputFormat, RowsFormat};
 use crate::exit::Exit;
 use crate::rows::print_one;
 use crate::utc::utc;
 use crate::verbs::bureau::Bureaus;
 use crate::verbs::listing::{Listing, print_json};
-use crate::verbs::{flags, query};
+use crate::verbs::query;
 use crate::{console, proto_json};
 
 /// The bytes in which a saved answer's title is looked for.
@@ -149,7 +148,7 @@ fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String
     let valid = answer.checkpoint();
     let body = &valid.checkpoint.body;
     let mut lines = vec![
-        ("question", in_words(answer.question())),
+        ("question", query::in_words(answer.question(), utc)),
         ("answer", format!("{records}, {}", query::extent(answer))),
         ("ledger", format!("{}, suite {}", body.origin, body.suite)),
         ("as of", format!("{}; records accepted later are not covered", cosigned_by(answer))),
@@ -180,38 +179,4 @@ fn to_json(answer: &AnswerVerifier, count: usize, withheld: usize) -> anyhow::Re
         "misses_confidential": answer.question().misses_confidential(),
         "rests_on_old_keys": valid.rests_on_old_keys,
     }))
-}
-
-/// Every condition of a question: a reader must see all that narrows it.
-fn in_words(question: &Question) -> String {
-    let Question { providers, consumers, data_sets, authorisations, licences, subject_tags, .. } = question;
-    let Question { holder_tags, exchanges, certificates, flags_any, kinds, submitters, .. } = question;
-    let texts = |values: &[String]| values.iter().map(|text| format!("{text:?}")).collect();
-    let in_hex =
-        |bytes: &Vec<u8>| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
-    let digests = |values: &[Vec<u8>]| values.iter().map(in_hex).collect();
-    let period = |Period { from_ms, to_ms }| {
-        let until = if to_ms == 0 { String::new() } else { format!(" until {}", utc(UnixMillis(to_ms))) };
-        format!("from {}{until}", utc(UnixMillis(from_ms)))
-    };
-    let lists: [(&str, Vec<String>); 14] = [
-        ("provider", texts(providers)),
-        ("consumer", texts(consumers)),
-        ("data set", texts(data_sets)),
-        ("authorisation", authorisations.iter().map(u64::to_string).collect()),
-        ("licence", texts(licences)),
-        ("subject tag", digests(subject_tags)),
-        ("holder tag", digests(holder_tags)),
-        ("exchange", texts(exchanges)),
-        ("certificate", digests(certificates)),
-        ("flag", if *flags_any == u64::MAX { vec!["any".to_owned()] } else { flags(Verdict(*flags_any)) }),
-        ("kind", kinds.iter().map(|kind| kind_name(u8::try_from(*kind).unwrap_or(0)).to_owned()).collect()),
-        ("submitter", submitters.iter().map(u32::to_string).collect()),
-        ("occurred", question.occurred.map(period).into_iter().collect()),
-        ("accepted", question.accepted.map(period).into_iter().collect()),
-    ];
-    let set = lists.iter().filter(|(_, values)| !values.is_empty());
-    let conditions: Vec<String> =
-        set.map(|(name, values)| format!("{name} {}", values.join(" or "))).collect();
-    if conditions.is_empty() { "all records".to_owned() } else { conditions.join("; ") }
 }

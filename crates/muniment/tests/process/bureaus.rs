@@ -36,6 +36,10 @@ pub(crate) fn block(page: &'static str, label: &str) -> &'static str {
     page.split_once(&format!("```sh {label}\n")).unwrap().1.split_once("\n```").unwrap().0
 }
 
+pub(crate) fn official_code(code: &str) -> String {
+    format!("gov:{code}-data-bureau")
+}
+
 pub(crate) fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
     let began = Instant::now();
     while !holds() {
@@ -85,9 +89,22 @@ impl Bureaus {
     }
 
     pub(crate) fn found_as(origin: &str, codes: &[&str], options: &str) -> Self {
+        Self::found_with(origin, codes, options, |_| String::new())
+    }
+
+    /// The same, where each founder also has its [`official_code`].
+    pub(crate) fn found_with_official_codes(codes: &[&str], options: &str) -> Self {
+        let official = |code: &str| format!("--official-code {}", official_code(code));
+        Self::found_with("anhui.example/ledger/2026", codes, options, official)
+    }
+
+    /// `of_founder` gives options for `munimentd setup new`.
+    fn found_with(origin: &str, codes: &[&str], options: &str, of_founder: fn(&str) -> String) -> Self {
         let (mut bureaus, setup) =
             (Self::new(), |label| block(SETUP, label).replace("anhui.example/ledger/2026", origin));
-        codes.iter().for_each(|code| drop(bureaus.run(code, &setup("new")).expect_code(0)));
+        for code in codes {
+            bureaus.run(code, &format!("{} {}", setup("new"), of_founder(code))).expect_code(0);
+        }
         let files: Vec<String> = codes.iter().map(|code| format!("{code}/keys/founder.toml")).collect();
         let command = setup("founding").split_once('\\').unwrap().0.to_owned();
         bureaus.run(codes[0], &format!("{command} {options} {}", files.join(" "))).expect_code(0);

@@ -10,13 +10,14 @@ use muniment_core::{Flag, Judged, Kind, LeafIndex, Nature, UnixMillis, v1};
 use serde_json::{Map, Value, json};
 
 use super::exchanges::{Exchanges, Status, hex, now};
-use super::read;
+use super::{period_in_words, read};
 use crate::cli::RowsFormat;
 use crate::console;
 use crate::exit::Exit;
 use crate::typed_time::{first_time, last_time};
 use crate::utc::utc;
 use crate::verbs::listing::print_json;
+use crate::verbs::party::Parties;
 use crate::verbs::sheet;
 
 /// Arguments of `muniment report effectiveness`.
@@ -153,8 +154,9 @@ fn percent(part: usize, whole: usize) -> Value {
 pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Result<Exit> {
     let (periods, least) = ([&arguments.before, &arguments.after], arguments.terminals);
     let (mut tallies, mut exchanges) = ([Tally::default(), Tally::default()], Exchanges::default());
+    let parties = Parties::read(client).await?;
     let visit = |record: &LedgerRecord| {
-        exchanges.add(record);
+        exchanges.add(record, &parties);
         let within = tallies.iter_mut().zip(periods).filter(|(_, it)| it.contains(&record.stub.occurred_at));
         within.for_each(|(tally, _)| tally.add(record));
     };
@@ -192,6 +194,8 @@ pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Resul
         std::iter::once(format!("terminals_of_{certificate}")).chain(counts).collect()
     });
     sheet::print(&["figure", "before", "after"], figures.chain(shared), arguments.output)?;
+    let [before, after] = periods.map(period_in_words);
+    console::note(format_args!("question: records {before}, against those {after}"))?;
     console::note(format_args!("from {basis}"))?;
     Ok(Exit::Ok)
 }

@@ -9,6 +9,8 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Outcome, Side};
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, UnixMillis};
 
+use crate::verbs::party::Parties;
+
 /// The kinds that report a side.
 pub(super) const KINDS: [Kind; 3] = [Kind::AccessExecuted, Kind::DataDelivered, Kind::DeliveryAcknowledged];
 
@@ -89,7 +91,7 @@ pub(super) struct Exchanges(pub(super) BTreeMap<Name, Exchange>);
 
 impl Exchanges {
     /// Adds a record if it reports a side. An exact repetition (S04) says nothing new.
-    pub(super) fn add(&mut self, found: &LedgerRecord) {
+    pub(super) fn add(&mut self, found: &LedgerRecord, parties: &Parties) {
         let record = found.record.as_ref().filter(|_| !found.stub.verdict.has(Flag::S04));
         let Some((record, (name, side, stated))) =
             record.and_then(|it| Some((it, side_of(it.body.as_ref()?)?)))
@@ -104,7 +106,7 @@ impl Exchanges {
             waiting: Vec::new(),
             differences: Vec::new(),
         };
-        let exchange = self.0.entry(name).or_insert_with(new);
+        let exchange = self.0.entry(self.as_first_reported(name, parties)).or_insert_with(new);
         (exchange.from, exchange.until) = (exchange.from.min(from), exchange.until.max(until));
         exchange.sides[usize::from(side == Side::Consumer)].push((found.leaf, found.stub.submitter));
         let first = std::mem::take(&mut exchange.waiting);
@@ -116,6 +118,20 @@ impl Exchanges {
         if exchange.sides.iter().map(Vec::len).sum::<usize>() == 1 {
             exchange.waiting = stated;
         }
+    }
+
+    /// The name under which an exchange is known already, if the other side used another name of a bureau.
+    fn as_first_reported(&self, name: Name, parties: &Parties) -> Name {
+        let (providers, consumers) = (parties.names_of(&name.provider), parties.names_of(&name.consumer));
+        let pairs =
+            providers.iter().flat_map(|provider| consumers.iter().map(move |consumer| (provider, consumer)));
+        let mut names = pairs.map(|(provider, consumer)| Name {
+            provider: provider.clone(),
+            consumer: consumer.clone(),
+            ..name.clone()
+        });
+        let known = names.find(|other| self.0.contains_key(other));
+        known.unwrap_or(name)
     }
 }
 

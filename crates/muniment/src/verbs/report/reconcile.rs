@@ -9,13 +9,14 @@ use muniment_core::UnixMillis;
 use serde_json::{Map, Value, json};
 
 use super::exchanges::{Exchange, Exchanges, KINDS, Name, Status, now};
-use super::{Basis, read};
+use super::{Basis, period_in_words, read};
 use crate::cli::RowsFormat;
 use crate::console;
 use crate::exit::{Exit, UsageError};
 use crate::typed_time::{first_time, last_time};
 use crate::utc::utc;
 use crate::verbs::listing::print_json;
+use crate::verbs::party::Parties;
 use crate::verbs::sheet;
 
 const COLUMNS: &[&str] = &[
@@ -55,7 +56,7 @@ pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Resul
     if period.is_empty() {
         return Err(UsageError("--until must be later than --since".to_owned()).into());
     }
-    let mut report = Reconciliation::of(client, period, arguments.unproven).await?;
+    let mut report = Reconciliation::of(client, period.clone(), arguments.unproven).await?;
     report.listed.retain(|(status, ..)| arguments.all || *status != Status::Matched);
     if arguments.output == RowsFormat::Json {
         print_json(&report.to_json())?;
@@ -68,6 +69,7 @@ pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Resul
         arguments.output,
     )?;
     let counts = counts.map(|(name, count)| format!("{count} {}", name.replace('_', "-")));
+    console::note(format_args!("question: exchanges that began {}", period_in_words(&period)))?;
     console::note(counts.join(", "))?;
     if dependent > 0 {
         console::note(format_args!(
@@ -96,7 +98,8 @@ impl Reconciliation {
         unproven: bool,
     ) -> anyhow::Result<Self> {
         let (mut exchanges, now) = (Exchanges::default(), now());
-        let basis = read(client, (&KINDS, period.start), unproven, |it| exchanges.add(it)).await?;
+        let parties = Parties::read(client).await?;
+        let basis = read(client, (&KINDS, period.start), unproven, |it| exchanges.add(it, &parties)).await?;
         let selected = exchanges.0.into_iter().filter(|(_, exchange)| period.contains(&exchange.from));
         let mut all: Vec<_> =
             selected.map(|(name, exchange)| (exchange.status(now), name, exchange)).collect();

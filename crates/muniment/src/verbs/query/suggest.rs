@@ -1,0 +1,102 @@
+//! Offers the known names that are closest to those of a question without results.
+
+use futures::{StreamExt as _, TryStreamExt as _};
+use muniment_client::{Client, ListOptions};
+use muniment_core::Kind;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Question, Word};
+use muniment_proto::v1::RecordFilter;
+
+use crate::verbs::party::Parties;
+use crate::verbs::stale;
+
+/// The catalogue entries that are looked through.
+const ENTRIES_MAX: usize = 10_000;
+/// The names that are offered for one option.
+const OFFERED_MAX: usize = 3;
+/// The least similarity of an offered name, from 0 to 1.
+const SIMILARITY_MIN: f64 = 0.6;
+
+/// A line for each option whose values are all unknown, and close to known ones.
+pub(super) async fn lines(client: &Client, parties: &Parties, question: &Question) -> Vec<String> {
+    let Question { providers, consumers, data_sets, .. } = question;
+    if providers.is_empty() && consumers.is_empty() && data_sets.is_empty() {
+        return Vec::new();
+    }
+    let untitled = |code: &String| Word { code: code.clone(), label: String::new() };
+    let mut names: Vec<Word> = parties.bureaus().flat_map(|it| it.own_names.iter().map(untitled)).collect();
+    names.extend(parties.bureaus().flat_map(|it| it.parties.iter().cloned()));
+    let filter = RecordFilter { kinds: vec![Kind::CataloguePublished.number().into()], ..Default::default() };
+    let options = ListOptions { filter: Some(filter), page_size: Some(1_000), ..stale::list_options() };
+    let mut entries = std::pin::pin!(client.list(options).take(ENTRIES_MAX));
+    let mut catalogue = Vec::new();
+    // The answer stands without suggestions, so a failed read only ends them.
+    while let Ok(Some(found)) = entries.try_next().await {
+        if let Some(Body::CataloguePublished(entry)) = found.record.and_then(|record| record.body) {
+            names.push(untitled(&entry.provider));
+            catalogue.push(Word { code: entry.data_set, label: entry.title });
+        }
+    }
+    let options = [
+        ("data set", data_sets, &catalogue),
+        ("provider", providers, &names),
+        ("consumer", consumers, &names),
+    ];
+    let offered = options.map(|(option, asked, known)| (option, closest(asked, known)));
+    let offered = offered.into_iter().filter(|(_, closest)| !closest.is_empty());
+    offered.map(|(option, closest)| format!("did you mean the {option} {}?", closest.join(" or "))).collect()
+}
+
+/// The known names whose code or title is most like an asked one. None if an asked one is known itself.
+fn closest(asked: &[String], known: &[Word]) -> Vec<String> {
+    if known.iter().any(|word| asked.contains(&word.code)) {
+        return Vec::new();
+    }
+    let value =
+        |name: &str| name.split_once(':').map_or(name, |(_, value)| value).replace("%20", " ").to_lowercase();
+    let asked: Vec<String> = asked.iter().map(|name| value(name)).collect();
+    let similarity = |text: String| {
+        let of = |asked: &String| {
+            let is_part = asked.chars().count() > 1 && text.contains(asked.as_str());
+            strsim::normalized_damerau_levenshtein(asked, &text).max(if is_part {
+                SIMILARITY_MIN
+            } else {
+                0.0
+            })
+        };
+        asked.iter().map(of).fold(0.0, f64::max)
+    };
+    let scored =
+        known.iter().map(|it| (similarity(value(&it.code)).max(similarity(it.label.to_lowercase())), it));
+    let mut close: Vec<_> = scored.filter(|(score, _)| *score >= SIMILARITY_MIN).collect();
+    close.sort_by(|(one, _), (other, _)| other.total_cmp(one));
+    let mut seen = std::collections::BTreeSet::new();
+    let distinct = close.into_iter().map(|(_, word)| word).filter(|word| seen.insert(&word.code));
+    let in_words =
+        |it: &Word| if it.label.is_empty() { it.code.clone() } else { format!("{} ({})", it.code, it.label) };
+    distinct.take(OFFERED_MAX).map(in_words).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_typing_error_a_title_or_another_scheme_finds_the_name() {
+        let known = [
+            ("dataset:Land%20Register", ""),
+            ("catalogue:3401/7", "不动产登记"),
+            ("dataset:births", "Births"),
+        ];
+        let known = known.map(|(code, label)| Word { code: code.to_owned(), label: label.to_owned() });
+        for (asked, expected) in [
+            ("dataset:land%20regsiter", &["dataset:Land%20Register"][..]),
+            ("dataset:不动产", &["catalogue:3401/7 (不动产登记)"]),
+            ("http:births", &["dataset:births (Births)"]),
+            ("dataset:births", &[]),
+            ("dataset:vehicles", &[]),
+        ] {
+            assert_eq!(closest(&[asked.to_owned()], &known), expected, "{asked}");
+        }
+    }
+}
