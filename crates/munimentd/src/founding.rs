@@ -91,7 +91,7 @@ pub(crate) struct FoundingArguments {
     /// The founding file to write. The trust file for verifying receipts, trust.json, is written beside it.
     #[arg(long)]
     pub(crate) out: PathBuf,
-    /// The rules version with which the ledger starts. Use 1 only if a founder's build knows no later one.
+    /// The rules version with which the ledger starts. Use an earlier one only if a founder's build needs it.
     #[arg(long, default_value_t = RulesVersion::NEWEST.0, value_parser = clap::value_parser!(u8).range(1..=i64::from(RulesVersion::NEWEST.0)))]
     pub(crate) rules: u8,
     /// The founder files. Their order assigns the node IDs and bureau numbers, starting at 1.
