@@ -180,15 +180,15 @@ fn decision(driver: &Driver, body: Body) -> Record {
 #[test]
 fn the_real_xroad_records_are_in_force_under_the_grant_for_resttest_and_a01_elsewhere() {
     let Some(path) = public_data("xroad_opmon_records.jsonl.gz") else { return };
-    check_xroad_verdicts(&path, 5_230, 1_420);
+    check_xroad_verdicts(&path, 5_230, 1_420, 0);
 }
 
 #[test]
 fn synthetic_xroad_records_are_in_force_under_the_grant_for_resttest_and_a01_elsewhere() {
-    check_xroad_verdicts(&synthetic("xroad-opmon.jsonl"), 18, 4);
+    check_xroad_verdicts(&synthetic("xroad-opmon.jsonl"), 18, 4, 4);
 }
 
-fn check_xroad_verdicts(path: &Path, records: usize, uncited: u64) {
+fn check_xroad_verdicts(path: &Path, records: usize, uncited: u64, reused: u64) {
     let mut driver = Driver::new();
     let data_set = "xroad:DEV/ORG/1234567-8/TEST/RestTest".to_owned();
     let provider = "xroad:DEV/ORG/1234567-8".to_owned();
@@ -214,13 +214,10 @@ fn check_xroad_verdicts(path: &Path, records: usize, uncited: u64) {
 
     let mapping = Path::new(env!("CARGO_MANIFEST_DIR")).join("../mappings/xroad-opmon.toml");
     let mapping = Mapping::read(&mapping).expect("the project's own mapping");
-    let import = Import {
-        grants: Default::default(),
-        ledger_id: driver.founding.ledger_id(),
-        submitter: BureauNumber(3),
-        citations: BTreeMap::from([("resttest".to_owned(), grant)]),
-        now: || UnixMillis(1_800_000_000_000),
-    };
+    let citations = BTreeMap::from([("resttest".to_owned(), grant)]);
+    let import = Import::new(driver.founding.ledger_id(), BureauNumber(3), citations, || {
+        UnixMillis(1_800_000_000_000)
+    });
     let rows: Vec<_> = Rows::open(path, &mapping, import)
         .expect("the file opens")
         .map(|row| record::encode(&row.expect("every row is good").record).expect("a valid record"))
@@ -237,6 +234,6 @@ fn check_xroad_verdicts(path: &Path, records: usize, uncited: u64) {
     assert_eq!(rows.len(), records);
     assert_eq!(with("A01"), uncited, "{counts:?}");
     assert_eq!(with("A0"), uncited, "no other flag of an authorisation: {counts:?}");
-    assert_eq!(with("S03"), 4, "two more exchanges under one id, each with two sides: {counts:?}");
+    assert_eq!(with("S03"), reused, "both sides of each further exchange under one ID: {counts:?}");
     assert_eq!(counts.keys().filter(|flags| flags.contains('T') || flags.contains("S01")).count(), 0);
 }

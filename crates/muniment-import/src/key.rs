@@ -13,7 +13,7 @@ use crate::origin::Fingerprint;
 
 /// How many streams all imports of a key share: a ledger knows some 50,000 at a time, for all its bureaus.
 const STREAMS: u16 = 4_096;
-/// A stream's name is this prefix, and so many bytes of a keyed hash as [`letters`].
+/// A stream's name is this prefix, and so many bytes of a keyed hash as [`letters`]. The rules know it by that form.
 const STREAM_PREFIX: &str = "import-";
 const STREAM_BYTES: usize = 8;
 
@@ -34,10 +34,21 @@ impl ImportKey {
         Ok(Self(key))
     }
 
-    /// Names the event that a record reports, whatever its place and whoever made its id: equal rows have equal names.
+    /// Names the event that a record reports, whatever its place, its citation and whoever made its id: equal rows have
+    /// equal names. The second name includes the citation; blinds are encrypted by it.
     ///
     /// It changes `record`: its place in a stream is taken out, and an id that an importer made is cut back to [`MADE`].
-    pub(crate) fn event(&self, record: &mut Record) -> Name {
+    pub(crate) fn event(&self, record: &mut Record) -> (Name, Name) {
+        let cited = self.content(record);
+        let Some(citation) = event::citation(record).and_then(Option::take) else { return (cited, cited) };
+        let event = self.content(record);
+        if let Some(field) = event::citation(record) {
+            *field = Some(citation);
+        }
+        (event, cited)
+    }
+
+    fn content(&self, record: &mut Record) -> Name {
         record.stream = None;
         if event::is_registered(record) {
             let body = Record { body: record.body.clone(), ..Record::default() };
@@ -71,11 +82,6 @@ impl ImportKey {
         format!("{STREAM_PREFIX}{}", letters(&self.name(b"stream", &number.to_be_bytes())[..STREAM_BYTES]))
     }
 
-    /// Names the fact that a later build than 0.1.0 wrote an event.
-    pub(crate) fn current(&self, event: &Name) -> Name {
-        self.name(b"current", event)
-    }
-
     /// Names a row by the digest of its file up to it; `branch` tells files that begin alike.
     pub(crate) fn fingerprint(&self, branch: &Name, digest: &Hash) -> Fingerprint {
         let name = self.name(b"row", &[&branch[..], &digest.0].concat());
@@ -89,13 +95,6 @@ impl ImportKey {
         name.copy_from_slice(&digest.0[..16]);
         name
     }
-}
-
-/// Whether a stream's name has the form that import keys give.
-pub(crate) fn is_import_stream(id: &str) -> bool {
-    id.strip_prefix(STREAM_PREFIX).is_some_and(|rest| {
-        rest.len() == 2 * STREAM_BYTES && rest.bytes().all(|letter| (b'a'..=b'p').contains(&letter))
-    })
 }
 
 /// Half bytes as letters from a to p: digits might look like somebody's telephone number.

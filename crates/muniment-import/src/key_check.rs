@@ -10,6 +10,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
+use muniment_core::record::is_import_stream;
 use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, LeafIndex};
 use muniment_intake::event::{self, WITHHELD};
@@ -17,7 +18,7 @@ use muniment_io::draft::write_public;
 use muniment_io::read_small;
 use muniment_proto::v1::RecordFilter;
 
-use crate::key::{ImportKey, Name, is_import_stream};
+use crate::key::{ImportKey, Name};
 use crate::known::{CACHE, PAGE_SIZE, mark};
 use crate::{Observer, Progress, Unusable};
 

@@ -118,12 +118,10 @@ impl Known {
                     }
                 }
                 let has_id = event::has_id(&mut record);
-                let event = self.key.event(&mut record);
+                let (event, cited) = self.key.event(&mut record);
                 if let Content::Open { blind, .. } = found.content {
-                    let origin = Origin::read(&blind, &self.key, &event);
-                    if origin == Origin::WITH_ID {
-                        events.set(&self.key.current(&event), [1]).with_context(using)?;
-                    } else if !has_id || origin.was_mended() {
+                    let origin = Origin::read(&blind, &self.key, &cited);
+                    if !has_id || origin.was_mended() || origin == Origin::with_id(origin.row) {
                         origin.note(&mut events).with_context(using)?;
                         events.set(&written(origin.row, &event), [1]).with_context(using)?;
                     }

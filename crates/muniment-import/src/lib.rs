@@ -27,7 +27,7 @@ use std::path::PathBuf;
 use muniment_intake::{Import, Mapping};
 use thiserror::Error;
 
-pub use self::grants::grants;
+pub use self::grants::consult;
 pub use self::key_check::check_key;
 pub use self::problems::check_rejects;
 pub use self::reader::{Counts, without_row};
@@ -105,6 +105,8 @@ pub struct Report {
     pub doubled: u64,
     /// Written rows that have a flag.
     pub flagged: u64,
+    /// Among these: those with T03, which rules version 2 gives a row that is older than the one before it.
+    pub unordered: u64,
     /// The first leaf that was written.
     pub first_leaf: Option<u64>,
     /// The last one.

@@ -22,8 +22,11 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// Of a row with an ID, whose place does not matter. Release 0.1.0 used zeros, so its records can be told apart.
-    pub(crate) const WITH_ID: Self = Self { before: [0; 8], row: [2; 8] };
+    /// Of a row with an ID, whose place does not matter: it names how the row was read instead. Release 0.1.0 wrote
+    /// zeros there, and 0.2.0 twos.
+    pub(crate) const fn with_id(reading: Fingerprint) -> Self {
+        Self { before: [0; 8], row: reading }
+    }
 
     /// The blind of the row's record: as hard to guess as a random one, and the same in every import of the file.
     pub(crate) fn blind(self, key: &ImportKey, event: &Name) -> Blind {

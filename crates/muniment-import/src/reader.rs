@@ -83,6 +83,10 @@ pub struct Counts {
     pub passed_over: u64,
     /// Values that the ledger refuses, and in whose place the mapping says something else.
     pub withheld: u64,
+    /// Among these: exchange IDs that rules version 3 would take as they are.
+    pub serials: u64,
+    /// Rows of which a field took the mapping's fallback value.
+    pub fallbacks: u64,
     /// Stretches of zeros in place of rows.
     pub holes: u64,
 }
@@ -92,6 +96,8 @@ impl Counts {
     pub fn add_passed_over(&mut self, rows: &Rows) {
         self.passed_over += rows.passed_over();
         self.withheld += rows.withheld();
+        self.serials += rows.serials();
+        self.fallbacks += rows.fallbacks();
         self.holes += rows.holes();
     }
 }
@@ -204,8 +210,8 @@ impl Reader {
                     if let Some(id) = row.refused_id.take() {
                         self.recogniser.key.name_exchange(&mut row.record, &id);
                     }
-                    if let Some(Former { record, refused_id: Some(id) }) = row.former.as_deref_mut() {
-                        self.recogniser.key.name_exchange(record, id);
+                    for Former { record, refused_id } in &mut row.formers {
+                        refused_id.iter().for_each(|id| self.recogniser.key.name_exchange(record, id));
                     }
                     // The files of a container's log that were joined, because it was rotated within a row.
                     for digest in rows.digests_if_rotated().collect::<Vec<_>>() {

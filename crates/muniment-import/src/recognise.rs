@@ -13,13 +13,12 @@ use std::io;
 use std::path::Path;
 
 use muniment_core::v1::{Record, Stream};
-use muniment_core::{Blind, Hash};
+use muniment_core::{Blind, Hash, RulesVersion};
 use muniment_intake::event::{self, MADE};
 use muniment_intake::{Position, Row};
 
 use crate::Job;
 use crate::answers::Answers;
-use crate::grants::EarlierCitations;
 use crate::key::{ImportKey, Name};
 use crate::known::Events;
 use crate::moments::{Beside, Moments, Presence};
@@ -47,13 +46,14 @@ pub(crate) struct Recogniser {
     pub(crate) key: ImportKey,
     /// Tells this mapping's logs from those of other servers, which may read alike.
     server: Name,
-    citations: EarlierCitations,
+    /// Names how this import makes records of rows: its mapping, and whether the rules take serial numbers.
+    reading: Fingerprint,
     file: u32,
     /// Rows that were kept, by their place in their log.
     kept: Tally<1>,
     /// Of each event that somebody corrected, which file it came from first.
     corrected: Tally<2>,
-    /// Of events with IDs that release 0.1.0 wrote, the row that each stands for.
+    /// Of events with IDs that another reading wrote, the row that each stands for.
     taken: Tally<2>,
     /// Where the file's rows go.
     stream: String,
@@ -89,8 +89,10 @@ pub(crate) struct Found {
     /// Whether it has it without an id from another file of this import.
     pub(crate) is_of_another: bool,
     event: Name,
-    /// The event without an ID that release 0.1.0 made of the row, if the ledger has such an event.
-    former: Option<Name>,
+    /// The same with its citation.
+    cited: Name,
+    /// The events without IDs that earlier imports may have made of the row and that the ledger has, each with both names.
+    formers: Vec<(Name, Name)>,
     /// Digest of the file up to it.
     digest: Hash,
     /// Where it stands; not known before it is judged, unless it was kept.
@@ -108,6 +110,7 @@ pub(crate) struct ReadBack {
 
 impl Recogniser {
     pub(crate) fn new(events: Events, key: ImportKey, job: &Job, dir: &Path) -> io::Result<Self> {
+        let takes_serials = job.import.rules >= RulesVersion::PARTIES;
         Ok(Self {
             events,
             met: Tally::temporary(dir)?,
@@ -116,7 +119,8 @@ impl Recogniser {
             next: HashMap::new(),
             answers: Answers::open(dir)?,
             server: key.name(b"server", &server_name::encode(&job.mapping.constants())),
-            citations: EarlierCitations::new(&job.import.grants),
+            reading: key
+                .fingerprint(&key.name(b"reading", &[u8::from(takes_serials)]), &job.mapping.digest()),
             key,
             file: 0,
             kept: Tally::temporary(dir)?,
@@ -189,10 +193,12 @@ impl Recogniser {
 
     /// Whether the ledger has a row without an id from a file that has this digest up to it.
     pub(crate) fn has_at(&self, digest: &Hash, row: &Row) -> io::Result<bool> {
-        let has = |record: &Record| {
-            self.has(&written(self.fingerprint(digest), &self.key.event(&mut record.clone())))
-        };
-        Ok(has(&row.record)? || row.former.as_ref().map_or(Ok(false), |former| has(&former.record))?)
+        for record in row.formers.iter().map(|former| &former.record).chain([&row.record]) {
+            if self.has(&written(self.fingerprint(digest), &self.key.event(&mut record.clone()).0))? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Takes a row with the digest of its file up to it and, if it was kept, what its file says of it.
@@ -204,9 +210,9 @@ impl Recogniser {
         remark: &[u8],
     ) -> io::Result<()> {
         let origin = Origin::of_remark(remark, &self.server);
-        let Row { record, at, is_unfinished, former, .. } = row;
+        let Row { record, at, is_unfinished, formers: earlier, .. } = row;
         let mut record = Box::new(record);
-        let event = self.key.event(&mut record);
+        let (event, cited) = self.key.event(&mut record);
         if self.stream.is_empty() {
             self.stream = self.key.stream(&event);
         }
@@ -215,21 +221,36 @@ impl Recogniser {
         self.has_ids |= has_id;
         let presence = Presence::Absent;
         let is_of_another = false;
-        let former = former.map(|mut it| (event::has_id(&mut it.record), self.key.event(&mut it.record)));
-        let earlier = self.cited_otherwise(&mut record)?;
-        let former = former.or(earlier.filter(|_| !has_id).map(|earlier| (false, earlier)));
-        let is_known = has_id && (earlier.is_some() || self.has(&event)?);
-        if is_known {
+        let mut is_known_by_id = has_id && self.has(&event)?;
+        if is_known_by_id {
             self.stands_for(&event, &event)?;
         }
-        let (is_known_by_id, former) = match former {
-            Some((true, former)) => (is_known || self.stands_for(&former, &event)?, None),
-            Some((false, former)) if self.events.get(&former)? != [0] => (is_known, Some(former)),
-            _ => (is_known, None),
+        let mut formers = Vec::new();
+        for mut former in earlier {
+            let (name, cited) = self.key.event(&mut former.record);
+            if event::has_id(&mut former.record) {
+                is_known_by_id = is_known_by_id || self.stands_for(&name, &event)?;
+            } else if name != event
+                && formers.iter().all(|(other, _)| *other != name)
+                && self.events.get(&name)? != [0]
+            {
+                formers.push((name, cited));
+            }
+        }
+        let mut found = Found {
+            record,
+            at,
+            text,
+            is_unfinished,
+            presence,
+            is_of_another,
+            event,
+            cited,
+            formers,
+            digest,
+            origin,
         };
-        let mut found =
-            Found { record, at, text, is_unfinished, presence, is_of_another, event, former, digest, origin };
-        if former.is_none() && (has_id || is_known_by_id) {
+        if found.formers.is_empty() && (has_id || is_known_by_id) {
             found.presence = if is_known_by_id { Presence::Known } else { Presence::Absent };
             self.certain.push_back(found);
         } else if let Some(first) = &mut self.first {
@@ -243,21 +264,10 @@ impl Recogniser {
         Ok(())
     }
 
-    /// The event that the ledger has of this record with another citation, if any.
-    fn cited_otherwise(&self, record: &mut Record) -> io::Result<Option<Name>> {
-        for mut earlier in self.citations.of(record) {
-            let event = self.key.event(&mut earlier);
-            if self.events.get(&event)? != [0] {
-                return Ok(Some(event));
-            }
-        }
-        Ok(None)
-    }
-
-    /// Whether release 0.1.0 wrote the event `former`, and it stands for the row that is `event` now. It stands for
-    /// one row only, the first that asks: rows that differ now are different accesses.
+    /// Whether another release, mapping or rules version wrote the event `former`, and it stands for the row that is
+    /// `event` now. It stands for one row only, the first that asks: rows that differ now are different accesses.
     fn stands_for(&mut self, former: &Name, event: &Name) -> io::Result<bool> {
-        if self.events.get(former)? == [0] || self.events.get(&self.key.current(former))? != [0] {
+        if self.events.get(former)? == [0] || self.events.get(&written(self.reading, former))? != [0] {
             return Ok(false);
         }
         let row = std::array::from_fn(|half| u32::from_be_bytes(event.as_chunks().0[half]));
@@ -353,29 +363,37 @@ impl Recogniser {
         let was_asked = was_kept && !origin.was_mended();
         let presence = if is_repeated || is_known && (is_there || event::has_id(&mut found.record)) {
             Presence::Known
-        } else if is_known && self.answers.has(&name)? {
+        } else if is_known && self.was_answered(origin, (found.event, found.cited))? {
             Presence::Copied
         } else if is_known && (nth <= count || was_asked) || is_of_another {
             Presence::Doubtful
         } else {
             Presence::Absent
         };
-        let former = found.former.map(|former| self.former_presence(&former, origin)).transpose()?;
-        found.presence = former.map_or(presence, |former| former.max(presence));
+        found.presence = presence;
+        for former in std::mem::take(&mut found.formers) {
+            found.presence = found.presence.max(self.former_presence(former, origin)?);
+        }
         Ok(self.moments.take(found))
     }
 
-    /// Whether the ledger has a row as the event that release 0.1.0 made of it.
-    fn former_presence(&mut self, event: &Name, origin: Origin) -> io::Result<Presence> {
+    /// Whether the user said that a row is the same as another one. Releases noted that under the name with the citation.
+    fn was_answered(&self, origin: Origin, (event, cited): (Name, Name)) -> io::Result<bool> {
+        Ok(self.answers.has(&written(origin.row, &event))?
+            || self.answers.has(&written(origin.row, &cited))?)
+    }
+
+    /// Whether the ledger has a row as an event that an earlier import made of it.
+    fn former_presence(&mut self, names: (Name, Name), origin: Origin) -> io::Result<Presence> {
+        let event = &names.0;
         // Counted under a name of its own, because other rows of the file may be that event now.
         let counted = self.key.name(b"former", event);
         let [_, file, nth] = self.met.get(&counted)?;
         let nth = if file == self.file { nth + 1 } else { 1 };
         self.met.set(&counted, [0, self.file, nth])?;
-        let name = written(origin.row, event);
-        Ok(if self.has(&name)? {
+        Ok(if self.has(&written(origin.row, event))? {
             Presence::Known
-        } else if self.answers.has(&name)? {
+        } else if self.was_answered(origin, names)? {
             Presence::Copied
         } else if nth <= self.events.get(event)?[0] {
             Presence::Doubtful
@@ -386,7 +404,7 @@ impl Recogniser {
 
     /// Gives an event that the ledger does not have its place in a stream, an id if its exchange has none, and a blind.
     pub(crate) fn place(&mut self, found: &mut Found) -> io::Result<Blind> {
-        let (id, origin) = (self.stream.clone(), found.origin.unwrap_or(Origin::WITH_ID));
+        let (id, origin) = (self.stream.clone(), found.origin.unwrap_or(Origin::with_id(self.reading)));
         let sequence = match self.next.get(&id) {
             Some(next) => *next,
             None => self.events.get(&self.key.name(b"next", id.as_bytes()))?[0],
@@ -405,7 +423,7 @@ impl Recogniser {
             }
         }
         found.record.stream = Some(Stream { id, sequence: sequence.into() });
-        Ok(origin.blind(&self.key, &found.event))
+        Ok(origin.blind(&self.key, &found.cited))
     }
 
     /// Remembers that a row is the same as another one that the ledger has.

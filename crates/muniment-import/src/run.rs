@@ -7,6 +7,7 @@ use anyhow::{Context as _, anyhow};
 use futures::channel::mpsc;
 use futures::{StreamExt as _, stream};
 use muniment_client::{Answered, Class, Client, Prepared, StreamOptions, Submitted};
+use muniment_core::Flag;
 use muniment_proto::submission::Level;
 
 use crate::key::ImportKey;
@@ -30,6 +31,7 @@ struct Written {
     /// Among these: those to whose places it may have written other rows.
     unplaced: u64,
     flagged: u64,
+    unordered: u64,
     first_leaf: Option<u64>,
     last_leaf: Option<u64>,
 }
@@ -81,7 +83,7 @@ pub async fn run(client: &Client, job: Job, observer: Arc<dyn Observer>) -> anyh
     let ReadBack { missing, doubled } = found?;
     written.lose(missing, &mut problems)?;
     finished?;
-    let Written { appended, duplicates, flagged, first_leaf, last_leaf, .. } = written;
+    let Written { appended, duplicates, flagged, unordered, first_leaf, last_leaf, .. } = written;
     let Problems { unreadable, refused, doubtful, files: bad_files, .. } = problems;
     Ok(Report {
         counts,
@@ -89,6 +91,7 @@ pub async fn run(client: &Client, job: Job, observer: Arc<dyn Observer>) -> anyh
         duplicates,
         doubled,
         flagged,
+        unordered,
         first_leaf,
         last_leaf,
         unreadable,
@@ -165,6 +168,7 @@ impl Written {
         self.unplaced += u64::from(submitted.place.is_none());
         if let Some(place) = submitted.place.filter(|_| !submitted.duplicate) {
             self.flagged += u64::from(place.verdict.0 != 0);
+            self.unordered += u64::from(place.verdict.has(Flag::T03));
             self.first_leaf = Some(self.first_leaf.map_or(place.leaf.0, |leaf| leaf.min(place.leaf.0)));
             self.last_leaf = self.last_leaf.max(Some(place.leaf.0));
         }

@@ -15,7 +15,7 @@ use muniment_core::Suite;
 use crate::key::Name;
 
 /// First bytes of the file; the last is the format's version.
-const MAGIC: &[u8; 8] = b"munimp\0\x03";
+const MAGIC: &[u8; 8] = b"munimp\0\x04";
 const HEAD_BYTES: usize = 64;
 /// Bytes that are read and written together. The first page has the head, each further one as many slots as fit.
 const PAGE_BYTES: usize = 4_096;

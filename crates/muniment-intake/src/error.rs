@@ -4,6 +4,8 @@ use std::{fmt, io};
 
 use thiserror::Error;
 
+use crate::texts::TITLE_ROWS_MAX;
+
 /// Why a row, or the rest of a file, became no record. Nothing is written by reading.
 #[derive(Debug, Error)]
 pub enum IntakeError {
@@ -59,7 +61,10 @@ impl RowError {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RowFault {
     /// More bytes than a row may have.
-    #[error("longer than {bytes_max} bytes; split the row or raise `row_bytes_max` in the mapping")]
+    #[error(
+        "longer than {bytes_max} bytes; split the row or raise `row_bytes_max` in the mapping (or set `rows`, for a \
+         JSON object with a list of rows)"
+    )]
     TooLarge {
         /// The bound.
         bytes_max: usize,
@@ -68,7 +73,7 @@ pub enum RowFault {
     #[error(
         "longer than 16 MiB, the limit for any mapping; import a copy without the unmapped fields (for a \
          Kubernetes audit log: `jq -c 'del(.requestObject, .responseObject)' LOG`, and log at `level: \
-         Metadata`)"
+         Metadata`), or with the rows of an envelope on lines of their own"
     )]
     FarTooLarge,
     /// The last row of a file that somebody may still write.
@@ -242,6 +247,23 @@ pub enum RowFault {
          names and `encoding`"
     )]
     NoColumn,
+    /// A CSV header below more title rows than are skipped.
+    #[error("is on line {line}, below more than {TITLE_ROWS_MAX} title rows; remove the rows above it")]
+    ManyTitles {
+        /// The header's line.
+        line: u64,
+    },
+    /// A JSON object that holds rows, and is not one.
+    #[error(
+        "holds a list of rows; set `rows = {path:?}` in the mapping, and name the fields as they are in one row"
+    )]
+    Envelope {
+        /// The path of the list.
+        path: String,
+    },
+    /// A field that the mapping needs, with only white space in it.
+    #[error("only white space; complete the row in the `--rejects` file, or set `refused` in the mapping")]
+    Blank,
     /// A CSV header without a column that the mapping needs for every row.
     #[error(
         "has no column `{name}`, which the mapping requires; check the name and `encoding`, or set \

@@ -6,33 +6,60 @@ use std::fmt;
 
 use regex::bytes::Regex;
 use serde::de::{DeserializeSeed, Deserializer, Error as _, IgnoredAny, MapAccess, Visitor};
-use serde_json::Value;
 use serde_json::value::RawValue;
+use serde_json::{Map, Value};
 
 use crate::error::RowFault;
+use crate::spelling::{Spelling, logged};
 
 /// What an object lacks that is not whole.
 pub(crate) const CUT: &str = "unexpected end of the row";
 
 /// The values of one row that a mapping reads.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Fields(Value);
+pub(crate) struct Fields {
+    values: Value,
+    pub(crate) spelling: Spelling,
+    /// Whether a release would have read other values.
+    pub(crate) is_respelled: bool,
+}
+
+/// Stands for a value of only white space outside CSV. It is absent, but a caller may have chosen it.
+const BLANK: &str = " ";
 
 impl Fields {
-    /// The value at a path such as `user.username`, `agent.0.name` or `agent.requestor=true.name`, unless it is absent: null or
-    /// empty text.
+    pub(crate) const fn new(values: Map<String, Value>, spelling: Spelling, is_respelled: bool) -> Self {
+        Self { values: Value::Object(values), spelling, is_respelled }
+    }
+
+    /// The value at a path such as `user.username`, `agent.0.name` or `agent.requestor=true.name`, unless it is absent: null,
+    /// empty or blank.
     pub(crate) fn get(&self, path: &str) -> Option<&Value> {
-        find(&self.0, path).filter(|value| !value.is_null() && value.as_str() != Some(""))
+        let is_absent = |value: &Value| value.is_null() || value == "" || self.is_blank_value(value);
+        find(&self.values, path).filter(|value| !is_absent(value))
+    }
+
+    /// Whether the value at a path is absent because it was only white space.
+    pub(crate) fn is_blank(&self, path: &str) -> bool {
+        find(&self.values, path).is_some_and(|value| self.is_blank_value(value))
+    }
+
+    fn is_blank_value(&self, value: &Value) -> bool {
+        self.spelling == Spelling::Current && value == BLANK
     }
 
     /// The row once for each item of the list at `path`, with that item in the list's place. A value that is no
     /// list counts as a list of one.
     pub(crate) fn each<'a>(&'a self, path: &'a str) -> Result<impl Iterator<Item = Self> + 'a, RowFault> {
         let items = items(self.get(path).ok_or(RowFault::Missing)?)?;
-        let others = self.0.as_object().into_iter().flatten().filter(move |(name, _)| *name != path);
+        let others = self.values.as_object().into_iter().flatten().filter(move |(name, _)| *name != path);
         Ok(items.iter().map(move |item| {
             let others = others.clone().map(|(name, value)| (name.clone(), value.clone()));
-            others.chain([(path.to_owned(), item.clone())]).collect()
+            Self::new(
+                others.chain([(path.to_owned(), item.clone())]).collect(),
+                self.spelling,
+                self.is_respelled,
+            )
         }))
     }
 
@@ -62,12 +89,12 @@ const LOST: char = '\u{fffd}';
 
 impl FromIterator<(String, Value)> for Fields {
     fn from_iter<I: IntoIterator<Item = (String, Value)>>(fields: I) -> Self {
-        Self(Value::Object(fields.into_iter().collect()))
+        Self::new(fields.into_iter().collect(), Spelling::Current, false)
     }
 }
 
 /// Follows a path. Names may hold dots themselves (`app.kubernetes.io/name`): whatever stands there is found.
-fn find<'a>(value: &'a Value, path: &str) -> Option<&'a Value> {
+pub(crate) fn find<'a>(value: &'a Value, path: &str) -> Option<&'a Value> {
     step(value, path).or_else(|| {
         path.match_indices('.').find_map(|(dot, _)| find(step(value, &path[..dot])?, &path[dot + 1..]))
     })
@@ -190,8 +217,16 @@ impl<'de> Visitor<'de> for Wanted<'_> {
     }
 }
 
+/// The text of the member of a JSON object through which a path leads, and the rest of the path.
+pub(crate) fn member<'json, 'path>(json: &'json str, path: &'path str) -> Option<(&'json str, &'path str)> {
+    let mut reader = serde_json::Deserializer::from_str(json);
+    let (name, value) = Wanted(&[path]).deserialize(&mut reader).ok()?.pop_last()?;
+    reader.end().ok()?;
+    Some((value.get(), rests(&[path], &name).pop()?))
+}
+
 /// Reads a text as one JSON object. What stands in fields that nobody wants may be anything.
-pub(crate) fn object(line: &[u8], wanted: &[String]) -> Result<Fields, RowFault> {
+pub(crate) fn object(line: &[u8], wanted: &[String], spelling: Spelling) -> Result<Fields, RowFault> {
     let text = String::from_utf8_lossy(line);
     let text = without_halves(&text);
     let wanted: Vec<&str> = wanted.iter().map(String::as_str).collect();
@@ -212,23 +247,46 @@ pub(crate) fn object(line: &[u8], wanted: &[String]) -> Result<Fields, RowFault>
         let rests = rests(&wanted, &name);
         Ok((name, below(raw, &rests, DEPTH_MAX).ok_or(RowFault::NotAnObject { what, column })?))
     };
-    found.into_iter().map(value).collect()
+    let mut values: Map<String, Value> = found.into_iter().map(value).collect::<Result<_, RowFault>>()?;
+    let is_respelled = spelling == Spelling::Current && respell(values.values_mut());
+    Ok(Fields::new(values, spelling, is_respelled))
+}
+
+/// Gives all texts in these values the current spelling. Returns whether any changed.
+fn respell<'a>(values: impl Iterator<Item = &'a mut Value>) -> bool {
+    let changes = |value: &mut Value| match value {
+        Value::Object(fields) => respell(fields.values_mut()),
+        Value::Array(items) => respell(items.iter_mut()),
+        Value::String(raw) => {
+            let changed = Some(Spelling::Current.value(raw)).filter(|text| text != raw);
+            changed.map(|text| or_blank(text.into_owned())).map(|text| *raw = text).is_some()
+        }
+        _ => false,
+    };
+    values.map(changes).filter(|is_changed| *is_changed).count() > 0
+}
+
+fn or_blank(text: String) -> String {
+    if text.is_empty() { BLANK.to_owned() } else { text }
 }
 
 /// Reads a line by the names in a pattern.
-pub(crate) fn captures(pattern: &Regex, line: &[u8]) -> Result<Fields, RowFault> {
+pub(crate) fn captures(pattern: &Regex, line: &[u8], spelling: Spelling) -> Result<Fields, RowFault> {
     let found = pattern.captures(line).ok_or(RowFault::NoMatch)?;
-    let named = pattern.capture_names().flatten();
-    named.filter_map(|name| Some((name, found.name(name)?.as_bytes()))).map(field).collect()
-}
-
-fn field((name, value): (&str, &[u8])) -> Result<(String, Value), RowFault> {
-    Ok((name.to_owned(), text(value)?))
-}
-
-/// A text, if it is one.
-fn text(bytes: &[u8]) -> Result<Value, RowFault> {
-    str::from_utf8(bytes).map(Value::from).map_err(|_| RowFault::NotUtf8)
+    let (mut values, mut is_respelled) = (Map::new(), false);
+    for (name, group) in pattern.capture_names().flatten().filter_map(|name| Some((name, found.name(name)?)))
+    {
+        let raw = str::from_utf8(group.as_bytes()).map_err(|_| RowFault::NotUtf8)?;
+        let text = match spelling {
+            Spelling::Current if !raw.is_empty() => {
+                or_blank(logged(raw, line[..group.start()].ends_with(b"/")))
+            }
+            _ => raw.to_owned(),
+        };
+        is_respelled |= text != raw || text == BLANK;
+        values.insert(name.to_owned(), text.into());
+    }
+    Ok(Fields::new(values, spelling, is_respelled))
 }
 
 #[cfg(test)]
@@ -239,12 +297,13 @@ mod tests {
 
     #[test]
     fn a_path_reaches_nested_fields_and_list_items() {
-        let row = Fields(json!({
+        let values = json!({
             "user": {"username": "ann", "groups": ["a", "b"]},
             "labels": {"app.kubernetes.io/name": "deeds"},
             "agent": [{"requestor": false, "name": "proxy", "type": {"code": "x"}}, {"requestor": true, "name": "ann", "note": ""}],
             "user.id": 7,
-        }));
+        });
+        let row: Fields = values.as_object().unwrap().clone().into_iter().collect();
         for (path, expected) in [
             ("user.username", Some("ann")),
             ("user.groups.1", Some("b")),
@@ -259,7 +318,7 @@ mod tests {
             ("user.username.first", None),
         ] {
             assert_eq!(row.get(path).and_then(plain).as_deref(), expected, "{path}");
-            let read = object(row.0.to_string().as_bytes(), &[path.to_owned()]).unwrap();
+            let read = object(values.to_string().as_bytes(), &[path.to_owned()], Spelling::Current).unwrap();
             assert_eq!(read.get(path).and_then(plain).as_deref(), expected, "{path} alone");
         }
     }

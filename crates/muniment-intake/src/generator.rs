@@ -26,7 +26,7 @@ use clock::{SPAN_HOURS, WorkingHours};
 pub use place::{CITIES, City, credit_code};
 use plan::Plan;
 use reports::{Cited, Report};
-pub use sample::sample;
+pub use sample::{Omission, Sample};
 pub use violation::{Injected, Violation};
 
 /// What the traffic follows from.
@@ -73,22 +73,21 @@ pub struct Traffic {
     plan: Plan,
     reports: Vec<Report>,
     injected: Vec<Injected>,
+    /// The bureau that submits for each city.
+    bureaus: Vec<BureauNumber>,
 }
 
 impl Traffic {
     /// Makes up the traffic.
     #[must_use]
     pub fn new(options: Options) -> Self {
-        Self::over(SPAN_HOURS, options)
-    }
-
-    /// Traffic that fills the given hours before its end.
-    fn over(hours: u64, options: Options) -> Self {
-        let (mut random, hours) = (Random::new(options.seed), WorkingHours::before(options.until, hours));
-        let plan = Plan::draw(&options, &mut random);
+        let (mut random, hours) =
+            (Random::new(options.seed), WorkingHours::before(options.until, SPAN_HOURS));
+        let plan = Plan::draw(&options, CITIES.iter().map(|city| city.inhabitants), &mut random);
         let mut reports = reports::draw(&options, &plan, &hours, &mut random);
         let injected = violation::inject(&options, &plan, &mut reports, &mut random);
-        Self { options, plan, reports, injected }
+        let bureaus = (1..=options.bureaus.max(1)).cycle().take(CITIES.len()).map(BureauNumber).collect();
+        Self { options, plan, reports, injected, bureaus }
     }
 
     /// What was injected, in no particular order. No other access breaks a rule.
@@ -179,7 +178,7 @@ impl Traffic {
 
     /// A decision or fact of a city, dated to before the traffic unless it is dated later on.
     fn submission(&self, city: usize, body: Body) -> Submission {
-        let bureau = self.bureau(city);
+        let bureau = self.bureaus[city];
         let record = Record {
             schema_version: 1,
             ledger_id: self.options.ledger_id.0.to_vec(),
@@ -190,11 +189,6 @@ impl Traffic {
             ..Record::default()
         };
         Submission { bureau, record }
-    }
-
-    fn bureau(&self, city: usize) -> BureauNumber {
-        let city = u32::try_from(city).expect("one of 16 cities");
-        BureauNumber(city % self.options.bureaus.max(1) + 1)
     }
 }
 

@@ -1,25 +1,134 @@
 //! Which of a grantee's authorisations a row cites.
 
-use muniment_core::LeafIndex;
-use muniment_core::v1::{Period, Time};
+use std::ops::Range;
 
-/// An authorisation that rows can cite.
-#[derive(Clone, Copy, Debug, PartialEq)]
+use muniment_core::limits::FUTURE_MS;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{AuthorisationGranted, Record};
+use muniment_core::{LeafIndex, UnixMillis};
+
+/// An authorisation that rows can cite. Times are milliseconds since 1970.
+#[derive(Clone, Debug, PartialEq)]
 pub struct Grant {
-    /// Its leaf.
-    pub leaf: LeafIndex,
-    /// When it is valid, as granted.
-    pub valid: Period,
+    leaf: LeafIndex,
+    /// The terms as granted, and each amendment's.
+    versions: Vec<Terms>,
+    /// Ascending. One that was not resumed has no end.
+    suspensions: Vec<Range<u64>>,
+    revoked_from: u64,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+struct Terms {
+    accepted_at: u64,
+    /// When they are valid, and not replaced.
+    valid: Range<u64>,
+    data_sets: Vec<String>,
+    purposes: Vec<String>,
+}
+
+/// How well an authorisation fits a row, from worst to best.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Fit {
+    Unrelated,
+    /// It was granted for the row's time.
+    Period,
+    /// It lists the data set.
+    DataSet,
+    /// It covers the row by terms that were recorded afterwards, which is flagged too.
+    Backdated,
+    /// It lists the data set, allows the purpose and was in force.
+    Covered,
+}
+
+impl Terms {
+    fn new(terms: &AuthorisationGranted, effective: u64, accepted_at: UnixMillis) -> Self {
+        let valid = terms.valid.unwrap_or_default();
+        Self {
+            accepted_at: accepted_at.0,
+            valid: valid.from_ms.max(effective)..if valid.to_ms == 0 { u64::MAX } else { valid.to_ms },
+            data_sets: terms.data_sets.clone(),
+            purposes: terms.purposes.clone(),
+        }
+    }
+
+    /// The part of a period in which they apply; it may be empty.
+    fn within(&self, period: &Range<u64>) -> Range<u64> {
+        period.start.max(self.valid.start)..period.end.min(self.valid.end)
+    }
 }
 
 impl Grant {
-    /// The last of `grants` that is valid at some instant of `time`, or else the last of all.
-    pub(crate) fn cited_at(grants: &[Self], time: Option<Time>) -> Option<LeafIndex> {
-        let Time { from_ms, until_ms } = time.unwrap_or_default();
-        let last_ms = from_ms.max(until_ms.saturating_sub(1));
-        let covers = |Self { valid, .. }: &&Self| {
-            valid.from_ms <= last_ms && (valid.to_ms == 0 || from_ms < valid.to_ms)
+    /// The authorisation that a leaf granted.
+    #[must_use]
+    pub fn new(leaf: LeafIndex, terms: &AuthorisationGranted, accepted_at: UnixMillis) -> Self {
+        let versions = vec![Terms::new(terms, 0, accepted_at)];
+        Self { leaf, versions, suspensions: Vec::new(), revoked_from: u64::MAX }
+    }
+
+    /// Applies the next amendment, suspension, resumption or revocation that the ledger accepted. None of them ends
+    /// anything before it was accepted.
+    pub fn change(&mut self, change: &Body, accepted_at: UnixMillis) {
+        let from = |effective_ms: u64| effective_ms.max(accepted_at.0);
+        match change {
+            Body::AuthorisationAmended(amended) => {
+                if let (Some(last), Some(terms)) = (self.versions.last_mut(), &amended.terms) {
+                    last.valid.end = last.valid.end.min(from(amended.effective_ms));
+                    self.versions.push(Terms::new(terms, amended.effective_ms, accepted_at));
+                }
+            }
+            Body::AuthorisationSuspended(suspended) => {
+                self.suspensions.pop_if(|planned| planned.end == u64::MAX);
+                self.suspensions.push(from(suspended.effective_ms)..u64::MAX);
+            }
+            Body::AuthorisationResumed(resumed) => {
+                if let Some(last) = self.suspensions.last_mut() {
+                    last.end = from(resumed.effective_ms);
+                }
+            }
+            Body::AuthorisationRevoked(revoked) => self.revoked_from = from(revoked.effective_ms),
+            _ => {}
+        }
+    }
+
+    /// The newest of those that fit a record best.
+    pub(crate) fn cited_by(grants: &[Self], record: &Record) -> Option<(Fit, LeafIndex)> {
+        grants.iter().map(|grant| (grant.fit(record), grant.leaf)).max()
+    }
+
+    fn fit(&self, record: &Record) -> Fit {
+        let (data_set, purpose) = match &record.body {
+            Some(Body::AccessExecuted(access)) => (Some(&access.data_set), Some(&access.purpose)),
+            Some(Body::DataDelivered(delivery)) => (Some(&delivery.data_set), None),
+            _ => (None, None),
         };
-        grants.iter().rfind(covers).or(grants.last()).map(|grant| grant.leaf)
+        let time = record.occurred_at.unwrap_or_default();
+        let time = time.from_ms..time.end().0;
+        let fit = |terms: &Terms| {
+            let is_listed = data_set.is_none_or(|data_set| terms.data_sets.contains(data_set));
+            let is_allowed = terms.purposes.is_empty()
+                || purpose.is_none_or(|purpose| purpose.is_empty() || terms.purposes.contains(purpose));
+            let is_covered = is_listed && is_allowed && self.is_in_force(terms.within(&time));
+            if is_covered && (record.historic || terms.accepted_at < time.end.saturating_add(FUTURE_MS)) {
+                Fit::Covered
+            } else if is_covered {
+                Fit::Backdated
+            } else if is_listed && data_set.is_some() {
+                Fit::DataSet
+            } else if terms.within(&time).is_empty() {
+                Fit::Unrelated
+            } else {
+                Fit::Period
+            }
+        };
+        self.versions.iter().map(fit).max().unwrap_or(Fit::Unrelated)
+    }
+
+    /// Whether it is neither suspended nor revoked at some instant of a period.
+    fn is_in_force(&self, period: Range<u64>) -> bool {
+        let skip = |from: u64, suspension: &Range<u64>| {
+            if suspension.contains(&from) { suspension.end } else { from }
+        };
+        self.suspensions.iter().fold(period.start, skip) < period.end.min(self.revoked_from)
     }
 }

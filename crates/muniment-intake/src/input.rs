@@ -21,12 +21,16 @@ use crate::quotes::{self, Quotes};
 use crate::texts::{Holes, take_marks_off};
 
 /// First bytes of files that are packed in other ways, and what to do with them.
-const PACKED: [(&[u8], &str); 4] = [
+const PACKED: [(&[u8], &str); 5] = [
     (b"\xfd7zXZ\0", "compressed with xz; decompress it first: `xz -dk FILE`"),
     (b"\x28\xb5\x2f\xfd", "compressed with zstd; decompress it first: `zstd -dk FILE`"),
     (b"BZh", "compressed with bzip2; decompress it first: `bzip2 -dk FILE`"),
     (b"PK\x03\x04", "a zip archive or a workbook; extract it, or save the sheet as CSV"),
+    (b"\xd0\xcf\x11\xe0", "an Excel 97-2003 workbook (.xls), or an encrypted one; save the sheet as CSV"),
 ];
+/// How HTML, XML and web archives begin, in lower case. Web applications often name such exports `.xls`.
+const MARKUP: [&str; 9] =
+    ["<!doctype", "<html", "<head", "<meta", "<style", "<body", "<table", "<?xml", "mime-version:"];
 /// What a tar archive has at this place.
 const TAR: (usize, &[u8]) = (257, b"ustar");
 /// How often a file may have been packed with gzip: what is packed already is packed again on its way, or by whoever rotates logs.
@@ -315,6 +319,20 @@ fn survey(text: Box<dyn BufRead + Send>, mapping: &Mapping) -> io::Result<Survey
 }
 
 impl Opened {
+    /// Refuses a document in HTML or XML.
+    pub(crate) fn refuse_markup(&mut self) -> io::Result<()> {
+        let head = self.text.fill_buf().unwrap_or_default();
+        let head = head.strip_prefix(MARK).unwrap_or(head).trim_ascii_start();
+        let starts =
+            |tag: &&str| head.get(..tag.len()).is_some_and(|it| it.eq_ignore_ascii_case(tag.as_bytes()));
+        if MARKUP.iter().any(starts) {
+            let what = "an HTML or XML document, whatever its name; if it is a table, open it in a spreadsheet and \
+                 save it as CSV";
+            return Err(io::Error::new(ErrorKind::Unsupported, what));
+        }
+        Ok(())
+    }
+
     /// Finds out how a text is written: as it shows itself, else as the mapping says, else in UTF-8.
     fn new(text: Box<dyn BufRead + Send>, said: Option<&'static Encoding>, survey: Survey) -> Self {
         let (mut text, shown) = without_utf16(text, said);

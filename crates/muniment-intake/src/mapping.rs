@@ -15,13 +15,13 @@ use std::io::{self, Read as _};
 use std::path::Path;
 
 use encoding_rs::Encoding;
-use muniment_core::Kind;
 use muniment_core::v1::Record;
+use muniment_core::{Hash, Kind};
 use regex::bytes::Regex;
 
 pub use error::{MappingError, MappingFault};
-pub(crate) use source::Fault;
 use source::{Condition, Origin, Rule, Source};
+pub(crate) use source::{Fault, Notes};
 use template::Template;
 
 use crate::container::Stream;
@@ -30,8 +30,8 @@ use crate::event;
 use crate::fields::Fields;
 use crate::quotes::Quotes;
 use crate::rows::Import;
-use crate::target::{EXCHANGE, TERMINAL, empty_body};
-use crate::tidy;
+use crate::spelling;
+use crate::target::{EXCHANGE, Slot, TERMINAL, empty_body};
 
 /// Bytes of a row unless the mapping says otherwise: more than web servers take of a request, so that nobody stays out of a log by a long one.
 pub(crate) const ROW_BYTES_MAX: usize = 1024 * 1024;
@@ -56,6 +56,7 @@ pub(crate) enum Format {
 #[derive(Clone, Debug)]
 pub struct Mapping {
     name: String,
+    digest: Hash,
     pub(crate) format: Format,
     kind: Kind,
     historic: bool,
@@ -77,14 +78,20 @@ pub struct Mapping {
     joined: Option<Regex>,
     /// Which rows are meant: those of which one holds; none = all.
     only: Vec<Condition>,
+    /// The path of the list of rows in an object that is an envelope.
+    pub(crate) rows: Option<String>,
+    /// A list of which it reads one item as if that were the row, such as `Records` by `Records.0.time`.
+    pub(crate) numbered_list: Option<String>,
     /// The list for each of whose items a row gives a record.
     pub(crate) each: Option<String>,
     rules: Vec<Rule>,
     fields: Vec<String>,
     /// What is said in the place of a text that the ledger refuses, where its source says nothing that it takes.
     refused: Option<Template>,
-    /// The mapping as release 0.1.0 applied it, if that differs.
-    pub(crate) former: Option<Box<Self>>,
+    /// Whether the texts that it compares values with are the same in every spelling.
+    pub(crate) compares_plain_texts: bool,
+    /// The mapping with its `former` sources, newest first.
+    pub(crate) formers: Vec<Self>,
 }
 
 impl Mapping {
@@ -115,12 +122,32 @@ impl Mapping {
         }
     }
 
-    /// Normalises the texts that cells are compared with, as the cells are. Returns whether any changed.
-    fn tidy(&mut self) -> bool {
-        let of_only = self.only.iter_mut().flat_map(|condition| &mut condition.equals);
-        let sources = self.rules.iter_mut().flat_map(|rule| &mut rule.sources);
-        let tidy = |text: &mut String| std::mem::replace(text, tidy::cell(text).into_owned()) != *text;
-        of_only.chain(sources.flat_map(Source::compared)).map(tidy).filter(|changed| *changed).count() > 0
+    /// Fills in what follows from the rules.
+    fn completed(mut self) -> Self {
+        let sources = self.rules.iter().flat_map(|rule| &rule.sources);
+        let of_only = self.only.iter().flat_map(|condition| &condition.equals);
+        self.compares_plain_texts =
+            of_only.chain(sources.flat_map(Source::compared)).all(|text| spelling::is_plain(text));
+        self.numbered_list = self.time_fields().iter().find_map(|time| {
+            let (at, position) =
+                time.split('.').enumerate().find(|(_, step)| step.parse::<usize>().is_ok())?;
+            let list = time.split('.').take(at).collect::<Vec<_>>().join(".");
+            let item = format!("{list}.{position}.");
+            self.fields.iter().any(|other| other != time && other.starts_with(&item)).then_some(list)
+        });
+        self
+    }
+
+    /// The row's fields that give its time.
+    pub(crate) fn time_fields(&self) -> Vec<String> {
+        let rules = self.rules.iter().filter(|rule| rule.target.path == "occurred_at");
+        rules.flat_map(|rule| &rule.sources).filter_map(Source::field).collect()
+    }
+
+    /// The digest of the mapping's file.
+    #[must_use]
+    pub const fn digest(&self) -> Hash {
+        self.digest
     }
 
     /// Whether a line is no row.
@@ -139,7 +166,7 @@ impl Mapping {
         self.rules.retain(|rule| rule.target.path != TERMINAL.path);
         self.rules.push(Rule::constant(TERMINAL, name));
         self.needs_terminal = false;
-        self.former = self.former.map(|former| Box::new(former.of_terminal(name)));
+        self.formers = self.formers.into_iter().map(|former| former.of_terminal(name)).collect();
         self
     }
 
@@ -189,7 +216,7 @@ impl Mapping {
     }
 
     /// What it says of every row by itself, by the record's field: by this the logs of two servers differ that read alike.
-    /// Stored rows depend on it, so it is taken from the former sources.
+    /// Stored rows depend on it, so it is taken from the oldest sources.
     #[must_use]
     pub fn constants(&self) -> BTreeMap<&'static str, String> {
         let of_rule = |rule: &Rule| {
@@ -201,7 +228,7 @@ impl Mapping {
             };
             Some((rule.target.path, constant))
         };
-        self.former.as_deref().unwrap_or(self).rules.iter().filter_map(of_rule).collect()
+        self.formers.last().unwrap_or(self).rules.iter().filter_map(of_rule).collect()
     }
 
     /// The rows' fields that it reads: no other is decoded.
@@ -238,7 +265,9 @@ impl Mapping {
     /// Whether a row has a time, whatever else is wrong with it.
     pub(crate) fn has_time(&self, fields: &Fields, import: &Import) -> bool {
         let mut times = self.rules.iter().filter(|rule| rule.target.path == "occurred_at");
-        times.all(|rule| rule.apply(fields, import, None, &mut Record::default()).is_ok())
+        times.all(|rule| {
+            rule.apply(fields, import, None, &mut Record::default(), &mut Notes::default()).is_ok()
+        })
     }
 
     /// Whether something is said in the place of a field's value that the ledger refused in `record`, as it did those in `refused` before.
@@ -268,7 +297,7 @@ impl Mapping {
         let rule =
             self.rules.iter().find(|rule| rule.target.path == EXCHANGE && rule.refusals(refused) > 0)?;
         let mut record = Record { body: empty_body(self.kind), ..Record::default() };
-        match rule.apply(fields, import, None, &mut record) {
+        match rule.apply(fields, import, None, &mut record, &mut Notes::default()) {
             Ok(()) => event::exchange(&mut record).map(|id| id.clone().into_bytes()),
             Err(_) => Some(row.to_vec()),
         }
@@ -279,7 +308,20 @@ impl Mapping {
         self.rules.iter().map(|rule| u64::from(rule.refusals(refused) > 0)).sum()
     }
 
-    /// Makes the record of a row, without what only the caller knows (ledger, submitter, stream). `refused` names the fields whose values
+    /// Gives a row's record its citation, which depends on the rest of it.
+    pub(crate) fn cite(
+        &self,
+        fields: &Fields,
+        import: &Import,
+        record: &mut Record,
+        notes: &mut Notes,
+    ) -> Result<(), Fault> {
+        let mut rules = self.rules.iter().filter(|rule| matches!(rule.target.slot, Slot::Leaf(_)));
+        rules.try_for_each(|rule| rule.apply(fields, import, None, record, notes))
+    }
+
+    /// Makes the record of a row, without its citation and what only the caller knows (ledger, submitter, stream).
+    /// `refused` names the fields whose values
     /// the ledger refused, as often as it did, and gets those that it would refuse.
     /// `is_garbled` says that signs are lost because somebody sent bytes that are none.
     pub(crate) fn record(
@@ -288,7 +330,7 @@ impl Mapping {
         import: &Import,
         refused: &mut Vec<String>,
         is_garbled: bool,
-    ) -> Result<Record, Fault> {
+    ) -> Result<(Record, Notes), Fault> {
         let mut record = Record {
             schema_version: 1,
             historic: self.historic,
@@ -298,14 +340,16 @@ impl Mapping {
         // Senders may have an object say something else than a text, or half a sign: what stands for refused texts stands for that, too.
         let is_sent = is_garbled || matches!(self.format, Format::JsonLines | Format::Json);
         let default = self.refused.as_ref();
-        for rule in &self.rules {
+        let mut notes = Notes::default();
+        for rule in self.rules.iter().filter(|rule| !matches!(rule.target.slot, Slot::Leaf(_))) {
             loop {
                 let refusals = rule.refusals(refused);
                 let substitute = refusals.checked_sub(1).map(|before| (before, default));
-                match rule.apply(fields, import, substitute, &mut record) {
-                    Err((_, RowFault::LostCharacter | RowFault::WrongType { .. }))
-                        if is_sent && refusals < rule.substitutes(default) =>
-                    {
+                match rule.apply(fields, import, substitute, &mut record, &mut notes) {
+                    Err((
+                        _,
+                        fault @ (RowFault::Blank | RowFault::LostCharacter | RowFault::WrongType { .. }),
+                    )) if (is_sent || fault == RowFault::Blank) && refusals < rule.substitutes(default) => {
                         refused.push(rule.target.path.to_owned());
                     }
                     Err((field, RowFault::Missing)) if rule.target.path == "occurred_at" => {
@@ -315,6 +359,6 @@ impl Mapping {
                 }
             }
         }
-        Ok(record)
+        Ok((record, notes))
     }
 }

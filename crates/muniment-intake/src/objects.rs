@@ -316,7 +316,7 @@ pub(crate) fn column(line: &[u8]) -> Option<usize> {
 }
 
 /// What a byte is in JSON: itself, or 0 where it is a part of another sign.
-fn sign(decoder: &mut Decoder, byte: u8) -> u8 {
+pub(crate) fn sign(decoder: &mut Decoder, byte: u8) -> u8 {
     let mut text = [0; 16];
     let (_, _, written, _) = decoder.decode_to_utf8(&[byte], &mut text, false);
     if byte.is_ascii() && text[..written].last() == Some(&byte) { byte } else { 0 }

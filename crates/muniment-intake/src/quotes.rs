@@ -19,7 +19,7 @@ pub(crate) enum Quotes {
 /// Where the text of a row stands.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum At {
-    /// At a cell's beginning.
+    /// At a cell's beginning, or after only spaces there.
     #[default]
     Start,
     /// In a cell.
@@ -36,7 +36,7 @@ pub(crate) enum At {
 
 /// What no program writes.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Break {
+pub(crate) enum Break {
     /// A quote in a cell without quotes around it. Some do write that.
     Stray,
     /// Text behind the quote that ends a cell.
@@ -45,12 +45,13 @@ enum Break {
 
 impl Quotes {
     /// Goes on by a sign, which may end a cell.
-    const fn step(self, at: At, sign: u8, ends_cell: bool) -> (At, Option<Break>) {
+    pub(crate) const fn step(self, at: At, sign: u8, ends_cell: bool) -> (At, Option<Break>) {
         match (at, sign) {
             (At::Quoted, b'\\') if matches!(self, Self::Escaped) => (At::QuotedEscaped, None),
             (At::Start | At::Plain, b'\\') if matches!(self, Self::Escaped) => (At::PlainEscaped, None),
             (At::Quoted, b'"') => (At::Quote, None),
             (At::Quoted | At::QuotedEscaped, _) | (At::Start | At::Quote, b'"') => (At::Quoted, None),
+            (At::Start, b' ') => (At::Start, None),
             _ if ends_cell => (At::Start, None),
             (At::Quote, _) => (At::Plain, Some(Break::TextBehind)),
             (At::Plain, b'"') => (At::Plain, Some(Break::Stray)),
@@ -68,7 +69,7 @@ impl Quotes {
 
     /// Of each cell of a row, whether it stands there without quotes.
     pub(crate) fn bare_cells(self, row: &[u8], separator: u8) -> Vec<bool> {
-        let is_bare = |at: usize| row.get(at) != Some(&b'"');
+        let is_bare = |at: usize| !opens_quote(&row[at..]);
         let (mut at, mut bare) = (At::Start, vec![is_bare(0)]);
         for (position, sign) in row.iter().enumerate() {
             let is_separator = *sign == separator;
@@ -92,6 +93,11 @@ impl Quotes {
             !is_behind || matches!(sign, 0 | b' ' | b'\t')
         })
     }
+}
+
+/// Whether a cell that begins so is quoted. Spaces may stand before its quote.
+fn opens_quote(cell: &[u8]) -> bool {
+    cell.iter().find(|byte| **byte != b' ') == Some(&b'"')
 }
 
 /// A table as it reads in both ways.
@@ -158,6 +164,6 @@ impl Reading {
     }
 }
 
-const fn is_line_end(sign: u8) -> bool {
+pub(crate) const fn is_line_end(sign: u8) -> bool {
     matches!(sign, b'\r' | b'\n')
 }

@@ -2,6 +2,8 @@
 
 mod doubts;
 mod header;
+mod reading;
+mod values;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -12,21 +14,20 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use encoding_rs::Encoding;
 use muniment_core::v1::Record;
-use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, UnixMillis, record};
-use serde_json::Value;
+use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, RulesVersion, UnixMillis};
 
 use self::header::Header;
+use self::reading::Reading;
 use crate::container::{Share, unwrapped};
 use crate::digests::Digests;
 use crate::error::{FileError, IntakeError, Position, RowError, RowFault};
-use crate::event;
-use crate::fields::{Fields, captures, object};
+use crate::fields::Fields;
 use crate::grant::Grant;
 use crate::input::{self, Kept, Opened, Writing};
 use crate::lines::without_end;
 use crate::mapping::{Fault, Format, Mapping};
+use crate::spelling::column_name;
 use crate::texts::Texts;
-use crate::tidy;
 
 /// What an import is told besides the file and the mapping.
 #[derive(Clone, Debug)]
@@ -37,14 +38,16 @@ pub struct Import {
     pub submitter: BureauNumber,
     /// Leaves for the names that the mapping cites.
     pub citations: BTreeMap<String, LeafIndex>,
-    /// The bureau's authorisations by grantee, each list ascending by leaf.
+    /// The rules version in force.
+    pub rules: RulesVersion,
+    /// The bureau's authorisations, by each name of their grantee.
     pub grants: BTreeMap<String, Vec<Grant>>,
     /// The importer's clock: what lies ahead of it is questioned. It is read for each row, since an import may run for days.
     pub now: fn() -> UnixMillis,
 }
 
 impl Import {
-    /// An import that knows no authorisations by their grantee.
+    /// An import under the newest rules that knows no authorisations by their grantee.
     #[must_use]
     pub fn new(
         ledger_id: LedgerId,
@@ -52,7 +55,7 @@ impl Import {
         citations: BTreeMap<String, LeafIndex>,
         now: fn() -> UnixMillis,
     ) -> Self {
-        Self { ledger_id, submitter, citations, grants: BTreeMap::new(), now }
+        Self { ledger_id, submitter, citations, rules: RulesVersion::NEWEST, grants: BTreeMap::new(), now }
     }
 }
 
@@ -76,12 +79,12 @@ pub struct Row {
     /// The id that the log gives its exchange, if the ledger refuses it, or if it might pass for one that an importer made. What the record has is not to be
     /// used then.
     pub refused_id: Option<Vec<u8>>,
-    /// What release 0.1.0 made of the row, if that differs.
-    pub former: Option<Box<Former>>,
+    /// What earlier imports may have made of the row instead, newest first.
+    pub formers: Vec<Former>,
 }
 
-/// A row as read with untrimmed cells, exactly spelt columns and the mapping's `[former]` sources. A ledger that has
-/// this record has the row.
+/// A row as read with a release's spelling, an earlier rules version or the mapping's `former` sources. A ledger that
+/// has this record has the row.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Former {
     /// The record.
@@ -130,11 +133,10 @@ pub struct Rows {
     /// Like rows, and not in the mapping's `stream`.
     strays: u64,
     withheld: u64,
-    /// Of the row read last.
-    refused_id: Option<Vec<u8>>,
-    former: Option<Box<Former>>,
-    /// The further records of the row read last, last one first, if the mapping has `each`.
-    further: Vec<Record>,
+    fallbacks: u64,
+    serials: u64,
+    /// The further records of the row read last, if the mapping has `each`.
+    further: std::vec::IntoIter<Reading>,
     ended: bool,
 }
 
@@ -149,8 +151,13 @@ impl Rows {
             return Err(FileError::Citation { file, name: name.to_owned() });
         }
         let bytes_read = Arc::new(AtomicU64::new(0));
+        let opened = input::open(path, mapping, &bytes_read).and_then(|mut opened| match mapping.format {
+            // Its pattern may describe lines of markup.
+            Format::Text(_) => Ok(opened),
+            _ => opened.refuse_markup().map(|()| opened),
+        });
         let Opened { was_utf16, has_others, other, is_settled, layout, text, encoding, writing, kept } =
-            input::open(path, mapping, &bytes_read).map_err(|source| match source.kind() {
+            opened.map_err(|source| match source.kind() {
                 io::ErrorKind::InvalidInput => FileError::Corrupt { file: file.clone(), source },
                 _ => FileError::Open { file: file.clone(), source },
             })?;
@@ -190,9 +197,9 @@ impl Rows {
             told: 0,
             strays: 0,
             withheld: 0,
-            refused_id: None,
-            former: None,
-            further: Vec::new(),
+            fallbacks: 0,
+            serials: 0,
+            further: Vec::new().into_iter(),
             ended: false,
         })
     }
@@ -266,6 +273,18 @@ impl Rows {
         self.withheld
     }
 
+    /// Rows up to now of which a field took a constant, because they lack its optional source.
+    #[must_use]
+    pub const fn fallbacks(&self) -> u64 {
+        self.fallbacks
+    }
+
+    /// Exchange IDs up to now that were withheld, and that rules version 3 would take as they are.
+    #[must_use]
+    pub const fn serials(&self) -> u64 {
+        self.serials
+    }
+
     /// Stretches of zeros up to now that stand in place of rows.
     #[must_use]
     pub const fn holes(&self) -> u64 {
@@ -330,50 +349,6 @@ impl Rows {
         warnings.map(|warning| format!("{}: warning: {warning}", self.file)).collect()
     }
 
-    /// The row's values, or why there are none.
-    fn fields(&self) -> Result<Fields, RowFault> {
-        match &self.mapping.format {
-            Format::JsonLines | Format::Json => {
-                object(without_padding(self.texts.text()), self.mapping.fields())
-            }
-            Format::Text(pattern) => captures(pattern, self.texts.text()),
-            Format::Csv => self.cells(self.texts.columns().ok_or(RowFault::Missing)?),
-        }
-    }
-
-    /// The values of a table's row, or why there are none.
-    fn cells<'a>(&self, columns: impl ExactSizeIterator<Item = &'a [u8]>) -> Result<Fields, RowFault> {
-        self.named_cells(&self.header.names, columns, true)
-    }
-
-    fn named_cells<'a>(
-        &self,
-        names: &[String],
-        columns: impl ExactSizeIterator<Item = &'a [u8]>,
-        tidies: bool,
-    ) -> Result<Fields, RowFault> {
-        if columns.len() != names.len() {
-            return Err(RowFault::ColumnCount { expected: names.len(), found: columns.len() });
-        }
-        // A column that nobody maps has no name here, and is never decoded.
-        let named = names.iter().zip(columns).enumerate().filter(|(_, (name, _))| !name.is_empty());
-        let is_bare = |position: usize| {
-            let bare = self.texts.table().map(|table| table.bare_cells(self.texts.text()));
-            bare.is_some_and(|bare| bare.get(position) == Some(&true))
-        };
-        let value = |position, column: &[u8]| {
-            let text = str::from_utf8(without_padding(column)).map_err(|_| RowFault::NotUtf8)?;
-            let text = match tidies {
-                true if text.contains('"') && is_bare(position) => tidy::bare_cell(text),
-                true => tidy::cell(text),
-                false => text.into(),
-            };
-            // What databases export for a value that is not there. Between quotes it is a text.
-            Ok(if text == r"\N" && is_bare(position) { Value::Null } else { Value::from(text) })
-        };
-        named.map(|(position, (name, column))| Ok((name.clone(), value(position, column)?))).collect()
-    }
-
     /// Of a table's row that names most columns which the mapping reads, and so says how those behind it are to be read: whether that is as
     /// before. Of an empty one, too.
     fn header_again(&self) -> Option<bool> {
@@ -389,7 +364,7 @@ impl Rows {
         // Some names may be others by now, or stand behind a row without its end.
         let is_header =
             2 * found > names.clone().count() && !self.header.is_row(&cells, &self.mapping, &self.import);
-        let has_moved = |(column, name): (usize, &String)| tidy::name(cells[column]) != tidy::name(name);
+        let has_moved = |(column, name): (usize, &String)| column_name(cells[column]) != column_name(name);
         is_header.then(|| cells.len() == self.header.names.len() && !names.clone().any(has_moved))
     }
 
@@ -420,7 +395,7 @@ impl Rows {
     }
 
     /// The row's record; none where the mapping passes it over.
-    fn record(&mut self) -> Result<Option<Record>, Fault> {
+    fn record(&mut self) -> Result<Option<Reading>, Fault> {
         let (fields, misread) = (self.fields(), self.misread());
         let is_sound = |fields: &Fields| {
             let paths = self.mapping.fields();
@@ -447,66 +422,36 @@ impl Rows {
     }
 
     /// The record of a row with these values; none where the mapping passes it over. Some may be garbled.
-    fn record_of(&mut self, fields: &Fields, is_garbled: bool) -> Result<Option<Record>, Fault> {
+    fn record_of(&mut self, fields: &Fields, is_garbled: bool) -> Result<Option<Reading>, Fault> {
         if !self.mapping.is_meant(fields) {
             let is_untold = !self.mapping.can_tell(fields);
             if is_untold && self.texts.written.is_of_none {
                 return Err((None, RowFault::UnlikeOthers));
             }
+            if is_untold {
+                self.is_no_envelope().map_err(|fault| (None, fault))?;
+            }
             self.untold += u64::from(is_untold);
             return Ok(None);
         }
-        if let Some(list) = &self.mapping.each {
-            let items = fields.each(list).map_err(|fault| (Some(list.clone()), fault))?;
-            let mapped = items.map(|item| self.mapped(&self.mapping, &item, is_garbled));
-            for (record, _, withheld) in mapped.collect::<Result<Vec<_>, _>>()?.into_iter().rev() {
-                self.withheld += withheld;
-                self.further.push(record);
-            }
-            return Ok(self.further.pop());
+        if let Some(path) = &self.mapping.numbered_list
+            && fields.get(path).is_some_and(|list| list.get(1).is_some())
+        {
+            return Err((None, RowFault::Envelope { path: path.clone() }));
         }
-        let (record, refused_id, withheld) = self.mapped(&self.mapping, fields, is_garbled)?;
-        let differs = |former: &Former| former.record != record || former.refused_id != refused_id;
-        self.former = self.former(fields, is_garbled).filter(differs).map(Box::new);
-        (self.refused_id, self.withheld) = (refused_id, self.withheld + withheld);
-        Ok(Some(record))
-    }
-
-    /// What release 0.1.0 made of the row, unless it had the same values and sources, or made nothing.
-    fn former(&self, fields: &Fields, is_garbled: bool) -> Option<Former> {
-        let columns = self.texts.columns();
-        let untidied = columns.map(|columns| self.named_cells(&self.header.exact_names, columns, false));
-        let untidied = untidied.transpose().ok()?.filter(|untidied| untidied != fields);
-        let mapping =
-            self.mapping.former.as_deref().or_else(|| untidied.is_some().then_some(&self.mapping))?;
-        let fields = Some(untidied.as_ref().unwrap_or(fields)).filter(|fields| mapping.is_meant(fields))?;
-        let (record, refused_id, _) = self.mapped(mapping, fields, is_garbled).ok()?;
-        Some(Former { record, refused_id })
-    }
-
-    /// The record that a mapping makes of values, its [`Row::refused_id`], and how many values were withheld.
-    fn mapped(
-        &self,
-        mapping: &Mapping,
-        fields: &Fields,
-        is_garbled: bool,
-    ) -> Result<(Record, Option<Vec<u8>>, u64), Fault> {
-        let mut refused: Vec<String> = Vec::new();
-        loop {
-            let mut record = mapping.record(fields, &self.import, &mut refused, is_garbled)?;
-            record.ledger_id = self.import.ledger_id.0.to_vec();
-            record.submitter = self.import.submitter.0;
-            event::name_if_nameless(&mut record);
-            let Err(error) = record::check(&record, None) else {
-                let id = mapping.refused_id(&refused, (fields, &self.import), self.raw());
-                let id = id.or_else(|| event::imitated(&mut record).map(String::into_bytes));
-                return Ok((record, id, mapping.withheld(&refused)));
-            };
-            if !mapping.has_substitute(&error.field, &refused, &record, (fields, &self.import)) {
-                return Err((Some(error.field), RowFault::Refused(error.detail)));
+        let readings = self.readings(fields, is_garbled).map_err(|fault| match fault.1 {
+            RowFault::Missing | RowFault::MissingTime => {
+                self.is_no_envelope().err().map_or(fault, |it| (None, it))
             }
-            refused.push(error.field);
+            _ => fault,
+        })?;
+        self.fallbacks += u64::from(readings.iter().any(|reading| reading.notes.is_fallback));
+        for reading in &readings {
+            self.withheld += reading.withheld;
+            self.serials += u64::from(reading.is_serial && self.import.rules < RulesVersion::PARTIES);
         }
+        self.further = readings.into_iter();
+        Ok(self.further.next())
     }
 }
 
@@ -514,10 +459,10 @@ impl Iterator for Rows {
     type Item = Result<Row, IntakeError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if let Some(record) = self.further.pop() {
+        if let Some(Reading { record, refused_id, formers, .. }) = self.further.next() {
             // No row is read behind an unfinished one.
             let (number, at, is_unfinished) = (self.number, self.texts.at, self.ended);
-            return Some(Ok(Row { number, at, is_unfinished, record, refused_id: None, former: None }));
+            return Some(Ok(Row { number, at, is_unfinished, record, refused_id, formers }));
         }
         let mut remark = Vec::new();
         while !self.ended {
@@ -570,9 +515,8 @@ impl Iterator for Rows {
                 _ => found.and_then(|()| self.is_one_row()),
             };
             let row = match found.map_err(|fault| (None, fault)).and_then(|()| self.record()) {
-                Ok(Some(record)) => {
-                    let (refused_id, former) = (self.refused_id.take(), self.former.take());
-                    Ok(Row { number, at, is_unfinished, record, refused_id, former })
+                Ok(Some(Reading { record, refused_id, formers, .. })) => {
+                    Ok(Row { number, at, is_unfinished, record, refused_id, formers })
                 }
                 Err((field, fault @ RowFault::OpenQuoteAtEnd)) => {
                     Err(RowError { file: self.file.clone(), at, field, fault }.into())

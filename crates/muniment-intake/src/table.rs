@@ -1,9 +1,11 @@
 //! CSV (RFC 4180, any line end), line by line: a row goes on over lines while a quote is open.
 
+use std::borrow::Cow;
+
 use csv_core::{ReadRecordResult, Reader, ReaderBuilder, Terminator};
 
-use crate::quotes::{At, Quotes};
-use crate::tidy;
+use crate::quotes::{At, Quotes, is_line_end};
+use crate::spelling::column_name;
 
 /// What separates columns, the usual one first: a comma, or what spreadsheets write where a comma is in numbers.
 const SEPARATORS: &[u8] = b",;\t|";
@@ -15,6 +17,10 @@ pub(crate) struct Table {
     /// Whether a carriage return alone ends a row.
     return_ends: bool,
     quotes: Quotes,
+    /// Where the row stands after what was taken of it; none if spaces before quotes are kept, as releases did.
+    at: Option<At>,
+    /// Whether the row has a quoted cell after a space.
+    pub(crate) has_spaced_quote: bool,
     reader: Reader,
     output: Vec<u8>,
     ends: Vec<usize>,
@@ -34,10 +40,26 @@ impl Table {
 
     /// Whether a row has one of these names as a cell, whatever the separator is.
     pub(crate) fn names_any(row: &[u8], names: &[String]) -> bool {
-        let names: Vec<String> = names.iter().map(tidy::name).collect();
-        let mut table = Self::new(row, true, Quotes::default());
-        let is_whole = !row.is_empty() && (table.take(row) || table.take(b"\n"));
-        is_whole && table.columns().any(|cell| names.contains(&tidy::name(cell)))
+        let names: Vec<String> = names.iter().map(column_name).collect();
+        Self::of_row(row).columns().any(|cell| names.contains(&column_name(cell)))
+    }
+
+    /// A table that has taken this row, with the separator that the row uses most.
+    pub(crate) fn of_row(row: &[u8]) -> Self {
+        Self::new(row, true, Quotes::default()).having_taken(row)
+    }
+
+    /// The row taken last, whose text this is, as releases split it; none if that is the same.
+    pub(crate) fn as_released(&self, row: &[u8]) -> Option<Self> {
+        let table = || Self { at: None, ..Self::with(self.separator, self.return_ends, Some(self.quotes)) };
+        self.has_spaced_quote.then(|| table().having_taken(row))
+    }
+
+    fn having_taken(mut self, row: &[u8]) -> Self {
+        if row.is_empty() || !(self.take(row) || self.take(b"\n")) {
+            self.columns = 0;
+        }
+        self
     }
 
     fn with(separator: u8, return_ends: bool, quotes: Option<Quotes>) -> Self {
@@ -51,6 +73,8 @@ impl Table {
             separator,
             return_ends,
             quotes,
+            at: Some(At::Start),
+            has_spaced_quote: false,
             reader,
             output: Vec::new(),
             ends: vec![0; 64],
@@ -68,10 +92,28 @@ impl Table {
     pub(crate) fn begin(&mut self) {
         self.reader.reset();
         (self.bytes, self.columns) = (0, 0);
+        (self.at, self.has_spaced_quote) = (Some(At::Start), false);
+    }
+
+    /// The next text of the row without the spaces before a cell's opening quote, after which the reader would take it for text.
+    fn without_spaces<'a>(&mut self, text: &'a [u8]) -> Cow<'a, [u8]> {
+        let Some(at) = &mut self.at else { return text.into() };
+        let (mut kept, mut from, mut spaces) = (Vec::new(), 0, 0);
+        for (position, byte) in text.iter().enumerate() {
+            if *byte == b'"' && spaces > 0 {
+                kept.extend_from_slice(&text[from..position - spaces]);
+                from = position;
+            }
+            spaces = if *at == At::Start && *byte == b' ' { spaces + 1 } else { 0 };
+            (*at, _) = self.quotes.step(*at, *byte, *byte == self.separator || is_line_end(*byte));
+        }
+        self.has_spaced_quote |= from > 0;
+        if from == 0 { text.into() } else { [&kept, &text[from..]].concat().into() }
     }
 
     /// Takes the next line of a row, with its end; answers whether the row is whole.
-    pub(crate) fn take(&mut self, mut line: &[u8]) -> bool {
+    pub(crate) fn take(&mut self, line: &[u8]) -> bool {
+        let mut line = &*self.without_spaces(line);
         let has_return = !self.return_ends && line.ends_with(b"\r\n");
         loop {
             self.output.resize(self.bytes + line.len() + 1, 0);
@@ -96,7 +138,8 @@ impl Table {
     }
 
     /// Takes the next piece of a row that is too long, and keeps none of its cells; answers whether the row is whole.
-    pub(crate) fn pass_over(&mut self, mut piece: &[u8]) -> bool {
+    pub(crate) fn pass_over(&mut self, piece: &[u8]) -> bool {
+        let mut piece = &*self.without_spaces(piece);
         (self.bytes, self.columns) = (0, 0);
         self.output.resize(piece.len() + 1, 0);
         // To the reader an empty piece is the file's end.
@@ -117,7 +160,8 @@ impl Table {
 
     /// Of each cell of a row, whether it stands there without quotes.
     pub(crate) fn bare_cells(&self, row: &[u8]) -> Vec<bool> {
-        self.quotes.bare_cells(row, self.separator)
+        let bare = self.quotes.bare_cells(row, self.separator);
+        if self.at.is_some() { bare } else { self.columns().map(|_| true).collect() }
     }
 
     /// Whether a quoted cell is open behind the next text of a row that nobody takes apart.
@@ -155,6 +199,7 @@ mod tests {
         check("a,b", &["\"1,\r\n", "\"\"2\"\"\",x\r\n"], &["1,\r\n\"2\"", "x"]);
         check("a,b", &["5\" disk,x\n"], &["5\" disk", "x"]);
         check("a,b", &[",\n"], &["", ""]);
+        check("a,b", &[" \"1, \"\"\n", " \",  \"2, 3\", 4 \"\n"], &["1, \"\n ", "2, 3", " 4 \""]);
         let many = format!("{}\n", ",".repeat(200));
         check("a,b", &[&many], &[""; 201]);
     }

@@ -53,6 +53,11 @@ impl Target {
     pub(crate) fn is_identifier(&self) -> bool {
         IDENTIFIERS.contains(&self.path)
     }
+
+    /// Whether its text, if it has any, is spelled as an identifier.
+    pub(crate) fn holds_identifier(&self) -> bool {
+        self.is_identifier() || matches!(self.path, "region" | "licence")
+    }
 }
 
 const fn target(path: &'static str, slot: Slot) -> Target {

@@ -7,6 +7,7 @@ use encoding_rs::{Decoder, Encoding, UTF_8};
 use regex::bytes::Regex;
 
 use crate::container::{Part, Share, Stream, bytes, docker, unwrapped};
+use crate::envelope::Envelope;
 use crate::error::{Position, RowFault};
 use crate::input::{FileLayout, MARK};
 use crate::lines::{Line, Lines, TEXT_BYTES_MAX, without_end};
@@ -117,6 +118,9 @@ pub(crate) struct Texts {
     layout: Layout,
     pub(crate) encoding: &'static Encoding,
     bytes_max: usize,
+    /// The path of the list of rows in an envelope, and the envelope that is being read.
+    rows: Option<String>,
+    envelope: Envelope,
     /// Whether the mapping says how a table's quotes are written: then a cell ends where they say.
     has_sure_quotes: bool,
     /// The row read last, as the file has it.
@@ -227,6 +231,8 @@ impl Texts {
             layout,
             encoding,
             bytes_max: mapping.row_bytes_max,
+            rows: mapping.rows.clone(),
+            envelope: Envelope::default(),
             has_sure_quotes: mapping.quotes.is_some(),
             raw: Vec::new(),
             decoded: None,
@@ -248,24 +254,8 @@ impl Texts {
         // It takes turns with a container's texts, each of which would keep the room of the longest row.
         self.raw.shrink_to(PIECE_BYTES);
         self.cuts.clear();
-        let (raw, holes, bytes_max) = (&mut self.raw, &mut self.holes, self.bytes_max);
-        let found = match &mut self.layout {
-            Layout::Lines { lines, container } => {
-                next_line(lines, container, raw, holes, &mut self.written, &mut self.cuts)?
-            }
-            Layout::Objects(objects) => loop {
-                let found = objects.next(raw, bytes_max)?;
-                take_marks_off(raw, holes);
-                if found.is_none() || !raw.trim_ascii().is_empty() {
-                    let end = if objects.was_part { End::Part } else { End::of(raw) };
-                    break found.map(|before| (before + 1, end));
-                }
-            },
-            Layout::Table { lines, table } => {
-                next_table_row(lines, table, raw, holes, (self.encoding, self.has_sure_quotes, bytes_max))?
-            }
-        };
-        let Some((line, end)) = found else { return Ok(None) };
+        let Some((line, end)) = self.next_row()? else { return Ok(None) };
+        let bytes_max = self.bytes_max;
         let events_before = if line == self.at.line { self.at.events_before + 1 } else { 0 };
         self.at = Position { line, events_before };
         self.is_open = matches!(end, End::File | End::FileInQuote);
@@ -288,6 +278,45 @@ impl Texts {
             End::Quote | End::FileInQuote => Err(RowFault::OpenQuote),
             End::Part => Err(RowFault::PartOfAnother),
         }))
+    }
+
+    /// Reads the next row into `raw`, from an envelope or from the file. Returns its line and how it ended.
+    fn next_row(&mut self) -> io::Result<Option<(u64, End)>> {
+        loop {
+            if let Some(line) = self.envelope.next(&mut self.raw) {
+                return Ok(Some((line, End::Line)));
+            }
+            let found = self.next_text()?;
+            let (Some(path), Some((line, End::Line | End::File))) = (&self.rows, found) else {
+                return Ok(found);
+            };
+            let Some(envelope) = Envelope::open(&mut self.raw, line, path, self.encoding) else {
+                return Ok(found);
+            };
+            self.envelope = envelope;
+        }
+    }
+
+    fn next_text(&mut self) -> io::Result<Option<(u64, End)>> {
+        let (raw, holes) = (&mut self.raw, &mut self.holes);
+        // The limit of a row does not apply to an envelope.
+        let bytes_max = if self.rows.is_some() { TEXT_BYTES_MAX - 1 } else { self.bytes_max };
+        match &mut self.layout {
+            Layout::Lines { lines, container } => {
+                next_line(lines, container, raw, holes, &mut self.written, &mut self.cuts)
+            }
+            Layout::Objects(objects) => loop {
+                let found = objects.next(raw, bytes_max)?;
+                take_marks_off(raw, holes);
+                if found.is_none() || !raw.trim_ascii().is_empty() {
+                    let end = if objects.was_part { End::Part } else { End::of(raw) };
+                    break Ok(found.map(|before| (before + 1, end)));
+                }
+            },
+            Layout::Table { lines, table } => {
+                next_table_row(lines, table, raw, holes, (self.encoding, self.has_sure_quotes, bytes_max))
+            }
+        }
     }
 
     /// The row read last in UTF-8, without its line end.

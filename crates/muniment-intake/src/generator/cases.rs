@@ -9,8 +9,9 @@ use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict};
 
 use super::{Submission, Traffic};
 
-const PROVIDER: &str = "org:civil-affairs";
-const CONSUMER: &str = "org:housing-fund";
+pub(super) const PROVIDER: &str = "org:civil-affairs";
+pub(super) const CONSUMER: &str = "org:housing-fund";
+pub(super) const THIRD_PARTY: &str = "org:lender";
 const SHARED: &str = "dataset:marriages";
 const NOT_SHARED: &str = "dataset:adoptions";
 const VALID: &str = "licence:valid";
@@ -31,14 +32,15 @@ pub struct Case {
 impl Traffic {
     /// Step 5: the data sets, licences and grants of [`Traffic::cases`], to be submitted in order.
     pub fn case_decisions(&self) -> impl Iterator<Item = Submission> {
-        let entries =
-            [(SHARED, ShareClass::Conditional), (NOT_SHARED, ShareClass::NotShared)].map(|(code, class)| {
-                let (data_set, provider, title) =
-                    (code.to_owned(), PROVIDER.to_owned(), "Civil register".to_owned());
-                let entry =
-                    CataloguePublished { data_set, provider, title, version: 1, ..Default::default() };
-                Body::CataloguePublished(CataloguePublished { share_class: class.into(), ..entry })
-            });
+        let entries = [
+            (SHARED, "Marriage register", ShareClass::Conditional),
+            (NOT_SHARED, "Adoption register", ShareClass::NotShared),
+        ]
+        .map(|(code, title, class)| {
+            let [data_set, provider, title] = [code, PROVIDER, title].map(str::to_owned);
+            let entry = CataloguePublished { data_set, provider, title, version: 1, ..Default::default() };
+            Body::CataloguePublished(CataloguePublished { share_class: class.into(), ..entry })
+        });
         let licences = [VALID, EXPIRED, CONSENTING].map(|licence| {
             Body::LicenceIssued(LicenceIssued {
                 licence: licence.to_owned(),
@@ -127,7 +129,7 @@ impl Traffic {
             (read([PROVIDER, CONSUMER, SHARED], QUOTA_ROWS), None),
             (read([PROVIDER, CONSUMER, SHARED], 1), Some(Flag::A09)),
             (read([PROVIDER, CONSUMER, NOT_SHARED], 0), Some(Flag::A10)),
-            (read([CONSUMER, "org:lender", SHARED], 1), Some(Flag::A11)),
+            (read([CONSUMER, THIRD_PARTY, SHARED], 1), Some(Flag::A11)),
             (fact(used(VALID, &[]), &|_| {}), None),
             (fact(used(EXPIRED, &[]), &|_| {}), Some(Flag::L01)),
             (fact(used(CONSENTING, &[4; 32]), &|_| {}), None),

@@ -54,8 +54,8 @@ pub(super) struct Plan {
 }
 
 impl Department {
-    fn draw(random: &mut Random, by_inhabitants: &[u64]) -> Self {
-        Self { city: random.weighted(by_inhabitants), number: random.index(DEPARTMENTS.len()) }
+    fn draw(random: &mut Random, by_city: &[u64]) -> Self {
+        Self { city: random.weighted(by_city), number: random.index(DEPARTMENTS.len()) }
     }
 
     /// Its unified social credit code as an identifier.
@@ -98,13 +98,14 @@ fn item(code: String) -> Item {
 }
 
 impl Plan {
-    /// Draws data sets and grants. Data sets come by rank: the first carries most of the traffic.
-    pub(super) fn draw(options: &Options, random: &mut Random) -> Self {
-        let by_inhabitants = running_sums(CITIES.iter().map(|city| city.inhabitants));
+    /// Draws data sets and grants. Data sets come by rank: the first carries most of the traffic. `weights` are
+    /// the cities' shares.
+    pub(super) fn draw(options: &Options, weights: impl Iterator<Item = u64>, random: &mut Random) -> Self {
+        let by_city = running_sums(weights);
         let sets = usize::try_from(options.data_sets.max(2)).expect("at least 32 bits");
         let data_sets: Vec<_> = (0..sets)
             .map(|rank| {
-                let provider = Department::draw(random, &by_inhabitants);
+                let provider = Department::draw(random, &by_city);
                 let region = CITIES[provider.city].region;
                 let code = format!("catalogue:3{region}{:02}/{}", provider.number + 1, rank + 1);
                 DataSet { code, provider, rank }
@@ -114,7 +115,7 @@ impl Plan {
         for (data_set, set) in data_sets.iter().enumerate() {
             let mut consumers = vec![set.provider];
             while consumers.len() <= GRANTS_PER_SET {
-                let consumer = Department::draw(random, &by_inhabitants);
+                let consumer = Department::draw(random, &by_city);
                 if !consumers.contains(&consumer) {
                     consumers.push(consumer);
                     grants.push(Grant {
@@ -132,9 +133,9 @@ impl Plan {
         };
         for _ in 0..options.violations.min(violation::LAPSED_MAX) {
             let data_set = random.index(sets);
-            let mut consumer = Department::draw(random, &by_inhabitants);
+            let mut consumer = Department::draw(random, &by_city);
             while consumer == data_sets[data_set].provider {
-                consumer = Department::draw(random, &by_inhabitants);
+                consumer = Department::draw(random, &by_city);
             }
             grants.push(Grant { data_set, consumer, valid: lapsed });
         }

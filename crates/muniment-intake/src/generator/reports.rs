@@ -43,39 +43,52 @@ pub(super) struct Report {
 
 /// Draws the reports, by time.
 pub(super) fn draw(options: &Options, plan: &Plan, hours: &WorkingHours, random: &mut Random) -> Vec<Report> {
-    let sets = u64::try_from(plan.data_sets.len()).expect("at most 32 bits");
-    let by_rank = running_sums((1..=sets).map(|rank| ZIPF_WEIGHT / rank));
-    let mut reports = Vec::new();
-    for _ in 0..options.exchanges {
-        let data_set = random.weighted(&by_rank);
-        let grants: Vec<_> =
-            (0..plan.in_force).filter(|grant| plan.grants[*grant].data_set == data_set).collect();
-        let grant = grants[random.index(grants.len())];
-        let asked_at = hours.draw(random);
-        let consumer = plan.grants[grant].consumer;
-        let asked = Report {
-            city: consumer.city,
-            sequence: 0,
-            side: Side::Consumer,
-            exchange: exchange_id(random),
-            occurred_at: asked_at,
-            historic: true,
-            cited: Cited::Grant(grant),
-            data_set,
-            consumer,
-            rows: 1 + random.below(40),
-            request_bytes: 300 + random.below(1_700),
-        };
-        let answered = Report {
-            city: plan.data_sets[data_set].provider.city,
-            side: Side::Provider,
-            occurred_at: UnixMillis(asked_at.0 + 5 + random.below(200)),
-            ..asked.clone()
-        };
-        reports.extend([asked, answered]);
-    }
+    let by_rank = popularity(plan);
+    let exchanges = (0..options.exchanges).map(|_| exchange(plan, &by_rank, |it| hours.draw(it), random));
+    let mut reports: Vec<Report> = exchanges.flatten().collect();
     reports.sort_by(|a, b| (a.occurred_at, &a.exchange).cmp(&(b.occurred_at, &b.exchange)));
     reports
+}
+
+/// The running sums of the data sets' shares of the traffic.
+pub(super) fn popularity(plan: &Plan) -> Vec<u64> {
+    let sets = u64::try_from(plan.data_sets.len()).expect("at most 32 bits");
+    running_sums((1..=sets).map(|rank| ZIPF_WEIGHT / rank))
+}
+
+/// Draws one exchange: the consumer's report and the provider's.
+pub(super) fn exchange(
+    plan: &Plan,
+    by_rank: &[u64],
+    time: impl FnOnce(&mut Random) -> UnixMillis,
+    random: &mut Random,
+) -> [Report; 2] {
+    let data_set = random.weighted(by_rank);
+    let grants: Vec<_> =
+        (0..plan.in_force).filter(|grant| plan.grants[*grant].data_set == data_set).collect();
+    let grant = grants[random.index(grants.len())];
+    let asked_at = time(random);
+    let consumer = plan.grants[grant].consumer;
+    let asked = Report {
+        city: consumer.city,
+        sequence: 0,
+        side: Side::Consumer,
+        exchange: exchange_id(random),
+        occurred_at: asked_at,
+        historic: true,
+        cited: Cited::Grant(grant),
+        data_set,
+        consumer,
+        rows: 1 + random.below(40),
+        request_bytes: 300 + random.below(1_700),
+    };
+    let answered = Report {
+        city: plan.data_sets[data_set].provider.city,
+        side: Side::Provider,
+        occurred_at: UnixMillis(asked_at.0 + 5 + random.below(200)),
+        ..asked.clone()
+    };
+    [asked, answered]
 }
 
 /// A name for an exchange: 128 drawn bits.

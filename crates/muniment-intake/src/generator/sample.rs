@@ -1,147 +1,153 @@
-//! A month of traffic for a new ledger, with one authorisation and one licence followed to their revocation.
+//! A month of traffic between the departments of a new ledger's bureaus.
+//!
+//! The ledger accepts all of it within seconds, so earlier records are marked `historic`, as in a migration from an
+//! older system. Only the last minutes' reports and a few late ones are not, and only they have a reporting delay.
+
+mod month;
+mod names;
+mod stories;
 
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{
-    AccessExecuted, Actor, AuthorisationGranted, AuthorisationRevoked, CataloguePublished, Leaf,
-    LicenceIssued, LicenceRevoked, LicenceUse, LicenceUsed, Outcome, Period, ShareClass, Side, Time,
-};
-use muniment_core::{LeafIndex, LedgerId, UnixMillis};
+use muniment_core::v1::{Actor, Corrected, Leaf, Side, Time};
+use muniment_core::{BureauNumber, LeafIndex, LedgerId, UnixMillis};
 
-use super::{Options, Submission, Traffic};
+use super::plan::Plan;
+use super::{CITIES, Options, Submission, Traffic};
+use crate::random::Random;
+use month::{Detail, Month};
 
 const DAY_MS: u64 = 86_400_000;
 const DAYS: u64 = 30;
-/// The province's data sets and grants are dated this many days back, before its traffic.
+/// The party lists, data sets and grants are dated this many days back, before the traffic.
 const SET_UP_DAYS: u64 = 60;
 /// Cases of rules version 2: one round of them, since all have today's date.
 const CASES: usize = 12;
 
-const PROVIDER: &str = "org:medical-insurance";
-const CONSUMER: &str = "org:social-assistance";
-const DATA_SET: &str = "dataset:insurance-status";
-const PURPOSE: &str = "assistance-review";
-const ISSUER: &str = "org:market-regulation";
-const LICENCE: &str = "licence:food-business/0417";
-/// The days before today on which the authorisation and the licence were used.
-const USED: [u64; 5] = [24, 18, 11, 6, 2];
-
-/// Fills a ledger. `submit` appends records, each bureau's in order, and returns their leaves.
-///
-/// # Errors
-/// The first error of `submit`.
-pub async fn sample<E>(
-    ledger_id: LedgerId,
-    bureaus: u32,
-    now: impl Fn() -> UnixMillis,
-    mut submit: impl AsyncFnMut(Vec<Submission>) -> Result<Vec<LeafIndex>, E>,
-) -> Result<(), E> {
-    let options = Options { exchanges: 2_400, violations: 9, ..Options::small(1, ledger_id, bureaus, now()) };
-    let traffic = Traffic::over(DAYS * 24, options);
-    let early = |submission| traffic.days_ago(SET_UP_DAYS, submission);
-    submit(traffic.catalogue().map(early).collect()).await?;
-    let applications = submit(traffic.applications().map(early).collect()).await?;
-    let grants = submit(traffic.grants(&applications).map(early).collect()).await?;
-    let decisions = submit(traffic.case_decisions().map(early).collect()).await?;
-    let granted = submit(traffic.story_decisions()).await?.last().map(|leaf| Leaf { index: leaf.0 });
-    submit(traffic.accesses(&grants).collect()).await?;
-    submit(traffic.cases(&decisions).take(CASES).map(|case| case.submission).collect()).await?;
-    let uses = USED.into_iter().flat_map(|day| traffic.story_uses(granted, day).map(|it| (day, it)));
-    submit(uses.map(|(day, it)| traffic.days_ago(day, it)).collect()).await?;
-    submit(traffic.story_revocations(granted)).await?;
-    // A revocation takes effect no earlier than the ledger accepts it.
-    let later = Some(Time::at(now()));
-    let mut misuses = traffic.story_uses(granted, 0);
-    for misuse in &mut misuses {
-        misuse.record.occurred_at = later;
-    }
-    submit(misuses.into()).await.map(drop)
+/// The records of `munimentd dev --sample`. Apart from their times, they depend only on the cities.
+#[derive(Clone, Debug)]
+pub struct Sample {
+    traffic: Traffic,
+    /// The city of each bureau, as an index of [`CITIES`].
+    cities: Vec<usize>,
+    /// One for each of the traffic's reports.
+    details: Vec<Detail>,
+    omissions: Vec<Omission>,
 }
 
-impl Traffic {
+/// A report that the sample leaves out. The other side's report is there.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Omission {
+    /// The exchange ID.
+    pub exchange: String,
+    /// The side that is missing.
+    pub side: Side,
+    /// The bureau that owns that side's name.
+    pub bureau: BureauNumber,
+}
+
+impl Sample {
+    /// Draws the month before `until`. `cities` names the city of each bureau, from bureau 1 on. Returns `None`
+    /// unless the first is Hefei and all are among [`CITIES`].
+    #[must_use]
+    pub fn new(ledger_id: LedgerId, cities: &[&str], until: UnixMillis) -> Option<Self> {
+        let find = |name: &&str| CITIES.iter().position(|city| city.name == *name);
+        let cities: Vec<usize> = cities.iter().map(find).collect::<Option<_>>()?;
+        if cities.first() != Some(&0) {
+            return None;
+        }
+        let mut bureaus = vec![BureauNumber(1); CITIES.len()];
+        for (city, number) in cities.iter().zip(1..) {
+            bureaus[*city] = BureauNumber(number);
+        }
+        let small = Options::small(1, ledger_id, u32::try_from(cities.len()).ok()?, until);
+        let options = Options { exchanges: 2_400, violations: 9, ..small };
+        let mut random = Random::new(options.seed);
+        let weights = (0..CITIES.len()).map(|city| u64::from(cities.contains(&city)));
+        let plan = Plan::draw(&options, weights, &mut random);
+        let traffic = Traffic { options, plan, reports: Vec::new(), injected: Vec::new(), bureaus };
+        let mut sample = Self { traffic, cities, details: Vec::new(), omissions: Vec::new() };
+        let (reports, omissions) = Month::draw(&sample.traffic, sample.second_city(), random);
+        (sample.traffic.reports, sample.details) = reports.into_iter().unzip();
+        sample.omissions = omissions;
+        Some(sample)
+    }
+
+    /// The reports that are left out. Every other exchange has both sides.
+    #[must_use]
+    pub fn omissions(&self) -> &[Omission] {
+        &self.omissions
+    }
+
+    /// Fills a ledger. `submit` appends records, each bureau's in order, and returns their leaves.
+    ///
+    /// # Errors
+    /// The first error of `submit`.
+    pub async fn fill<E>(
+        &self,
+        now: impl Fn() -> UnixMillis,
+        mut submit: impl AsyncFnMut(Vec<Submission>) -> Result<Vec<LeafIndex>, E>,
+    ) -> Result<(), E> {
+        let traffic = &self.traffic;
+        let early = |submission| self.days_ago(SET_UP_DAYS, submission);
+        submit(self.party_lists().map(early).collect()).await?;
+        submit(self.catalogue().map(early).collect()).await?;
+        let applications = submit(traffic.applications().map(early).collect()).await?;
+        let grants = submit(traffic.grants(&applications).map(early).collect()).await?;
+        let decisions = submit(traffic.case_decisions().map(early).collect()).await?;
+        let granted = submit(self.story_decisions()).await?.last().map(|leaf| Leaf { index: leaf.0 });
+        let accesses = traffic.accesses(&grants).zip(&self.details);
+        let accesses = submit(accesses.map(|(access, detail)| detail.added_to(access)).collect()).await?;
+        submit(self.corrections(&accesses).collect()).await?;
+        let cases = traffic.cases(&decisions).take(CASES);
+        submit(cases.flat_map(|case| with_consumer_side(case.submission)).collect()).await?;
+        let uses = stories::USED.map(|day| self.story_uses(granted, day).map(|it| self.days_ago(day, it)));
+        submit(uses.into_iter().flatten().collect()).await?;
+        submit(self.story_revocations(granted)).await?;
+        // A revocation takes effect no earlier than the ledger accepts it.
+        let later = Some(Time::at(now()));
+        let mut misuses = self.story_uses(granted, 0);
+        for misuse in &mut misuses {
+            misuse.record.occurred_at = later;
+        }
+        submit(misuses.into()).await.map(drop)
+    }
+
+    /// The city of the second bureau, or of the only one.
+    fn second_city(&self) -> usize {
+        self.cities[1 % self.cities.len()]
+    }
+
     fn days_ago(&self, days: u64, mut submission: Submission) -> Submission {
-        let time = UnixMillis(self.options.until.0.saturating_sub(days * DAY_MS));
+        let time = UnixMillis(self.traffic.options.until.0.saturating_sub(days * DAY_MS));
         (submission.record.occurred_at, submission.record.historic) = (Some(Time::at(time)), true);
         submission
     }
 
-    /// The data set, the licence, and last the grant.
-    fn story_decisions(&self) -> Vec<Submission> {
-        let from_ms = self.options.until.0.saturating_sub(DAYS * DAY_MS);
-        let valid = Some(Period { from_ms, to_ms: from_ms + 365 * DAY_MS });
-        let entry = CataloguePublished {
-            data_set: DATA_SET.to_owned(),
-            provider: PROVIDER.to_owned(),
-            title: "Medical insurance status".to_owned(),
-            share_class: ShareClass::Conditional.into(),
-            personal_data: true,
-            version: 1,
-            ..CataloguePublished::default()
-        };
-        let licence = LicenceIssued {
-            licence: LICENCE.to_owned(),
-            r#type: "food-business".to_owned(),
-            issuer: ISSUER.to_owned(),
-            holder_tag: vec![5; 32],
-            valid,
-            digest: vec![6; 32],
-            consent_required: false,
-        };
-        let grant = AuthorisationGranted {
-            grantor: PROVIDER.to_owned(),
-            grantee: CONSUMER.to_owned(),
-            data_sets: vec![DATA_SET.to_owned()],
-            purposes: vec![PURPOSE.to_owned()],
-            legal_basis: "Anhui data-sharing catalogue".to_owned(),
-            valid,
-            ..AuthorisationGranted::default()
-        };
-        [Body::CataloguePublished(entry), Body::LicenceIssued(licence), Body::AuthorisationGranted(grant)]
-            .map(|body| self.days_ago(DAYS, self.submission(0, body)))
-            .into()
-    }
-
-    /// Both sides of one access, and a use of the licence. On one day the sides disagree.
-    fn story_uses(&self, authorisation: Option<Leaf>, day: u64) -> [Submission; 3] {
-        let access = |side: Side, rows| {
-            Body::AccessExecuted(AccessExecuted {
-                side: side.into(),
-                exchange: format!("review-{:02}", DAYS - day),
-                authorisation,
-                provider: PROVIDER.to_owned(),
-                consumer: CONSUMER.to_owned(),
-                data_set: DATA_SET.to_owned(),
-                purpose: PURPOSE.to_owned(),
-                outcome: Outcome::Succeeded.into(),
-                rows,
-                ..AccessExecuted::default()
-            })
-        };
-        let used = Body::LicenceUsed(LicenceUsed {
-            licence: LICENCE.to_owned(),
-            issuer: ISSUER.to_owned(),
-            relying: CONSUMER.to_owned(),
-            mode: LicenceUse::Fetched.into(),
-            ..LicenceUsed::default()
-        });
-        let (sent, received) = (40 + day, if day == USED[3] { 12 } else { 40 + day });
-        let reports = [
-            (0, PROVIDER, access(Side::Provider, sent)),
-            (1, CONSUMER, access(Side::Consumer, received)),
-            (1, CONSUMER, used),
-        ];
-        reports.map(|(city, system, body)| {
-            let mut submission = self.submission(city, body);
-            submission.record.actor = Some(Actor { system: system.to_owned(), ..Actor::default() });
+    /// The corrections of wrong row counts, each a day after its access. `accesses` are the reports' leaves.
+    fn corrections(&self, accesses: &[LeafIndex]) -> impl Iterator<Item = Submission> {
+        let reports = self.traffic.reports.iter().zip(&self.details).zip(accesses);
+        reports.filter(|((_, detail), _)| detail.is_corrected).map(|((report, _), leaf)| {
+            let corrected = Corrected {
+                target: Some(Leaf { index: leaf.0 }),
+                field: "rows".to_owned(),
+                value: report.rows.to_string(),
+                reason: "The gateway counted a retried request twice".to_owned(),
+            };
+            let time = UnixMillis(report.occurred_at.0 + DAY_MS).min(self.traffic.options.until);
+            let mut submission = self.traffic.submission(report.city, Body::Corrected(corrected));
+            submission.record.actor =
+                Some(Actor { system: self.traffic.reporter(report), ..Actor::default() });
+            (submission.record.occurred_at, submission.record.historic) = (Some(Time::at(time)), true);
             submission
         })
     }
+}
 
-    fn story_revocations(&self, authorisation: Option<Leaf>) -> Vec<Submission> {
-        let effective_ms = self.options.until.0;
-        let reason = "The review has ended".to_owned();
-        let grant = Body::AuthorisationRevoked(AuthorisationRevoked { authorisation, effective_ms, reason });
-        let [licence, issuer, reason] = [LICENCE, ISSUER, "The business has closed"].map(str::to_owned);
-        let licence = Body::LicenceRevoked(LicenceRevoked { licence, issuer, effective_ms, reason });
-        [grant, licence].map(|body| self.submission(0, body)).into()
-    }
+/// A case's record and, if it is an access, the consumer's report of it. One bureau owns all names of the cases.
+fn with_consumer_side(provided: Submission) -> Vec<Submission> {
+    let mut consumed = provided.clone();
+    let Some(Body::AccessExecuted(access)) = &mut consumed.record.body else { return vec![provided] };
+    access.set_side(Side::Consumer);
+    consumed.record.stream = None;
+    vec![provided, consumed]
 }

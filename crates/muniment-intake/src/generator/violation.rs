@@ -143,7 +143,7 @@ fn draw_victims(options: &Options, reports: &[Report], random: &mut Random) -> B
 }
 
 /// Turns a report into one under a grant that had expired.
-fn cite_lapsed(plan: &Plan, grant: usize, report: &mut Report) {
+pub(super) fn cite_lapsed(plan: &Plan, grant: usize, report: &mut Report) {
     if let Some(lapsed) = plan.grants.get(grant) {
         report.cited = Cited::Grant(grant);
         report.data_set = lapsed.data_set;
@@ -152,7 +152,13 @@ fn cite_lapsed(plan: &Plan, grant: usize, report: &mut Report) {
 }
 
 /// Changes what a report says.
-fn spoil(violation: Violation, options: &Options, plan: &Plan, report: &mut Report, random: &mut Random) {
+pub(super) fn spoil(
+    violation: Violation,
+    options: &Options,
+    plan: &Plan,
+    report: &mut Report,
+    random: &mut Random,
+) {
     match violation {
         Violation::Unauthorised => report.cited = Cited::None,
         Violation::UnknownAuthorisation => report.cited = Cited::Unknown,

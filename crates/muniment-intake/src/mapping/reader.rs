@@ -2,8 +2,7 @@
 
 use chrono::FixedOffset;
 use encoding_rs::Encoding;
-use muniment_core::identifier::Identifier;
-use muniment_core::{Kind, Nature};
+use muniment_core::{Kind, Nature, Suite, spelling};
 use regex::bytes::Regex;
 use serde_json::Value as Json;
 use toml::Spanned;
@@ -25,6 +24,7 @@ const KEYS: &[&str] = &[
     "name",
     "format",
     "row",
+    "rows",
     "remark",
     "encoding",
     "encoding_is_certain",
@@ -71,24 +71,24 @@ pub(super) fn read(file: &str, text: &str) -> Result<Mapping, MappingError> {
         let offset = error.span().map_or(0, |span| span.start);
         faulty(offset, MappingFault::Syntax(error.message().to_owned()))
     })?;
-    mapping(document.get_ref(), text.len()).map_err(|(offset, fault)| faulty(offset, fault))
+    mapping(document.get_ref(), text).map_err(|(offset, fault)| faulty(offset, fault))
 }
 
-fn mapping(table: &DeTable<'_>, end: usize) -> Located<Mapping> {
+fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
     only_keys(table, KEYS)?;
-    let needed = |key| table.get(key).ok_or((end, MappingFault::MissingKey { key }));
+    let needed = |key| table.get(key).ok_or((text.len(), MappingFault::MissingKey { key }));
     let kinds: Vec<_> = target::KINDS.iter().map(|kind| (kind.row().name, *kind)).collect();
     let kind: Kind = name_of("kind", needed("kind")?, &kinds)?;
     let rules = rules_of(table, kind)?;
     needed("body")?;
-    let former = table.get("former").map(|former| {
-        let former = table_of("former", former)?;
-        only_keys(former, &["record", "body"]).and_then(|()| rules_of(former, kind))
-    });
-    let former = former.transpose()?.unwrap_or_default();
+    let formers = table.get("former").map_or(Ok(Vec::new()), |formers| formers_of(formers, kind))?;
     let only = table.get("only").map_or(Ok(Vec::new()), conditions)?;
-    let mut fields: Vec<String> =
-        rules.iter().chain(&former).flat_map(|rule| &rule.sources).flat_map(Source::reads).collect();
+    let mut fields: Vec<String> = rules
+        .iter()
+        .chain(formers.iter().flatten())
+        .flat_map(|rule| &rule.sources)
+        .flat_map(Source::reads)
+        .collect();
     fields.extend(only.iter().map(|condition| condition.field.clone()));
     let each = table.get("each").map(|value| each(value, kind)).transpose()?;
     fields.extend(each.clone());
@@ -106,7 +106,9 @@ fn mapping(table: &DeTable<'_>, end: usize) -> Located<Mapping> {
     }
     let mapping = Mapping {
         name: text_of("name", needed("name")?)?.to_owned(),
+        digest: Suite::Blake3.hash(&[text.as_bytes()]),
         format: format(needed("format")?, table.get("row"))?,
+        rows: table.get("rows").map(|value| rows(value, needed("format")?)).transpose()?,
         remark: table.get("remark").map(|remark| whole_lines("remark", remark)).transpose()?,
         joined: table.get("joined").map(|joined| whole_lines("joined", joined)).transpose()?,
         quotes: table.get("quotes").map(|value| name_of("quotes", value, QUOTES)).transpose()?,
@@ -127,9 +129,20 @@ fn mapping(table: &DeTable<'_>, end: usize) -> Located<Mapping> {
         each,
         rules,
         fields,
-        former: None,
+        numbered_list: None,
+        compares_plain_texts: false,
+        formers: Vec::new(),
     };
-    Ok(with_former(mapping, former))
+    Ok(with_formers(mapping, formers))
+}
+
+/// The path of the list of rows in an envelope.
+fn rows(value: &Value<'_>, format: &Value<'_>) -> Located<String> {
+    if !text_of("format", format)?.starts_with("json") {
+        let what = "`rows` names a list in JSON: use it with format `json` or `json-lines`".to_owned();
+        return Err((value.span().start, MappingFault::Contradiction(what)));
+    }
+    text_of("rows", value).map(str::to_owned)
 }
 
 /// The list for each of whose items a record is made. Rows without IDs are recognised by their position in the
@@ -153,16 +166,30 @@ fn rules_of(table: &DeTable<'_>, kind: Kind) -> Located<Vec<Rule>> {
     Ok(rules)
 }
 
-/// Normalises a table's mapping, and keeps what it was before, with the `former` rules in place of its own.
-fn with_former(mut mapping: Mapping, rules: Vec<Rule>) -> Mapping {
-    let mut former = mapping.clone();
-    let is_tidied = matches!(mapping.format, Format::Csv) && mapping.tidy();
-    if is_tidied || !rules.is_empty() {
-        former.rules.retain(|kept| rules.iter().all(|rule| rule.target.path != kept.target.path));
-        former.rules.extend(rules);
-        mapping.former = Some(Box::new(former));
-    }
-    mapping
+/// Reads the rules of one table `former`, or of each in a list.
+fn formers_of(value: &Value<'_>, kind: Kind) -> Located<Vec<Vec<Rule>>> {
+    let former = |value| {
+        let table = table_of("former", value)?;
+        only_keys(table, &["record", "body"]).and_then(|()| rules_of(table, kind))
+    };
+    value
+        .get_ref()
+        .as_array()
+        .map_or(std::slice::from_ref(value), |list| &**list)
+        .iter()
+        .map(former)
+        .collect()
+}
+
+/// Adds a mapping's earlier forms, of which each changes the one before it in the list.
+fn with_formers(mapping: Mapping, formers: Vec<Vec<Rule>>) -> Mapping {
+    let mut earlier = mapping.clone();
+    let undo = |rules: Vec<Rule>| {
+        earlier.rules.retain(|kept| rules.iter().all(|rule| rule.target.path != kept.target.path));
+        earlier.rules.extend(rules);
+        earlier.clone().completed()
+    };
+    Mapping { formers: formers.into_iter().map(undo).collect(), ..mapping }.completed()
 }
 
 fn format(value: &Value<'_>, row: Option<&Value<'_>>) -> Located<Format> {
@@ -254,7 +281,7 @@ fn source(target: &Target, value: &Value<'_>) -> Located<Source> {
         name_of("constant", constant, names)?;
     }
     if let (Origin::Constant(Json::String(text)), true) = (&origin, target.is_identifier())
-        && let Err(error) = Identifier::parse(text)
+        && let Err(error) = spelling::identifier(text)
     {
         let what = format!("`{}`: the ledger never takes `{text}`: {error}", target.path);
         return Err((at, MappingFault::Contradiction(what)));

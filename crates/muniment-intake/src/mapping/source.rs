@@ -11,8 +11,9 @@ use super::template::{NOTHING, Template, Unfilled};
 use super::time::TimeRule;
 use crate::error::RowFault;
 use crate::fields::{Fields, items, plain};
-use crate::grant::Grant;
+use crate::grant::{Fit, Grant};
 use crate::rows::Import;
+use crate::spelling::Spelling;
 use crate::target::{EXCHANGE, Slot, Target};
 
 /// One field of the record with its sources; the first one that applies gives the value.
@@ -66,6 +67,17 @@ pub(super) enum Conversion {
     Time(TimeRule),
 }
 
+/// What applying rules showed about a row, besides its record.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Notes {
+    /// Whether a field took a constant because the row lacks its optional source.
+    pub(crate) is_fallback: bool,
+    /// Whether a release would have spelled a field differently.
+    pub(crate) is_respelled: bool,
+    /// Whether `granted_to` found an authorisation that covers the row.
+    pub(crate) is_covered: bool,
+}
+
 /// Texts of which the ledger takes one in the place of a template's fields, if it takes any there: of no scheme, of those that have rules
 /// of their own (`catalogue`, `gbt2260`, `uscc`), and a whole identifier.
 const HARMLESS: [&str; 5] = ["a", "1", "340100", "91350100M000100Y43", "aa:a"];
@@ -78,7 +90,7 @@ impl Condition {
         fields
             .get(&self.field)
             .and_then(plain)
-            .is_some_and(|text| self.equals.iter().any(|equals| *equals == text))
+            .is_some_and(|text| self.equals.iter().any(|equals| fields.spelling.equals(&text, equals)))
     }
 }
 
@@ -133,8 +145,9 @@ impl Rule {
             let there = template.fields().filter(|name| fields.get(name).is_some());
             let row = there.map(|name| (name.to_owned(), Value::from(harmless))).collect();
             let mut record = record.clone();
-            let is_set = filled(template, &row)
-                .is_ok_and(|text| source.set(self.target.slot, &text, import, &mut record).is_ok());
+            let is_set = filled(template, &row).is_ok_and(|text| {
+                source.set(self.target, &text, (fields, import), &mut record, &mut Notes::default()).is_ok()
+            });
             !is_set || record::check(&record, None).is_err_and(|error| error.field == field)
         };
         self.sources.iter().find(applies).is_some_and(|source| match &source.origin {
@@ -154,25 +167,34 @@ impl Rule {
         import: &Import,
         substitute: Option<(usize, Option<&Template>)>,
         record: &mut Record,
+        notes: &mut Notes,
     ) -> Result<(), Fault> {
+        let mut was_absent = false;
         for source in &self.sources {
             if source.when.as_ref().is_some_and(|condition| !condition.holds(fields)) {
                 continue;
             }
             let instead =
                 substitute.and_then(|(number, default)| source.substitutes(self.target, default).nth(number));
-            let value = match (source.value(fields, import), instead) {
+            let value = match source.value(fields, import) {
+                Err((Some(field), RowFault::Missing)) if !source.optional && fields.is_blank(&field) => {
+                    Err((Some(field), RowFault::Blank))
+                }
+                value => value,
+            };
+            let value = match (value, instead) {
                 (missing @ Err((_, RowFault::Missing | RowFault::NoGrant)), _) => missing,
                 (_, Some(template)) => filled(template, fields).map(Cow::Owned),
                 (value, None) => value,
             };
             match value {
                 Ok(value) => {
+                    notes.is_fallback |= was_absent && matches!(source.origin, Origin::Constant(_));
                     return source
-                        .set(self.target.slot, &value, import, record)
+                        .set(self.target, &value, (fields, import), record, notes)
                         .map_err(|fault| (source.field(), fault));
                 }
-                Err((_, RowFault::Missing | RowFault::NoGrant)) if source.optional => {}
+                Err((_, RowFault::Missing | RowFault::NoGrant)) if source.optional => was_absent = true,
                 Err(fault) => return Err(fault),
             }
         }
@@ -207,7 +229,7 @@ impl Source {
     }
 
     /// The row's field that gives the value, if it is one.
-    fn field(&self) -> Option<String> {
+    pub(super) fn field(&self) -> Option<String> {
         match &self.origin {
             Origin::Field(field) => Some(field.clone()),
             Origin::Constant(_) | Origin::Template(_) | Origin::Citation(_) | Origin::GrantedTo(_) => None,
@@ -215,10 +237,9 @@ impl Source {
     }
 
     /// The texts that it compares a row's values with.
-    pub(super) fn compared(&mut self) -> impl Iterator<Item = &mut String> {
-        let values =
-            if let Conversion::Values(values) = &mut self.conversion { &mut values[..] } else { &mut [] };
-        self.when.iter_mut().flat_map(|when| &mut when.equals).chain(values.iter_mut().map(|(text, _)| text))
+    pub(super) fn compared(&self) -> impl Iterator<Item = &String> {
+        let values = if let Conversion::Values(values) = &self.conversion { &values[..] } else { &[] };
+        self.when.iter().flat_map(|when| &when.equals).chain(values.iter().map(|(text, _)| text))
     }
 
     /// The row's fields that it reads.
@@ -261,28 +282,49 @@ impl Source {
                 Ok(Cow::Owned(Value::from(leaf.0)))
             }
             Origin::GrantedTo(template) => {
-                let grantee = filled(template, fields)?;
-                if grantee.as_str().is_some_and(|grantee| import.grants.contains_key(grantee)) {
-                    return Ok(Cow::Owned(grantee));
-                }
-                Err((template.fields().next().map(str::to_owned), RowFault::NoGrant))
+                let filled = filled(template, fields)?;
+                // A field alone holds the whole identifier.
+                let whole = template.only_field().and_then(|name| fields.get(name));
+                let names = whole.into_iter().chain([&filled]).filter_map(Value::as_str);
+                let mut names = names.flat_map(|name| [fields.spelling.field(name, true), name.into()]);
+                let grantee = names.find(|name| import.grants.contains_key(&**name));
+                let missing = || (template.fields().next().map(str::to_owned), RowFault::NoGrant);
+                grantee.map(|name| Cow::Owned(Value::from(name))).ok_or_else(missing)
             }
         }
     }
 
-    fn set(&self, slot: Slot, value: &Value, import: &Import, record: &mut Record) -> Result<(), RowFault> {
-        match slot {
-            Slot::Text(set) => set(record, text(value)?.into_owned()),
-            Slot::Texts(set) => set(record, texts(value)?),
+    fn set(
+        &self,
+        target: Target,
+        value: &Value,
+        (fields, import): (&Fields, &Import),
+        record: &mut Record,
+        notes: &mut Notes,
+    ) -> Result<(), RowFault> {
+        let mut spelled = |value: &Value| {
+            let raw = text(value)?;
+            let text = fields.spelling.field(&raw, target.holds_identifier());
+            notes.is_respelled |= text != raw;
+            Ok(text.into_owned())
+        };
+        match target.slot {
+            Slot::Text(set) => set(record, spelled(value)?),
+            Slot::Texts(set) => {
+                let items = if value.as_array().is_some_and(Vec::is_empty) { &[] } else { items(value)? };
+                let texts: BTreeSet<_> = items.iter().map(spelled).collect::<Result<_, RowFault>>()?;
+                set(record, texts.into_iter().collect());
+            }
             Slot::Number(set) => set(record, number(value)?),
             Slot::Leaf(set) if matches!(self.origin, Origin::GrantedTo(_)) => {
                 let grants = import.grants.get(&*text(value)?).map_or(&[][..], Vec::as_slice);
-                let leaf = Grant::cited_at(grants, record.occurred_at).ok_or(RowFault::NoGrant)?;
+                let (fit, leaf) = Grant::cited_by(grants, record).ok_or(RowFault::NoGrant)?;
+                notes.is_covered = fit >= Fit::Backdated;
                 set(record, leaf);
             }
             Slot::Leaf(set) => set(record, LeafIndex(number(value)?)),
             Slot::Time(set) => set(record, self.time(value, import)?),
-            Slot::Choice(names, set) => set(record, self.choice(names, value)?),
+            Slot::Choice(names, set) => set(record, self.choice(names, value, fields.spelling)?),
         }
         Ok(())
     }
@@ -294,11 +336,11 @@ impl Source {
         }
     }
 
-    fn choice(&self, names: &[(&str, i32)], value: &Value) -> Result<i32, RowFault> {
+    fn choice(&self, names: &[(&str, i32)], value: &Value, spelling: Spelling) -> Result<i32, RowFault> {
         let text = text(value)?;
         let found = match &self.conversion {
             Conversion::Values(values) => {
-                values.iter().find(|(value, _)| *value == text).map(|(_, number)| *number)
+                values.iter().find(|(value, _)| spelling.equals(&text, value)).map(|(_, number)| *number)
             }
             Conversion::Plain | Conversion::Time(_) => {
                 names.iter().find(|(name, _)| *name == text).map(|(_, number)| *number)
@@ -320,12 +362,6 @@ fn filled(template: &Template, fields: &Fields) -> Result<Value, Fault> {
 fn text(value: &Value) -> Result<Cow<'_, str>, RowFault> {
     let text = plain(value).ok_or(RowFault::WrongType { expected: "text, a number, true or false" })?;
     if text.contains('\u{fffd}') { Err(RowFault::LostCharacter) } else { Ok(text) }
-}
-
-fn texts(value: &Value) -> Result<Vec<String>, RowFault> {
-    let items = if value.as_array().is_some_and(Vec::is_empty) { &[] } else { items(value)? };
-    let texts = items.iter().map(|item| text(item).map(Cow::into_owned));
-    Ok(texts.collect::<Result<BTreeSet<_>, _>>()?.into_iter().collect())
 }
 
 fn number(value: &Value) -> Result<u64, RowFault> {

@@ -3,7 +3,7 @@
 //! A field's value stands in for `{field}`; `[...]` is left out when a field within is absent. In values `%`, `/`
 //! and spaces become `%25`, `%2F` and `%20` (as in X-Road's own REST paths): no two rows with different parts share an identifier.
 
-use serde_json::Value;
+use muniment_core::spelling;
 
 use super::error::MappingFault;
 use crate::fields::{Fields, plain};
@@ -70,6 +70,11 @@ impl Template {
     /// Whether any field stands in it.
     pub(crate) fn has_field(&self) -> bool {
         self.parts.iter().any(|part| !matches!(part, Part::Literal(_)))
+    }
+
+    /// The field, if it has nothing else.
+    pub(crate) fn only_field(&self) -> Option<&str> {
+        if let [Part::Field(name)] = &self.parts[..] { Some(name) } else { None }
     }
 
     /// What stands in it for every row.
@@ -160,7 +165,9 @@ fn fill(parts: &[Part], fields: &Fields) -> Result<String, Unfilled> {
             Part::Literal(literal) => text.push_str(literal),
             Part::Field(field) => {
                 let value = fields.get(field).ok_or_else(|| Unfilled::Absent(field.clone()))?;
-                push_value(&mut text, field, value)?;
+                let value = plain(value).ok_or_else(|| Unfilled::Unusable(field.clone()))?;
+                // Fields have their spelling already, so this gives `spelling::part` of the log's text.
+                text.push_str(&spelling::escape(&value));
             }
             Part::Optional(group) => match fill(group, fields) {
                 Ok(filled) => text.push_str(&filled),
@@ -172,21 +179,10 @@ fn fill(parts: &[Part], fields: &Fields) -> Result<String, Unfilled> {
     Ok(text)
 }
 
-fn push_value(text: &mut String, field: &str, value: &Value) -> Result<(), Unfilled> {
-    let value = plain(value).ok_or_else(|| Unfilled::Unusable(field.to_owned()))?;
-    for character in value.chars() {
-        if matches!(character, '%' | '/') || character.is_whitespace() || character.is_control() {
-            let mut bytes = [0; 4];
-            text.extend(character.encode_utf8(&mut bytes).bytes().map(|byte| format!("%{byte:02X}")));
-        } else {
-            text.push(character);
-        }
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
+    use serde_json::Value;
+
     use super::*;
 
     fn row(fields: &[(&str, Value)]) -> Fields {

@@ -6,11 +6,13 @@ use serde::de::IgnoredAny;
 use super::{Rows, without_padding};
 use crate::container::Stream;
 use crate::ending::{may_end_match, may_lack_beginning};
+use crate::envelope::list_with;
 use crate::error::RowFault;
 use crate::fields::{CUT, Fields};
 use crate::input::Writing;
 use crate::looks::{Looks, has_ascii_as_utf16, is_noise};
 use crate::mapping::Format;
+use crate::spelling::Spelling;
 
 impl Rows {
     /// Whether the rest of the row read last may still be to come. An object that is whole says so itself.
@@ -125,7 +127,7 @@ impl Rows {
             let is_whole = table.take(line) || table.take(b"\n");
             let is_record =
                 |fields: Fields| self.mapping.record(&fields, &self.import, &mut Vec::new(), false).is_ok();
-            is_whole && self.cells(table.columns()).is_ok_and(is_record)
+            is_whole && self.cells(&table, Spelling::Current).is_ok_and(is_record)
         };
         let lines: Vec<bool> = text.split(is_end).map(is_row).collect();
         // Where the cell is a row's last one, the first line looks like a row; where it is the first one, the last line does.
@@ -180,6 +182,14 @@ impl Rows {
                 Format::Csv => true,
                 Format::JsonLines | Format::Json => false,
             }
+    }
+
+    /// Refuses a JSON object whose time is only in the items of a list: each of those is a row.
+    pub(super) fn is_no_envelope(&self) -> Result<(), RowFault> {
+        let is_json = matches!(self.mapping.format, Format::JsonLines | Format::Json);
+        let path = is_json.then(|| list_with(self.texts.text(), &self.mapping.time_fields())).flatten();
+        path.filter(|path| self.mapping.rows.as_ref() != Some(path))
+            .map_or(Ok(()), |path| Err(RowFault::Envelope { path }))
     }
 
     pub(super) fn is_whole_object(&self) -> bool {

@@ -7,11 +7,14 @@ use crate::error::{FileError, RowFault};
 use crate::fields::Fields;
 use crate::lines::without_end;
 use crate::mapping::Mapping;
+use crate::spelling::{Spelling, column_name};
+use crate::table::Table;
 use crate::texts::{TITLE_ROWS_MAX, Texts};
-use crate::tidy;
 
 /// The most characters of a header that an error shows.
 const SHOWN_MAX: usize = 200;
+/// The most further rows in which a header is looked for, to say where it is.
+const SEARCHED_MAX: usize = 1_000;
 
 /// A table's header. Other formats, and empty files, have the default.
 #[derive(Default)]
@@ -20,7 +23,7 @@ pub(super) struct Header {
     pub(super) text: Vec<u8>,
     /// Each column's name in the mapping; empty if it is not mapped.
     pub(super) names: Vec<String>,
-    /// The same, of only the columns that the file spells as the mapping does.
+    /// The same, of only the columns that release 0.1.0 found: those spelled as in the mapping.
     pub(super) exact_names: Vec<String>,
     pub(super) warnings: Vec<String>,
 }
@@ -57,18 +60,39 @@ impl Header {
                 Err(_) => break,
             }
         }
+        if titles.len() > TITLE_ROWS_MAX {
+            Self::refuse_further_down(file, texts, mapping, import)?;
+        }
         let closest = titles.iter().find(|(_, what)| *what != RowFault::NoColumn).or(titles.first());
         closest.map_or(Ok(Self::default()), |(cells, what)| Err(faulty(file, cells, what.clone())))
     }
 
+    /// Fails with the header's line, if one of the next rows is a header with any separator.
+    fn refuse_further_down(
+        file: &str,
+        texts: &mut Texts,
+        mapping: &Mapping,
+        import: &Import,
+    ) -> Result<(), FileError> {
+        for _ in 0..SEARCHED_MAX {
+            let Ok(Some(_)) = texts.advance() else { break };
+            let cells: Vec<Vec<u8>> = Table::of_row(texts.text()).columns().map(<[u8]>::to_vec).collect();
+            if Self::of(&cells, texts, mapping, import).is_ok() {
+                return Err(faulty(file, &cells, RowFault::ManyTitles { line: texts.at.line }));
+            }
+        }
+        Ok(())
+    }
+
     fn of(cells: &[Vec<u8>], texts: &Texts, mapping: &Mapping, import: &Import) -> Result<Self, RowFault> {
         let wanted = mapping.fields();
-        let exact = |cell: &Vec<u8>| wanted.iter().find(|name| name.as_bytes() == cell).cloned();
-        let exact_names: Vec<String> = cells.iter().map(|cell| exact(cell).unwrap_or_default()).collect();
+        let exact =
+            |cell: &[u8]| wanted.iter().find(|name| name.as_bytes() == cell).cloned().unwrap_or_default();
+        let exact_names: Vec<String> = cells.iter().map(|cell| exact(cell)).collect();
         let mut names = exact_names.clone();
         for name in wanted.iter().filter(|name| !exact_names.contains(name)) {
             for (unnamed, cell) in names.iter_mut().zip(cells).filter(|(found, _)| found.is_empty()) {
-                if tidy::name(cell) == tidy::name(name) {
+                if column_name(cell) == column_name(name) {
                     unnamed.clone_from(name);
                 }
             }
@@ -92,6 +116,8 @@ impl Header {
         let warn =
             |name: &String| format!("the header has no column `{name}`, so that is absent from every row");
         let warnings = lacking.into_iter().map(warn).collect();
+        let released = texts.table().and_then(|table| table.as_released(texts.text()));
+        let exact_names = released.map_or(exact_names, |table| table.columns().map(exact).collect());
         Ok(Self { text: without_end(&texts.raw).to_vec(), names, exact_names, warnings })
     }
 
@@ -104,7 +130,7 @@ impl Header {
     pub(super) fn is_row(&self, cells: &[impl AsRef<[u8]>], mapping: &Mapping, import: &Import) -> bool {
         let value = |(name, cell): (&String, &[u8])| {
             let text = str::from_utf8(super::without_padding(cell)).ok()?;
-            Some((name.clone(), Value::from(tidy::bare_cell(text))))
+            Some((name.clone(), Value::from(Spelling::Current.value(text))))
         };
         let fields: Fields =
             self.names.iter().zip(cells.iter().map(AsRef::as_ref)).filter_map(value).collect();

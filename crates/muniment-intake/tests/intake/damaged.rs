@@ -172,13 +172,6 @@ fn requests_of_a_kubernetes_client_that_share_an_id_are_two() {
     assert_ne!(exchanges[0], exchanges[1]);
 }
 
-/// Fifty events in the answer to a search were one row that is no event.
-#[test]
-fn a_bundle_of_events_is_told() {
-    let bundle = r#"{"resourceType":"Bundle","type":"searchset","entry":[{"resource":{"resourceType":"AuditEvent"}}]}"#;
-    assert_eq!(consumers(bundle, FHIR).1, [RowFault::MissingTime]);
-}
-
 /// An API server logs these at one stage only, at which it logs other requests for the first time.
 #[test]
 fn a_request_of_somebody_whom_kubernetes_does_not_know_is_an_access() {
@@ -188,8 +181,8 @@ fn a_request_of_somebody_whom_kubernetes_does_not_know_is_an_access() {
     let log = [&started, &request(1, 1), refused, &list].map(|line| format!("{line}\n")).concat();
     let (consumers, faults) = consumers(&log, KUBERNETES);
     // What is logged when it begins and when it ends has one id, and is written once.
-    assert_eq!(consumers, ["k8s:u1", "k8s:u1", "k8s:unauthenticated/10.6.6.6"]);
-    assert_eq!(faults, [RowFault::MissingTime], "a list of events is told");
+    assert_eq!(consumers, ["k8s:u1", "k8s:u1", "k8s:unauthenticated/10.6.6.6", "k8s:u2"]);
+    assert_eq!(faults, []);
 }
 
 /// Whoever sent a long event wrote as many others as stood in it.

@@ -7,12 +7,16 @@ mod damaged;
 #[cfg(test)]
 mod encodings;
 #[cfg(test)]
+mod envelopes;
+#[cfg(test)]
 mod generator;
 #[cfg(test)]
 #[path = "../../../../tests/it/inputs.rs"]
 mod inputs;
 #[cfg(test)]
 mod mapping;
+#[cfg(test)]
+mod names;
 #[cfg(test)]
 mod ordinary;
 #[cfg(test)]

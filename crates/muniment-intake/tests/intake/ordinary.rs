@@ -6,14 +6,14 @@ use muniment_intake::{Import, Mapping, Row, Rows};
 
 use crate::rows::{XROAD, file, import, read, xroad_line};
 
-const GATEWAY: &str = include_str!("../../../../tests/compat/logs/gateway.toml");
+pub(crate) const GATEWAY: &str = include_str!("../../../../tests/compat/logs/gateway.toml");
 const KUBERNETES: &str = include_str!("../../../../mappings/kubernetes-audit.toml");
-const FHIR: &str = include_str!("../../../../mappings/fhir-audit-event.toml");
+pub(crate) const FHIR: &str = include_str!("../../../../mappings/fhir-audit-event.toml");
 const CLOUDEVENTS: &str = include_str!("../../../../mappings/cloudevents.toml");
 const CLEAN: &str = "id,time,consumer,dataset,purpose,rows\na,2026-12-03 09:30,Café,d,marketing,3\n";
 
 /// The rows of a file and the warnings about it, or the first error.
-fn imported(mapping: &str, text: &str) -> Result<(Vec<Row>, Vec<String>), String> {
+pub(crate) fn imported(mapping: &str, text: &str) -> Result<(Vec<Row>, Vec<String>), String> {
     let folder = tempfile::tempdir().unwrap();
     let (path, mapping) = (file(&folder, "log", text.as_bytes()), Mapping::parse("m", mapping).unwrap());
     let without_citations = Import { citations: Default::default(), ..import() };
@@ -22,12 +22,12 @@ fn imported(mapping: &str, text: &str) -> Result<(Vec<Row>, Vec<String>), String
     Ok((read, rows.warnings()))
 }
 
-fn body(record: &Record) -> AccessExecuted {
+pub(crate) fn body(record: &Record) -> AccessExecuted {
     let Some(Body::AccessExecuted(access)) = &record.body else { panic!("{record:?}") };
     access.clone()
 }
 
-fn access(mapping: &str, text: &str) -> AccessExecuted {
+pub(crate) fn access(mapping: &str, text: &str) -> AccessExecuted {
     let (rows, _) = imported(mapping, text).unwrap();
     assert_eq!(rows.len(), 1, "{text}");
     body(&rows[0].record)
@@ -35,10 +35,10 @@ fn access(mapping: &str, text: &str) -> AccessExecuted {
 
 #[test]
 fn variants_of_a_table_give_the_same_record() {
-    let (clean, warnings) = imported(GATEWAY, CLEAN).unwrap();
+    let (clean, warnings) = imported(&GATEWAY.replace(r"e\u0301", "é"), CLEAN).unwrap();
     let expected = body(&clean[0].record);
     assert_eq!((&*expected.consumer, &*expected.purpose, expected.rows), ("org:Café", "marketing", 3));
-    assert_eq!((&clean[0].former, warnings), (&None, Vec::new()));
+    assert_eq!((clean[0].formers.len(), warnings), (0, Vec::new()));
     for text in [
         CLEAN.replace("purpose", "Purpose"),
         CLEAN.replace("id,time,consumer,dataset", "ID,Time , Consumer,Dataset"),
@@ -82,10 +82,49 @@ fn what_may_be_a_mistake_is_warned_of_or_refused_with_the_header_that_was_found(
 }
 
 #[test]
+fn a_quoted_cell_after_a_space_is_one_cell() {
+    let header = "id,time,consumer,dataset,purpose\n";
+    for (cell, data_set) in [
+        (r#" "Hall, North""#, "dataset:Hall,%20North"),
+        (r#"   "a,""b"" c" "#, r#"dataset:a,"b"%20c"#),
+        (" \"two\nlines\"", "dataset:two%0Alines"),
+        (" 5\" disk", "dataset:5\"%20disk"),
+    ] {
+        let found = access(GATEWAY, &format!("{header}a, 2026-12-03 09:30, clinic,{cell}, care\n"));
+        assert_eq!((&*found.data_set, &*found.purpose), (data_set, "care"));
+    }
+    let short = imported(GATEWAY, &format!("{header}a, 2026-12-03 09:30, clinic, \"Hall, North\"\n"));
+    assert!(short.unwrap_err().contains("4 columns where the header has 5"));
+}
+
+#[test]
+fn a_file_that_is_no_table_is_named_for_what_it_is() {
+    let folder = tempfile::tempdir().unwrap();
+    let titles = |count: usize| "Accesses of December\n".repeat(count) + &CLEAN.replace(',', ";");
+    let html =
+        "\r\n<HTML xmlns:x=\"urn:schemas-microsoft-com:office:excel\"><table><tr><td>id</td></tr></table>";
+    let utf16: Vec<u8> = format!("\u{feff}{html}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    assert_eq!(access(GATEWAY, &titles(20)).consumer, "org:Café");
+    for (content, told) in [
+        (&b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\0\0\0\0"[..], "Excel 97-2003 workbook"),
+        (html.as_bytes(), "an HTML or XML document"),
+        (&utf16, "an HTML or XML document"),
+        (b"\xef\xbb\xbf<?xml version=\"1.0\"?>\n<Workbook>", "an HTML or XML document"),
+        (titles(21).as_bytes(), "is on line 22, below more than 20 title rows"),
+        (titles(300).as_bytes(), "is on line 301, below more than 20 title rows"),
+    ] {
+        let mapping = Mapping::parse("m", GATEWAY).unwrap();
+        let error =
+            Rows::open(&file(&folder, "log.xls", content), &mapping, import()).err().unwrap().to_string();
+        assert!(error.contains(told) && !error.contains("encoding"), "{error}");
+    }
+}
+
+#[test]
 fn a_mapping_that_compares_with_padded_cells_still_matches() {
     let padded = GATEWAY.replace("[record]", "only = { field = \"dataset\", equals = \"d  \" }\n[record]");
     let (rows, _) = imported(&padded, &CLEAN.replace(",d,", ",d  ,")).unwrap();
-    let former = body(&rows[0].former.as_ref().unwrap().record);
+    let former = body(&rows[0].formers.last().unwrap().record);
     assert_eq!((&*body(&rows[0].record).data_set, &*former.data_set), ("dataset:d", "dataset:d%20%20"));
 }
 

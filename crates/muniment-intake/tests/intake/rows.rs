@@ -39,13 +39,8 @@ outcome = { field = "ok", values = { yes = "succeeded", no = "refused" } }
 "#;
 
 pub(crate) fn import() -> Import {
-    Import {
-        grants: BTreeMap::new(),
-        ledger_id: LedgerId([9; 32]),
-        submitter: BureauNumber(2),
-        citations: BTreeMap::from([("resttest".to_owned(), LeafIndex(3))]),
-        now: || UnixMillis(1_797_800_000_000),
-    }
+    let citations = BTreeMap::from([("resttest".to_owned(), LeafIndex(3))]);
+    Import::new(LedgerId([9; 32]), BureauNumber(2), citations, || UnixMillis(1_797_800_000_000))
 }
 
 pub(crate) fn file(folder: &tempfile::TempDir, name: &str, content: &[u8]) -> PathBuf {
@@ -628,7 +623,7 @@ fn whatever_comes_to_a_public_port_is_an_access() {
         "OPTIONS * HTTP/1.0",
         "CONNECT a.example:443 HTTP/1.1",
         "GET http://a.example/ HTTP/1.1",
-        "GET /%E5%AE%89%E5%BE%BD.docx HTTP/1.1",
+        "GET /%B0%B2%BB%D5.docx HTTP/1.1",
         &format!("GET /{} HTTP/1.1", "A".repeat(300)),
     ];
     let line = |user: &str, request: &str| {

@@ -7,8 +7,17 @@ use serde_json::Value;
 use crate::rows::{CSV, NGINX, XROAD, file, import, read, xroad_line};
 
 /// What the ledger refuses in most texts, or what is no text at all.
-const CHOSEN: [&str; 8] =
-    ["\u{fffd}", "13812345678", "", "-", " a [b ", "\u{202e}x\u{0}", "340102199003078515", r#"\"},{""#];
+const CHOSEN: [&str; 9] = [
+    "\u{a0}",
+    "\u{fffd}",
+    "13812345678",
+    "",
+    "-",
+    " a [b ",
+    "\u{202e}x\u{0}",
+    "340102199003078515",
+    r#"\"},{""#,
+];
 
 /// Puts `chosen` in the place of one text after the other, except those below `fixed` names.
 fn variants(event: &Value, fixed: &[&str], chosen: &Value) -> Vec<Value> {
@@ -95,15 +104,15 @@ fn a_caller_of_any_name_is_in_the_ledger() {
         ("", "ip:10.0.0.1"),
         ("a", "user:a"),
         ("a [b", "user:a%20[b"),
-        ("a ", "user:a%20"),
-        (" a", "user:%20a"),
+        ("a ", "user:a"),
+        (" a", "user:a"),
         ("x -", "user:x%20-"),
         ("- x", "user:-%20x"),
         ("a1 -", "user:a1%20-"),
         ("user@example.com -", "user:user@example.com%20-"),
         ("x [01/Jan/2020 -", "user:x%20[01%2FJan%2F2020%20-"),
-        (r#"a\"b"#, r#"user:a\"b"#),
-        (r#"\" \"GET"#, r#"user:\"%20\"GET"#),
+        (r#"a\"b"#, r#"user:a"b"#),
+        (r#"\" \"GET"#, r#"user:"%20"GET"#),
         ("\"\"", "ip:10.0.0.1"),
         ("bob 13812345678", "ip:10.0.0.1"),
         ("13812345678", "ip:10.0.0.1"),

@@ -12,7 +12,7 @@ use crate::muniment::{copy_dir, demo, played, say};
 
 const MADE_UP: &str = "3070 rows, 3070 leaves, 2985 authorised, 5 A01, 5 exchange ids used 2 times, \
                        90 of 90 violations found, 0 false positives, 0 lost";
-const XROAD: &str = "5230 rows, 5230 leaves, 3810 authorised, 1420 A01, 1 exchange id used 3 times, 0 lost";
+const XROAD: &str = "5230 rows, 5230 leaves, 3810 authorised, 1420 A01, no exchange id used twice, 0 lost";
 
 /// Plays scenes over the real records where they are, else over made-up ones; answers how it ended and what is to be said.
 fn demo_of_records(dir: &Path, more: &[&str]) -> (crate::muniment::Ended, &'static str) {

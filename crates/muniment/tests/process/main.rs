@@ -35,7 +35,11 @@ mod import_memory;
 #[cfg(test)]
 mod import_nameless;
 #[cfg(test)]
+mod import_rules;
+#[cfg(test)]
 mod import_silence;
+#[cfg(test)]
+mod import_traffic;
 #[cfg(test)]
 #[path = "../../../../tests/it/inputs.rs"]
 mod inputs;
@@ -50,6 +54,8 @@ mod muniment;
 #[cfg(test)]
 mod output_files;
 #[cfg(test)]
+mod parties;
+#[cfg(test)]
 mod proposals;
 #[cfg(test)]
 mod queries;
@@ -63,6 +69,8 @@ mod registers;
 mod replicas;
 #[cfg(test)]
 mod revocation;
+#[cfg(test)]
+mod sample;
 #[cfg(test)]
 mod setup;
 #[cfg(test)]

@@ -194,16 +194,28 @@ fn the_x_road_sample_reconciles_and_a_removed_and_a_changed_row_are_found() {
     let Some(file) = public_data("xroad_opmon_records.jsonl.gz") else { return };
     let mut text = String::new();
     flate2::read::GzDecoder::new(fs::File::open(file).unwrap()).read_to_string(&mut text).unwrap();
-    check_x_road_reconciliation(&text, 2_612, 100, 2_000);
+    check_x_road_reconciliation(&text, "xRequestId", (2_615, 0), 100, 2_000);
 }
 
 #[test]
 fn synthetic_x_road_rows_reconcile_and_a_removed_and_a_changed_row_are_found() {
-    check_x_road_reconciliation(&fs::read_to_string(synthetic("xroad-opmon.jsonl")).unwrap(), 6, 0, 2);
+    check_x_road_reconciliation(
+        &fs::read_to_string(synthetic("xroad-opmon.jsonl")).unwrap(),
+        "messageId",
+        (6, 1),
+        0,
+        2,
+    );
 }
 
 /// Reconciles the rows as they are, and again with one removed and the first success from `change_from` on changed.
-fn check_x_road_reconciliation(text: &str, matched: u64, remove_at: usize, change_from: usize) {
+fn check_x_road_reconciliation(
+    text: &str,
+    id: &str,
+    (matched, ambiguous): (u64, u64),
+    remove_at: usize,
+    change_from: usize,
+) {
     let reconcile = |rows: &[Value]| {
         let ledger = Ledger::of_members("1 --auditor");
         fs::write(ledger.dir.join("rows"), rows.iter().map(|row| row.to_string() + "\n").collect::<String>())
@@ -214,12 +226,12 @@ fn check_x_road_reconciliation(text: &str, matched: u64, remove_at: usize, chang
         found
     };
     let mut rows: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    let counts = |matched, broken| json!({"matched": matched, "mismatched": broken, "one_sided": broken, "pending": 0, "ambiguous": 1});
+    let counts = |matched, broken| json!({"matched": matched, "mismatched": broken, "one_sided": broken, "pending": 0, "ambiguous": ambiguous});
     assert_eq!(reconcile(&rows)["counts"], counts(matched, 0));
     let removed = rows.remove(remove_at);
     let changed = rows.iter_mut().skip(change_from).find(|row| row["succeeded"] == true).unwrap();
     changed["succeeded"] = false.into();
-    let changed = changed["messageId"].clone();
+    let changed = changed[id].clone();
     let found = reconcile(&rows);
     assert_eq!(found["counts"], counts(matched - 2, 1));
     let listed = |status: &str| {
@@ -227,7 +239,7 @@ fn check_x_road_reconciliation(text: &str, matched: u64, remove_at: usize, chang
     };
     assert_eq!(
         (&listed("one_sided")["exchange"], &listed("mismatched")["exchange"]),
-        (&removed["messageId"], &changed)
+        (&removed[id], &changed)
     );
     assert_eq!(listed("mismatched")["differences"][0]["field"], "outcome");
 }

@@ -36,12 +36,11 @@ pub(super) async fn import(
     })?;
     let citations = arguments.citations.iter().cloned().collect();
     let mut import = Import::new(client.trust().ledger_id, submitter, citations, now);
-    if mapping.needs_grants() {
-        import.grants = Box::pin(muniment_import::grants(client, submitter)).await?;
-    }
     if arguments.dry_run {
+        Box::pin(preview::consult(client, &mapping, &mut import)).await?;
         return preview::preview(&arguments.files, arguments.complete, &mapping, &import);
     }
+    Box::pin(muniment_import::consult(client, &mapping, &mut import)).await?;
     if !arguments.new_key {
         Box::pin(muniment_import::check_key(client, submitter, key_file, &Bar::new())).await?;
     }
@@ -61,7 +60,8 @@ pub(super) async fn import(
     let report = Box::pin(muniment_import::run(client, job, Arc::new(Bar::new()))).await?;
     let Report { counts, doubled, .. } = report;
     print(&report, count, output)?;
-    tell_of_withheld(counts)?;
+    tell_of_replaced(counts)?;
+    tell_of_unordered(report.unordered, "got")?;
     tell_of_equal_rows(counts, doubled)?;
     if counts.holes > 0 {
         console::note(format_args!(
@@ -101,11 +101,35 @@ fn mapping(arguments: &ImportArguments) -> anyhow::Result<Mapping> {
 }
 
 /// Says how much the ledger does not learn: few values where some people send what it refuses, and many where something else is wrong.
-fn tell_of_withheld(Counts { withheld, .. }: Counts) -> anyhow::Result<()> {
+fn tell_of_replaced(Counts { withheld, serials, fallbacks, .. }: Counts) -> anyhow::Result<()> {
     if withheld > 0 {
         console::note(format_args!(
             "{withheld} values that the ledger would refuse were replaced by the mapping's `refused` text. \
              If that is unexpectedly many, check the mapping's fields and `encoding`"
+        ))?;
+    }
+    if serials > 0 {
+        console::note(format_args!(
+            "{serials} of them are exchange IDs that look like resident numbers. Rules version 3 records such \
+             serial numbers as they are: adopt it with `muniment cluster upgrade`"
+        ))?;
+    }
+    if fallbacks > 0 {
+        console::note(format_args!(
+            "{fallbacks} rows lack an optional field and take the mapping's constant for it. If that is \
+             unexpectedly many, check the mapping's fields"
+        ))?;
+    }
+    Ok(())
+}
+
+/// Says why rows get T03.
+fn tell_of_unordered(rows: u64, get: &str) -> anyhow::Result<()> {
+    if rows > 0 {
+        console::note(format_args!(
+            "{rows} rows {get} flag T03 under rules version 2, because each is more than 5 minutes older than \
+             the row before it. Sort files by time, oldest first, or adopt version 3, which does not judge \
+             the order of imported rows: `muniment cluster upgrade`"
         ))?;
     }
     Ok(())
@@ -147,6 +171,8 @@ fn print(report: &Report, files: usize, output: OutputFormat) -> anyhow::Result<
         "repeated": counts.repeated,
         "doubled": report.doubled,
         "flagged": report.flagged,
+        "unordered": report.unordered,
+        "fallback": counts.fallbacks,
         "passed_over": counts.passed_over,
         "withheld": counts.withheld,
         "refused": report.refused,
@@ -162,6 +188,7 @@ fn print(report: &Report, files: usize, output: OutputFormat) -> anyhow::Result<
         ("appended", report.appended.to_string()),
         ("already present", there.to_string()),
         ("flagged", report.flagged.to_string()),
+        ("with a fallback", counts.fallbacks.to_string()),
         ("skipped", counts.passed_over.to_string()),
         ("refused", report.refused.to_string()),
         ("ambiguous", report.doubtful.to_string()),

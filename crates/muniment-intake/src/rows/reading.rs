@@ -1,0 +1,147 @@
+//! The records of one row: those to write, and those that an earlier import may have made of it.
+//!
+//! A row is recognised by its record. That depends on the mapping's sources, on the [`Spelling`] and on the rules version,
+//! so the row is also read with each earlier combination of them.
+
+use muniment_core::v1::Record;
+use muniment_core::{RulesVersion, record};
+
+use super::{Former, Rows};
+use crate::error::RowFault;
+use crate::event;
+use crate::fields::Fields;
+use crate::mapping::{Fault, Format, Mapping, Notes};
+use crate::spelling::Spelling;
+
+/// A record of a row, and how it came about.
+pub(super) struct Reading {
+    pub(super) record: Record,
+    pub(super) refused_id: Option<Vec<u8>>,
+    pub(super) formers: Vec<Former>,
+    /// Values that were replaced because the ledger refuses them.
+    pub(super) withheld: u64,
+    /// Whether rules before version 3 take its exchange ID for a resident number.
+    pub(super) is_serial: bool,
+    pub(super) notes: Notes,
+    /// Why it cites no authorisation, if it must.
+    uncited: Option<Fault>,
+}
+
+impl Reading {
+    fn add_former(&mut self, Self { record, refused_id, .. }: Self) {
+        let is_own = record == self.record && refused_id == self.refused_id;
+        let former = Former { record, refused_id };
+        if !is_own && !self.formers.contains(&former) {
+            self.formers.push(former);
+        }
+    }
+}
+
+impl Rows {
+    /// The records of the row read last, which has these values: one, or one for each item if the mapping has `each`.
+    pub(super) fn readings(&self, fields: &Fields, is_garbled: bool) -> Result<Vec<Reading>, Fault> {
+        let mut readings = self.items(&self.mapping, fields, self.import.rules, is_garbled)?;
+        for earlier in self.earlier(&self.mapping, fields, &readings, is_garbled) {
+            for (reading, mut earlier) in readings.iter_mut().zip(earlier) {
+                // An authorisation that a release imported covers its names only in that release's spelling.
+                if earlier.notes.is_covered && !reading.notes.is_covered {
+                    std::mem::swap(reading, &mut earlier);
+                    reading.formers = std::mem::take(&mut earlier.formers);
+                }
+                reading.add_former(earlier);
+            }
+        }
+        for mapping in &self.mapping.formers {
+            let current = self.items(mapping, fields, self.import.rules, is_garbled).unwrap_or_default();
+            let earlier = self.earlier(mapping, fields, &current, is_garbled);
+            for formers in std::iter::once(current).chain(earlier) {
+                readings.iter_mut().zip(formers).for_each(|(reading, former)| reading.add_former(former));
+            }
+        }
+        readings.iter_mut().find_map(|reading| reading.uncited.take()).map_or(Ok(readings), Err)
+    }
+
+    /// What a mapping made of the row under earlier rules and spellings, newest first. None if they cannot differ from
+    /// `current`, as for most rows.
+    fn earlier(
+        &self,
+        mapping: &Mapping,
+        fields: &Fields,
+        current: &[Reading],
+        is_garbled: bool,
+    ) -> Vec<Vec<Reading>> {
+        let is_serial = current.iter().any(|reading| reading.is_serial);
+        let is_respelled = fields.is_respelled || current.iter().any(|reading| reading.notes.is_respelled);
+        if !is_serial && !is_respelled && mapping.compares_plain_texts {
+            return Vec::new();
+        }
+        let spellings = [
+            is_serial.then_some(Spelling::Current),
+            matches!(mapping.format, Format::Csv).then_some(Spelling::Trimmed),
+            Some(Spelling::Verbatim),
+        ];
+        let read = |spelling| {
+            let fields = self.fields_in(spelling).ok()?;
+            self.items(mapping, &fields, RulesVersion::MEMBERSHIP, is_garbled).ok()
+        };
+        spellings.into_iter().flatten().filter_map(read).collect()
+    }
+
+    fn items(
+        &self,
+        mapping: &Mapping,
+        fields: &Fields,
+        rules: RulesVersion,
+        is_garbled: bool,
+    ) -> Result<Vec<Reading>, Fault> {
+        match &mapping.each {
+            _ if !mapping.is_meant(fields) => Ok(Vec::new()),
+            None => Ok(vec![self.reading(mapping, fields, rules, is_garbled)?]),
+            Some(list) => {
+                let items = fields.each(list).map_err(|fault| (Some(list.clone()), fault))?;
+                items.map(|item| self.reading(mapping, &item, rules, is_garbled)).collect()
+            }
+        }
+    }
+
+    fn reading(
+        &self,
+        mapping: &Mapping,
+        fields: &Fields,
+        rules: RulesVersion,
+        is_garbled: bool,
+    ) -> Result<Reading, Fault> {
+        let (mut refused, mut is_serial) = (Vec::new(), false);
+        loop {
+            let (mut record, mut notes) = mapping.record(fields, &self.import, &mut refused, is_garbled)?;
+            record.ledger_id = self.import.ledger_id.0.to_vec();
+            record.submitter = self.import.submitter.0;
+            event::name_if_nameless(&mut record);
+            let checked = record::check(&record, None).and_then(|()| {
+                record::check_rules(&record, RulesVersion::MEMBERSHIP).or_else(|_| {
+                    is_serial = true;
+                    record::check_rules(&record, rules)
+                })
+            });
+            let Err(error) = checked else {
+                let id = mapping.refused_id(&refused, (fields, &self.import), self.raw());
+                let refused_id = id.or_else(|| event::imitated(&mut record).map(String::into_bytes));
+                let uncited = mapping.cite(fields, &self.import, &mut record, &mut notes).err();
+                let withheld = mapping.withheld(&refused);
+                return Ok(Reading {
+                    record,
+                    refused_id,
+                    formers: Vec::new(),
+                    withheld,
+                    is_serial,
+                    notes,
+                    uncited,
+                });
+            };
+            if !mapping.has_substitute(&error.field, &refused, &record, (fields, &self.import)) {
+                return Err((Some(error.field), RowFault::Refused(error.detail)));
+            }
+            refused.push(error.field);
+        }
+    }
+}
