@@ -14,7 +14,7 @@ const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
 
 /// Stored files, interfaces, manifests and Rust programs of every release; files of format 8001.
 pub(crate) fn released(root: &Path) -> Outcome {
-    let modules = ["test_released", "test_copies", "test_manifests", "test_format_8001"];
+    let modules = ["test_released", "test_respelled", "test_copies", "test_manifests", "test_format_8001"];
     let check = || Ok(unittest(root, tools::python(root, &[YAML])?, &modules, &tools::tests()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
