@@ -113,7 +113,7 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
         auditor::appoint(&nodes, last.about.name).await.context("cannot appoint the auditor")?;
         contexts::add_auditor(dir, last.about.code)?;
         if has_sample {
-            sample::fill(&nodes).await.context("cannot add the sample")?;
+            sample::fill(&nodes, bureaus).await.context("cannot add the sample")?;
         }
     }
     introduce(dir, bureaus, &members, has_auditor).context("cannot print the ledger's addresses")?;

@@ -9,7 +9,7 @@ mod stories;
 
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Corrected, Leaf, Side, Time};
-use muniment_core::{BureauNumber, LeafIndex, LedgerId, UnixMillis};
+use muniment_core::{BureauNumber, Flag, LeafIndex, LedgerId, UnixMillis};
 
 use super::plan::Plan;
 use super::{CITIES, Options, Submission, Traffic};
@@ -98,8 +98,7 @@ impl Sample {
         let accesses = traffic.accesses(&grants).zip(&self.details);
         let accesses = submit(accesses.map(|(access, detail)| detail.added_to(access)).collect()).await?;
         submit(self.corrections(&accesses).collect()).await?;
-        let cases = traffic.cases(&decisions).take(CASES);
-        submit(cases.flat_map(|case| with_consumer_side(case.submission)).collect()).await?;
+        submit(self.cases(&decisions).flat_map(with_consumer_side).collect()).await?;
         let uses = stories::USED.map(|day| self.story_uses(granted, day).map(|it| self.days_ago(day, it)));
         submit(uses.into_iter().flatten().collect()).await?;
         submit(self.story_revocations(granted)).await?;
@@ -121,6 +120,17 @@ impl Sample {
         let time = UnixMillis(self.traffic.options.until.0.saturating_sub(days * DAY_MS));
         (submission.record.occurred_at, submission.record.historic) = (Some(Time::at(time)), true);
         submission
+    }
+
+    /// The scripted cases. The sample has no other certificates or confidential records, so the cases of C01 and V01
+    /// would give those flags a rate of 100 %, and are left out.
+    fn cases(&self, decisions: &[LeafIndex]) -> impl Iterator<Item = Submission> {
+        let round = self.traffic.cases(decisions).take(CASES);
+        let kept = round.filter(|case| !case.verdict.has(Flag::C01) && !case.verdict.has(Flag::V01));
+        kept.zip(0..).map(|(mut case, sequence)| {
+            case.submission.record.stream.get_or_insert_default().sequence = sequence;
+            case.submission
+        })
     }
 
     /// The corrections of wrong row counts, each a day after its access. `accesses` are the reports' leaves.

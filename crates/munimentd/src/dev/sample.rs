@@ -4,9 +4,10 @@ use std::io::{self, Write as _};
 
 use anyhow::Context as _;
 use muniment_core::LeafIndex;
-use muniment_intake::generator::{self, Submission};
+use muniment_intake::generator::{Sample, Submission};
 use muniment_raft::{Environment as _, Handle, SystemEnvironment};
 
+use super::bureau::Bureau;
 use super::submit::submit;
 
 /// The bureaus take turns after this many records, so that leaves are roughly in order of time.
@@ -21,8 +22,8 @@ pub(super) async fn may_fill(members: &[&Handle<SystemEnvironment>]) -> anyhow::
     Ok(size.0 == 0)
 }
 
-/// Submits each record through its bureau's member. `members` are the founders' nodes.
-pub(super) async fn fill(members: &[&Handle<SystemEnvironment>]) -> anyhow::Result<()> {
+/// Submits each record through its bureau's member. `members` are the nodes of `bureaus`.
+pub(super) async fn fill(members: &[&Handle<SystemEnvironment>], bureaus: &[Bureau]) -> anyhow::Result<()> {
     let ledger_id = members.first().context("a member")?.roster().founding().ledger_id();
     let append = async |submissions: Vec<Submission>| {
         let mut leaves = vec![LeafIndex(0); submissions.len()];
@@ -40,5 +41,7 @@ pub(super) async fn fill(members: &[&Handle<SystemEnvironment>]) -> anyhow::Resu
         }
         anyhow::Ok(leaves)
     };
-    generator::sample(ledger_id, u32::try_from(members.len())?, || SystemEnvironment.now(), append).await
+    let cities: Vec<&str> = bureaus.iter().map(|bureau| bureau.about.name).collect();
+    let sample = Sample::new(ledger_id, &cities, SystemEnvironment.now()).context("the bureaus' cities")?;
+    sample.fill(|| SystemEnvironment.now(), append).await
 }

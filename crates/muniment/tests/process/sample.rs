@@ -1,0 +1,120 @@
+//! The ledger of `munimentd dev --sample` shows what its generator put in, and nothing else.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muniment_core::v1::Side;
+use muniment_core::{LedgerId, UnixMillis};
+use muniment_intake::generator::Sample;
+use serde_json::{Value, json};
+
+use crate::ledger::{Ledger, json, now_ms};
+use crate::queries::run;
+
+const DAY_MS: u64 = 86_400_000;
+
+fn audit(ledger: &Ledger, command: &str) -> Value {
+    json(&run(ledger, "auditor", &format!("{command} -o json")).expect_code(0))
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().unwrap_or_else(|| panic!("{value}"))
+}
+
+#[test]
+fn the_sample_reconciles_as_it_was_generated() {
+    let ledger = Ledger::of_members("3 --sample");
+    check_reconciliation(&ledger);
+    check_names(&ledger);
+    check_effectiveness(&ledger);
+    check_stories(&ledger);
+}
+
+fn check_reconciliation(ledger: &Ledger) {
+    // What is left out depends neither on the ledger nor on the time.
+    let sample = Sample::new(LedgerId([0; 32]), &["Hefei", "Bozhou", "Wuhu"], UnixMillis(1 << 40)).unwrap();
+    let omitted = sample.omissions().iter().map(|it| (it.exchange.as_str(), it.side));
+    let report = audit(ledger, "report reconcile --all");
+    let is_alone = |line: &&Value| line["status"] == "one_sided" || line["status"] == "pending";
+    let found = list(&report["exchanges"]).iter().filter(is_alone).map(|line| {
+        let side = if list(&line["provider_leaves"]).is_empty() { Side::Provider } else { Side::Consumer };
+        (line["exchange"].as_str().unwrap(), side)
+    });
+    let [mut found, mut omitted]: [Vec<_>; 2] = [found.collect(), omitted.collect()];
+    found.sort_unstable();
+    omitted.sort_unstable();
+    assert_eq!(found, omitted);
+    let owed = |bureau| sample.omissions().iter().filter(|it| it.bureau.0 == bureau).count();
+    assert!(owed(2) > 4 * (owed(1) + owed(3)), "{} {} {}", owed(1), owed(2), owed(3));
+    assert_eq!(report["counts"]["ambiguous"], 4);
+}
+
+/// Every access is reported by the owner of its side's name, and all its names have titles.
+fn check_names(ledger: &Ledger) {
+    let mut owners = BTreeMap::new();
+    for record in list(&audit(ledger, "query --kind vocabulary_adopted")) {
+        let adopted = &record["record"]["vocabulary_adopted"];
+        let owner: u64 = adopted["name"].as_str().unwrap().strip_prefix("parties/").unwrap().parse().unwrap();
+        for word in list(&adopted["words"]) {
+            assert!(word["label"].as_str().unwrap().contains(' '), "{word}");
+            owners.insert(word["code"].to_string(), owner);
+        }
+    }
+    let listed = run(ledger, "hefei", "party list").expect_code(0).stdout;
+    assert!(listed.contains("Bozhou Civil Affairs Department"), "{listed}");
+    let catalogue = audit(ledger, "query --kind catalogue_published");
+    let field = |name: &str| -> BTreeSet<String> {
+        list(&catalogue).iter().map(|it| it["record"]["catalogue_published"][name].to_string()).collect()
+    };
+    let data_sets = field("data_set");
+    assert_eq!(field("title").len(), data_sets.len(), "each has a title of its own");
+    let (mut refused, mut untagged) = (0, 0);
+    for record in list(&audit(ledger, "query --kind access_executed")) {
+        let access = &record["record"]["access_executed"];
+        let [provider, consumer] = ["provider", "consumer"].map(|side| owners[&access[side].to_string()]);
+        assert_eq!(record["submitter"], if access["side"] == "SIDE_PROVIDER" { provider } else { consumer });
+        assert!(data_sets.contains(&access["data_set"].to_string()), "{record}");
+        refused += usize::from(access["outcome"] == "OUTCOME_REFUSED");
+        untagged += usize::from(access["subject_tags"].is_null());
+    }
+    assert_eq!((refused, untagged), (60, 8), "only the four scripted cases name nobody");
+}
+
+fn check_effectiveness(ledger: &Ledger) {
+    let day = |ms: u64| chrono::DateTime::from_timestamp_millis(ms.try_into().unwrap()).unwrap().date_naive();
+    let [start, middle, end] = [32, 16, 0].map(|days| day(now_ms() + DAY_MS - days * DAY_MS));
+    let report =
+        audit(ledger, &format!("report effectiveness --before {start}..{middle} --after {middle}..{end}"));
+    let [before, after] = ["before", "after"].map(|period| &report[period]["figures"]);
+    let number =
+        |figures: &Value, name: &str| figures[name].as_f64().unwrap_or_else(|| panic!("{name}: {figures}"));
+    assert!(
+        number(before, "two_sided_percent") + 3.0 < number(after, "two_sided_percent"),
+        "{before} {after}"
+    );
+    assert_eq!(
+        (&before["delay_median_ms"], &before["A04"]),
+        (&Value::Null, &json!(0)),
+        "all of it is historic"
+    );
+    assert!(number(after, "delay_p95_ms") < 3_600_000.0, "{after}");
+    let rates = after.as_object().unwrap().iter().filter(|(name, _)| name.ends_with("_percent_of_judged"));
+    assert!(rates.filter_map(|(_, rate)| rate.as_f64()).all(|rate| rate < 25.0), "{after}");
+    assert_eq!((&after["T01"], &after["A04"]), (&json!(3), &json!(3)));
+    assert!(
+        number(after, "A04_percent_of_judged") < 5.0 && number(after, "flagged_percent") < 5.0,
+        "{after}"
+    );
+}
+
+fn check_stories(ledger: &Ledger) {
+    let flags = |options: &str| -> String {
+        list(&audit(ledger, &format!("query {options}")))
+            .iter()
+            .map(|record| record["flags"].to_string())
+            .collect()
+    };
+    let licence = flags("--licence licence:food-business/0417");
+    assert_eq!(licence, "[]".repeat(7) + r#"["L01"]"#, "issued, five uses, revoked, and one more");
+    let accesses = flags("--data-set dataset:insurance-status --kind access_executed");
+    assert_eq!(accesses, "[]".repeat(10) + &r#"["A03"]"#.repeat(2));
+}
