@@ -181,6 +181,13 @@ class Cluster:
         options += ["--trust", self.home / "ledger/trust.json", "--state", self.home / "state" / name]
         self.muniment("hefei", "context", "set", name, *options)
 
+    def adopt_rules(self, version: int, programs: Path | None = None) -> None:
+        """Each bureau takes its steps of `cluster upgrade` in turn."""
+        for bureau in version * list(self.bureaus):
+            said = self.muniment(f"{bureau}-admin", "cluster", "upgrade", programs=programs).stdout
+        if f"rules version {version} is in force" not in said:
+            raise AssertionError(said)
+
     def start_all(self, settings: Sequence[str] = ()) -> None:
         for bureau in self.bureaus:
             self.start(bureau, settings=settings)

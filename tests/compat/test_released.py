@@ -61,6 +61,27 @@ class Released:
         self.cluster.start_all()
         self.assertEqual(len(self.cluster.records("wuhu")), self.size + 3 + len(judged))
 
+    def test_it_adopts_the_newest_rules_and_keeps_every_verdict(self):
+        cluster = self.cluster
+        cluster.start_all()
+        before = [(row["leaf"], row["rules"], row["flags"]) for row in cluster.records("hefei")]
+        cluster.adopt_rules(3)
+        used = cluster.json("hefei", "record", "get", str(self.answers["leaves"]["used"]))["record"]["access_executed"]
+        # Wuhu takes over what Hefei recorded in this name under the release.
+        proposal = cluster.json("wuhu-admin", "party", "add", "wuhu", used["provider"])
+        for bureau in BUREAUS[: proposal["proposal"]["needed"] - 1]:
+            cluster.muniment(f"{bureau}-admin", "proposal", "approve", str(proposal["leaf"]))
+        for case in self.answers.get("judged", []):
+            self.assertEqual(cluster.submit("wuhu", event(case["kind"], case["body"]))["flags"], case["flags"])
+        cited = {"authorisation": {"index": self.answers["leaves"]["granted"]}}
+        cluster.submit("wuhu", event("authorisation_revoked", cited))
+        late = event("access_executed", used | cited | {"exchange": "late"})
+        self.assertEqual(cluster.submit("hefei", late)["flags"], ["A03"])
+        after = [(row["leaf"], row["rules"], row["flags"]) for row in cluster.records("hefei")]
+        self.assertEqual((after[: len(before)], after[-1][1]), (before, 3))
+        cluster.stop_all()
+        cluster.muniment("hefei", "audit", "run", "--dir=ledger/hefei/data", "--founding=ledger/founding")
+
     def test_imported_rows_are_not_written_again(self):
         self.cluster.start_all()
         for case in ("with the release's import state", "with the import key alone"):

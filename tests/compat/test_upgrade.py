@@ -17,9 +17,9 @@ PROGRAMS, RELEASED = directory("MUNIMENT_PROGRAMS"), directory("MUNIMENT_RELEASE
 RECORDS_A_STEP = 20
 # Release 0.1.0 knows neither rules version 2 nor replicas and backups.
 IS_FIRST = directory("MUNIMENT_FIXTURES").name == fixture.FIRST
-# The kinds of the join, and of the rules' adoption or of the backups' snapshots.
-OTHER_KINDS = {"policy_adopted", "member_admitted"} | (
-    {"member_capabilities", "rule_set_adopted"} if IS_FIRST else {"derived"}
+# The kinds of the join, of the rules' adoption, and of the backups' snapshots.
+OTHER_KINDS = {"policy_adopted", "member_admitted", "member_capabilities", "rule_set_adopted"} | (
+    set() if IS_FIRST else {"derived"}
 )
 
 
@@ -51,11 +51,6 @@ class RollingUpgrade(unittest.TestCase):
             return all(len(self.written[bureau]) >= goal for bureau, goal in goals.items())
 
         wait_until("every bureau writes", reached)
-
-    def adopt_rules_2(self):
-        for bureau in 2 * BUREAUS:
-            said = self.cluster.muniment(f"{bureau}-admin", "cluster", "upgrade", programs=PROGRAMS).stdout
-        self.assertIn("rules version 2 is in force", said)
 
     def start_replicas(self):
         """The release's replica at the member that is upgraded first, and today's at the one that is last."""
@@ -94,7 +89,12 @@ class RollingUpgrade(unittest.TestCase):
                     self.wait_for_writes(writers)
                     if not IS_FIRST:
                         self.check_copies(bureau)
-                self.adopt_rules_2()
+                if not IS_FIRST:
+                    # A replica applies the rules too, so it is upgraded before they are adopted.
+                    cluster.stop("hefei-replica")
+                    cluster.start_replica("hefei", programs=PROGRAMS)
+                    cluster.wait_ready()
+                cluster.adopt_rules(3, PROGRAMS)
                 self.wait_for_writes(writers)
                 cluster.programs = PROGRAMS
                 if IS_FIRST:
@@ -130,6 +130,7 @@ class RollingUpgrade(unittest.TestCase):
         cluster.stop_all()
         for bureau in (*BUREAUS, "fuyang"):
             self.assertEqual(cluster.fsck(bureau)["leaves"], leaves)
+        cluster.muniment("hefei", "audit", "run", "--dir=ledger/hefei/data", "--founding=ledger/founding", programs=PROGRAMS)
 
     def check_replica(self, replica):
         """The released command line reads from a replica, and writes through it, as a service."""
