@@ -84,6 +84,19 @@ impl Client {
     /// # Errors
     /// [`QueryError`]; NOT_PERMITTED, NO_QUORUM, or NOT_FOUND if the ledger is empty.
     pub async fn query(&self, options: QueryOptions) -> Result<Answer, QueryError> {
+        self.ask(options, false).await
+    }
+
+    /// As [`Self::query`], but any bureau may ask by a claimed time in whole UTC days, and gets others' records withheld.
+    /// Do not save the answer: verifiers reject it.
+    ///
+    /// # Errors
+    /// As [`Self::query`]. Members before 0.3.0 answer NOT_PERMITTED as they do there.
+    pub async fn query_days(&self, options: QueryOptions) -> Result<Answer, QueryError> {
+        self.ask(options, true).await
+    }
+
+    async fn ask(&self, options: QueryOptions, by_days: bool) -> Result<Answer, QueryError> {
         let QueryOptions { question, freshness, unproven, page_size } = options;
         let request = v1::QueryRequest {
             question_digest: Bytes::copy_from_slice(&question.digest(self.trust().suite).0),
@@ -91,6 +104,7 @@ impl Client {
             page_size: page_size.unwrap_or(0),
             stale_ok: freshness.into(),
             unproven,
+            by_days,
             ..v1::QueryRequest::default()
         };
         let known = self.pin().await?;
@@ -108,6 +122,7 @@ impl Client {
         let verifier = AnswerVerifier::new(&head, self.verifier().receipts().trust());
         let verifier =
             verifier.map_err(|failure| QueryError::Answer { endpoint: endpoint.clone(), failure })?;
+        let verifier = if by_days { verifier.by_days() } else { verifier };
         Ok(Answer {
             client: self.clone(),
             request: v1::QueryRequest { tree_size: size.0, ..request },

@@ -89,6 +89,15 @@ impl Question {
         self.occurred.is_some() || !self.term_lists().is_empty()
     }
 
+    /// Whether only a claimed time in whole UTC days makes it need records. Any bureau may ask that: a withheld match
+    /// reveals no more than the last day of its claimed time.
+    #[must_use]
+    pub fn is_by_days(&self) -> bool {
+        let is_days =
+            |period: Period| [period.from_ms, period.to_ms].iter().all(|ms| ms.is_multiple_of(86_400_000));
+        self.occurred.is_some_and(is_days) && self.term_lists().is_empty()
+    }
+
     /// Whether confidential records are left out, because they lack the terms that it asks for.
     #[must_use]
     pub const fn misses_confidential(&self) -> bool {

@@ -9,6 +9,7 @@ mod processes_cost;
 mod queries;
 mod records;
 mod report;
+mod reports;
 mod tree;
 
 use std::path::PathBuf;
@@ -62,6 +63,9 @@ pub(crate) struct BenchArguments {
     /// Then also measure a query with 100 matches in that ledger, and rebuilding a member's index.
     #[arg(long)]
     queries: bool,
+    /// Then also add this many exchanges, spread over 100 days, and measure reconciling one day and all of them.
+    #[arg(long, value_name = "EXCHANGES", value_parser = clap::value_parser!(u64).range(reports::DAYS..=100_000_000))]
+    reports: Option<u64>,
     /// Size of each record, in bytes.
     #[arg(long, value_name = "NUMBER", default_value_t = 512, value_parser = clap::value_parser!(u64).range(400..=2_000))]
     record_bytes: u64,
@@ -142,6 +146,9 @@ async fn measure(
     }
     if arguments.leaves > 0 {
         report.tree = Some(tree::measure(processes, leader, arguments.leaves, record_bytes).await?);
+    }
+    if let Some(exchanges) = arguments.reports {
+        report.reports = Some(Box::pin(reports::measure(processes, exchanges)).await?);
     }
     if arguments.queries {
         report.queries = Some(queries::measure(processes, leader).await?);

@@ -8,14 +8,14 @@ use crate::console;
 
 /// Rows that are all known before the first is printed.
 pub(crate) struct Rows {
-    columns: &'static [&'static str],
+    columns: Vec<&'static str>,
     rows: Vec<(Vec<String>, Value)>,
 }
 
 impl Rows {
     /// No rows yet, under these headings.
-    pub(crate) const fn new(columns: &'static [&'static str]) -> Self {
-        Self { columns, rows: Vec::new() }
+    pub(crate) fn new(columns: &[&'static str]) -> Self {
+        Self { columns: columns.to_vec(), rows: Vec::new() }
     }
 
     /// Adds a row: its cells, and the same for programs.
@@ -31,7 +31,7 @@ impl Rows {
                 console::result(serde_json::to_string_pretty(&all)?)?;
             }
             RowsFormat::Csv => {
-                console::result(csv_line(self.columns))?;
+                console::result(csv_line(&self.columns))?;
                 for (cells, _) in &self.rows {
                     console::result(csv_line(cells))?;
                 }
@@ -42,7 +42,7 @@ impl Rows {
     }
 
     fn print_table(&self) -> anyhow::Result<()> {
-        let mut table = Table::new(self.columns);
+        let mut table = Table::new(&self.columns);
         self.rows.iter().for_each(|(cells, _)| table.widen(cells));
         console::result(table.head())?;
         for (cells, _) in &self.rows {
@@ -54,14 +54,14 @@ impl Rows {
 
 /// The columns of a table, as wide as their widest cell.
 pub(crate) struct Table {
-    columns: &'static [&'static str],
+    columns: Vec<&'static str>,
     widths: Vec<usize>,
 }
 
 impl Table {
     /// Columns with these headings.
-    pub(crate) fn new(columns: &'static [&'static str]) -> Self {
-        Self { columns, widths: columns.iter().map(|name| name.len()).collect() }
+    pub(crate) fn new(columns: &[&'static str]) -> Self {
+        Self { columns: columns.to_vec(), widths: columns.iter().map(|name| name.len()).collect() }
     }
 
     /// Makes room for a row.

@@ -63,6 +63,7 @@ pub struct AnswerVerifier {
     ledger_id: LedgerId,
     checkpoint: ValidCheckpoint,
     needs_signatures: bool,
+    allows_withheld: bool,
     next: LeafIndex,
     signers: BTreeSet<BureauNumber>,
 }
@@ -82,8 +83,10 @@ impl AnswerVerifier {
         };
         let checkpoint = Checkpoint::parse(&head.checkpoint).map_err(|error| unreadable(error.into()))?;
         let handovers: Result<Vec<_>, _> = head.handovers.iter().map(Handover::from_message).collect();
+        let question = head.question.clone().unwrap_or_default();
         Ok(Self {
-            question: head.question.clone().unwrap_or_default(),
+            allows_withheld: !question.needs_records(),
+            question,
             ledger_id: trust.ledger_id,
             checkpoint: verify_checkpoint(checkpoint, &handovers.map_err(unreadable)?, trust)?,
             needs_signatures: true,
@@ -96,6 +99,13 @@ impl AnswerVerifier {
     #[must_use]
     pub fn unproven(self) -> Self {
         Self { needs_signatures: false, ..self }
+    }
+
+    /// Accepts withheld matches of a question [by days](Question::is_by_days), and checks them by their stubs. Other
+    /// verifiers reject such an answer, so it must not be saved.
+    #[must_use]
+    pub fn by_days(self) -> Self {
+        Self { allows_withheld: self.allows_withheld || self.question.is_by_days(), ..self }
     }
 
     /// The question.
@@ -213,7 +223,7 @@ impl AnswerVerifier {
                 let failure = Failure::of_leaf(&error);
                 Failure { reason: format!("leaf {index}: {}", failure.reason), ..failure }
             })?;
-        if matches!(proof.content, Content::Withheld { .. }) && self.question.needs_records() {
+        if matches!(proof.content, Content::Withheld { .. }) && !self.allows_withheld {
             let reason = format!("leaf {index} is withheld, but this question returns only readable records");
             return Err(AnswerFailure::tampered("match", reason));
         }

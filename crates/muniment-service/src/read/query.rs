@@ -36,7 +36,8 @@ pub(crate) async fn query(
 ) -> Answer<v1::QueryResponse> {
     let (question, suite) = (checked_question(service, &request)?, service.suite());
     let (view, size, checkpoint) = pin(service, call, &request).await?;
-    let may_ask = may_ask(&question, call.caller.bureau, &view.world);
+    let is_open = request.by_days && question.is_by_days();
+    let may_ask = if is_open { MayAsk::Yes } else { may_ask(&question, call.caller.bureau, &view.world) };
     if may_ask == MayAsk::No {
         let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
                        provider, consumer or submitter, or to authorisations that it is a party to";

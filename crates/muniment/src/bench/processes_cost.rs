@@ -56,13 +56,19 @@ pub(super) fn rss(processes: &Processes) -> anyhow::Result<Vec<u64>> {
 
 /// The most memory that each member has had in use since its start, bytes.
 pub(super) fn peak_rss(processes: &Processes) -> anyhow::Result<Vec<u64>> {
-    let of = |pid: String| {
-        let status = read(&pid, "status")?;
-        let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
-        let peak = peak.and_then(|kibibytes| kibibytes.trim().parse::<u64>().ok());
-        Ok(peak.with_context(|| format!("read the peak memory of process {pid}"))? * 1_024)
-    };
-    pids(processes)?.into_iter().map(of).collect()
+    pids(processes)?.iter().map(|pid| peak_rss_of(pid)).collect()
+}
+
+/// The same of this process.
+pub(super) fn own_peak_rss() -> anyhow::Result<u64> {
+    peak_rss_of("self")
+}
+
+fn peak_rss_of(pid: &str) -> anyhow::Result<u64> {
+    let status = read(pid, "status")?;
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
+    let peak = peak.and_then(|kibibytes| kibibytes.trim().parse::<u64>().ok());
+    Ok(peak.with_context(|| format!("read the peak memory of process {pid}"))? * 1_024)
 }
 
 fn pids(processes: &Processes) -> anyhow::Result<Vec<String>> {

@@ -100,7 +100,7 @@ async fn ask(client: &Client, question: &Question) -> anyhow::Result<(usize, Dur
 }
 
 /// Waits until both parts of a member's secondary index cover `size` leaves.
-async fn wait_indexed(processes: &Processes, member: usize, size: u64) -> anyhow::Result<()> {
+pub(super) async fn wait_indexed(processes: &Processes, member: usize, size: u64) -> anyhow::Result<()> {
     let address = internal_address(processes, member)?;
     let (mut reached, mut progressed) = ([0; 2], Instant::now());
     while reached.iter().any(|leaves| *leaves < size) {

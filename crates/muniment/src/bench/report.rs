@@ -9,6 +9,7 @@ use super::copies::CopiesRow;
 use super::disk::{self, FlushTime};
 use super::load::Row;
 use super::queries::QueriesRow;
+use super::reports::ReportsRow;
 use super::tree::{TreeRow, mib};
 
 /// A run's figures.
@@ -28,6 +29,8 @@ pub(super) struct Report {
     pub(super) copies: Option<CopiesRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) queries: Option<QueriesRow>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) reports: Option<ReportsRow>,
 }
 
 impl Report {
@@ -45,6 +48,7 @@ impl Report {
             tree: None,
             copies: None,
             queries: None,
+            reports: None,
         })
     }
 
@@ -71,6 +75,9 @@ impl Report {
         }
         if let Some(queries) = &self.queries {
             line(&mut text, format_args!("\n{queries}"));
+        }
+        if let Some(reports) = &self.reports {
+            line(&mut text, format_args!("\n{reports}"));
         }
         if let Some(copies) = &self.copies {
             line(&mut text, format_args!("\n{copies}"));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
-use muniment_client::{Client, ListOptions};
+use muniment_client::{Client, Error, ListOptions};
 use muniment_core::invitation::NodeEntry;
 use muniment_core::members::MemberList;
 use muniment_core::trust::TrustFile;
@@ -76,8 +76,7 @@ impl Bureau {
 }
 
 impl Bureaus {
-    /// Reads them. Their numbers are in the trust file, for members, and in the records that propose others; what became of these
-    /// proposals the ledger knows.
+    /// Reads them. Members' codes come from the trust file.
     ///
     /// # Errors
     /// When the ledger can't be read.
@@ -88,17 +87,14 @@ impl Bureaus {
         let members = trust.epochs.iter().flat_map(|epoch| &epoch.members);
         let members = members.map(|member| (member.number.0, member.code.clone()));
         let mut codes: BTreeMap<u32, String> = members.collect();
-        let kinds = vec![i32::from(Kind::BureauRegistered.number())];
-        let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
-        let mut records = std::pin::pin!(client.list(ListOptions { filter, ..stale::list_options() }));
-        while let Some(found) = records.try_next().await? {
-            if let Some(Body::BureauRegistered(found)) = found.record.and_then(|record| record.body) {
-                codes.entry(found.number).or_default();
-            }
+        for number in Box::pin(numbers(client)).await? {
+            codes.entry(number).or_default();
         }
         let mut bureaus = BTreeMap::new();
         for (number, member) in codes {
             match Box::pin(client.bureau_state(BureauNumber(number), stale::freshness())).await {
+                // Only invited so far: a registered bureau's code has a scheme.
+                Ok(state) if member.is_empty() && !state.code.contains(':') => {}
                 Ok(state) => drop(bureaus.insert(number, Bureau { member, state })),
                 Err(error) if error.reason() == Some(Reason::NotFound) => {}
                 Err(error) => return Err(error.into()),
@@ -193,6 +189,24 @@ impl Bureaus {
             ))
         })
     }
+}
+
+/// Numbers that bureaus without a member may have.
+async fn numbers(client: &Client) -> Result<Vec<u32>, Error> {
+    match client.parties(stale::freshness()).await {
+        // A member before 0.3.0, whose ledger must be scanned.
+        Err(Error::Foreign { .. }) => {}
+        found => return Ok(found?.bureaus.iter().map(|it| it.bureau).collect()),
+    }
+    let kinds = vec![i32::from(Kind::BureauRegistered.number())];
+    let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
+    let proposed = client.list(ListOptions { filter, ..stale::list_options() }).try_filter_map(|found| {
+        std::future::ready(match found.record.and_then(|record| record.body) {
+            Some(Body::BureauRegistered(it)) => Ok(Some(it.number)),
+            _ => Ok(None),
+        })
+    });
+    proposed.try_collect().await
 }
 
 /// Runs a verb.

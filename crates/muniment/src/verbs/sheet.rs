@@ -96,7 +96,7 @@ pub(super) fn row(record: &LedgerRecord, bureaus: &Bureaus) -> anyhow::Result<Ro
 
 /// Prints rows of cells as CSV, or else as a table.
 pub(super) fn print(
-    columns: &'static [&'static str],
+    columns: &[&'static str],
     rows: impl Iterator<Item = Vec<String>>,
     format: RowsFormat,
 ) -> anyhow::Result<()> {

@@ -25,7 +25,7 @@ fn number(of: &Value, name: &str) -> f64 {
 fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory beside the build");
     let path = dir.path().to_str().expect("UTF-8");
-    let parts = ["--only", "single-1", "--leaves", "3000", "--copies", "--queries"];
+    let parts = ["--only", "single-1", "--leaves", "3000", "--copies", "--queries", "--reports", "500"];
     let run = || bench(&[&["--dir", path, "-o", "json"], &parts[..]].concat());
     let mut runs = (0..TRIES).map(|_| run());
     let ended = runs.find(|ended| !ended.stderr.contains("too busy to measure"));
@@ -63,6 +63,9 @@ fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
     assert!(number(tree, "receipt_p99_ms") >= number(tree, "receipt_p50_ms"), "{tree}");
     assert!(number(tree, "receipt_remaking_us") > 0.0, "{tree}");
     assert!(number(tree, "restart_ms") > 0.0, "{tree}");
+    let reports = &report["reports"];
+    assert!(reports["exchanges"] == 500 && reports["day_ms"][1].as_f64() > Some(0.0), "{reports}");
+    assert!((4e6..512e6).contains(&number(reports, "peak_rss_bytes")), "{reports}");
     let queries = &report["queries"];
     assert_eq!(queries["matches"], 100);
     assert!(number(queries, "p50_ms") > 0.0 && number(queries, "p50_ms") <= number(queries, "max_ms"));

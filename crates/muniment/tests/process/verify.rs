@@ -153,7 +153,7 @@ fn programs_get_json_with_the_failing_step_or_the_window_of_time() {
     assert_eq!(found["outcome"], "verified");
     assert_eq!(found["proven"]["kind"], "licence_used");
     // No flag, and it is said which ones could have been raised.
-    assert_eq!((&found["proven"]["flags"], &found["proven"]["rules"]), (&json!([]), &json!(2)));
+    assert_eq!((&found["proven"]["flags"], &found["proven"]["rules"]), (&json!([]), &json!(3)));
     assert_eq!(
         found["proven"]["flags_judged"],
         json!(["A02", "A03", "A04", "T01", "T02", "I01", "L01", "L02", "X01"])

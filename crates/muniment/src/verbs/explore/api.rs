@@ -1,5 +1,6 @@
 //! What the page can ask. Ledger methods pass through as protobuf, unverified; the other calls use JSON.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use axum::Router;
@@ -11,15 +12,18 @@ use bytes::Bytes;
 use muniment_client::{Client, Error, RawRead};
 use muniment_core::UnixMillis;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use crate::exit::{Exit, Missing, UsageError};
 use crate::failure;
+use crate::verbs::report::effectiveness::{Effectiveness, TERMINALS};
 use crate::verbs::report::reconcile::Reconciliation;
 use crate::verbs::stale;
 
-/// Exchanges of each status that a reconciliation lists.
+/// Exchanges of each status that a reconciliation lists by default, and at most.
 const LISTED: usize = 200;
+const LISTED_MAX: usize = 100_000;
 
 struct Api {
     client: Client,
@@ -33,6 +37,7 @@ pub(super) fn routes(client: Client, context: String) -> Router {
         .route("/api/context", post(describe))
         .route("/api/members", post(members))
         .route("/api/reconcile", post(reconcile))
+        .route("/api/effectiveness", post(effectiveness))
         .route("/api/{method}", post(relay))
         .with_state(Arc::new(Api { client, context }))
 }
@@ -63,18 +68,44 @@ async fn members(State(api): Shared) -> Response {
 struct ReconcileRequest {
     since_ms: Option<u64>,
     until_ms: Option<u64>,
+    bureau: Option<u32>,
+    listed: Option<usize>,
     #[serde(default)]
     unproven: bool,
 }
 
 /// The JSON of `muniment report reconcile --all`, with the latest exchanges of each status.
 async fn reconcile(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
-    let ReconcileRequest { since_ms, until_ms, unproven } =
-        serde_json::from_slice(&body).map_err(|error| UsageError(format!("invalid request: {error}")))?;
-    let period = UnixMillis(since_ms.unwrap_or(0))..UnixMillis(until_ms.unwrap_or(u64::MAX));
-    let mut report = Box::pin(Reconciliation::of(&api.client, period, unproven)).await?;
-    report.keep_latest(LISTED);
-    Ok(respond(&report.to_json()))
+    let ReconcileRequest { since_ms, until_ms, bureau, listed, unproven } = request(&body)?;
+    let period = period([since_ms.unwrap_or(0), until_ms.unwrap_or(u64::MAX)])?;
+    let listed = (bureau, listed.unwrap_or(LISTED).min(LISTED_MAX));
+    let report = Box::pin(Reconciliation::latest(&api.client, period, unproven, listed)).await?;
+    Ok(([(header::CONTENT_TYPE, "application/json")], serde_json::to_vec(&report)?).into_response())
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EffectivenessRequest {
+    before: [u64; 2],
+    after: [u64; 2],
+    #[serde(default)]
+    unproven: bool,
+}
+
+/// The JSON of `muniment report effectiveness`.
+async fn effectiveness(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+    let EffectivenessRequest { before, after, unproven } = request(&body)?;
+    let periods = [period(before)?, period(after)?];
+    Ok(respond(&Box::pin(Effectiveness::of(&api.client, periods, TERMINALS, unproven)).await?.to_json()))
+}
+
+fn request<T: DeserializeOwned>(body: &[u8]) -> Result<T, UsageError> {
+    serde_json::from_slice(body).map_err(|error| UsageError(format!("invalid request: {error}")))
+}
+
+fn period([from_ms, until_ms]: [u64; 2]) -> Result<Range<UnixMillis>, UsageError> {
+    let period = Some(UnixMillis(from_ms)..UnixMillis(until_ms)).filter(|period| !period.is_empty());
+    period.ok_or_else(|| UsageError("a period must end after it begins".to_owned()))
 }
 
 async fn relay(State(api): Shared, Path(name): Path<String>, request: Bytes) -> Result<Bytes, Failure> {

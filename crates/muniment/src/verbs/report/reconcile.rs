@@ -1,52 +1,53 @@
 //! `muniment report reconcile`.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
 use std::ops::Range;
 
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
-use serde_json::{Map, Value, json};
+use serde::ser::{Error as _, SerializeMap as _, SerializeSeq as _};
+use serde::{Serialize, Serializer};
+use serde_json::Value;
 
-use super::exchanges::{Exchange, Exchanges, KINDS, Name, Status, now};
-use super::{Basis, period_in_words, read};
+use super::exchange::{Exchange, Status};
+use super::lines::{COLUMNS, Line};
+use super::period_in_words;
+use super::reading::Reader;
+use super::spool::Spool;
+use super::totals::{By, COUNTS, Totals};
 use crate::cli::RowsFormat;
 use crate::console;
 use crate::exit::{Exit, UsageError};
+use crate::rows::Table;
 use crate::typed_time::{first_time, last_time};
-use crate::utc::utc;
+use crate::verbs::bureau::Bureaus;
 use crate::verbs::listing::print_json;
-use crate::verbs::party::Parties;
+use crate::verbs::scan::Basis;
 use crate::verbs::sheet;
-
-const COLUMNS: &[&str] = &[
-    "status",
-    "occurred_at",
-    "exchange",
-    "provider",
-    "consumer",
-    "provider_leaves",
-    "consumer_leaves",
-    "independent",
-    "differences",
-];
 
 /// Arguments of `muniment report reconcile`.
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Select exchanges that began at or after TIME, such as 2026-12 or 2026-12-16T09:30:00+08:00.
+    /// Select exchanges with a report that began at or after TIME, such as 2026-12 or 2026-12-16T09:30:00+08:00.
     #[arg(long, value_name = "TIME", value_parser = first_time)]
     since: Option<UnixMillis>,
-    /// Select exchanges that began before TIME.
+    /// Select exchanges with a report that began before TIME.
     #[arg(long, value_name = "TIME", value_parser = last_time)]
     until: Option<UnixMillis>,
     /// List matched exchanges too.
     #[arg(long)]
     all: bool,
+    /// List only the exchanges in which this bureau submitted or owes a report. The totals cover all.
+    #[arg(long, value_name = "BUREAU")]
+    involving: Option<String>,
+    /// Print totals instead of the exchanges. JSON always has all totals.
+    #[arg(long, value_enum, conflicts_with_all = ["all", "involving"])]
+    by: Option<By>,
     /// Read from one node, without proof that no record is missing.
     #[arg(long)]
     unproven: bool,
-    /// Output format. For a table and CSV, the totals go to stderr.
+    /// Output format. For a table and CSV, the summary goes to stderr.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
 }
@@ -56,118 +57,149 @@ pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Resul
     if period.is_empty() {
         return Err(UsageError("--until must be later than --since".to_owned()).into());
     }
-    let mut report = Reconciliation::of(client, period.clone(), arguments.unproven).await?;
-    report.listed.retain(|(status, ..)| arguments.all || *status != Status::Matched);
-    if arguments.output == RowsFormat::Json {
-        print_json(&report.to_json())?;
-        return Ok(Exit::Ok);
+    let reader = Reader::new(client, period.start, arguments.unproven).await?;
+    let bureau = arguments.involving.as_ref().map(|name| reader.bureaus.find(name)).transpose()?;
+    let is_listed = |it: &Exchange| {
+        arguments.by.is_none()
+            && (arguments.all || it.status() != Status::Matched)
+            && bureau.is_none_or(|bureau| it.bureaus().contains(&Some(bureau.0)))
+    };
+    let report = Reconciliation::read(reader, &period, is_listed).await?;
+    match (arguments.output, arguments.by) {
+        (RowsFormat::Json, _) => return Ok(print_json(&report).map(|()| Exit::Ok)?),
+        (output, Some(by)) => report.print_totals(by, output)?,
+        (output, None) => report.print_lines(output)?,
     }
-    let Reconciliation { basis, counts, dependent, listed } = report;
-    sheet::print(
-        COLUMNS,
-        listed.iter().map(|(status, name, it)| cells(*status, name, it)),
-        arguments.output,
-    )?;
-    let counts = counts.map(|(name, count)| format!("{count} {}", name.replace('_', "-")));
     console::note(format_args!("question: exchanges that began {}", period_in_words(&period)))?;
-    console::note(counts.join(", "))?;
-    if dependent > 0 {
-        console::note(format_args!(
-            "{dependent} pairs are not independent: one bureau submitted both sides"
-        ))?;
-    }
-    console::note(format_args!("from {basis}"))?;
+    report.summary().iter().try_for_each(console::note)?;
     Ok(Exit::Ok)
 }
 
-/// The exchanges that began in a period.
+/// The exchanges of a period. Its JSON is written without holding them in memory.
 pub(crate) struct Reconciliation {
     basis: Basis,
-    /// Exchanges by the name of their status.
-    counts: [(&'static str, usize); Status::ALL.len()],
-    /// Pairs of which one bureau submitted both sides.
-    dependent: usize,
-    /// Ascending by time.
-    listed: Vec<(Status, Name, Exchange)>,
+    bureaus: Bureaus,
+    totals: Totals,
+    /// By start and first leaf.
+    listed: RefCell<Spool<(u64, u64), Exchange>>,
 }
 
 impl Reconciliation {
-    pub(crate) async fn of(
+    /// The report with the latest `count` exchanges of each status, of one bureau or all. The totals cover all.
+    pub(crate) async fn latest(
         client: &Client,
         period: Range<UnixMillis>,
         unproven: bool,
+        (bureau, count): (Option<u32>, usize),
     ) -> anyhow::Result<Self> {
-        let (mut exchanges, now) = (Exchanges::default(), now());
-        let parties = Parties::read(client).await?;
-        let basis = read(client, (&KINDS, period.start), unproven, |it| exchanges.add(it, &parties)).await?;
-        let selected = exchanges.0.into_iter().filter(|(_, exchange)| period.contains(&exchange.from));
-        let mut all: Vec<_> =
-            selected.map(|(name, exchange)| (exchange.status(now), name, exchange)).collect();
-        all.sort_by_key(|(.., exchange)| exchange.from);
-        let counts =
-            Status::ALL.map(|status| (status.name(), all.iter().filter(|it| it.0 == status).count()));
-        let is_paired = |status| matches!(status, Status::Matched | Status::Mismatched);
-        let dependent =
-            all.iter().filter(|(status, _, it)| is_paired(*status) && !it.is_independent()).count();
-        Ok(Self { basis, counts, dependent, listed: all })
-    }
-
-    /// Lists only the latest `count` exchanges of each status. The totals stay.
-    pub(crate) fn keep_latest(&mut self, count: usize) {
-        let mut surplus = BTreeMap::from(self.counts.map(|(name, all)| (name, all.saturating_sub(count))));
-        self.listed.retain(|(status, ..)| match surplus.get_mut(status.name()) {
-            Some(left @ 1..) => {
-                *left -= 1;
-                false
+        let reader = Reader::new(client, period.start, unproven).await?;
+        let is_listed = |it: &Exchange| count > 0 && (bureau.is_none() || it.bureaus().contains(&bureau));
+        let report = Self::read(reader, &period, is_listed).await?;
+        let (mut latest, mut counts) = (Spool::new(), [0; Status::ALL.len()]);
+        for exchange in report.listed.borrow_mut().sorted()?.rev() {
+            let exchange = exchange?;
+            counts[exchange.status() as usize] += 1;
+            if counts[exchange.status() as usize] <= count {
+                latest.push(place(&exchange), &exchange)?;
             }
-            _ => true,
+        }
+        Ok(Self { listed: RefCell::new(latest), ..report })
+    }
+
+    pub(crate) const fn matched(&self) -> usize {
+        self.totals.all.of(Status::Matched)
+    }
+
+    async fn read(
+        mut reader: Reader<'_>,
+        period: &Range<UnixMillis>,
+        is_listed: impl Fn(&Exchange) -> bool,
+    ) -> anyhow::Result<Self> {
+        let mut listed = Spool::new();
+        let list = |it: &Exchange| if is_listed(it) { listed.push(place(it), it) } else { Ok(()) };
+        let totals = Box::pin(reader.period((period, &[]), |_| {}, list)).await?;
+        Ok(Self { basis: reader.basis, bureaus: reader.bureaus, totals, listed: RefCell::new(listed) })
+    }
+
+    fn each(&self, mut visit: impl FnMut(Line<'_>) -> anyhow::Result<()>) -> anyhow::Result<()> {
+        let mut listed = self.listed.borrow_mut();
+        listed.sorted()?.try_for_each(|it| visit(Line { exchange: &it?, bureaus: &self.bureaus }))
+    }
+
+    fn print_lines(&self, output: RowsFormat) -> anyhow::Result<()> {
+        if output == RowsFormat::Csv {
+            console::result(sheet::head(COLUMNS))?;
+            return self.each(|line| Ok(console::result(sheet::line(&line.csv_cells()))?));
+        }
+        let mut table = Table::new(super::lines::TABLE_COLUMNS);
+        self.each(|line| {
+            table.widen(&line.table_cells());
+            Ok(())
+        })?;
+        console::result(table.head())?;
+        self.each(|line| Ok(console::result(table.line(&line.table_cells()))?))
+    }
+
+    fn print_totals(&self, by: By, output: RowsFormat) -> anyhow::Result<()> {
+        let rows = self.totals.rows(by, &self.bureaus).into_iter();
+        let rows = rows.map(|(name, total)| {
+            std::iter::once(name).chain(total.counts().map(|it| it.to_string())).collect()
         });
+        sheet::print(&[&[by.column()], &COUNTS[..]].concat(), rows, output)
     }
 
-    pub(crate) fn to_json(&self) -> Value {
-        let Self { basis, counts, dependent, listed } = self;
-        let counts: Map<String, Value> =
-            counts.iter().map(|(name, count)| ((*name).into(), json!(count))).collect();
-        let listed: Vec<Value> = listed.iter().map(|(status, name, it)| to_json(*status, name, it)).collect();
-        json!({"basis": basis, "counts": counts, "not_independent": dependent, "exchanges": listed})
+    fn summary(&self) -> Vec<String> {
+        let Totals { all, dependent, .. } = &self.totals;
+        let is_shown = |status: &Status| *status <= Status::Ambiguous || all.of(*status) > 0;
+        let counts =
+            Status::ALL.into_iter().filter(is_shown).map(|it| format!("{} {}", all.of(it), it.label()));
+        let mut lines = vec![counts.collect::<Vec<_>>().join(", ")];
+        for (name, total) in self.totals.rows(By::Bureau, &self.bureaus) {
+            let findings = [
+                (total.missing, "reports missing"),
+                (total.late, "reported late"),
+                (total.of(Status::Mismatched), "exchanges mismatched"),
+                (total.of(Status::ThirdParty), "reports in others' names"),
+            ];
+            let found = findings.iter().filter(|it| it.0 > 0).map(|(count, what)| format!("{what}: {count}"));
+            let found = found.collect::<Vec<_>>().join(", ");
+            lines.extend((!found.is_empty()).then(|| format!("{name}: {found}")));
+        }
+        lines.extend(super::cannot_tell(all.of(Status::CannotTell)));
+        if *dependent > 0 {
+            lines.push(format!("{dependent} pairs are not independent: one bureau submitted both sides"));
+        }
+        lines.push(format!("from {}", self.basis));
+        lines
     }
 }
 
-fn leaves(exchange: &Exchange) -> [Vec<u64>; 2] {
-    exchange.sides.each_ref().map(|side| side.iter().map(|(leaf, _)| leaf.0).collect())
+fn place(exchange: &Exchange) -> (u64, u64) {
+    (exchange.start().0, exchange.first().leaf)
 }
 
-fn cells(status: Status, name: &Name, exchange: &Exchange) -> Vec<String> {
-    let [of_provider, of_consumer] =
-        leaves(exchange).map(|leaves| leaves.iter().map(u64::to_string).collect::<Vec<_>>().join(" "));
-    let differences = exchange.differences.iter();
-    let differences = differences.map(|(field, [one, other])| format!("{field}: {one} against {other}"));
-    vec![
-        status.name().replace('_', "-"),
-        utc(exchange.from),
-        name.exchange.clone(),
-        name.provider.clone(),
-        name.consumer.clone(),
-        of_provider,
-        of_consumer,
-        if exchange.is_independent() { "yes" } else { "no" }.to_owned(),
-        differences.collect::<Vec<_>>().join("; "),
-    ]
+impl Serialize for Reconciliation {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut map = serializer.serialize_map(None)?;
+        map.serialize_entry("basis", &self.basis)?;
+        map.serialize_entry("counts", &Value::from(self.totals.counts_to_json()))?;
+        map.serialize_entry("not_independent", &self.totals.dependent)?;
+        map.serialize_entry("totals", &self.totals.to_json(&self.bureaus))?;
+        map.serialize_entry("exchanges", &Listed(self))?;
+        map.end()
+    }
 }
 
-fn to_json(status: Status, name: &Name, exchange: &Exchange) -> Value {
-    let [of_provider, of_consumer] = leaves(exchange);
-    let difference = |(field, [one, other]): &(_, [String; 2])| json!({"field": field, "provider": one, "consumer": other});
-    json!({
-        "status": status.name(),
-        "kind": if name.is_delivery { "delivery" } else { "access" },
-        "occurred_at": utc(exchange.from),
-        "exchange": name.exchange,
-        "provider": name.provider,
-        "consumer": name.consumer,
-        "provider_leaves": of_provider,
-        "consumer_leaves": of_consumer,
-        "independent": exchange.is_independent(),
-        "differences": exchange.differences.iter().map(difference).collect::<Vec<_>>(),
-    })
+/// The array of a report's exchanges.
+struct Listed<'a>(&'a Reconciliation);
+
+impl Serialize for Listed<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (mut all, mut listed) = (serializer.serialize_seq(None)?, self.0.listed.borrow_mut());
+        for exchange in listed.sorted().map_err(S::Error::custom)? {
+            let exchange = &exchange.map_err(S::Error::custom)?;
+            all.serialize_element(&Line { exchange, bureaus: &self.0.bureaus }.to_json())?;
+        }
+        all.end()
+    }
 }

@@ -1,0 +1,77 @@
+//! The corrections of records.
+//!
+//! The ledger accepts a `corrected` record from any bureau about any leaf. One counts only if it comes after its
+//! target, and has the same submitter.
+
+use std::collections::BTreeMap;
+
+use muniment_client::{Client, LedgerRecord};
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Period, Question};
+use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+
+use super::scan::{Basis, scan};
+use super::view::kind_name;
+
+/// One `corrected` record.
+#[derive(Clone, Debug)]
+pub(crate) struct Correction {
+    pub(crate) leaf: LeafIndex,
+    submitter: BureauNumber,
+    /// The path of the field, as the submitter wrote it.
+    pub(crate) field: String,
+    pub(crate) value: String,
+}
+
+impl Correction {
+    /// The field's path within the body of its target, whose kind may stand before it.
+    pub(crate) fn field_in(&self, target: &LedgerRecord) -> &str {
+        let within = self.field.strip_prefix(kind_name(target.stub.kind)).and_then(|it| it.strip_prefix('.'));
+        within.unwrap_or(&self.field)
+    }
+}
+
+/// The corrections that the caller may read, by their targets.
+#[derive(Debug, Default)]
+pub(crate) struct Corrections {
+    by_target: BTreeMap<LeafIndex, Vec<Correction>>,
+    pub(crate) basis: Basis,
+}
+
+impl Corrections {
+    /// Reads those that were accepted from a time on.
+    pub(crate) async fn read(
+        client: &Client,
+        accepted_from: UnixMillis,
+        unproven: bool,
+    ) -> anyhow::Result<Self> {
+        let accepted = Some(Period { from_ms: accepted_from.0, to_ms: 0 });
+        let question =
+            Question { kinds: vec![Kind::Corrected.number().into()], accepted, ..Question::default() };
+        let mut all = Self::default();
+        let add = |found: &LedgerRecord| {
+            all.add(found);
+            Ok(())
+        };
+        let basis = Box::pin(scan(client, question, unproven, add)).await?;
+        Ok(Self { basis, ..all })
+    }
+
+    /// Adds a record if it is a correction. Records must come in the order of their leaves.
+    pub(crate) fn add(&mut self, found: &LedgerRecord) {
+        let Some(Body::Corrected(it)) = found.record.as_ref().and_then(|record| record.body.as_ref()) else {
+            return;
+        };
+        let (field, value, submitter) = (it.field.clone(), it.value.clone(), found.stub.submitter);
+        if let Some(target) = it.target.map(|leaf| LeafIndex(leaf.index)).filter(|leaf| *leaf < found.leaf) {
+            let correction = Correction { leaf: found.leaf, submitter, field, value };
+            self.by_target.entry(target).or_default().push(correction);
+        }
+    }
+
+    /// The corrections of a record that count, oldest first.
+    pub(crate) fn of(&self, record: &LedgerRecord) -> impl Iterator<Item = &Correction> {
+        let submitter = record.stub.submitter;
+        self.by_target.get(&record.leaf).into_iter().flatten().filter(move |it| it.submitter == submitter)
+    }
+}

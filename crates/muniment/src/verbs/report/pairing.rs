@@ -1,0 +1,233 @@
+//! Turns reports into exchanges. It accuses no side that may have told the truth, and lets no third bureau change a
+//! status.
+//!
+//! Reports are first paired with those that have the same ID and parties. One that stays alone is then compared with
+//! the other single reports of that ID, if they come from a bureau that may speak for its other side.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher as _, RandomState};
+
+use muniment_client::LedgerRecord;
+use muniment_core::limits::{CLAIMED_TIME_MS, FUTURE_MS, LATE_REPORT_MS};
+use muniment_core::{Kind, UnixMillis};
+
+use super::exchange::{Exchange, Status};
+use super::side::Report;
+use super::spool::Spool;
+
+pub(super) const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+/// The most reports with one ID that are compared with each other at a time.
+const GROUP_MAX: usize = 1_000;
+/// A pair's neighbours in time must be at least this far away.
+const SEPARATION_MS: u64 = 1_000;
+
+/// How far apart the two reports of one exchange are looked for. Clocks differ, and a delivery is acknowledged later.
+pub(super) const fn margin_ms(is_delivery: bool) -> u64 {
+    if is_delivery { CLAIMED_TIME_MS } else { DAY_MS }
+}
+
+/// Collects reports in any order.
+pub(super) struct Pairing {
+    /// By hashes of the ID and of the parties, and by time.
+    reports: Spool<(u64, u32, u64), Report>,
+    hasher: RandomState,
+    surroundings: Surroundings,
+}
+
+/// What decides the status of a single report, and who owes the other half.
+#[derive(Default)]
+struct Surroundings {
+    /// For each side and name without an owner, the bureau that reports for it; `None` if several do.
+    reporters: [BTreeMap<String, Option<u32>>; 2],
+    /// By kind and submitter, the days on which withheld reports begin, and whether they are spans.
+    withheld: BTreeMap<(u8, u32), BTreeSet<(bool, u64)>>,
+}
+
+/// Who asks, and when.
+pub(super) struct Viewpoint<'a> {
+    pub(super) now: UnixMillis,
+    /// Whether the caller can read every record that has this name.
+    pub(super) owns: &'a dyn Fn(&str) -> bool,
+}
+
+impl Pairing {
+    pub(super) fn new() -> Self {
+        Self { reports: Spool::new(), hasher: RandomState::new(), surroundings: Surroundings::default() }
+    }
+
+    pub(super) fn add(&mut self, report: &Report) -> anyhow::Result<()> {
+        if report.own().owners.is_empty() {
+            let (reporters, submitter) =
+                (&mut self.surroundings.reporters[report.side()], Some(report.submitter));
+            let known = reporters.entry(report.own().name.clone()).or_insert(submitter);
+            *known = known.filter(|_| *known == submitter);
+        }
+        #[expect(clippy::cast_possible_truncation, reason = "part of a hash")]
+        let parties = self.hasher.hash_one(report.party_keys()) as u32;
+        self.reports.push((self.hasher.hash_one(report.id()), parties, report.from_ms), report)
+    }
+
+    pub(super) fn add_withheld(&mut self, found: &LedgerRecord) {
+        let days = self.surroundings.withheld.entry((found.stub.kind, found.stub.submitter.0)).or_default();
+        days.insert((found.stub.imprecise, found.stub.occurred_at.0 / DAY_MS));
+    }
+
+    /// Visits every exchange and every third party's report, in no order.
+    pub(super) fn finish(
+        mut self,
+        viewpoint: &Viewpoint<'_>,
+        mut visit: impl FnMut(Exchange) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let (mut group, mut singles, mut is_cut) = (Vec::<Report>::new(), Vec::new(), false);
+        for next in self.reports.sorted()?.map(Some).chain([None]) {
+            let next = next.transpose()?;
+            if let Some(report) = next.as_ref().filter(|report| !report.own().accepts(report.submitter)) {
+                visit(Exchange::new(Status::ThirdParty, vec![report.clone()], false))?;
+                continue;
+            }
+            let both = group.last().zip(next.as_ref());
+            let is_same_id = both.is_some_and(|(last, next)| last.id() == next.id());
+            let is_same =
+                is_same_id && both.is_some_and(|(last, next)| last.party_keys() == next.party_keys());
+            if !is_same || group.len() == GROUP_MAX {
+                let found = same_parties(std::mem::take(&mut group), is_cut || is_same, &mut singles);
+                found.into_iter().try_for_each(&mut visit)?;
+                is_cut = is_same;
+            }
+            if !is_same_id || singles.len() >= GROUP_MAX {
+                let single = |report| self.surroundings.single(report, viewpoint);
+                other_parties(&std::mem::take(&mut singles), single).into_iter().try_for_each(&mut visit)?;
+            }
+            group.extend(next);
+        }
+        Ok(())
+    }
+}
+
+/// Pairs reports of one ID and the same parties, which ascend by time. `is_part` says that there are more of them.
+fn same_parties(reports: Vec<Report>, is_part: bool, singles: &mut Vec<Report>) -> Vec<Exchange> {
+    let mut distinct: Vec<Report> = Vec::with_capacity(reports.len());
+    for report in reports {
+        let is_repeated = |it: &Report| {
+            (it.side(), it.last_ms, &it.values) == (report.side(), report.last_ms, &report.values)
+        };
+        if !distinct.iter().rev().take_while(|it| it.from_ms == report.from_ms).any(is_repeated) {
+            distinct.push(report);
+        }
+    }
+    match &distinct[..] {
+        _ if is_part => return by_time(distinct),
+        [one, other] if one.side() != other.side() => {
+            // Reports that differ and lie far apart may be of two exchanges.
+            if one.agrees_with(other) || one.distance_ms(other) <= margin_ms(one.is_delivery) {
+                distinct.sort_by_key(Report::side);
+                let mut both = distinct.into_iter();
+                return both
+                    .next()
+                    .zip(both.next())
+                    .map(|(a, b)| Exchange::pair(a, b, false))
+                    .into_iter()
+                    .collect();
+            }
+        }
+        [] | [_] => {}
+        _ => return by_time(distinct),
+    }
+    singles.extend(distinct);
+    Vec::new()
+}
+
+/// Pairs the reports of a reused ID where two are much closer to each other than to any other. The rest are ambiguous.
+fn by_time(reports: Vec<Report>) -> Vec<Exchange> {
+    let (mut exchanges, mut latest_ms) = (Vec::<Exchange>::new(), None::<u64>);
+    let mut left = std::collections::VecDeque::from(reports);
+    while let Some(report) = left.pop_front() {
+        let before_ms = latest_ms.map_or(u64::MAX, |latest| report.from_ms.saturating_sub(latest));
+        let is_partner = |next: &Report| {
+            let end_ms = report.last_ms.max(next.last_ms);
+            let after_ms = left.get(1).map_or(u64::MAX, |third| third.from_ms.saturating_sub(end_ms));
+            // A wrong pair that differs would accuse both sides, so it needs more room.
+            let (distance_ms, factor) =
+                (report.distance_ms(next), if report.agrees_with(next) { 2 } else { 10 });
+            next.side() != report.side()
+                && distance_ms <= margin_ms(report.is_delivery)
+                && before_ms.min(after_ms) >= factor * distance_ms + SEPARATION_MS
+        };
+        let partner = if left.front().is_some_and(is_partner) { left.pop_front() } else { None };
+        latest_ms = latest_ms.max(Some(report.last_ms)).max(partner.as_ref().map(|it| it.last_ms));
+        match (partner, exchanges.last_mut()) {
+            (Some(partner), _) => exchanges.push(Exchange::pair(report, partner, true)),
+            (None, Some(last)) if last.status() == Status::Ambiguous && before_ms <= FUTURE_MS => {
+                last.reports.push(report)
+            }
+            (None, _) => exchanges.push(Exchange::new(Status::Ambiguous, vec![report], true)),
+        }
+    }
+    exchanges
+}
+
+/// Compares single reports of one ID that name different parties.
+///
+/// Each is judged from its own point of view: only a bureau that may speak for its other side can contradict it. Two
+/// reports that contradict each other are one exchange.
+fn other_parties(singles: &[Report], single: impl Fn(Report) -> Exchange) -> Vec<Exchange> {
+    let contradicts = |report: &Report, other: &Report| {
+        let ([provider, consumer], named) = (report.party_keys(), other.party_keys());
+        let is_related = provider == named[0] || consumer == named[1] || [consumer, provider] == named;
+        other.side() != report.side()
+            && is_related
+            && report.other().accepts(other.submitter)
+            && report.distance_ms(other) <= margin_ms(report.is_delivery)
+    };
+    let only_one = |report: &Report| {
+        let mut found = (0..singles.len()).filter(|at| contradicts(report, &singles[*at]));
+        found.next().filter(|_| found.next().is_none())
+    };
+    let partners: Vec<Option<usize>> = singles.iter().map(only_one).collect();
+    let judged = singles.iter().enumerate().filter_map(|(at, report)| match partners[at] {
+        Some(partner) if partners[partner] == Some(at) && report.is_consumer => None,
+        Some(partner) => Some(Exchange::pair(report.clone(), singles[partner].clone(), false)),
+        None => Some(single(report.clone())),
+    });
+    judged.collect()
+}
+
+impl Surroundings {
+    fn single(&self, report: Report, viewpoint: &Viewpoint<'_>) -> Exchange {
+        let other = report.other();
+        let usual = || *self.reporters[1 - report.side()].get(&other.name)?;
+        let awaited = other.owners.first().copied().or_else(usual);
+        let sees_all = report.parties.iter().any(|party| (viewpoint.owns)(&party.name));
+        let status = if !sees_all && self.may_be_withheld(&report) {
+            Status::CannotTell
+        } else if viewpoint.now.0 <= report.last_ms.saturating_add(LATE_REPORT_MS) {
+            Status::Pending
+        } else {
+            Status::OneSided
+        };
+        Exchange { awaited, ..Exchange::new(status, vec![report], false) }
+    }
+
+    /// Whether the stub of a withheld record fits the other half of a report.
+    fn may_be_withheld(&self, report: &Report) -> bool {
+        let kind = match (report.is_delivery, report.is_consumer) {
+            (false, _) => Kind::AccessExecuted,
+            (true, false) => Kind::DeliveryAcknowledged,
+            (true, true) => Kind::DataDelivered,
+        };
+        let margin = margin_ms(report.is_delivery);
+        let (from_ms, last_day) = (report.from_ms.saturating_sub(margin), (report.last_ms + margin) / DAY_MS);
+        // A stub does not show where a span ends.
+        let starts = [(false, from_ms), (true, from_ms.saturating_sub(CLAIMED_TIME_MS))];
+        let fitting =
+            self.withheld.iter().filter(|((of, by), _)| *of == kind.number() && report.other().accepts(*by));
+        fitting.into_iter().any(|(_, days)| {
+            starts.iter().any(|(is_span, from_ms)| {
+                days.range((*is_span, from_ms / DAY_MS)..=(*is_span, last_day)).next().is_some()
+            })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

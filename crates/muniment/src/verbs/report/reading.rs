@@ -1,0 +1,131 @@
+//! Reads a period's records, and enough around it to find the other half of each exchange.
+
+use std::ops::Range;
+
+use muniment_client::{Client, LedgerRecord};
+use muniment_core::v1::{Period, Question};
+use muniment_core::{Kind, UnixMillis};
+
+use super::exchange::Exchange;
+use super::owners::Owners;
+use super::pairing::{DAY_MS, Pairing, Viewpoint, margin_ms};
+use super::side::Report;
+use super::totals::Totals;
+use crate::utc::now;
+use crate::verbs::bureau::Bureaus;
+use crate::verbs::corrections::Corrections;
+use crate::verbs::scan::{Basis, scan};
+
+const DELIVERIES: [Kind; 2] = [Kind::DataDelivered, Kind::DeliveryAcknowledged];
+
+/// The ledger at one tree size, and what all of its periods share.
+pub(super) struct Reader<'a> {
+    client: &'a Client,
+    unproven: bool,
+    pub(super) bureaus: Bureaus,
+    owners: Owners,
+    corrections: Corrections,
+    pub(super) basis: Basis,
+}
+
+/// The reports of a period while they are read.
+struct Collected<'a> {
+    period: &'a Range<UnixMillis>,
+    pairing: Pairing,
+    totals: Totals,
+    /// The latest end of an access that begins in the period.
+    last_ms: u64,
+}
+
+impl<'a> Reader<'a> {
+    /// Prepares for periods from `since` on.
+    pub(super) async fn new(client: &'a Client, since: UnixMillis, unproven: bool) -> anyhow::Result<Self> {
+        let earliest = UnixMillis(since.0.saturating_sub(margin_ms(true) + DAY_MS));
+        let corrections = Corrections::read(client, earliest, unproven).await?;
+        let (bureaus, owners) = (Bureaus::read(client).await?, Owners::read(client, unproven).await?);
+        Ok(Self { client, unproven, bureaus, owners, basis: corrections.basis.clone(), corrections })
+    }
+
+    /// Reconciles a period, and visits its exchanges in no order. `records` is shown the period's records of `kinds`, and
+    /// those that report an exchange.
+    pub(super) async fn period(
+        &mut self,
+        (period, kinds): (&Range<UnixMillis>, &[Kind]),
+        mut records: impl FnMut(&LedgerRecord),
+        mut exchanges: impl FnMut(&Exchange) -> anyhow::Result<()>,
+    ) -> anyhow::Result<Totals> {
+        let mut collected =
+            Collected { period, pairing: Pairing::new(), totals: Totals::default(), last_ms: 0 };
+        let around =
+            |margin: u64| days(period.start.0.saturating_sub(margin), period.end.0.saturating_add(margin));
+        let (near, others) =
+            (around(margin_ms(false)), kinds.iter().filter(|kind| !DELIVERIES.contains(kind)));
+        let kinds: Vec<Kind> = others
+            .copied()
+            .filter(|kind| *kind != Kind::AccessExecuted)
+            .chain([Kind::AccessExecuted])
+            .collect();
+        self.read((&kinds, near, 0), &mut collected, &mut records).await?;
+        self.read((&DELIVERIES, around(margin_ms(true)), 0), &mut collected, &mut records).await?;
+        // A claimed time may be a whole month, and the other side's any moment of it.
+        if let Some(Period { to_ms: read_ms @ 1.., .. }) = near
+            && collected.last_ms >= period.end.0
+        {
+            let later = days(read_ms, (collected.last_ms + margin_ms(false)).max(read_ms));
+            if later.is_some_and(|later| later.to_ms > read_ms) {
+                self.read((&[Kind::AccessExecuted], later, read_ms), &mut collected, &mut records).await?;
+            }
+        }
+        let Collected { pairing, mut totals, .. } = collected;
+        let owns = |name: &str| self.client.bureau().is_some_and(|caller| self.owners.is_owner(caller, name));
+        pairing.finish(&Viewpoint { now: now(), owns: &owns }, |exchange| {
+            let Some(start) = exchange.start_within(period) else { return Ok(()) };
+            totals.add_exchange(&exchange, start);
+            exchanges(&exchange)
+        })?;
+        Ok(totals)
+    }
+
+    /// Adds the records of some kinds that overlap some days, and do not begin before `from_ms`.
+    async fn read(
+        &mut self,
+        (kinds, occurred, from_ms): (&[Kind], Option<Period>, u64),
+        collected: &mut Collected<'_>,
+        records: &mut impl FnMut(&LedgerRecord),
+    ) -> anyhow::Result<()> {
+        let question = Question {
+            kinds: kinds.iter().map(|kind| kind.number().into()).collect(),
+            occurred,
+            ..Question::default()
+        };
+        let Self { owners, corrections, basis, .. } = self;
+        let visit = |found: &LedgerRecord| {
+            if found.stub.occurred_at.0 < from_ms || basis.end.is_some_and(|end| found.leaf >= end) {
+                return Ok(());
+            }
+            let is_within = collected.period.contains(&found.stub.occurred_at);
+            if is_within {
+                basis.records += 1;
+                basis.withheld += usize::from(found.is_withheld());
+                records(found);
+            }
+            if found.is_withheld() {
+                collected.pairing.add_withheld(found);
+            }
+            let Some(report) = Report::of(found, corrections, owners) else { return Ok(()) };
+            if is_within {
+                collected.totals.add_report(&report);
+                collected.last_ms =
+                    collected.last_ms.max(if report.is_delivery { 0 } else { report.last_ms });
+            }
+            collected.pairing.add(&report)
+        };
+        Box::pin(scan(self.client, question, self.unproven, visit)).await.map(drop)
+    }
+}
+
+/// The whole UTC days that cover a time; `None` for all time.
+fn days(from_ms: u64, until_ms: u64) -> Option<Period> {
+    let to_ms = until_ms.checked_next_multiple_of(DAY_MS).unwrap_or(0);
+    Some(Period { from_ms: from_ms - from_ms % DAY_MS, to_ms }).filter(|days| *days != Period::default())
+}
