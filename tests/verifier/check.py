@@ -144,7 +144,10 @@ def check_files(_: str, files: dict[str, Any], trust: v.Trust) -> Checks:
     text = next(case["text"].encode() for case in receipts["verified"] if case["name"] == receipts["tampered_of"])
     for case in receipts["tampered"]:
         cases.append((case, changed(text, case)))
-    proof, _, signatures = text.decode().split("\n\n")
+    proof, body, signatures = text.decode().split("\n\n")
+    other_members = f"{body.rpartition(' ')[0]} {'A' * 43}="
+    for exit_code, lines in [(3, signatures), (5, signatures.replace("\u2014 ", "\u2014 other."))]:
+        cases.append(({"exit_code": exit_code, "step": "members"}, f"{proof}\n\n{other_members}\n\n{lines}".encode()))
     for case in files["checkpoint"]["refused_bodies"]:
         cases.append((case | {"step": "format"}, f"{proof}\n\n{case['body']}\n{signatures}".encode()))
     for case, file in cases:

@@ -674,7 +674,9 @@ def check_members(checkpoint: Checkpoint, lists: list[MemberList]) -> MemberList
     by_epoch = {members.epoch: members for members in lists}
     members, following = by_epoch.get(checkpoint.epoch), by_epoch.get(checkpoint.epoch + 1)
     require(members is not None, CANNOT_TELL, f"the members of epoch {checkpoint.epoch} are not known")
-    require(members.digest == checkpoint.members_digest, TAMPERED, "the checkpoint names another member list")
+    is_of_known_key = any(key.signer in checkpoint.signatures for known in lists for key in known.signing_keys)
+    exit_code = TAMPERED if is_of_known_key else CANNOT_TELL
+    require(members.digest == checkpoint.members_digest, exit_code, "the checkpoint names another member list")
     is_of_epoch = members.first_size <= checkpoint.size and (not following or checkpoint.size < following.first_size)
     require(is_of_epoch, TAMPERED, "the checkpoint's size is not of its epoch")
     size, root = members.last or (MAX_TREE_SIZE + 1, b"")

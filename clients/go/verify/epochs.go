@@ -37,6 +37,8 @@ func (e epochs) of(c *Checkpoint) (*memberList, error) {
 	switch {
 	case list == nil:
 		return nil, undecidable("the trust file does not have the members of epoch %d", c.Epoch)
+	case list.digest != c.membersDigest && !e.namesKeyOf(c):
+		return nil, undecidable("no known key signed the checkpoint: it is forged, or of another ledger with the same origin")
 	case list.digest != c.membersDigest:
 		return nil, tampered("the checkpoint names another member list than that of epoch %d", c.Epoch)
 	case c.Size < list.from || next != nil && c.Size >= next.from:
@@ -45,6 +47,20 @@ func (e epochs) of(c *Checkpoint) (*memberList, error) {
 		return nil, tampered("the checkpoint contradicts the last one of epoch %d", c.Epoch)
 	}
 	return list, nil
+}
+
+// namesKeyOf reports whether a signature line of the checkpoint has the name and ID of a member's key.
+func (e epochs) namesKeyOf(c *Checkpoint) bool {
+	for _, list := range e {
+		for _, member := range list.members {
+			for _, key := range member.keys {
+				if slices.ContainsFunc(c.signatures, func(s signature) bool { return s.signer == key.signer }) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // isOtherEpoch reports whether a checkpoint that is valid under known is neither of the trust file's newest

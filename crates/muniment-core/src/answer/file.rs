@@ -3,7 +3,9 @@
 
 use super::{AnswerFailure, AnswerLeaf, AnswerVerifier};
 use crate::canonical::{self, CanonicalError};
+use crate::handover::Handover;
 use crate::lines::{from_base64, to_base64};
+use crate::members::MemberList;
 use crate::schema::Schema;
 use crate::trust::TrustFile;
 use crate::verify::Outcome;
@@ -11,7 +13,7 @@ use crate::{TreeSize, v1};
 
 /// What the first line of every version begins with.
 pub const TITLE_START: &str = "muniment/answer@";
-/// The longest line.
+/// The longest line, without its 0a.
 pub const LINE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The first two lines of a file.
@@ -33,13 +35,28 @@ pub struct FileVerifier<'a> {
     line: usize,
     has_title: bool,
     answer: Option<AnswerVerifier>,
+    handed_over: Vec<MemberList>,
 }
 
 impl<'a> FileVerifier<'a> {
     /// A verifier before the first line.
     #[must_use]
     pub const fn new(trust: &'a TrustFile) -> Self {
-        Self { trust, line: 0, has_title: false, answer: None }
+        Self { trust, line: 0, has_title: false, answer: None, handed_over: Vec::new() }
+    }
+
+    /// Skips the complete lines of white space with which `bytes` start, and returns their length. This is much
+    /// faster than passing each to [`Self::line`].
+    pub fn skip_blank_lines(&mut self, bytes: &[u8]) -> usize {
+        let mut skipped = 0;
+        for (at, byte) in bytes.iter().take(LINE_BYTES_MAX).enumerate() {
+            if *byte == b'\n' {
+                (self.line, skipped) = (self.line + 1, at + 1);
+            } else if !byte.is_ascii_whitespace() {
+                break;
+            }
+        }
+        skipped
     }
 
     /// Verifies the next line, and returns its records. Blank lines, spaces around a line and a byte order mark
@@ -49,7 +66,7 @@ impl<'a> FileVerifier<'a> {
     /// [`AnswerFailure`].
     pub fn line(&mut self, line: &[u8]) -> Result<Vec<AnswerLeaf>, AnswerFailure> {
         self.line += 1;
-        if line.len() > LINE_BYTES_MAX {
+        if line.strip_suffix(b"\n").unwrap_or(line).len() > LINE_BYTES_MAX {
             let reason = format!("line {} has over {LINE_BYTES_MAX} bytes", self.line);
             return Err(AnswerFailure::format(Outcome::Malformed, reason));
         }
@@ -59,7 +76,9 @@ impl<'a> FileVerifier<'a> {
             _ if line.is_empty() => {}
             Some(answer) => return answer.page(&message(line, number, "page")?),
             None if self.has_title => {
-                self.answer = Some(AnswerVerifier::new(&message(line, number, "head")?, self.trust)?);
+                let head = message(line, number, "head")?;
+                self.answer = Some(AnswerVerifier::new(&head, self.trust)?);
+                self.handed_over = later_lists(&head, self.trust);
             }
             None => match line.strip_prefix(TITLE_START.as_bytes()) {
                 Some(b"v1") => self.has_title = true,
@@ -79,6 +98,12 @@ impl<'a> FileVerifier<'a> {
         self.answer.as_ref().map_or(TreeSize(0), |answer| answer.checkpoint().checkpoint.body.size)
     }
 
+    /// The member lists that the head's handovers add to those of the trust file; none before the head line.
+    #[must_use]
+    pub fn handed_over(&self) -> &[MemberList] {
+        &self.handed_over
+    }
+
     /// Checks that the file is complete, and returns what it proves.
     ///
     /// # Errors
@@ -88,6 +113,14 @@ impl<'a> FileVerifier<'a> {
         let answer = self.answer.ok_or_else(cut)?;
         answer.finish().map(|()| answer)
     }
+}
+
+/// The lists of a verified head's handovers. Those to epochs that the trust file knows were not verified.
+fn later_lists(head: &v1::AnswerHead, trust: &TrustFile) -> Vec<MemberList> {
+    let newest = trust.epochs.last().map(|list| list.epoch);
+    let handovers = head.handovers.iter().filter_map(|message| Handover::from_message(message).ok());
+    let later = handovers.filter(|handover| Some(handover.checkpoint.body.members_epoch) > newest);
+    later.filter_map(|handover| MemberList::decode(&handover.members).ok()).collect()
 }
 
 fn message<M: Schema>(line: &[u8], number: usize, keyword: &str) -> Result<M, AnswerFailure> {

@@ -2,6 +2,7 @@
 
 use muniment_core::answer::file::{FileVerifier, head_lines, page_line};
 use muniment_core::answer::{AnswerFailure, Statement};
+use muniment_core::checkpoint::Checkpoint;
 use muniment_core::leaf::Content;
 use muniment_core::tree::TreeAt;
 use muniment_core::trust::TrustFile;
@@ -127,6 +128,36 @@ fn dishonest(ledger: &Ledger) -> Vec<Case> {
     ]
 }
 
+/// The edges of the file's form: white space, the order of signature lines, and whose keys they name.
+fn edges(ledger: &Ledger) -> Vec<Case> {
+    let (question, checkpoint) = (question(), ledger.checkpoint(ledger.size()));
+    let pages = [page(ledger, &question, 0..5, &[1]), page(ledger, &question, 5..10, &[9])];
+    let head = head(ledger, &question);
+    let with = |head: &AnswerHead| text(head, &pages.each_ref());
+    let changed = |change: fn(&mut Checkpoint)| {
+        let mut checkpoint = checkpoint.clone();
+        change(&mut checkpoint);
+        with(&AnswerHead { checkpoint: checkpoint.to_note().into_bytes(), ..head.clone() })
+    };
+    let mut handover = ledger.handovers[0].clone();
+    handover.checkpoint.lines.reverse();
+    let unordered = AnswerHead { handovers: vec![handover.to_message()], ..head.clone() };
+    let foreign = |checkpoint: &mut Checkpoint| {
+        checkpoint.body.members_digest.0[0] ^= 1;
+        checkpoint.lines.iter_mut().for_each(|line| line.name.push('x'));
+    };
+    vec![
+        ("a head without pages", text(&head, &[]), "range", 3),
+        ("white space", with(&head).replace("@v1\n", "@v1\t\u{c}\r \n\n\u{feff} \n"), "", 0),
+        ("a vertical tab", with(&head) + "\u{b}\n", "format", 2),
+        ("a byte order mark after a space", with(&head) + " \u{feff}\n", "format", 2),
+        ("the checkpoint's signatures reversed", changed(|checkpoint| checkpoint.lines.reverse()), "", 0),
+        ("a handover's signatures reversed", with(&unordered), "handover", 3),
+        ("another member list", changed(|checkpoint| checkpoint.body.members_digest.0[0] ^= 1), "members", 3),
+        ("another member list and other keys", changed(foreign), "members", 5),
+    ]
+}
+
 /// A case's text is its `lines`, which are positions in the suite's, each followed by a newline.
 pub(super) fn answer() -> Value {
     let of_suite = |suite: Suite| {
@@ -134,6 +165,7 @@ pub(super) fn answer() -> Value {
         let mut cases = honest(&ledger);
         if suite == Suite::Blake3 {
             cases.extend(dishonest(&ledger));
+            cases.extend(edges(&ledger));
         }
         let mut describe = |(what, text, step, exit): Case| {
             let verified = verify(text.as_bytes(), &ledger.trust());

@@ -53,10 +53,12 @@ record Epochs(List<Epoch> all) {
     long size = checkpoint.size();
     long end =
         position + 1 < all.size() ? all.get((int) position + 1).members().from() : Long.MAX_VALUE;
+    boolean namesList = epoch.members().digest().equals(checkpoint.membersDigest());
     require(
-        epoch.members().digest().equals(checkpoint.membersDigest()),
-        TAMPERED,
-        "the checkpoint names another member list");
+        namesList || namesKeyOf(checkpoint),
+        UNDECIDABLE,
+        "no known key signed the checkpoint: it is forged, or of another ledger with this origin");
+    require(namesList, TAMPERED, "the checkpoint names another member list");
     require(
         epoch.members().from() <= size && size < end,
         TAMPERED,
@@ -67,6 +69,14 @@ record Epochs(List<Epoch> all) {
         TAMPERED,
         "the checkpoint contradicts the last one of its epoch");
     return epoch;
+  }
+
+  /** Returns whether a signature line of the checkpoint has the name and ID of a member's key. */
+  private boolean namesKeyOf(Checkpoint checkpoint) {
+    return all.stream()
+        .flatMap(epoch -> epoch.members().members().stream())
+        .flatMap(member -> member.noteKeys().stream())
+        .anyMatch(key -> checkpoint.signatures().containsKey(key.signer()));
   }
 
   /** Rows 19 to 22. Returns these epochs and those that the handovers add, up to the last one. */
