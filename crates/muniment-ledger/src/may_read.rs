@@ -2,7 +2,8 @@
 //!
 //! The readers are the record's submitter and supervisor, the owners of the names in it, the parties of the objects that it
 //! refers to, and auditors and supervisors. Decisions about the ledger itself concern every bureau, and handovers show
-//! them to every verifier anyway. All others get the stub and the proof, which still verify.
+//! them to every verifier anyway. All others get the stub and the proof, which still verify. A bureau's correction of
+//! its own earlier record also has that record's readers, unless the correction is confidential.
 //!
 //! A bureau can record objects alone, so two limits keep it from recording its way into others' records:
 //!
@@ -28,6 +29,8 @@ pub enum MayRead<'a> {
     No,
     /// It may if this licence was issued at an earlier leaf. The state does not record that leaf.
     IfIssuedBefore(&'a v1::LicenceUsed),
+    /// It may if the record at this earlier leaf has the same submitter, and the bureau may read that one.
+    IfMayReadTarget(LeafIndex),
 }
 
 /// Whether a bureau may ask a question.
@@ -59,6 +62,11 @@ pub fn may_read<'a>(
             MayRead::Yes
         }
         Some(Body::LicenceUsed(used)) if reader.recorded_licence(used) => MayRead::IfIssuedBefore(used),
+        Some(Body::Corrected(v1::Corrected { target: Some(target), .. }))
+            if target.index < leaf.0 && !reader.is_confidential =>
+        {
+            MayRead::IfMayReadTarget(LeafIndex(target.index))
+        }
         _ => MayRead::No,
     }
 }

@@ -13,6 +13,9 @@ use prost::Message as _;
 use super::lookup::Lookups;
 use crate::refused::{Answer, Refused};
 
+/// A correction can correct a correction. Read rights pass along this many, which bounds the cost of one read.
+const CORRECTIONS_FOLLOWED_MAX: usize = 4;
+
 /// Reads leaves out of one view for one caller.
 pub(crate) struct LeafReader<'a> {
     pub(crate) view: &'a LedgerView,
@@ -94,11 +97,24 @@ impl<'a> LeafReader<'a> {
     /// Whether the caller may read a leaf's body. What the ledger writes itself, no record, concerns everybody.
     /// It blocks.
     pub(crate) fn may_read(&self, leaf: LeafIndex, record: Option<&records::Record>) -> Answer<bool> {
-        match record.map_or(MayRead::Yes, |record| may_read(record, leaf, self.caller, &self.view.world)) {
+        record.map_or(Ok(true), |record| self.may_read_within(CORRECTIONS_FOLLOWED_MAX, leaf, record))
+    }
+
+    /// Follows at most `steps` corrections to their targets.
+    fn may_read_within(&self, steps: usize, leaf: LeafIndex, record: &records::Record) -> Answer<bool> {
+        match may_read(record, leaf, self.caller, &self.view.world) {
             MayRead::Yes => Ok(true),
             MayRead::No => Ok(false),
             MayRead::IfIssuedBefore(used) => {
                 self.lookups.licence_issues().precede(self.lookups, self.view, leaf, used)
+            }
+            MayRead::IfMayReadTarget(target) => {
+                let stub = self.stub(target)?;
+                if steps == 0 || stub.submitter.0 != record.submitter {
+                    return Ok(false);
+                }
+                let corrected = self.body(target, &stub)?.record;
+                corrected.map_or(Ok(false), |corrected| self.may_read_within(steps - 1, target, &corrected))
             }
         }
     }
