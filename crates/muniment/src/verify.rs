@@ -91,15 +91,12 @@ enum Opened {
 /// Opens each file once: it may be a pipe.
 fn open(path: &Path, trust: &Path) -> anyhow::Result<(Trusted, Opened)> {
     let trusted = Trusted::read(trust)?;
-    let (mut file, mut start) =
-        (File::open(path).with_context(|| format!("open {}", path.display()))?, Vec::new());
-    let read = file.by_ref().take(answer::START_BYTES).read_to_end(&mut start);
-    read.with_context(|| format!("read {}", path.display()))?;
-    let (is_answer, file) = (answer::is_answer(&start), Cursor::new(start).chain(file));
-    if is_answer {
-        return Ok((trusted, Opened::Answer(file)));
+    let mut file = File::open(path).with_context(|| format!("open {}", path.display()))?;
+    let start = bounded(file.by_ref(), path, RECEIPT_BYTES_MAX)?;
+    if answer::is_answer(&start) {
+        return Ok((trusted, Opened::Answer(Cursor::new(start).chain(file))));
     }
-    let bytes = cleaned(bounded(file, path, RECEIPT_BYTES_MAX)?, RECEIPT_BYTES_MAX);
+    let bytes = cleaned(start, RECEIPT_BYTES_MAX);
     let bytes = mailed::without_foreign_signatures(&bytes, &trusted.file).unwrap_or(bytes);
     Ok((trusted, Opened::Receipt(bytes)))
 }

@@ -49,7 +49,7 @@ pub(crate) async fn run(client: &Client, verb: FlagVerb) -> anyhow::Result<Exit>
     let filter = Some(RecordFilter { flags_any, ..RecordFilter::default() });
     let options = ListOptions { from: LeafIndex(arguments.from), filter, ..stale::list_options() };
     let bureaus = Bureaus::read(client).await?;
-    let (wanted, shown) = ((&arguments.period, arguments.limit), (&bureaus, arguments.output));
-    Listing::read(client, options, wanted, shown, |_| true).await?.print()?;
+    let records = Listing::read(client, options, (&arguments.period, arguments.limit), |_| true).await?;
+    records.shown(&bureaus, None).print(arguments.output)?;
     Ok(Exit::Ok)
 }

@@ -1,5 +1,7 @@
-//! Records that are printed in order. Their texts wait in a file, because there may be more of them than memory has room for: here
-//! stays where each is, some 50 bytes a record.
+//! Records that are printed in order. They wait in a file, because there may be more of them than memory has room
+//! for. Memory keeps only their positions, some 50 bytes a record.
+
+mod spooled;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -9,12 +11,13 @@ use anyhow::Context as _;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{Client, LedgerRecord, ListOptions};
 use muniment_core::Verdict;
-use serde::de::DeserializeOwned;
 use serde::ser::{Error as _, Serialize, SerializeSeq as _, Serializer};
 use serde_json::Value;
 use tempfile::SpooledTempFile;
 
 use super::bureau::Bureaus;
+use super::corrected::Corrected;
+use super::corrections::Corrections;
 use super::period::Period;
 use super::record::meaning;
 use super::{sheet, view};
@@ -22,15 +25,13 @@ use crate::cli::RowsFormat;
 use crate::console;
 use crate::rows::Table;
 
-/// Bytes of texts that wait in memory.
+/// Bytes of records that wait in memory.
 const IN_MEMORY: usize = 4 * 1024 * 1024;
 
-/// What was found, as it will be printed.
-pub(crate) struct Listing<'a> {
-    bureaus: &'a Bureaus,
-    output: RowsFormat,
-    texts: RefCell<SpooledTempFile>,
-    /// Where the file of texts ends.
+/// What was found, in the order in which it will be printed.
+pub(crate) struct Listing {
+    file: RefCell<SpooledTempFile>,
+    /// Where the file ends.
     end: u64,
     /// By when it happened, if that is the order, and by its leaf.
     records: BTreeMap<(u64, u64), Listed>,
@@ -44,10 +45,9 @@ struct Listed {
     is_proven: bool,
 }
 
-impl<'a> Listing<'a> {
-    pub(crate) fn new(bureaus: &'a Bureaus, output: RowsFormat) -> Self {
-        let texts = RefCell::new(SpooledTempFile::new(IN_MEMORY));
-        Self { bureaus, output, texts, end: 0, records: BTreeMap::new() }
+impl Listing {
+    pub(crate) fn new() -> Self {
+        Self { file: RefCell::new(SpooledTempFile::new(IN_MEMORY)), end: 0, records: BTreeMap::new() }
     }
 
     /// Adds a record, to be printed in the order of occurrence or of leaves.
@@ -62,7 +62,6 @@ impl<'a> Listing<'a> {
         client: &Client,
         options: ListOptions,
         (period, limit): (&Period, usize),
-        (bureaus, output): (&'a Bureaus, RowsFormat),
         mut is_meant: impl FnMut(&LedgerRecord) -> bool,
     ) -> anyhow::Result<Self> {
         // Where all are asked for, nobody goes on from a leaf.
@@ -75,7 +74,7 @@ impl<'a> Listing<'a> {
             client.list(ListOptions { filter, page_size, ..options.clone() })
         });
         let mut found = std::pin::pin!(stream::iter(lists).flatten());
-        let mut listing = Self::new(bureaus, output);
+        let mut listing = Self::new();
         let (mut left_out, mut unclear) = (0_u64, 0_u64);
         while let Some(record) = found.try_next().await? {
             if !has_flag(&record) || !period.has(&record) || !is_meant(&record) {
@@ -118,15 +117,11 @@ impl<'a> Listing<'a> {
     }
 
     fn add(&mut self, place: (u64, u64), record: &LedgerRecord) -> anyhow::Result<()> {
-        let text = match self.output {
-            RowsFormat::Json => serde_json::to_vec(&view::json(record)?)?,
-            RowsFormat::Csv => serde_json::to_vec(&sheet::row(record, self.bureaus)?)?,
-            RowsFormat::Table => serde_json::to_vec(&view::cells(record, self.bureaus))?,
-        };
-        self.texts.get_mut().write_all(&text)?;
+        let bytes = spooled::encode(record);
+        self.file.get_mut().write_all(&bytes)?;
         let (verdict, is_proven) = (record.stub.verdict, record.included_in.is_some());
-        self.records.insert(place, Listed { at: self.end, bytes: text.len(), verdict, is_proven });
-        self.end += text.len() as u64;
+        self.records.insert(place, Listed { at: self.end, bytes: bytes.len(), verdict, is_proven });
+        self.end += bytes.len() as u64;
         Ok(())
     }
 
@@ -134,28 +129,56 @@ impl<'a> Listing<'a> {
         self.records.is_empty()
     }
 
+    /// The records as they are printed. `corrections` is `None` if they were not looked for.
+    pub(crate) const fn shown<'a>(
+        &'a self,
+        bureaus: &'a Bureaus,
+        corrections: Option<&'a Corrections>,
+    ) -> Shown<'a> {
+        Shown { listing: self, bureaus, corrections }
+    }
+
+    /// Reads the records back, in order.
+    pub(super) fn each(
+        &self,
+        mut visit: impl FnMut(&LedgerRecord) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let (mut bytes, mut file) = (Vec::new(), self.file.borrow_mut());
+        for listed in self.records.values() {
+            bytes.resize(listed.bytes, 0);
+            file.seek(SeekFrom::Start(listed.at))?;
+            file.read_exact(&mut bytes)?;
+            visit(&spooled::decode(&bytes)?)?;
+        }
+        Ok(())
+    }
+}
+
+/// A listing with the names of its bureaus and the corrections of its records.
+pub(crate) struct Shown<'a> {
+    listing: &'a Listing,
+    bureaus: &'a Bureaus,
+    corrections: Option<&'a Corrections>,
+}
+
+impl Shown<'_> {
     /// Prints the records, and for people what their flags mean.
-    pub(crate) fn print(self) -> anyhow::Result<()> {
-        match self.output {
-            RowsFormat::Json => print_json(&self)?,
+    pub(crate) fn print(&self, output: RowsFormat) -> anyhow::Result<()> {
+        let listing = self.listing;
+        match output {
+            RowsFormat::Json => print_json(self)?,
             RowsFormat::Csv => {
                 let mut sheet = sheet::Sheet::new();
-                self.each(|row: sheet::Row| {
-                    sheet.widen(row);
-                    Ok(())
-                })?;
+                listing.each(|record| self.row(record).map(|row| sheet.widen(row)))?;
                 console::result(sheet::head(&sheet.columns))?;
-                self.each(|row| Ok(console::result(sheet.line(row))?))?;
+                listing.each(|record| Ok(console::result(sheet.line(self.row(record)?))?))?;
             }
             RowsFormat::Table => {
                 let mut table = Table::new(view::COLUMNS);
-                self.each(|cells: Vec<String>| {
-                    table.widen(&cells);
-                    Ok(())
-                })?;
+                listing.each(|record| self.cells(record).map(|cells| table.widen(&cells)))?;
                 console::result(table.head())?;
-                self.each(|cells: Vec<String>| Ok(console::result(table.line(&cells))?))?;
-                let raised = self.records.values().fold(0, |bits, listed| bits | listed.verdict.0);
+                listing.each(|record| Ok(console::result(table.line(&self.cells(record)?))?))?;
+                let raised = listing.records.values().fold(0, |bits, listed| bits | listed.verdict.0);
                 for flag in Verdict(raised).flags() {
                     console::note(format_args!("{}: {}", flag.code(), meaning(flag)))?;
                 }
@@ -164,28 +187,39 @@ impl<'a> Listing<'a> {
         Ok(())
     }
 
-    /// Reads the texts back, in the order of the records.
-    fn each<T: DeserializeOwned>(
-        &self,
-        mut visit: impl FnMut(T) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
-        let (mut text, mut texts) = (Vec::new(), self.texts.borrow_mut());
-        for listed in self.records.values() {
-            text.resize(listed.bytes, 0);
-            texts.seek(SeekFrom::Start(listed.at))?;
-            texts.read_exact(&mut text)?;
-            visit(serde_json::from_slice(&text)?)?;
+    fn corrected(&self, record: &LedgerRecord) -> anyhow::Result<Vec<Corrected>> {
+        self.corrections.map_or_else(|| Ok(Vec::new()), |corrections| Corrected::all(record, corrections))
+    }
+
+    fn cells(&self, record: &LedgerRecord) -> anyhow::Result<Vec<String>> {
+        let (mut cells, corrected) = (view::cells(record, self.bureaus), self.corrected(record)?);
+        if let Some(what) = cells.last_mut().filter(|_| !corrected.is_empty()) {
+            *what = format!("{what} (corrected {})", Corrected::cell(&corrected));
         }
-        Ok(())
+        Ok(cells)
+    }
+
+    fn row(&self, record: &LedgerRecord) -> anyhow::Result<sheet::Row> {
+        let (mut row, corrected) = (sheet::row(record, self.bureaus)?, self.corrected(record)?);
+        row.extend((!corrected.is_empty()).then(|| ("corrections".to_owned(), Corrected::cell(&corrected))));
+        Ok(row)
+    }
+
+    fn json(&self, record: &LedgerRecord) -> anyhow::Result<Value> {
+        let mut json = view::json(record)?;
+        if self.corrections.is_some() {
+            json["corrections"] = serde_json::to_value(self.corrected(record)?)?;
+        }
+        Ok(json)
     }
 }
 
 /// A JSON listing is an array, whose records are read back one at a time.
-impl Serialize for Listing<'_> {
+impl Serialize for Shown<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let (mut all, mut failure) = (serializer.serialize_seq(None)?, None);
-        let read = self.each(|record: Value| {
-            failure = all.serialize_element(&record).err();
+        let read = self.listing.each(|record| {
+            failure = all.serialize_element(&self.json(record)?).err();
             anyhow::ensure!(failure.is_none());
             Ok(())
         });

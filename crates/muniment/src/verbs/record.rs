@@ -1,9 +1,9 @@
 //! `muniment record`: write and read records.
 
+mod disclosures;
 mod example;
 mod explain;
 mod import;
-mod later;
 mod read;
 mod recovered;
 mod stream_blind;

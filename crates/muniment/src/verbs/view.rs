@@ -4,7 +4,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::terms::{Field, terms_of};
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{Record, Role};
+use muniment_core::v1::{Outcome, Record, Role};
 use muniment_core::{Judged, Kind, LeafIndex, Nature, Stub, UnixMillis, Verdict, parties, record};
 use serde_json::{Value, json};
 
@@ -168,7 +168,18 @@ pub(super) fn numbered_bureau(body: &Body) -> Option<u32> {
 
 fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
     match record.and_then(|record| record.body.as_ref()) {
-        Some(Body::AccessExecuted(access)) => format!("{} by {}", access.data_set, access.consumer),
+        Some(Body::AccessExecuted(access)) => {
+            let outcome = match access.outcome() {
+                Outcome::Refused => "refused: ",
+                Outcome::Failed => "failed: ",
+                Outcome::Succeeded | Outcome::Unspecified => "",
+            };
+            format!("{outcome}{} by {}", access.data_set, access.consumer)
+        }
+        Some(Body::Corrected(it)) => {
+            let target = it.target.unwrap_or_default().index;
+            format!("{} of leaf {target} is {:?}", it.field.escape_debug(), it.value)
+        }
         Some(Body::DataDelivered(delivery)) => format!("{} to {}", delivery.data_set, delivery.consumer),
         Some(Body::AuthorisationGranted(grant)) => {
             format!("{} to {}", grant.data_sets.join(" "), grant.grantee)

@@ -1,6 +1,5 @@
 //! `muniment verify` of a saved answer.
 
-use std::cell::OnceCell;
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
@@ -9,7 +8,8 @@ use anyhow::Context as _;
 use muniment_client::LedgerRecord;
 use muniment_core::answer::file::{FileVerifier, LINE_BYTES_MAX, TITLE_START};
 use muniment_core::answer::{AnswerFailure, AnswerLeaf, AnswerVerifier};
-use muniment_core::mailed::cleaned;
+use muniment_core::members::MemberList;
+use muniment_core::receipt::RECEIPT_BYTES_MAX;
 use muniment_core::trust::TrustFile;
 use muniment_core::{TreeSize, UnixMillis};
 use serde::Serialize;
@@ -23,16 +23,22 @@ use crate::exit::Exit;
 use crate::rows::print_one;
 use crate::utc::utc;
 use crate::verbs::bureau::Bureaus;
-use crate::verbs::listing::{Listing, print_json};
+use crate::verbs::corrections::Corrections;
+use crate::verbs::listing::{Listing, Shown, print_json};
 use crate::verbs::query;
 use crate::{console, proto_json};
 
-/// The bytes in which a saved answer's title is looked for.
-pub(super) const START_BYTES: u64 = 4_096;
+/// What a saved answer says about corrections.
+const CORRECTIONS: &str = "only those among the answer's records are shown; later ones, and those that do not match \
+                           the question, are not covered";
 
-/// Whether a file that starts so is a saved answer.
+/// Whether a file is a saved answer, by as many of its first bytes as make it too long for a receipt. Only an answer
+/// can start with that many blank lines.
 pub(super) fn is_answer(start: &[u8]) -> bool {
-    cleaned(start).starts_with(TITLE_START.as_bytes())
+    let is_blank = |byte: &u8| byte.is_ascii_whitespace() || "\u{feff}".as_bytes().contains(byte);
+    let text = &start[start.iter().position(|byte| !is_blank(byte)).unwrap_or(start.len())..];
+    let title = TITLE_START.as_bytes();
+    text.starts_with(title) || start.len() > RECEIPT_BYTES_MAX && title.starts_with(text)
 }
 
 /// Verifies a saved answer, and visits its records. They count only if the result is `Ok(Ok(_))`.
@@ -45,23 +51,29 @@ pub(crate) fn read(
     visit: impl FnMut(AnswerLeaf, TreeSize) -> anyhow::Result<()>,
 ) -> anyhow::Result<Result<AnswerVerifier, AnswerFailure>> {
     let file = File::open(path).with_context(|| format!("open {}", path.display()))?;
-    read_from(file, trust, visit).with_context(|| format!("read {}", path.display()))
+    let mut verifier = FileVerifier::new(trust);
+    let read = read_lines(file, &mut verifier, visit).with_context(|| format!("read {}", path.display()))?;
+    Ok(read.and_then(|()| verifier.finish()))
 }
 
-fn read_from(
+fn read_lines(
     file: impl std::io::Read,
-    trust: &TrustFile,
+    verifier: &mut FileVerifier<'_>,
     mut visit: impl FnMut(AnswerLeaf, TreeSize) -> anyhow::Result<()>,
-) -> anyhow::Result<Result<AnswerVerifier, AnswerFailure>> {
-    let (mut file, mut verifier, mut line) = (BufReader::new(file), FileVerifier::new(trust), Vec::new());
-    while file.by_ref().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line)? > 0 {
+) -> anyhow::Result<Result<(), AnswerFailure>> {
+    let (mut file, mut line) = (BufReader::new(file), Vec::new());
+    loop {
+        let blank = verifier.skip_blank_lines(file.fill_buf()?);
+        file.consume(blank);
+        line.clear();
+        if file.by_ref().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line)? == 0 {
+            return Ok(Ok(()));
+        }
         match verifier.line(&line) {
             Ok(leaves) => leaves.into_iter().try_for_each(|leaf| visit(leaf, verifier.size()))?,
             Err(failure) => return Ok(Err(failure)),
         }
-        line.clear();
     }
-    Ok(verifier.finish())
 }
 
 #[derive(Serialize)]
@@ -70,31 +82,31 @@ struct Report<'a> {
     failed_step: Option<&'a str>,
     reason: Option<&'a str>,
     answer: Option<Value>,
-    records: Option<&'a Listing<'a>>,
+    records: Option<Shown<'a>>,
     trust_file_sha256: String,
     basis: Option<Value>,
 }
 
 /// The names of bureaus in an answer of this size. Epochs that begin later are no part of its basis.
-fn bureaus_at(trust: &TrustFile, size: TreeSize) -> Bureaus {
-    let mut trust = trust.clone();
-    trust.epochs.retain(|list| list.from.0 <= size.0);
-    Bureaus::of_trust(&trust)
+fn bureaus_at(trust: &TrustFile, handed_over: &[MemberList], size: TreeSize) -> Bureaus {
+    let lists = trust.epochs.iter().chain(handed_over).filter(|list| list.from.0 <= size.0);
+    Bureaus::of_lists(&lists.cloned().collect::<Vec<_>>())
 }
 
 /// Prints what a saved answer proves, or the step that fails.
 pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFormat) -> anyhow::Result<Exit> {
     let (trust, is_json) = (&trusted.file, output == OutputFormat::Json);
-    let (bureaus, format) = (OnceCell::new(), if is_json { RowsFormat::Json } else { RowsFormat::Table });
-    let new_listing = |size| Listing::new(bureaus.get_or_init(|| bureaus_at(trust, size)), format);
-    let (mut listing, trust_file_sha256) = (None, trusted.sha256.to_string());
+    let (mut listing, mut corrections) = (Listing::new(), Corrections::default());
+    let (mut verifier, trust_file_sha256) = (FileVerifier::new(trust), trusted.sha256.to_string());
     let (mut count, mut withheld) = (0, 0);
-    let verified = read_from(file, trust, |leaf, size| {
+    let read = read_lines(file, &mut verifier, |leaf, size| {
         let record = LedgerRecord::of_answer(leaf, size);
         (count, withheld) = (count + 1, withheld + usize::from(record.is_withheld()));
-        listing.get_or_insert_with(|| new_listing(size)).push(&record, true)
+        corrections.add(&record);
+        listing.push(&record, true)
     })?;
-    let answer = match verified {
+    let bureaus = bureaus_at(trust, verifier.handed_over(), verifier.size());
+    let answer = match read.and_then(|()| verifier.finish()) {
         Ok(answer) => answer,
         Err(AnswerFailure { step, outcome, reason }) => {
             let (failed_step, name) = (Some(step), outcome.name());
@@ -116,11 +128,10 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
             return Ok(Exit::of_outcome(outcome));
         }
     };
-    let valid = answer.checkpoint();
-    let listing = listing.unwrap_or_else(|| new_listing(valid.checkpoint.body.size));
-    let basis = Basis::new(trusted, &valid.members, &[]);
+    let shown = listing.shown(&bureaus, Some(&corrections));
+    let basis = Basis::new(trusted, &answer.checkpoint().members, &[]);
     if is_json {
-        let (answer, records) = (Some(to_json(&answer, count, withheld)?), Some(&listing));
+        let (answer, records) = (Some(to_json(&answer, count, withheld)?), Some(shown));
         print_json(&Report {
             outcome: "verified",
             failed_step: None,
@@ -131,7 +142,7 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
             basis: Some(basis.to_json()),
         })?;
     } else {
-        listing.print()?;
+        shown.print(RowsFormat::Table)?;
         console::result("")?;
         let lines = [describe(&answer, &query::records(count, withheld)), basis.lines()].concat();
         print_one(output, &lines, &Value::Null)?;
@@ -151,7 +162,9 @@ fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String
         ("question", query::in_words(answer.question(), utc)),
         ("answer", format!("{records}, {}", query::extent(answer))),
         ("ledger", format!("{}, suite {}", body.origin, body.suite)),
-        ("as of", format!("{}; records accepted later are not covered", cosigned_by(answer))),
+        ("as of", format!("tree size {}; later leaves are not covered, whatever their time", body.size)),
+        ("cosigned", format!("{}, to the second, by the members' clocks", cosigned_by(answer))),
+        ("corrections", CORRECTIONS.to_owned()),
         ("tolerance", lies(&valid.members)),
     ];
     if answer.question().misses_confidential() {

@@ -7,9 +7,10 @@ use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::{AuthorisationState, AuthorisationVersion, RecordFilter};
 use serde_json::{Value, json};
 
+use super::super::corrected::Corrected;
 use super::super::view::{self, cited};
 use super::ExplainArguments;
-use super::later::{self, said_later};
+use super::disclosures;
 use crate::exit::Exit;
 use crate::rows::print_one;
 use crate::utc::utc;
@@ -42,8 +43,14 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
             Value::Null
         }
     };
-    let later = said_later(client, &record).await?;
-    lines.extend(later.iter().map(later::line));
+    let corrected = Box::pin(Corrected::read(client, &record)).await?;
+    let mut later = disclosures::of(client, &record).await?;
+    lines.extend(corrected.iter().map(|it| ("corrected", it.to_string())));
+    lines.extend(later.iter().filter_map(disclosures::in_words).map(|it| ("disclosed", it)));
+    for correction in &corrected {
+        later.push(client.get(RecordName::Leaf(LeafIndex(correction.leaf)), stale::freshness()).await?);
+    }
+    later.sort_by_key(|it| it.leaf);
     let later = later.iter().map(view::json).collect::<anyhow::Result<Vec<Value>>>()?;
     let flags: Vec<Value> =
         known.iter().map(|flag| json!({"code": flag.code(), "meaning": meaning(*flag)})).collect();
@@ -59,6 +66,7 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
         "cited": cited.map(|leaf| leaf.0),
         "authorisation": authorisation,
         "later": later,
+        "corrections": corrected,
     });
     print_one(arguments.output, &lines, &json)?;
     Ok(Exit::Ok)

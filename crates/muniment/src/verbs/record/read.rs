@@ -5,6 +5,7 @@ use muniment_client::{Client, LedgerRecord, ListOptions, WatchOptions, Watched};
 use muniment_core::LeafIndex;
 
 use super::super::bureau::Bureaus;
+use super::super::corrected::Corrected;
 use super::super::listing::Listing;
 use super::super::{sheet, view};
 use super::{GetArguments, ListArguments, WatchArguments};
@@ -18,7 +19,9 @@ use crate::verbs::stale;
 /// Prints one record.
 pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Result<Exit> {
     let record = client.get(arguments.record, stale::freshness()).await?;
-    let json = view::json(&record)?;
+    let corrected = Box::pin(Corrected::read(client, &record)).await?;
+    let mut json = view::json(&record)?;
+    json["corrections"] = serde_json::to_value(&corrected)?;
     let stub = &record.stub;
     let proven = record.included_in.map(|size| format!("included in the cosigned checkpoint of size {size}"));
     let mut lines = vec![
@@ -32,6 +35,7 @@ pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Re
         ("record digest", record.record_digest.to_string()),
         ("proven", proven.unwrap_or_else(|| "not yet: no checkpoint covers it".to_owned())),
     ];
+    lines.extend(corrected.iter().map(|it| ("corrected", it.to_string())));
     let body = match &json["record"] {
         serde_json::Value::Null if record.is_withheld() => "withheld".to_owned(),
         serde_json::Value::Null => "written by the ledger".to_owned(),
@@ -51,8 +55,8 @@ pub(super) async fn list(client: &Client, arguments: &ListArguments) -> anyhow::
     let bureaus = Bureaus::read(client).await?;
     let filter = arguments.filter.filter(&bureaus)?;
     let options = ListOptions { from: LeafIndex(arguments.from), filter, ..stale::list_options() };
-    let (wanted, shown) = ((&arguments.period, arguments.limit), (&bureaus, arguments.output));
-    Listing::read(client, options, wanted, shown, |_| true).await?.print()?;
+    let records = Listing::read(client, options, (&arguments.period, arguments.limit), |_| true).await?;
+    records.shown(&bureaus, None).print(arguments.output)?;
     Ok(Exit::Ok)
 }
 
