@@ -5,6 +5,7 @@ import "../ui/styles/index.css";
 import "./app.css";
 import "./overview/overview.css";
 import "./pages/pages.css";
+import "./reports/reports.css";
 import { Shell } from "./shell";
 
 render(

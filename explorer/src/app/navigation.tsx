@@ -8,7 +8,12 @@ import { navigate, pageHref, targetHref } from "./route";
 export function Navigation({ current }: { current: string }): JSX.Element {
   const text = useText(SHELL_TEXT);
   const [leaf, setLeaf] = useState("");
-  const pages = { "": text.overview, search: text.search, reconciliation: text.reconciliation };
+  const pages = {
+    "": text.overview,
+    search: text.search,
+    reconciliation: text.reconciliation,
+    effectiveness: text.effectiveness,
+  };
   const go = (event: Event): void => {
     event.preventDefault();
     navigate(targetHref("record", leaf.trim()));

@@ -1,7 +1,7 @@
 // The frame of every page.
 
 import type { JSX } from "preact";
-import { useLayoutEffect } from "preact/hooks";
+import { useLayoutEffect, useMemo } from "preact/hooks";
 
 import { COMMON_TEXT } from "../text/common";
 import { SHELL_TEXT } from "../text/shell";
@@ -12,14 +12,16 @@ import { useText } from "../ui/preferences";
 import { Notice, Unproven } from "../ui/status";
 import { useLoad } from "../ui/use-load";
 import { bureauCode, toHex } from "../verifier";
+import { DirectoryContext, useDirectoryOf } from "./data/directory";
 import { Ledger, LedgerContext } from "./data/ledger";
 import { Download } from "./download";
 import { Loaded } from "./loaded";
 import { Navigation } from "./navigation";
 import { OverviewPage } from "./overview/page";
 import { AuthorisationPage, LicencePage } from "./pages/history";
-import { ReconciliationPage } from "./pages/reconciliation";
 import { RecordPage } from "./pages/record";
+import { EffectivenessPage } from "./reports/effectiveness";
+import { ReconciliationPage } from "./reports/reconciliation";
 import { parseLeafIndex, targetHref, useRoute } from "./route";
 import type { Route } from "./route";
 import { SearchPage } from "./search/page";
@@ -35,6 +37,7 @@ function Page({ route: { page, subject, params, visit } }: { route: Route }): JS
   if (page === "") return <OverviewPage />;
   if (page === "search") return <SearchPage params={params} />;
   if (page === "reconciliation") return <ReconciliationPage params={params} />;
+  if (page === "effectiveness") return <EffectivenessPage params={params} />;
   if (page === "record" && index !== undefined) return <RecordPage index={index} />;
   if (page === "authorisation" && index !== undefined) return <AuthorisationPage index={index} />;
   if (page === "licence" && subject) return <LicencePage licence={subject} />;
@@ -53,12 +56,12 @@ function Footer({ ledger: { trust, context } }: { ledger: Ledger }): JSX.Element
       <p>
         <Unproven /> {text.legend}
       </p>
-      <p class="actions">
-        <Download name="trust.json" content={() => context.trust} label={text.trustFile} />
+      <div class="actions">
+        <Download file={() => ({ name: "trust.json", content: context.trust })} label={text.trustFile} />
         <a class="button" href="/verifier.html" download="muniment-verifier.html">
           <Icon name="download" /> {text.offlineVerifier}
         </a>
-      </p>
+      </div>
     </footer>
   );
 }
@@ -84,6 +87,39 @@ function Identity({ ledger: { trust, context } }: { ledger: Ledger }): JSX.Eleme
   );
 }
 
+function OpenLedger({ ledger, route }: { ledger: Ledger; route: Route }): JSX.Element {
+  const [text, directory] = [useText(SHELL_TEXT), useDirectoryOf(ledger)];
+  const surroundings = useMemo(
+    () => ({
+      bureauCode: (bureau: number) => bureauCode(ledger.trust, bureau),
+      titles: directory.titles,
+      href: targetHref,
+    }),
+    [directory],
+  );
+  return (
+    <LedgerContext.Provider value={ledger}>
+      <DirectoryContext.Provider value={directory}>
+        <SurroundingsContext.Provider value={surroundings}>
+          <main id="content">
+            <Identity ledger={ledger} />
+            <Page key={route.visit} route={route} />
+            {directory.retry && (
+              <p class="actions muted" role="status">
+                {text.noTitles}
+                <button type="button" onClick={directory.retry}>
+                  {text.retry}
+                </button>
+              </p>
+            )}
+          </main>
+          <Footer ledger={ledger} />
+        </SurroundingsContext.Provider>
+      </DirectoryContext.Provider>
+    </LedgerContext.Provider>
+  );
+}
+
 function Session({ route }: { route: Route }): JSX.Element {
   const { product } = useText(SHELL_TEXT);
   const load = useLoad((signal) => Ledger.open(signal));
@@ -95,19 +131,7 @@ function Session({ route }: { route: Route }): JSX.Element {
       </main>
     );
   }
-  const ledger = load.value;
-  const surroundings = { bureauCode: (bureau: number) => bureauCode(ledger.trust, bureau), href: targetHref };
-  return (
-    <LedgerContext.Provider value={ledger}>
-      <SurroundingsContext.Provider value={surroundings}>
-        <main id="content">
-          <Identity ledger={ledger} />
-          <Page key={route.visit} route={route} />
-        </main>
-        <Footer ledger={ledger} />
-      </SurroundingsContext.Provider>
-    </LedgerContext.Provider>
-  );
+  return <OpenLedger ledger={load.value} route={route} />;
 }
 
 export function Shell(): JSX.Element {

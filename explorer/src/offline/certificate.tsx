@@ -1,41 +1,29 @@
 // The certificate. Each of its parts has a bounded number of lines, so that it prints on one A4 page.
 
 import type { ComponentChildren, JSX } from "preact";
+import { useContext } from "preact/hooks";
 
 import { COMMON_TEXT } from "../text/common";
 import { OFFLINE_TEXT } from "../text/offline";
-import { AnswerReservations, ProvenComplete, QuestionFacts, useConditions } from "../ui/answer";
-import { bodyOf, BodyRows } from "../ui/fields";
+import { CorrectionsContext, useCorrections } from "../ui/corrections";
+import { bodyOf, BodyRows, CorrectionNotes } from "../ui/fields";
 import { Icon } from "../ui/icon";
 import { Quoted, Time } from "../ui/inline";
 import { Fact, Facts } from "../ui/layout";
-import { LeafTable } from "../ui/leaf-table";
 import { useText } from "../ui/preferences";
 import { ReceiptFacts, Reservations, Verdict } from "../ui/receipt";
 import { Sentence } from "../ui/sentence";
 import { Notice } from "../ui/status";
 import { flagCodes, reservationOf } from "../verifier";
-import type { Admission, Leaf, VerifiedAnswer, VerifiedReceipt } from "../verifier";
+import type { Admission, Leaf, VerifiedReceipt } from "../verifier";
+import type { Additions } from "./additions";
 import type { Circumstances } from "./check";
 import { Comparison, comparisonLines } from "./comparison";
 
-/** The lines that an answer's conditions, its records and the comparison share. */
-const SHARED_LINES = 35;
-const CONDITION_LINES = 2;
-const VALUES_MAX = 3;
 /** With more lines of comparison, body, flags and warnings than this, a receipt is printed smaller. */
-const ROOMY_LINES_MAX = 20;
+const ROOMY_LINES_MAX = 18;
 const WARNING_LINES = 3;
-
-/** The first records that fit into so many lines. A record has two, or one for each flag, and a margin. */
-function fitting(leaves: readonly Leaf[], lines: number): readonly Leaf[] {
-  let used = 0;
-  const end = leaves.findIndex(({ stub }) => {
-    used += Math.max(flagCodes(stub.verdict).length, 2) + 0.5;
-    return used > lines;
-  });
-  return end < 0 ? leaves : leaves.slice(0, end);
-}
+const CORRECTION_LINES = 2;
 
 /** The lines that a receipt's body, flags and warnings take. */
 function receiptLines({ leaf, checkpoint, clocksDisagree }: VerifiedReceipt): number {
@@ -45,14 +33,37 @@ function receiptLines({ leaf, checkpoint, clocksDisagree }: VerifiedReceipt): nu
   return fields.length + flagCodes(leaf.stub.verdict).length + WARNING_LINES * warnings.length;
 }
 
+/** Says which corrections the certificate has. No evidence file proves that there are no others. */
+export function Coverage({
+  records,
+  additions,
+}: {
+  records: readonly Leaf[];
+  additions: Additions;
+}): JSX.Element {
+  const [text, common, corrections] = [
+    useText(OFFLINE_TEXT),
+    useText(COMMON_TEXT),
+    useContext(CorrectionsContext),
+  ];
+  const corrected = records.filter((record) => corrections(record).length > 0).length;
+  return (
+    <p>
+      {corrected > 0 ? text.someCorrections(corrected) : text.noCorrections}{" "}
+      {additions.restsOnOldKeys && <b>{common.oldKeys}</b>}
+    </p>
+  );
+}
+
 interface FrameProps {
   circumstances: Circumstances;
+  additions: Additions;
   admission?: Admission | undefined;
   isDense: boolean;
   children: ComponentChildren;
 }
 
-function Frame({ circumstances, admission, isDense, children }: FrameProps): JSX.Element {
+export function Frame({ circumstances, additions, admission, isDense, children }: FrameProps): JSX.Element {
   const text = useText(OFFLINE_TEXT);
   const { fileName, sha256, checkedAtMs } = circumstances;
   return (
@@ -61,7 +72,7 @@ function Frame({ circumstances, admission, isDense, children }: FrameProps): JSX
         <Icon name="seal" /> {text.certificate}
       </h2>
       {children}
-      <Comparison circumstances={circumstances} admission={admission} />
+      <Comparison circumstances={{ ...circumstances, basis: additions.basis }} admission={admission} />
       <h3>{text.check}</h3>
       <Facts>
         <Fact name={text.file}>
@@ -82,13 +93,20 @@ function Frame({ circumstances, admission, isDense, children }: FrameProps): JSX
 export function ReceiptCertificate(props: {
   receipt: VerifiedReceipt;
   circumstances: Circumstances;
+  additions: Additions;
 }): JSX.Element {
   const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
-  const { receipt, circumstances } = props;
+  const { receipt, circumstances, additions } = props;
   const { leaf } = receipt;
-  const lines = comparisonLines(circumstances.basis) + receiptLines(receipt);
+  const lines =
+    comparisonLines(additions.basis) + receiptLines(receipt) + CORRECTION_LINES * useCorrections(leaf).length;
   return (
-    <Frame circumstances={circumstances} admission={receipt.admission} isDense={lines > ROOMY_LINES_MAX}>
+    <Frame
+      circumstances={circumstances}
+      additions={additions}
+      admission={receipt.admission}
+      isDense={lines > ROOMY_LINES_MAX}
+    >
       <Notice tone="good" title={text.receiptValid}>
         <p>{text.receiptMeaning}</p>
       </Notice>
@@ -97,37 +115,16 @@ export function ReceiptCertificate(props: {
       <p class="statement">
         <Sentence leaf={leaf} />
       </p>
+      <CorrectionNotes leaf={leaf} />
+      <Coverage records={[leaf]} additions={additions} />
       <ReceiptFacts receipt={receipt} />
       <div class="body print-only">
-        <Facts>{leaf.record && <BodyRows record={leaf.record} />}</Facts>
+        <Facts>
+          <BodyRows leaf={leaf} />
+        </Facts>
       </div>
       <h3>{common.flags}</h3>
       <Verdict receipt={receipt} />
-    </Frame>
-  );
-}
-
-export function AnswerCertificate(props: {
-  answer: VerifiedAnswer;
-  circumstances: Circumstances;
-}): JSX.Element {
-  const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
-  const { answer, leaves } = props.answer;
-  const compared = comparisonLines(props.circumstances.basis);
-  const spare = SHARED_LINES - CONDITION_LINES * useConditions(answer.question).length - compared;
-  const shown = fitting(leaves, spare);
-  return (
-    <Frame circumstances={props.circumstances} isDense={spare < 0}>
-      <ProvenComplete answer={answer} leaves={leaves}>
-        <p>{text.answerMeaning}</p>
-      </ProvenComplete>
-      <AnswerReservations answer={answer} />
-      <h3>{common.question}</h3>
-      <QuestionFacts question={answer.question} valuesMax={VALUES_MAX} />
-      <div class="print-only">
-        {shown.length > 0 && <LeafTable leaves={shown} />}
-        {leaves.length > shown.length && <p>{text.moreRecords(leaves.length - shown.length)}</p>}
-      </div>
     </Frame>
   );
 }

@@ -23,7 +23,6 @@ import type {
   Step,
   Trust,
   VerifiedAnswer,
-  VerifiedCheckpoint,
   VerifiedReceipt,
 } from "../verifier";
 
@@ -76,7 +75,7 @@ async function bytesOf(file: File, end?: number): Promise<Uint8Array> {
 }
 
 /** Reads a file, unless its start or its size shows that it is not for this slot. */
-async function read(file: File, slot: Slot): Promise<{ kind: FileKind; bytes: Uint8Array }> {
+export async function read(file: File, slot: Slot): Promise<{ kind: FileKind; bytes: Uint8Array }> {
   if (file.size === 0) throw new FileError("empty", file);
   const kind = identifyFile(await bytesOf(file, START_BYTES));
   if (kind === "utf-16") throw new FileError("utf16", file);
@@ -104,6 +103,10 @@ async function verifyAnswer(
   }
 }
 
+export function receiptBasis(trust: Trust, receipt: VerifiedReceipt): Basis {
+  return basisOf(trust, receipt.checkpoint.members, admittedLeaves(receipt));
+}
+
 /** The leaves whose admissions a receipt has. */
 function admittedLeaves({ leaf, admission }: VerifiedReceipt): bigint[] {
   if (!admission) return [];
@@ -116,10 +119,10 @@ export async function check(files: Record<Slot, File>, signal: AbortSignal): Pro
   const trust = readTrustFile(trustBytes);
   if (!trust.ok) return { case: "badTrust", failure: trust.failure };
   const trustSha256 = toHex(sha256(trustBytes));
-  const circumstances = ({ members }: VerifiedCheckpoint, admitted?: bigint[]): Circumstances => ({
+  const circumstances = (basis: Basis): Circumstances => ({
     trust: trust.value,
     trustSha256,
-    basis: basisOf(trust.value, members, admitted),
+    basis,
     fileName: files.evidence.name,
     sha256: toHex(sha256(bytes)),
     checkedAtMs: Date.now(),
@@ -130,7 +133,7 @@ export async function check(files: Record<Slot, File>, signal: AbortSignal): Pro
     return {
       case: "answer",
       answer: result.value,
-      circumstances: circumstances(result.value.answer.checkpoint),
+      circumstances: circumstances(basisOf(trust.value, result.value.answer.checkpoint.members)),
     };
   }
   const result = verifyReceiptFile(bytes, trust.value);
@@ -139,6 +142,6 @@ export async function check(files: Record<Slot, File>, signal: AbortSignal): Pro
   return {
     case: "receipt",
     receipt,
-    circumstances: circumstances(receipt.checkpoint, admittedLeaves(receipt)),
+    circumstances: circumstances(receiptBasis(trust.value, receipt)),
   };
 }

@@ -15,10 +15,13 @@ import { FailedVerification, Reason, Steps } from "../ui/steps";
 import { Paged } from "../ui/table";
 import { useLoad } from "../ui/use-load";
 import { ANSWER_STEPS, codeIn, RECEIPT_STEPS } from "../verifier";
-import type { Basis, Step } from "../verifier";
-import { AnswerCertificate, ReceiptCertificate } from "./certificate";
+import type { Leaf, Step } from "../verifier";
+import type { Additions } from "./additions";
+import { AnswerCertificate } from "./answer-certificate";
+import { ReceiptCertificate } from "./certificate";
 import { check, FileError, MIB } from "./check";
-import type { Slot } from "./check";
+import type { Circumstances, Slot } from "./check";
+import { WithCorrections } from "./corrections";
 
 interface RefusedProps {
   text: string;
@@ -41,29 +44,31 @@ function Refused({ text, file, bytesMax = 0, reason }: RefusedProps): JSX.Elemen
 }
 
 interface ValidProps {
-  basis: Basis;
+  records: readonly Leaf[];
+  circumstances: Circumstances;
   steps: readonly Step[];
-  certificate: JSX.Element;
+  certificate: (additions: Additions) => JSX.Element;
   /** Everything that the certificate may shorten. */
   children: ComponentChildren;
 }
 
-function Valid({ basis, steps, certificate, children }: ValidProps): JSX.Element {
-  const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
+function Valid({ records, circumstances, steps, certificate, children }: ValidProps): JSX.Element {
+  const common = useText(COMMON_TEXT);
   return (
-    <SurroundingsContext.Provider value={{ bureauCode: (bureau) => codeIn(basis, bureau) }}>
-      <p class="actions screen-only">
-        <button type="button" class="primary" onClick={() => print()}>
-          {text.print}
-        </button>
-      </p>
-      {certificate}
-      <div class="stack screen-only">
-        {children && <Card title={common.details}>{children}</Card>}
-        <Card title={common.steps}>
-          <Steps steps={steps} />
-        </Card>
-      </div>
+    <SurroundingsContext.Provider value={{ bureauCode: (bureau) => codeIn(circumstances.basis, bureau) }}>
+      <WithCorrections records={records} circumstances={circumstances}>
+        {(additions) => (
+          <>
+            {certificate(additions)}
+            <div class="stack screen-only">
+              {children && <Card title={common.details}>{children}</Card>}
+              <Card title={common.steps}>
+                <Steps steps={steps} />
+              </Card>
+            </div>
+          </>
+        )}
+      </WithCorrections>
     </SurroundingsContext.Provider>
   );
 }
@@ -97,18 +102,32 @@ export function CheckResult({ files }: { files: Record<Slot, File> }): JSX.Eleme
       );
     case "receipt": {
       const { leaf } = result.receipt;
-      const certificate = <ReceiptCertificate {...result} />;
+      const certificate = (additions: Additions): JSX.Element => (
+        <ReceiptCertificate {...result} additions={additions} />
+      );
       return (
-        <Valid basis={result.circumstances.basis} steps={RECEIPT_STEPS} certificate={certificate}>
-          {leaf.record && <RecordFields record={leaf.record} />}
+        <Valid
+          records={[leaf]}
+          circumstances={result.circumstances}
+          steps={RECEIPT_STEPS}
+          certificate={certificate}
+        >
+          {leaf.record && <RecordFields leaf={leaf} />}
         </Valid>
       );
     }
     case "answer": {
       const { answer, leaves } = result.answer;
-      const certificate = <AnswerCertificate {...result} />;
+      const certificate = (additions: Additions): JSX.Element => (
+        <AnswerCertificate {...result} additions={additions} />
+      );
       return (
-        <Valid basis={result.circumstances.basis} steps={ANSWER_STEPS} certificate={certificate}>
+        <Valid
+          records={leaves}
+          circumstances={result.circumstances}
+          steps={ANSWER_STEPS}
+          certificate={certificate}
+        >
           <QuestionFacts question={answer.question} />
           {leaves.length > 0 && <Paged items={leaves}>{(page) => <LeafTable leaves={page} />}</Paged>}
         </Valid>

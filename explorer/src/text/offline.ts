@@ -35,8 +35,24 @@ export const OFFLINE_TEXT = table(
     receiptMeaning:
       "The ledger contains this record, unchanged, with these flags. This does not prove that the record is true.",
     answerMeaning:
-      "Check that the question is the one you meant. Events that nobody reported are not covered.",
-    moreRecords: (count: number) => `The evidence file has ${counted(count, "more record")}.`,
+      "Check that the question is the one you meant. Events that nobody reported are not covered. " +
+      "The checkpoint is dated {time}, but the ledger may have had more records by then.",
+    records: "Records and flags",
+    flagged: (count: number, all: number) => `Flagged: ${grouped(count)} of ${counted(all, "record")}.`,
+    allListed: (count: number) => `The printout lists every record: ${grouped(count)}.`,
+    someListed: (count: number, all: number, flagged: number) =>
+      `The printout lists only ${grouped(count)} of ${counted(all, "record")}. It leaves out ${grouped(all - count)}, ` +
+      `of which ${grouped(flagged)} flagged. The evidence file has them all.`,
+    seeAnnex: "The list is on the following pages.",
+    annexOption: "Print the records on further pages",
+    annex: "Records of the certificate",
+    addCorrections: "Add receipts of corrections",
+    noCorrections: "Later corrections are not covered: the ledger may have some.",
+    someCorrections: (count: number) =>
+      `These files prove corrections of ${counted(count, "record")}. Other corrections are not covered: the ledger may have more.`,
+    badCorrection: "{name} failed its verification, and is not used.",
+    notCorrection:
+      "{name} is not the receipt of a correction that a record’s own submitter made to a record shown here.",
     compare: "Compare with a source that you trust",
     compareDetail:
       "This result is valid only if these values are the real ones, which “muniment trust show” prints at a bureau.",
@@ -86,8 +102,23 @@ export const OFFLINE_TEXT = table(
     certificate: "验证证明",
     receiptValid: "存证凭证有效",
     receiptMeaning: "账本包含此记录及所列异常标记，且未经改动。这并不证明记录内容属实。",
-    answerMeaning: "请确认查询条件符合您的本意。未经报告的事件不在证明范围内。",
-    moreRecords: (count) => `证据文件中另有 ${grouped(count)} 条记录。`,
+    answerMeaning:
+      "请确认查询条件符合您的本意。未经报告的事件不在证明范围内。检查点签署于 {time}，但届时账本中可能已有更多记录。",
+    records: "记录与异常标记",
+    flagged: (count, all) => `共 ${grouped(all)} 条记录，其中 ${grouped(count)} 条有异常标记。`,
+    allListed: (count) => `打印件列出全部 ${grouped(count)} 条记录。`,
+    someListed: (count, all, flagged) =>
+      `打印件仅列出 ${grouped(all)} 条记录中的 ${grouped(count)} 条。未列出 ${grouped(all - count)} 条，` +
+      `其中 ${grouped(flagged)} 条有异常标记。全部记录见证据文件。`,
+    seeAnnex: "记录清单见附页。",
+    annexOption: "以附页打印记录清单",
+    annex: "验证证明附页：记录清单",
+    addCorrections: "添加更正的存证凭证",
+    noCorrections: "本证明不涵盖此后的更正，账本中可能存在更正记录。",
+    someCorrections: (count) =>
+      `所验文件证明 ${grouped(count)} 条记录已被更正。本证明不涵盖其他更正，账本中可能还有更正记录。`,
+    badCorrection: "{name} 未通过验证，未予采用。",
+    notCorrection: "{name} 不是原提交单位对此处记录所作更正的存证凭证。",
     compare: "请与可信来源核对",
     compareDetail:
       "仅当以下各项与真实账本一致时，本结果才有效。成员单位可用“muniment trust show”查看真实值。",

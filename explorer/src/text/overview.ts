@@ -2,13 +2,12 @@ import { counted, grouped, table } from "./table";
 
 export const OVERVIEW_TEXT = table(
   {
+    whoFails: "Which bureau fails to report?",
+    isBetter: "Is it getting better?",
     members: "Members",
     checkpoint:
-      "The latest checkpoint covers {size} records, as of {time}. Any {quorum} of the {members} members’ signatures suffice.",
+      "The latest checkpoint covers {size} records, and is dated {time}. A checkpoint is issued as soon as any {quorum} of the {members} members have signed it.",
     member: "Member",
-    cosignature: "Latest checkpoint",
-    cosigned: "Cosigned",
-    notCosigned: "Not among the signers",
     state: "State",
     leader: "Leader",
     follower: "Follower",
@@ -26,19 +25,19 @@ export const OVERVIEW_TEXT = table(
     days: (count: number) => `${count} days`,
     day: "Day (UTC)",
     plot: (from: string, to: string, total: number, peak: number) =>
-      `${grouped(total)} from ${from} to ${to} (UTC), at most ${grouped(peak)} a day`,
+      `${grouped(total)} from ${from} to ${to}, at most ${grouped(peak)} a day`,
     asTable: "Show the plots as a table",
     byFlag: "Flags raised",
     latest: "Latest records",
     otherFlags: (count: number) => counted(count, "more flag"),
   },
   {
+    whoFails: "哪个单位漏报？",
+    isBetter: "情况是否在好转？",
     members: "成员",
-    checkpoint: "最新检查点涵盖 {size} 条记录，截至 {time}。{members} 个成员中任意 {quorum} 个签名即可。",
+    checkpoint:
+      "最新检查点涵盖 {size} 条记录，签署于 {time}。{members} 个成员中任意 {quorum} 个签名后即发布检查点。",
     member: "成员",
-    cosignature: "最新检查点",
-    cosigned: "已联署",
-    notCosigned: "未联署",
     state: "状态",
     leader: "主节点",
     follower: "从节点",
@@ -55,8 +54,7 @@ export const OVERVIEW_TEXT = table(
     span: "时间范围",
     days: (count) => `${count} 天`,
     day: "日期（UTC）",
-    plot: (from, to, total, peak) =>
-      `${from} 至 ${to}（UTC）共 ${grouped(total)} 条，单日最多 ${grouped(peak)} 条`,
+    plot: (from, to, total, peak) => `${from} 至 ${to} 共 ${grouped(total)} 条，单日最多 ${grouped(peak)} 条`,
     asTable: "以表格显示图中数据",
     byFlag: "异常分布",
     latest: "最新记录",

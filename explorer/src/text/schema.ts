@@ -46,7 +46,7 @@ const KINDS: Record<BodyName | "derived" | "prune", string> = {
 };
 
 // prettier-ignore
-const FIELDS: Record<FieldName | "timestampToken", string> = {
+const FIELDS: Record<FieldName | "timestampToken" | "fromMs" | "toMs", string> = {
   accesses: "访问次数", actor: "操作方", admissionKey: "提交签名公钥", answer: "答复", applicant: "申请方",
   application: "申请", assuranceLevel: "认证等级", authentication: "认证方式", authorisation: "授权",
   basis: "依据", build: "软件版本", bureau: "单位", bytes: "字节数", case: "案件", caseTag: "办件标识",
@@ -72,7 +72,7 @@ const FIELDS: Record<FieldName | "timestampToken", string> = {
   subjectSet: "主体集合摘要", subjectTags: "主体标识", subjects: "涉及人数", submitter: "提交单位",
   supervisor: "监督单位", system: "系统", tag: "人员标识", target: "所涉记录", terminal: "终端",
   terms: "授权条款", tier: "层级", timestampToken: "可信时间戳", title: "名称", type: "类型", valid: "有效期", value: "更正值",
-  version: "版本", visibility: "可见性", words: "词条", year: "年份",
+  fromMs: "起", toMs: "止", version: "版本", visibility: "可见性", words: "词条", year: "年份",
 };
 
 // prettier-ignore
@@ -89,10 +89,12 @@ const ENGLISH: Partial<Record<string, string>> = {
   derived: "State digest",
   dueMs: "Due",
   effectiveMs: "Stated effective time",
+  fromMs: "From",
   id: "ID",
   leaves: "Records",
   relying: "Relying party",
   side: "Reported by",
+  toMs: "To",
 };
 
 /** `data_set` as `dataSet`. Other names stay as they are. */
@@ -100,13 +102,18 @@ export function camelCase(name: string): string {
   return name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
 
+/** A correction's field is free text, and could name an inherited property. */
+function lookUp(names: Partial<Record<string, string>>, name: string): string | undefined {
+  return Object.hasOwn(names, camelCase(name)) ? names[camelCase(name)] : undefined;
+}
+
 function english(name: string): string {
   const words = name.replace(/_|(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase();
-  return ENGLISH[camelCase(name)] ?? words.charAt(0).toUpperCase() + words.slice(1);
+  return lookUp(ENGLISH, name) ?? words.charAt(0).toUpperCase() + words.slice(1);
 }
 
 function chinese(names: Partial<Record<string, string>>): (name: string) => string {
-  return (name) => names[camelCase(name)] ?? name;
+  return (name) => lookUp(names, name) ?? name;
 }
 
 export const SCHEMA_TEXT = table(

@@ -19,3 +19,10 @@ const GROUPS = new Intl.NumberFormat("en");
 export function grouped(count: number | bigint): string {
   return GROUPS.format(count);
 }
+
+/** A share from 0 to 1, such as `12.5%`. One that is nearly none or all is not rounded to that. */
+export function percent(share: number | undefined): string {
+  if (share === undefined) return "–";
+  if (share > 0 && share < 0.001) return "<0.1%";
+  return share > 0.999 && share < 1 ? ">99.9%" : `${(100 * share).toFixed(1)}%`;
+}

@@ -8,10 +8,11 @@ import { SCHEMA_TEXT } from "../text/schema";
 import { grouped } from "../text/table";
 import { flagCodes, toHex } from "../verifier";
 import type { AnswerVerifier, Leaf } from "../verifier";
-import { AnyTime, Bureau, Fill, Joined, Kind, Members, Period, Quoted, Time } from "./inline";
+import { AnyTime, Bureau, Fill, Joined, Kind, Members, Named, Period, Quoted } from "./inline";
+import type { NameKind } from "./inline";
 import { Fact, Facts } from "./layout";
 import { useText } from "./preferences";
-import { checkpointMs, OldKeysWarning } from "./receipt";
+import { OldKeysWarning } from "./receipt";
 import { Notice } from "./status";
 
 export const ANY_FLAG = 2n ** 64n - 1n;
@@ -23,14 +24,16 @@ export function useConditions(question: Question): Condition[] {
   const [text, { field }] = [useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
   const quoted = (values: readonly (string | bigint)[]): JSX.Element[] =>
     values.map((value) => <Quoted text={String(value)} />);
+  const named = (kind: NameKind, names: readonly string[]): JSX.Element[] =>
+    names.map((name) => <Named kind={kind} name={name} />);
   const hex = (values: readonly Uint8Array[]): JSX.Element[] =>
     values.map((value) => <code>{toHex(value)}</code>);
   const period = (value: Question["occurred"]): JSX.Element[] =>
     value ? [<Period fromMs={value.fromMs} toMs={value.toMs} />] : [];
   const all: Condition[] = [
-    [field("provider"), quoted(question.providers)],
-    [field("consumer"), quoted(question.consumers)],
-    [field("data_set"), quoted(question.dataSets)],
+    [field("provider"), named("party", question.providers)],
+    [field("consumer"), named("party", question.consumers)],
+    [field("data_set"), named("dataSet", question.dataSets)],
     [field("authorisation"), quoted(question.authorisations)],
     [field("licence"), quoted(question.licences)],
     [field("subject_tags"), hex(question.subjectTags)],
@@ -76,13 +79,12 @@ interface CompleteProps {
   children?: ComponentChildren;
 }
 
-/** For an answer that is `provenComplete`. */
+/** For an answer that is `provenComplete`. It states no time, because only the tree size is proven. */
 export function ProvenComplete({ answer, leaves, children }: CompleteProps): JSX.Element {
   const text = useText(COMMON_TEXT);
   const { checkpoint, signers } = answer;
   const values = {
     size: grouped(checkpoint.size),
-    time: <Time ms={checkpointMs(checkpoint)} />,
     signers: <Members members={signers} />,
   };
   return (

@@ -11,12 +11,38 @@ import type { Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
 import { COMMON_TEXT } from "../text/common";
 import { SCHEMA_TEXT } from "../text/schema";
 import { toHex } from "../verifier";
-import { Bureau, Joined, Period, Quoted, Reference, Time } from "./inline";
+import type { Correction, Leaf } from "../verifier";
+import { CorrectionNote, useCorrections } from "./corrections";
+import { Bureau, Fill, Joined, Named, Period, Quoted, Reference, Time } from "./inline";
+import type { NameKind } from "./inline";
 import { Fact, Facts } from "./layout";
 import { useText } from "./preferences";
 
 /** The envelope's fields that the facts of a leaf already show. */
 const SHOWN_ELSEWHERE = new Set(["schema_version", "ledger_id", "submitter", "occurred_at"]);
+
+export const ENVELOPE_FIELDS = RecordSchema.fields.filter(
+  ({ oneof, name }) => !oneof && !SHOWN_ELSEWHERE.has(name),
+);
+
+const PARTY_FIELDS = new Set([
+  "provider",
+  "consumer",
+  "grantor",
+  "grantee",
+  "applicant",
+  "issuer",
+  "relying",
+  "recipient",
+  "processor",
+  "reader",
+]);
+
+/** What a field names, if that can have a title. */
+export function nameKindOf(field: string): NameKind | undefined {
+  if (field === "data_set" || field === "data_sets") return "dataSet";
+  return PARTY_FIELDS.has(field) ? "party" : undefined;
+}
 
 export function bodyOf(record: LedgerRecord): ReflectMessage | undefined {
   const envelope = reflect(RecordSchema, record);
@@ -58,24 +84,32 @@ export function FieldValue({ field, value }: { field: DescField; value: unknown 
     if (field.fieldKind === "list") return <Reference to="record" value={value} />;
   }
   if (name === "licence" || name === "exchange") return <Reference to={name} value={String(value)} />;
-  return <Quoted text={String(value)} />;
+  const kind = nameKindOf(name);
+  return kind ? <Named kind={kind} name={String(value)} /> : <Quoted text={String(value)} />;
 }
 
-/** Rows for those of `fields` that are set. */
-function FieldRows({
-  message,
-  fields,
-}: {
+interface RowsProps {
   message: ReflectMessage;
   fields: readonly DescField[];
-}): JSX.Element {
-  const schema = useText(SCHEMA_TEXT);
-  const row = (field: DescField): JSX.Element => (
-    <Fact key={field.name} name={schema.field(field.name)}>
-      <FieldValue field={field} value={message.get(field)} />
-    </Fact>
-  );
-  return <>{fields.filter((field) => message.isSet(field)).map(row)}</>;
+  corrections?: readonly Correction[];
+}
+
+/** Rows for those of `fields` that are set or corrected. */
+function FieldRows({ message, fields, corrections = [] }: RowsProps): JSX.Element {
+  const [text, schema] = [useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
+  const row = (field: DescField): JSX.Element | false => {
+    const correction = corrections.findLast((each) => each.field === field.name);
+    const was = message.isSet(field) ? <FieldValue field={field} value={message.get(field)} /> : undefined;
+    const values = correction && { was: was ?? text.notStated, value: <Quoted text={correction.value} /> };
+    return (
+      Boolean(values ?? was) && (
+        <Fact key={field.name} name={schema.field(field.name)}>
+          {values ? <Fill text={text.correctedValue} values={values} /> : was}
+        </Fact>
+      )
+    );
+  };
+  return <>{fields.map(row)}</>;
 }
 
 function Fields({ message }: { message: ReflectMessage }): JSX.Element {
@@ -87,18 +121,29 @@ function Fields({ message }: { message: ReflectMessage }): JSX.Element {
 }
 
 /** Rows for the fields of a record's body: all, or `only` the named ones. */
-export function BodyRows({ record, only }: { record: LedgerRecord; only?: readonly string[] }): JSX.Element {
-  const body = bodyOf(record);
+export function BodyRows({ leaf, only }: { leaf: Leaf; only?: readonly string[] }): JSX.Element {
+  const [body, corrections] = [leaf.record && bodyOf(leaf.record), useCorrections(leaf)];
   const fields = body?.fields.filter(({ name }) => only?.includes(name) ?? true) ?? [];
-  return <>{body && <FieldRows message={body} fields={fields} />}</>;
+  return <>{body && <FieldRows message={body} fields={fields} corrections={corrections} />}</>;
 }
 
-export function RecordFields({ record }: { record: LedgerRecord }): JSX.Element {
-  const envelope = RecordSchema.fields.filter(({ oneof, name }) => !oneof && !SHOWN_ELSEWHERE.has(name));
+export function RecordFields({ leaf }: { leaf: Leaf }): JSX.Element {
   return (
     <Facts>
-      <BodyRows record={record} />
-      <FieldRows message={reflect(RecordSchema, record)} fields={envelope} />
+      <BodyRows leaf={leaf} />
+      {leaf.record && <FieldRows message={reflect(RecordSchema, leaf.record)} fields={ENVELOPE_FIELDS} />}
     </Facts>
   );
+}
+
+/** A line for each correction of a record, with the value that it replaces. */
+export function CorrectionNotes({ leaf }: { leaf: Leaf }): JSX.Element {
+  const note = (correction: Correction): JSX.Element => {
+    const body = leaf.record && bodyOf(leaf.record);
+    const field = body?.fields.find((each) => each.name === correction.field && body.isSet(each));
+    const isInline = field && (!field.message || field.message.typeName === LeafSchema.typeName);
+    const was = isInline ? <FieldValue field={field} value={body?.get(field)} /> : undefined;
+    return <CorrectionNote key={String(correction.index)} correction={correction} was={was} />;
+  };
+  return <>{useCorrections(leaf).map(note)}</>;
 }

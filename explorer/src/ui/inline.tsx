@@ -13,9 +13,17 @@ import { formatTime, zoneName } from "./time";
 
 export type Target = "record" | "authorisation" | "licence" | "exchange";
 
-/** What the surrounding program knows. The offline verifier has nothing to link to. */
+export type NameKind = "party" | "dataSet";
+
+/** What people call the things that records name by codes. A title may be empty. */
+export interface Titles extends Readonly<Record<NameKind, (name: string) => string | undefined>> {
+  readonly bureau: (bureau: number) => string | undefined;
+}
+
+/** What the surrounding program knows. The offline verifier has no titles, and nothing to link to. */
 export interface Surroundings {
   readonly bureauCode: (bureau: number) => string | undefined;
+  readonly titles?: Titles;
   readonly href?: (target: Target, value: string) => string;
 }
 
@@ -27,7 +35,7 @@ export function Quoted({ text }: { text: string }): JSX.Element {
 }
 
 /** A template with each `{name}` replaced by what `value` gives for the name. */
-export function fill(template: string, value: (name: string) => ComponentChildren): ComponentChildren[] {
+export function fill<T>(template: string, value: (name: string) => T): (string | T)[] {
   return template.split(/\{(\w+)\}/).map((part, position) => (position % 2 ? value(part) : part));
 }
 
@@ -38,6 +46,25 @@ export function Fill(props: { text: string; values: Record<string, ComponentChil
 export function Joined({ items }: { items: readonly ComponentChildren[] }): JSX.Element {
   const { separator } = useText(COMMON_TEXT);
   return <>{items.map((item, position) => [position > 0 && separator, item])}</>;
+}
+
+/** A title never replaces its code: it is not proven, and need not be unique. */
+function Titled({ title, code }: { title: string | undefined; code: string }): JSX.Element {
+  const { bracketed } = useText(COMMON_TEXT);
+  if (!title) return <Quoted text={code} />;
+  return (
+    <span class="named">
+      <Quoted text={title} />
+      <span class="code">
+        <Fill text={bracketed} values={{ code: <Quoted text={code} /> }} />
+      </span>
+    </span>
+  );
+}
+
+/** A party or a data set, with its title if it has one. */
+export function Named({ kind, name }: { kind: NameKind; name: string }): JSX.Element {
+  return <Titled title={useContext(SurroundingsContext).titles?.[kind](name)} code={name} />;
 }
 
 export function Reference({ to, value }: { to: Target; value: string | bigint | number }): JSX.Element {
@@ -62,14 +89,37 @@ export function AnyTime(): JSX.Element {
   return <Fill text={useText(COMMON_TEXT).anyTime} values={{ zone: zoneName() }} />;
 }
 
+function useBureau(): (number: number) => { title: string | undefined; code: string } {
+  const [text, { bureauCode, titles }] = [useText(COMMON_TEXT), useContext(SurroundingsContext)];
+  return (number) => ({
+    title: titles?.bureau(number),
+    code: number === 0 ? text.ledgerItself : (bureauCode(number) ?? text.bureau(number)),
+  });
+}
+
 export function Bureau({ number }: { number: number }): JSX.Element {
-  const text = useText(COMMON_TEXT);
-  const code = useContext(SurroundingsContext).bureauCode(number);
-  return <bdi>{number === 0 ? text.ledgerItself : (code ?? text.bureau(number))}</bdi>;
+  const { title, code } = useBureau()(number);
+  return title ? <Titled title={title} code={code} /> : <bdi>{code}</bdi>;
+}
+
+/** What `Bureau` shows, as plain text. */
+export function useBureauName(): (number: number) => string {
+  const [{ bracketed }, bureau] = [useText(COMMON_TEXT), useBureau()];
+  return (number) => {
+    const { title, code } = bureau(number);
+    return title ? title + bracketed.replace("{code}", () => code) : code;
+  };
 }
 
 export function Members({ members }: { members: readonly Member[] }): JSX.Element {
-  return <Joined items={members.map(({ code }) => code)} />;
+  const { titles } = useContext(SurroundingsContext);
+  return (
+    <Joined
+      items={members.map(({ bureau, code }) => (
+        <Titled title={titles?.bureau(bureau)} code={code} />
+      ))}
+    />
+  );
 }
 
 export function Kind({ number }: { number: number }): JSX.Element {

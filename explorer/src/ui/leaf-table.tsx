@@ -3,8 +3,11 @@ import type { JSX } from "preact";
 import { COMMON_TEXT } from "../text/common";
 import { flagCodes } from "../verifier";
 import type { Leaf } from "../verifier";
+import { BodyRows, CorrectionNotes } from "./fields";
 import { FlagCodes } from "./flags";
-import { Bureau, Kind, Reference, Time } from "./inline";
+import { Bureau, Reference, Time } from "./inline";
+import { Facts } from "./layout";
+import { KindAndOutcome } from "./outcome";
 import { useText } from "./preferences";
 import { Sentence } from "./sentence";
 import { Unproven } from "./status";
@@ -14,9 +17,12 @@ import type { Column } from "./table";
 export function LeafTable({
   leaves,
   byAcceptance,
+  fields,
 }: {
   leaves: readonly Leaf[];
   byAcceptance?: boolean;
+  /** Fields of each record's body that are shown with its sentence. */
+  fields?: readonly string[];
 }): JSX.Element {
   const text = useText(COMMON_TEXT);
   const columns: Column<Leaf>[] = [
@@ -28,8 +34,20 @@ export function LeafTable({
       name: byAcceptance ? text.accepted : text.occurred,
       cell: ({ stub }) => <Time ms={byAcceptance ? stub.acceptedAtMs : stub.occurredAtMs} />,
     },
-    { name: text.kind, cell: ({ stub }) => <Kind number={stub.kind} /> },
-    { name: text.what, cell: (leaf) => <Sentence leaf={leaf} />, isWide: true },
+    { name: text.kind, cell: (leaf) => <KindAndOutcome leaf={leaf} /> },
+    {
+      name: text.what,
+      cell: (leaf) => [
+        <Sentence leaf={leaf} />,
+        fields && (
+          <Facts>
+            <BodyRows leaf={leaf} only={fields} />
+          </Facts>
+        ),
+        <CorrectionNotes leaf={leaf} />,
+      ],
+      isWide: true,
+    },
     { name: text.submitter, cell: ({ stub }) => <Bureau number={stub.submitter} /> },
     { name: text.flags, cell: ({ stub }) => <FlagCodes codes={flagCodes(stub.verdict)} isRaised /> },
   ];

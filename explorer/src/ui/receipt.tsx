@@ -6,8 +6,9 @@ import { COMMON_TEXT } from "../text/common";
 import { occurredUntilMs, reservationOf } from "../verifier";
 import type { VerifiedCheckpoint, VerifiedReceipt } from "../verifier";
 import { FlagCodes, FlagList } from "./flags";
-import { Bureau, Kind, Members, Period, Time } from "./inline";
+import { Bureau, Members, Period, Time } from "./inline";
 import { Fact, Facts } from "./layout";
+import { KindAndOutcome } from "./outcome";
 import { useText } from "./preferences";
 import { Notice } from "./status";
 
@@ -27,7 +28,7 @@ export function ReceiptFacts({ receipt: { leaf, checkpoint } }: Props): JSX.Elem
   return (
     <Facts>
       <Fact name={text.kind}>
-        <Kind number={stub.kind} />
+        <KindAndOutcome leaf={leaf} />
       </Fact>
       <Fact name={text.submitter}>
         <Bureau number={stub.submitter} />

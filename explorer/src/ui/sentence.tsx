@@ -1,19 +1,18 @@
 import type { JSX } from "preact";
 
-import { Outcome } from "../gen/muniment/v1/record_pb";
-import type { Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
 import { COMMON_TEXT } from "../text/common";
 import { SENTENCES } from "../text/sentences";
 import { effectiveMs } from "../verifier";
 import type { Leaf } from "../verifier";
 import { bodyOf, FieldValue } from "./fields";
 import { Bureau, Fill, fill, Kind, Time } from "./inline";
+import { failureOf } from "./outcome";
 import { useText } from "./preferences";
 
-function sentenceName({ body }: LedgerRecord): string {
-  if (body.case === "accessExecuted" && body.value.outcome === Outcome.REFUSED) return "accessRefused";
-  if (body.case === "accessExecuted" && body.value.outcome === Outcome.FAILED) return "accessFailed";
-  return body.case ?? "";
+function sentenceName(leaf: Leaf): string {
+  const failure = failureOf(leaf);
+  if (failure) return failure === "REFUSED" ? "accessRefused" : "accessFailed";
+  return leaf.record?.body.case ?? "";
 }
 
 /** What a leaf says, in plain words. */
@@ -22,7 +21,7 @@ export function Sentence({ leaf }: { leaf: Leaf }): JSX.Element {
   const text = useText(COMMON_TEXT);
   const sentences: Partial<Record<string, string>> = useText(SENTENCES);
   if (!record) return <span class="muted">{form === "ledger" ? text.ofLedger : text.withheld}</span>;
-  const [template, body] = [sentences[sentenceName(record)], bodyOf(record)];
+  const [template, body] = [sentences[sentenceName(leaf)], bodyOf(record)];
   if (!template || !body) {
     const values = { submitter: <Bureau number={stub.submitter} />, kind: <Kind number={stub.kind} /> };
     return <Fill text={text.otherKind} values={values} />;

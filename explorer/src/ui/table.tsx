@@ -13,6 +13,8 @@ export interface Column<T> {
   readonly label?: ComponentChildren;
   /** Whether the column takes the spare width, and wraps. */
   readonly isWide?: boolean;
+  /** Whether the column is aligned on its last digits. */
+  readonly isNumber?: boolean;
 }
 
 interface TableProps<T> {
@@ -27,8 +29,8 @@ export function Table<T>({ columns, rows, rowKey }: TableProps<T>): JSX.Element 
     <table>
       <thead>
         <tr>
-          {columns.map(({ name, label }) => (
-            <th scope="col" class={label ? "labelled" : undefined}>
+          {columns.map(({ name, label, isNumber }) => (
+            <th scope="col" class={label ? "labelled" : isNumber ? "number" : undefined}>
               {name} {label}
             </th>
           ))}
@@ -37,8 +39,8 @@ export function Table<T>({ columns, rows, rowKey }: TableProps<T>): JSX.Element 
       <tbody>
         {rows.map((row) => (
           <tr key={String(rowKey(row))}>
-            {columns.map(({ name, cell, isWide }) => (
-              <td data-name={name} class={isWide ? "wide" : undefined}>
+            {columns.map(({ name, cell, isWide, isNumber }) => (
+              <td data-name={name} class={isWide ? "wide" : isNumber ? "number" : undefined}>
                 {cell(row)}
               </td>
             ))}
@@ -51,14 +53,15 @@ export function Table<T>({ columns, rows, rowKey }: TableProps<T>): JSX.Element 
 
 interface PagedProps<T> {
   items: readonly T[];
+  size?: number;
   children: (page: readonly T[]) => ComponentChildren;
 }
 
-export function Paged<T>({ items, children }: PagedProps<T>): JSX.Element {
+export function Paged<T>({ items, size = PAGE_ITEMS, children }: PagedProps<T>): JSX.Element {
   const text = useText(COMMON_TEXT);
   const [start, setStart] = useState(0);
   const top = useRef<HTMLDivElement>(null);
-  const end = Math.min(start + PAGE_ITEMS, items.length);
+  const end = Math.min(start + size, items.length);
   const turn = (to: number): void => {
     setStart(to);
     top.current?.focus({ preventScroll: true });
@@ -67,9 +70,9 @@ export function Paged<T>({ items, children }: PagedProps<T>): JSX.Element {
   return (
     <div ref={top} tabIndex={-1}>
       {children(items.slice(start, end))}
-      {items.length > PAGE_ITEMS && (
+      {items.length > size && (
         <nav class="pager" aria-label={text.pages}>
-          <button type="button" disabled={start === 0} onClick={() => turn(start - PAGE_ITEMS)}>
+          <button type="button" disabled={start === 0} onClick={() => turn(start - size)}>
             {text.previous}
           </button>
           <span aria-live="polite">{text.shown(start + 1, end, items.length)}</span>

@@ -11,7 +11,7 @@ import { decodeCanonical } from "./canonical";
 import { attempt, malformed, undecidable } from "./failure";
 import type { Result } from "./failure";
 import type { Leaf } from "./leaf";
-import { LINE_FEED, splitLines, trimmed, withoutByteOrderMark } from "./mailed";
+import { isWhiteSpace, LINE_FEED, trimmed } from "./mailed";
 import type { Trust } from "./trust";
 
 export const ANSWER_TITLE_START = "muniment/answer@";
@@ -45,14 +45,38 @@ export function writeAnswerFile(head: AnswerHead, pages: readonly AnswerPage[]):
   return `${TITLE}\n${encodeLine("head", AnswerHeadSchema, head)}${lines.join("")}`;
 }
 
-/** The next line that is not blank. */
-function nextLine(lines: Iterator<Uint8Array>): string | undefined {
-  for (let line = lines.next(); !line.done; line = lines.next()) {
-    if (line.value.length > LINE_BYTES_MAX) malformed(`a line has over ${LINE_BYTES_MAX} bytes`);
-    const bytes = trimmed(withoutByteOrderMark(line.value));
-    if (bytes.length > 0) return fromUtf8(bytes) ?? malformed("a line is not UTF-8");
+function checkLength(lineBytes: number): void {
+  if (lineBytes > LINE_BYTES_MAX) malformed(`a line has over ${LINE_BYTES_MAX} bytes`);
+}
+
+/** Where the next line that is not blank starts, and its text. A file may have millions of blank lines. */
+function skipBlank(bytes: Uint8Array, from: number): [line: number, text: number] {
+  let [line, at] = [from, from];
+  for (;;) {
+    if (at === line && bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf) at += 3;
+    if (at === bytes.length || !isWhiteSpace(bytes[at])) return [line, at];
+    if (bytes[at++] === LINE_FEED) {
+      checkLength(at - 1 - line);
+      line = at;
+    }
   }
-  return undefined;
+}
+
+/** The lines that are not blank, without a byte order mark and white space around them. */
+function* textLines(bytes: Uint8Array): Generator<Uint8Array> {
+  for (let from = 0; from < bytes.length;) {
+    const [line, text] = skipBlank(bytes, from);
+    const found = bytes.indexOf(LINE_FEED, text);
+    const end = found < 0 ? bytes.length : found;
+    from = end + 1;
+    checkLength(end - line);
+    if (text < end) yield trimmed(bytes.subarray(text, end));
+  }
+}
+
+function nextLine(lines: Iterator<Uint8Array>): string | undefined {
+  const line = lines.next();
+  return line.done ? undefined : (fromUtf8(line.value) ?? malformed("a line is not UTF-8"));
 }
 
 function decodeLine<Schema extends DescMessage>(
@@ -83,7 +107,7 @@ export function* readAnswerFile(
   bytes: Uint8Array,
   trust: Trust,
 ): Generator<AnswerProgress, Result<VerifiedAnswer>> {
-  const lines = splitLines(bytes, LINE_FEED);
+  const lines = textLines(bytes);
   const head = attempt(() => readHead(lines));
   const opened = head.ok ? AnswerVerifier.open(head.value, trust) : head;
   if (!opened.ok) return opened;

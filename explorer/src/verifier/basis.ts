@@ -1,6 +1,7 @@
 // The member lists on which a verified result rests. Nothing proves the lists of a trust file, and nothing
 // links them to each other, so a reader must be shown each one that was used.
 
+import { toHex } from "./bytes";
 import type { MemberList } from "./members";
 import type { Trust } from "./trust";
 
@@ -9,7 +10,7 @@ export interface Basis {
   readonly signing: MemberList;
   /** The trust file's newest epoch, if handovers lead from there to `signing`. */
   readonly handoversFrom: bigint | undefined;
-  /** The trust file's other lists that were used, ascending. */
+  /** The other lists that were used, ascending. */
   readonly earlier: readonly MemberList[];
 }
 
@@ -29,6 +30,14 @@ export function basisOf(trust: Trust, signing: MemberList, admitted: readonly bi
     handoversFrom,
     earlier: lists.filter((list) => used.has(list) && list.epoch !== signing.epoch),
   };
+}
+
+/** A basis that also has the lists of other evidence, which is shown with it. */
+export function mergedBasis(basis: Basis, other: Basis): Basis {
+  const lists = [...basis.earlier, ...other.earlier, other.signing];
+  const byDigest = new Map(lists.map((list) => [toHex(list.digest), list]));
+  byDigest.delete(toHex(basis.signing.digest));
+  return { ...basis, earlier: [...byDigest.values()].sort((one, next) => Number(one.epoch - next.epoch)) };
 }
 
 /** A bureau's code, from the lists of a basis and no others. */

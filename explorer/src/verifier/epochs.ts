@@ -8,6 +8,7 @@ import { attempt, inEvidence, inStep, tampered, undecidable } from "./failure";
 import type { Result } from "./failure";
 import { parseMemberList } from "./members";
 import type { MemberList } from "./members";
+import type { Note } from "./note";
 import type { Trust } from "./trust";
 
 export interface Handover {
@@ -70,12 +71,25 @@ function follow(trust: Trust, handovers: readonly Handover[], epochMax: bigint):
   return known;
 }
 
-function membersOf({ epoch, size, root, membersDigest }: Checkpoint, { epochs }: Trust): MemberList {
+/** Whether a signature line has the name and id of any known key. The signature is not checked. */
+function namesKnownKey({ signatures }: Note, epochs: readonly MemberList[]): boolean {
+  const keys = epochs.flatMap(({ members }) =>
+    members.flatMap((member) => [member.cosigningKey, member.logKey]),
+  );
+  return signatures.some(({ label }) => keys.some((key) => key?.label === label));
+}
+
+function membersOf({ epoch, size, root, membersDigest, note }: Checkpoint, { epochs }: Trust): MemberList {
   const position = epochs.findIndex((list) => list.epoch === epoch);
   const list = epochs[position] ?? undecidable(`the trust file does not have the members of epoch ${epoch}`);
   const [next, last] = [epochs[position + 1], list.last];
-  if (!equal(membersDigest, list.digest))
-    tampered(`the checkpoint names other members than those of epoch ${epoch}`);
+  if (!equal(membersDigest, list.digest)) {
+    if (namesKnownKey(note, epochs))
+      tampered(`the checkpoint names other members than those of epoch ${epoch}`);
+    undecidable(
+      "no known key signed the checkpoint: it is forged, or of another ledger with the same origin",
+    );
+  }
   if (size < list.from || (next && size >= next.from)) tampered(`size ${size} is outside epoch ${epoch}`);
   if (last && (size > last.size || (size === last.size && !equal(root, last.root)))) {
     tampered(`the checkpoint contradicts the last one of epoch ${epoch}`);

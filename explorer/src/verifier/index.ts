@@ -35,7 +35,7 @@ export type { AnswerProgress, VerifiedAnswer } from "./answer-file";
 // Trust and checkpoints.
 export { bureauCode, parseTrust, TRUST_BYTES_MAX, type Trust } from "./trust";
 export { claimedEpoch, followHandovers, verifyCheckpoint, type VerifiedCheckpoint } from "./epochs";
-export { basisOf, codeIn, type Basis } from "./basis";
+export { basisOf, codeIn, mergedBasis, type Basis } from "./basis";
 export type { Cosigner } from "./checkpoint";
 export type { Member, MemberList } from "./members";
 export type { SuiteName } from "./suite";
@@ -53,4 +53,5 @@ export type { Stub } from "./stub";
 export { FLAG_BITS, flagCodes, FLAGS, judgedFlags, type FlagCode, type Judged } from "./flags";
 export { KIND_NAMES } from "./kinds";
 export { effectiveMs, partiesOf, reservationOf, type Reservation } from "./meaning";
+export { correctionsAmong, type Correction, type Corrections } from "./corrections";
 export { toBase64, toHex } from "./bytes";

@@ -10,21 +10,24 @@ import type { Trust } from "./trust";
 
 export const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
-const WHITE_SPACE = new Set<number | undefined>([0x09, LINE_FEED, 0x0c, CARRIAGE_RETURN, 0x20]);
 
-export function withoutByteOrderMark(bytes: Uint8Array): Uint8Array {
+export function isWhiteSpace(byte: number | undefined): boolean {
+  return byte === 0x20 || byte === LINE_FEED || byte === CARRIAGE_RETURN || byte === 0x09 || byte === 0x0c;
+}
+
+function withoutByteOrderMark(bytes: Uint8Array): Uint8Array {
   return startsWith(bytes, "\ufeff") ? bytes.subarray(3) : bytes;
 }
 
 export function trimmed(bytes: Uint8Array): Uint8Array {
   let [start, end] = [0, bytes.length];
-  while (start < end && WHITE_SPACE.has(bytes[start])) start++;
-  while (start < end && WHITE_SPACE.has(bytes[end - 1])) end--;
+  while (start < end && isWhiteSpace(bytes[start])) start++;
+  while (start < end && isWhiteSpace(bytes[end - 1])) end--;
   return bytes.subarray(start, end);
 }
 
 /** Each line with its terminator. The last one may lack it. */
-export function* splitLines(bytes: Uint8Array, terminator: number): Generator<Uint8Array> {
+function* splitLines(bytes: Uint8Array, terminator: number): Generator<Uint8Array> {
   for (let start = 0; start < bytes.length;) {
     const found = bytes.indexOf(terminator, start);
     const end = found < 0 ? bytes.length : found + 1;

@@ -38,6 +38,7 @@ for (const { locale, lang, colorScheme, width } of SETTINGS) {
         [`record/${sample.misuse}`]: ".steps",
         [`authorisation/${sample.grant}`]: ".timeline",
         reconciliation: ".totals",
+        effectiveness: ".bars",
         [`licence/${LICENCE}`]: ".timeline",
         "record/99999999": "[role=alert]",
       };
@@ -90,7 +91,8 @@ test("the keyboard reaches the content, and focus follows navigation", async ({ 
   await press("Enter");
   await expect(page.getByRole("heading", { name: "Results" })).toBeFocused();
   await expect(page.getByText("Proven complete")).toBeVisible();
-  await press("Tab", "Tab", "Enter");
+  await expect(page.getByRole("button", { name: "Download as CSV" })).toBeVisible();
+  await press("Tab", "Tab", "Tab", "Enter");
   await expect(heading).toHaveText(/^Record \d+$/);
   await expect(heading).toBeFocused();
 });

@@ -1,6 +1,6 @@
 // Real ledgers, and a browser that fails any test in which a page misbehaves.
 
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
@@ -8,6 +8,7 @@ import { test as base, expect } from "@playwright/test";
 import type { Locator, Page } from "@playwright/test";
 
 import { CHROMIUM } from "../support/chromium";
+import { parseCsv } from "../support/csv";
 import { DevLedger } from "../support/programs";
 import type { Explorer } from "../support/programs";
 
@@ -129,15 +130,30 @@ export async function download(page: Page, name: string): Promise<string> {
   return file.path();
 }
 
+/** Presses a button, and returns the name and the rows of the CSV file that it downloads. */
+export async function downloadCsv(
+  page: Page,
+  name: string,
+): Promise<{ name: string; rows: Record<string, string>[] }> {
+  const [file] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("button", { name }).click(),
+  ]);
+  return { name: file.suggestedFilename(), rows: parseCsv(await readFile(await file.path(), "utf8")) };
+}
+
 type Upload = Parameters<Locator["setInputFiles"]>[0];
 
-export function upload(name: string, content: string | Buffer): Upload {
+export function upload(
+  name: string,
+  content: string | Buffer,
+): { name: string; mimeType: string; buffer: Buffer } {
   return { name, mimeType: "text/plain", buffer: Buffer.from(content) };
 }
 
 /** Gives the open offline verifier its two files. */
 export async function choose(page: Page, evidence: Upload, trust: Upload): Promise<void> {
-  await page.locator("input[type=file]").last().setInputFiles(trust);
+  await page.locator("input[type=file]").nth(1).setInputFiles(trust);
   await page.locator("input[type=file]").first().setInputFiles(evidence);
 }
 

@@ -37,18 +37,18 @@ test("typed names find their records, and an owner asks only for its own spellin
   const results = card(page, "Results");
 
   await open("search", await ledger.explore("hefei"));
-  await page.getByRole("textbox", { name: "Provider" }).fill(" org:health/east");
-  await page.getByRole("textbox", { name: "Data set" }).fill("dataset:Land Register");
+  await page.getByRole("combobox", { name: "Provider" }).fill(" org:health/east");
+  await page.getByRole("combobox", { name: "Data set" }).fill("dataset:Land Register");
   await page.keyboard.press("Enter");
   await expect(listed(results)).toHaveCount(1);
-  await expect(fact(results, "Provider")).toHaveText("org:health/east");
+  await expect(fact(results, "Provider")).toHaveText("Health offices (org:health/east)");
   await expect(fact(results, "Data set")).toHaveText("dataset:Land%20Register");
   await expect(fact(results, "Period")).toHaveText("Any time. Times are shown in the zone Asia/Shanghai.");
 
   const auditor = await ledger.explore("auditor");
   await open("search?provider=org:health/east&since=2001-01-01T00:00Z", auditor);
   await expect(listed(results)).toHaveCount(2);
-  await expect(fact(results, "Provider")).toHaveText("org:health%2Feast, org:health/east");
+  await expect(fact(results, "Provider")).toHaveText("org:health%2Feast, Health offices (org:health/east)");
   await expect(fact(results, "Stated time")).toHaveText("from 2001-01-01 08:00:00 UTC+8");
   await expect(fact(results, "Period")).toHaveCount(0);
   await open(`search?${new URLSearchParams({ exchange: "Zu\u0308rich\u00a01\u3000" })}`, auditor);
@@ -56,7 +56,7 @@ test("typed names find their records, and an owner asks only for its own spellin
 
   // Owning is not being: the names on a bureau's list are not its names.
   await open("search?provider=bureau:hefei", auditor);
-  await expect(fact(results, "Provider")).toHaveText(/^bureau:hefei, uscc:\w+$/);
+  await expect(fact(results, "Provider")).toHaveText(/^bureau:hefei, hefei \(uscc:\w+\)$/);
 });
 
 test("an empty answer offers the closest names that the caller may read", async ({
@@ -80,6 +80,23 @@ test("an empty answer offers the closest names that the caller may read", async 
   await expect(results.getByText("did you mean")).toHaveText([/^Data set/]);
   await results.getByRole("link", { name: "dataset:Land%20Register" }).click();
   await expect(listed(results)).toHaveCount(1);
+
+  // The fields offer the titles, which can also be typed. They stay text.
+  await open("search", hefei);
+  const offered = async (name: string): Promise<string[][]> =>
+    page
+      .getByRole("combobox", { name })
+      .evaluate((input: HTMLInputElement) =>
+        Array.from(input.list?.options ?? [], ({ value, label }) => [value, label]),
+      );
+  expect(await offered("Data set")).toEqual([["dataset:Land%20Register", "不动产登记"]]);
+  expect(await offered("Provider")).toContainEqual(["org:clinic", MARKUP]);
+  await page.getByRole("combobox", { name: "Provider" }).fill(MARKUP);
+  await page.getByRole("combobox", { name: "Data set" }).fill("不动产登记");
+  await page.keyboard.press("Enter");
+  await expect(results.locator(".sentence")).toContainText(
+    `${MARKUP} (org:clinic) published 不动产登记 (dataset:Land%20Register)`,
+  );
 
   await page.getByRole("button", { name: "中文" }).click();
   await open("search?submitter=hefei&data_set=dataset:不动产&unproven=on", hefei);
@@ -109,7 +126,7 @@ test("a bureau's names are also found at a member without party lists", async ({
   const json = { class: "other", reason: null, message: "Unimplemented" };
   await page.route("**/api/ListParties", (route) => route.fulfill({ status: 502, json }));
   await open("search?provider=hefei");
-  await expect(fact(page, "Provider")).toHaveText(/^bureau:hefei, uscc:\w+$/);
+  await expect(fact(page, "Provider")).toHaveText(/^bureau:hefei, hefei \(uscc:\w+\)$/);
 });
 
 test("timelines and reconciliations show what was asked", async ({ page, open, sample }) => {

@@ -2,11 +2,23 @@
 
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 
 import { muniment } from "../support/programs";
 import { changeAfter } from "../support/proxy";
 import { RECEIPTS } from "../verifier/support";
-import { card, choose, download, expect, fact, printedPages, test, upload } from "./fixtures";
+import {
+  card,
+  choose,
+  download,
+  expect,
+  fact,
+  listed,
+  numbers,
+  printedPages,
+  test,
+  upload,
+} from "./fixtures";
 
 const CERTIFICATE = { name: "Certificate of verification" };
 
@@ -25,7 +37,7 @@ const EVIDENCE = [
   },
   {
     kind: "answer",
-    route: "search?flag=any",
+    route: "search?flag=L01",
     button: "Download the evidence file",
     verdict: "Proven complete",
     marker: /\npage .{20}/,
@@ -71,6 +83,42 @@ for (const { kind, route, button, verdict, marker } of EVIDENCE) {
     await expect(certificate).toHaveCount(0);
   });
 }
+
+test("an answer's certificate counts and explains all flags, and says what its printout leaves out", async ({
+  page,
+  sample: { ledger, offline },
+}) => {
+  const saved = join(ledger.dir, "many.answer");
+  const kinds = ["licence_used", "licence_issued", "licence_revoked"].flatMap((kind) => ["--kind", kind]);
+  const mixed = await ledger.query(...kinds, "--save", saved);
+  const flagged = mixed.filter(({ flags }) => flags.length > 0);
+  await page.goto(offline);
+  await choose(page, saved, ledger.trustFile);
+  const certificate = page.getByRole("article");
+  await expect(certificate).toContainText(`Flagged: ${flagged.length} of ${mixed.length} records.`);
+  const revoked = flagged.filter(({ flags }) => flags.includes("L01")).length;
+  await expect(certificate).toContainText(
+    `L01 The licence was suspended, revoked or outside its validity · ${revoked}`,
+  );
+  await expect(certificate).not.toContainText("as of");
+  await expect(certificate).toContainText(`The printout lists every record: ${mixed.length}.`);
+  await expect(listed(page.locator(".annex"))).toHaveText(numbers(mixed).sort((one, other) => +one - +other));
+  expect(await printedPages(page)).toBeGreaterThan(1);
+
+  await page.getByLabel("Print the records on further pages").uncheck();
+  await expect(certificate).toContainText("of which 0 flagged");
+  const printed = await listed(certificate).allTextContents();
+  expect(printed).toEqual(expect.arrayContaining(numbers(flagged)));
+  await expect(certificate).toContainText(`lists only ${printed.length} of ${mixed.length} records`);
+  expect(await printedPages(page)).toBe(1);
+
+  const all = await ledger.query("--flagged", "--save", join(ledger.dir, "flagged.answer"));
+  await choose(page, join(ledger.dir, "flagged.answer"), ledger.trustFile);
+  await expect(certificate).toContainText(`Flagged: ${all.length} of ${all.length} records.`);
+  await page.getByLabel("Print the records on further pages").uncheck();
+  await expect(certificate).toContainText(/It leaves out (\d+), of which \1 flagged/);
+  expect(await printedPages(page)).toBe(1);
+});
 
 test("evidence can be pasted and dropped, and a change clears the result", async ({ page, sample }) => {
   const receipt = await sample.ledger.run("auditor", "receipt", "get", String(sample.misuse));

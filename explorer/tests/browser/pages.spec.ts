@@ -14,12 +14,17 @@ test("the overview shows members, counts and the latest records within 200 KiB",
   const flagged = all.filter(({ flags }) => flags.length > 0);
   await open("");
   await overviewShown(page);
+  await expect(card(page, "Latest records")).toContainText("Medical insurance status");
   const bytes = await transferredBytes(page);
   expect(bytes).toBeGreaterThan(10 * 1024);
   expect(bytes).toBeLessThanOrEqual(200 * 1024);
 
   await expect(listed(card(page, "Members"))).toHaveText(["hefei", "bozhou", "wuhu"]);
   await expect(card(page, "Members").getByText("Leader")).toHaveCount(1);
+  await expect(card(page, "Members").locator("td:last-child")).toHaveText(
+    Array(3).fill(/^(Leader|Follower)/),
+  );
+  await expect(card(page, "Members").locator("td")).toHaveCount(6);
   await expect(listed(card(page, "Latest records"))).toHaveText(numbers(all.slice(-10).reverse()));
   const activity = card(page, "Activity");
   await expect(activity).toContainText("Not proven");
@@ -45,7 +50,8 @@ test("a record is told in plain words, with its flags and every step", async ({ 
   await page.getByLabel("Record number").fill(String(sample.misuse));
   await page.keyboard.press("Enter");
   await expect(card(page, "What happened")).toContainText(
-    "org:social-assistance accessed dataset:insurance-status of org:medical-insurance.",
+    "Bozhou Social Assistance Office (org:social-assistance) accessed Medical insurance status " +
+      "(dataset:insurance-status) of Hefei Medical Insurance Centre (org:medical-insurance).",
   );
   await expect(fact(page, "Accepted by the ledger")).toHaveText(/^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC\+8$/);
   await expect(fact(page, "Purpose")).toHaveText("assistance-review");
@@ -107,7 +113,7 @@ test("the reconciliation has the totals and differences of the report", async ({
     const name = `${status} ${counts[status.toLowerCase()].toLocaleString("en")}`;
     await expect(page.getByRole("button", { name, exact: true })).toBeVisible();
   }
-  await expect(card(page, "Exchanges by status")).toContainText("This browser has not checked it");
+  await expect(page.getByRole("main")).toContainText("This browser has not checked it");
   const row = page.getByRole("row", { name: "review-24" });
   await expect(row).toContainText("Rows: provider 46, consumer 12");
   await expect(row.getByRole("link", { name: /^\d+$/ })).toHaveText(
@@ -119,7 +125,7 @@ test("the reconciliation has the totals and differences of the report", async ({
 
   await page.getByLabel("Before").fill("2001-01-01T00:00");
   await page.getByRole("button", { name: "Compare" }).click();
-  await expect(page.locator(".totals b")).toHaveText(Array(5).fill("0"));
+  await expect(page.locator(".totals b")).toHaveText(Array(7).fill("0"));
 });
 
 test("an ordinary bureau sees withheld records, and learns what it may ask", async ({

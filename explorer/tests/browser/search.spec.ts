@@ -1,5 +1,9 @@
+import { fromBinary } from "@bufbuild/protobuf";
+
+import { QueryRequestSchema } from "../../src/gen/muniment/v1/query_pb";
+import { Kind } from "../../src/gen/muniment/v1/verdict_pb";
 import { importAccesses } from "../support/log";
-import { card, expect, fact, LICENCE, listed, numbers, test } from "./fixtures";
+import { card, downloadCsv, expect, fact, LICENCE, listed, numbers, test } from "./fixtures";
 
 test("the form asks what the command line asks, and the search has a link", async ({
   page,
@@ -21,7 +25,7 @@ test("the form asks what the command line asks, and the search has a link", asyn
   await page.getByRole("button", { name: "Add a value: Flag" }).click();
   await page.getByRole("combobox", { name: "Flag" }).nth(1).selectOption("L01");
   await page.getByLabel("From (UTC+8)").fill("2001-01-01T08:00");
-  await page.getByRole("textbox", { name: "Submitter" }).fill(" Bozhou ");
+  await page.getByRole("combobox", { name: "Submitter" }).fill(" Bozhou ");
   await page.keyboard.press("Enter");
   await expect(listed(card(page, "Results"))).toHaveText(numbers(expected));
   await expect(page).toHaveURL(/since=2001-01-01T00%3A00%3A00.000Z/);
@@ -63,7 +67,7 @@ test("a bureau is asked for under both its identifiers, and mistyped values are 
   open,
 }) => {
   await open("search?provider=hefei");
-  await expect(fact(page, "Provider")).toHaveText(/^bureau:hefei, uscc:\w+$/);
+  await expect(fact(page, "Provider")).toHaveText(/^bureau:hefei, hefei \(uscc:\w+\)$/);
   await expect(page.getByText("No record matches")).toBeVisible();
   const mistakes = {
     Provider: "provider=hefie",
@@ -91,8 +95,13 @@ test("an unproven answer says so, has no evidence file, and is shown in pages", 
 });
 
 test("a cancelled search keeps its verified records, and is not complete", async ({ page, open }) => {
-  let pages = 0;
-  await page.route("**/api/Query", (route) => (++pages === 1 ? route.continue() : undefined));
+  await page.route("**/api/Query", (route) => {
+    const { question, fromLeaf } = fromBinary(
+      QueryRequestSchema,
+      route.request().postDataBuffer() ?? Buffer.of(),
+    );
+    return question?.kinds.includes(Kind.ACCESS_EXECUTED) && fromLeaf > 0n ? undefined : route.continue();
+  });
   await open("search?kind=access_executed");
   await expect(page.getByText(/ [1-9][\d,]* found/)).toBeVisible();
   await page.getByRole("button", { name: "Cancel" }).click();
@@ -106,4 +115,8 @@ test("a search stops at its limit, and names the remedy", async ({ page, open, n
   await open("search?kind=access_executed", await ledger.explore("auditor"));
   await expect(page.getByText(/Not proven complete · 10,\d{3} records/)).toBeVisible();
   await expect(page.getByText("Narrow the search")).toBeVisible();
+  const { name, rows } = await downloadCsv(page, "Download as CSV");
+  expect(name).toMatch(/-incomplete\.csv$/);
+  expect(rows.length).toBeGreaterThan(10_000);
+  expect(rows.at(-1)?.Record).toMatch(/^NOT COMPLETE\. The explorer stops at 10,000 matches/);
 });

@@ -20,7 +20,9 @@ test("an empty ledger says so, and its first record appears without moving the f
   await open("search?provider=hefei", hefei);
   await expect(page.getByText("The ledger has no records yet")).toBeVisible();
   await open("reconciliation", hefei);
-  await expect(card(page, "Exchanges by status")).toContainText(/no records yet|based on 0 records/);
+  await expect(page.getByRole("main")).toContainText(/no records yet|based on 0 records/);
+  await open("effectiveness", hefei);
+  await expect(page.getByRole("main")).toContainText(/no records yet|based on 0 records/);
   await open("", hefei);
   await expect(card(page, "Latest records")).toContainText("The ledger has no records yet");
   await expect(listed(card(page, "Members"))).toHaveText(["hefei", "bozhou", "wuhu"]);

@@ -3,8 +3,8 @@ import type { Page } from "@playwright/test";
 /** Waits until the overview shows its members, plots and verified latest records. */
 export async function overviewShown(page: Page): Promise<void> {
   await page.waitForFunction(() =>
-    [".plot.traffic rect", ".plot.flagged rect", "td .status.good", ".card-head .status.good"].every(
-      (selector) => document.querySelector(selector),
+    [".plot.traffic rect", ".plot.flagged rect", ".checkpoint", ".card-head .status.good"].every((selector) =>
+      document.querySelector(selector),
     ),
   );
 }

@@ -66,6 +66,18 @@ test("the size limit applies before cleaning", () => {
   expect(ending(verifyReceiptFile(padded(RECEIPT_BYTES_MAX + 1), trust))).toEqual([2, "format"]);
 });
 
+test("an answer may have any number of blank lines, but no line of over 8 MiB", () => {
+  const endingWith = (padding: Buffer) =>
+    ending(verifyAnswerFile(Buffer.concat([bytes(answer), padding]), answerTrust));
+  expect(endingWith(Buffer.alloc(50 * 2 ** 20, "\n"))).toEqual([0, ""]);
+  expect(endingWith(Buffer.alloc(6 * 2 ** 20, "\ufeff \r\n"))).toEqual([0, ""]);
+  const spaces = (count: number, end: string): Buffer => Buffer.from(" ".repeat(count) + end);
+  for (const end of ["", "\n"]) {
+    expect(endingWith(spaces(8 * 2 ** 20, end))).toEqual([0, ""]);
+    expect(endingWith(spaces(8 * 2 ** 20 + 1, end))).toEqual([2, "format"]);
+  }
+});
+
 /** Copies of a text, each with one byte changed, removed or inserted. The seed is fixed. */
 function* mutations(text: string, count: number): Generator<Uint8Array> {
   const original = bytes(text);

@@ -1,4 +1,4 @@
-// The names under which a bureau can be asked for. They only shape a question, which the page then shows.
+// The bureaus' names and party lists. They are one node's word, and only shape questions and give titles.
 
 import type { BureauParties } from "../../gen/muniment/v1/parties_pb";
 import { Role } from "../../gen/muniment/v1/record_pb";
@@ -8,8 +8,10 @@ import type { Ledger } from "./ledger";
 import { readOwnNames } from "./roster";
 
 export interface BureauEntry extends BureauParties {
-  /** Its official name, if a majority has given it one. */
+  /** Its official name, if a majority has given it one that says more than its code. */
   readonly title: string;
+  /** Its member's code, or else its number. */
+  readonly code: string;
   /** What people call it, in lower case. */
   readonly aliases: readonly string[];
   /** Whether it is an auditor or a supervisor, and so may ask anything. */
@@ -35,7 +37,8 @@ export async function readBureaus(ledger: Ledger, signal: AbortSignal): Promise<
     const codes = names.ownNames.flatMap((own) => /^bureau:(.+)/.exec(own)?.[1] ?? []);
     return {
       ...names,
-      title: name,
+      title: codes.includes(name.toLowerCase()) ? "" : name,
+      code: codes[0] ?? String(number),
       aliases: [String(number), ...codes, name, code].filter(Boolean).map((alias) => alias.toLowerCase()),
       oversees: roles.some((role) => role === Role.AUDITOR || role === Role.SUPERVISOR),
     };

@@ -14,8 +14,8 @@ import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { utcDate } from "../../ui/time";
 import { FLAGS } from "../../verifier";
+import { Plot } from "../plot";
 import { pageHref } from "../route";
-import { Plot } from "./plot";
 
 const DAY_MS = 86_400_000;
 const SPANS_DAYS = [30, 90, 366] as const;

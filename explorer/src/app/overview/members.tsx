@@ -5,7 +5,7 @@ import type { JSX } from "preact";
 import { COMMON_TEXT } from "../../text/common";
 import { OVERVIEW_TEXT } from "../../text/overview";
 import { grouped } from "../../text/table";
-import { Fill, Quoted, Time } from "../../ui/inline";
+import { Fill, Members, Time } from "../../ui/inline";
 import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { checkpointMs, OldKeysWarning } from "../../ui/receipt";
@@ -55,6 +55,7 @@ function MemberState({ member, endpoints }: { member: Member; endpoints: Load<En
   );
 }
 
+/** It names no signers: a healthy member is missing among them whenever the others were faster. */
 function CheckpointLine({ checkpoint }: { checkpoint: VerifiedCheckpoint }): JSX.Element {
   const { quorum, members } = checkpoint.members;
   const values = {
@@ -65,7 +66,7 @@ function CheckpointLine({ checkpoint }: { checkpoint: VerifiedCheckpoint }): JSX
   };
   return (
     <>
-      <p class="muted">
+      <p class="muted checkpoint">
         <Fill text={useText(OVERVIEW_TEXT).checkpoint} values={values} />
       </p>
       <OldKeysWarning checkpoint={checkpoint} />
@@ -77,15 +78,8 @@ export function MembersCard({ endpoints }: { endpoints: Load<Endpoint[]> }): JSX
   const [text, ledger] = [useText(OVERVIEW_TEXT), useLedger()];
   const load = useLoad((signal) => ledger.checkpoint(signal), { poll: true });
   const checkpoint = load.state === "ready" ? load.value : undefined;
-  const cosignature = ({ bureau }: Member): JSX.Element =>
-    checkpoint?.cosigners.some(({ member }) => member.bureau === bureau) ? (
-      <Status tone="good">{text.cosigned}</Status>
-    ) : (
-      <Status tone="plain">{text.notCosigned}</Status>
-    );
   const columns: Column<Member>[] = [
-    { name: text.member, cell: ({ code }) => <Quoted text={code} /> },
-    ...(checkpoint ? [{ name: text.cosignature, cell: cosignature }] : []),
+    { name: text.member, cell: (member) => <Members members={[member]} /> },
     {
       name: text.state,
       label: <Unproven />,

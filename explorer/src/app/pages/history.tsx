@@ -8,14 +8,15 @@ import { Kind } from "../../gen/muniment/v1/verdict_pb";
 import { COMMON_TEXT } from "../../text/common";
 import { RECORD_TEXT } from "../../text/record";
 import { SCHEMA_TEXT } from "../../text/schema";
-import { BodyRows } from "../../ui/fields";
-import { Quoted } from "../../ui/inline";
+import { BodyRows, CorrectionNotes } from "../../ui/fields";
+import { Named, Quoted } from "../../ui/inline";
 import { Card, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Sentence } from "../../ui/sentence";
 import { Notice, Verified } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import type { Leaf } from "../../verifier";
+import { Corrected } from "../corrected";
 import { ask } from "../data/answer";
 import type { Answer } from "../data/answer";
 import { useLedger } from "../data/ledger";
@@ -34,13 +35,22 @@ function GrantHistory({ grant }: { grant: Leaf }): JSX.Element {
   return (
     <>
       <Card title={text.terms} aside={<Verified />}>
-        <p class="statement">
-          <Sentence leaf={grant} />
-        </p>
-        <Facts>{grant.record && <BodyRows record={grant.record} />}</Facts>
+        <Corrected leaves={[grant]}>
+          {() => (
+            <>
+              <p class="statement">
+                <Sentence leaf={grant} />
+              </p>
+              <CorrectionNotes leaf={grant} />
+              <Facts>
+                <BodyRows leaf={grant} />
+              </Facts>
+            </>
+          )}
+        </Corrected>
       </Card>
       <Card title={text.timeline}>
-        <SearchOutcome search={search}>
+        <SearchOutcome search={search} first={grant}>
           {({ leaves, gap }) => (
             <Timeline leaves={[grant, ...leaves]} isComplete={!gap} revocation="authorisationRevoked" />
           )}
@@ -81,7 +91,7 @@ function LicenceTimelines({ answer: { leaves, gap } }: { answer: Answer }): JSX.
     <div key={issuer} class="stack">
       {issuer && (
         <h3>
-          {schema.field("issuer")} · <Quoted text={issuer} />
+          {schema.field("issuer")} · <Named kind="party" name={issuer} />
         </h3>
       )}
       <Timeline

@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 
 import { COMMON_TEXT } from "../../text/common";
 import { RECORD_TEXT } from "../../text/record";
-import { RecordFields } from "../../ui/fields";
+import { CorrectionNotes, RecordFields } from "../../ui/fields";
 import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { ReceiptFacts, Reservations, Verdict } from "../../ui/receipt";
@@ -11,6 +11,7 @@ import { Verified } from "../../ui/status";
 import { Steps } from "../../ui/steps";
 import { useLoad } from "../../ui/use-load";
 import type { Leaf } from "../../verifier";
+import { Corrected } from "../corrected";
 import { FETCHED_RECEIPT_STEPS, useLedger } from "../data/ledger";
 import type { FetchedReceipt } from "../data/ledger";
 import { Download } from "../download";
@@ -51,6 +52,7 @@ function ReceiptView({ receipt }: { receipt: FetchedReceipt }): JSX.Element {
           <p class="statement">
             <Sentence leaf={leaf} />
           </p>
+          <CorrectionNotes leaf={leaf} />
           <Reservations receipt={receipt} />
           <ReceiptFacts receipt={receipt} />
           <Related leaf={leaf} />
@@ -60,14 +62,17 @@ function ReceiptView({ receipt }: { receipt: FetchedReceipt }): JSX.Element {
         </Card>
         {leaf.record && (
           <Card title={common.details}>
-            <RecordFields record={leaf.record} />
+            <RecordFields leaf={leaf} />
           </Card>
         )}
       </div>
       <Card title={common.steps}>
         <Steps steps={FETCHED_RECEIPT_STEPS} />
         <p class="muted">{text.meaning}</p>
-        <Download name={`record-${leaf.index}.receipt`} label={text.download} content={() => receipt.file} />
+        <Download
+          label={text.download}
+          file={() => ({ name: `record-${leaf.index}.receipt`, content: receipt.file })}
+        />
       </Card>
     </div>
   );
@@ -79,7 +84,11 @@ export function RecordPage({ index }: { index: bigint }): JSX.Element {
   return (
     <>
       <Title text={useText(COMMON_TEXT).recordNumber(index)} />
-      <Loaded load={load}>{(receipt) => <ReceiptView receipt={receipt} />}</Loaded>
+      <Loaded load={load}>
+        {(receipt) => (
+          <Corrected leaves={[receipt.leaf]}>{() => <ReceiptView receipt={receipt} />}</Corrected>
+        )}
+      </Loaded>
     </>
   );
 }

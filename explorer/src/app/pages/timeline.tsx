@@ -1,27 +1,34 @@
 // The life of an authorisation or a licence, from verified records alone.
 
 import type { JSX } from "preact";
+import { useContext } from "preact/hooks";
 
 import { COMMON_TEXT } from "../../text/common";
 import { OVERVIEW_TEXT } from "../../text/overview";
 import { RECORD_TEXT } from "../../text/record";
 import { grouped } from "../../text/table";
-import { BodyRows } from "../../ui/fields";
+import { CorrectionsContext } from "../../ui/corrections";
+import { BodyRows, CorrectionNotes } from "../../ui/fields";
 import { FlagList } from "../../ui/flags";
-import { Bureau, Fill, Kind, Time } from "../../ui/inline";
+import { Bureau, Fill, Time } from "../../ui/inline";
 import { Fact, Facts, Figure } from "../../ui/layout";
+import { failureOf, KindAndOutcome } from "../../ui/outcome";
 import { useText } from "../../ui/preferences";
 import { Sentence } from "../../ui/sentence";
 import { Paged } from "../../ui/table";
 import { effectiveMs } from "../../verifier";
-import type { Leaf } from "../../verifier";
+import type { Corrections, Leaf } from "../../verifier";
 import { targetHref } from "../route";
 
 const USES: readonly unknown[] = ["accessExecuted", "dataDelivered", "licenceUsed"];
 const SHOWN_FIELDS = ["side", "rows", "purpose", "mode", "valid", "period", "reason"];
 
-function isUse({ record }: Leaf): boolean {
-  return USES.includes(record?.body.case);
+/** An `attempt` is an access that was refused or failed, by its latest outcome. */
+function roleOf(leaf: Leaf, corrections: Corrections): "use" | "attempt" | "decision" {
+  if (!USES.includes(leaf.record?.body.case)) return "decision";
+  const corrected = corrections(leaf).findLast(({ field }) => field === "outcome")?.value ?? "";
+  const outcome = /^\s*(?:outcome_)?(succeeded|refused|failed)\s*$/i.exec(corrected)?.[1];
+  return (outcome ? outcome.toLowerCase() !== "succeeded" : failureOf(leaf)) ? "attempt" : "use";
 }
 
 function timeOf(leaf: Leaf): bigint {
@@ -30,17 +37,17 @@ function timeOf(leaf: Leaf): bigint {
 
 function Entry({ leaf }: { leaf: Leaf }): JSX.Element {
   const [text, common] = [useText(RECORD_TEXT), useText(COMMON_TEXT)];
-  const { index, stub, record } = leaf;
+  const [{ index, stub }, role] = [leaf, roleOf(leaf, useContext(CorrectionsContext))];
   const time = <Time ms={timeOf(leaf)} />;
   return (
-    <li class={stub.verdict !== 0n ? "flagged" : isUse(leaf) ? "use" : "decision"}>
+    <li class={stub.verdict !== 0n ? "flagged" : role}>
       <p class="muted">
         {effectiveMs(leaf) === undefined ? time : <Fill text={text.inEffect} values={{ time }} />}
       </p>
       <div>
         <p>
           <b>
-            <Kind number={stub.kind} />
+            <KindAndOutcome leaf={leaf} />
           </b>
           {" · "}
           <a href={targetHref("record", String(index))}>{common.recordNumber(index)}</a>
@@ -52,8 +59,9 @@ function Entry({ leaf }: { leaf: Leaf }): JSX.Element {
           <Fact name={common.submitter}>
             <Bureau number={stub.submitter} />
           </Fact>
-          {record && <BodyRows record={record} only={SHOWN_FIELDS} />}
+          <BodyRows leaf={leaf} only={SHOWN_FIELDS} />
         </Facts>
+        <CorrectionNotes leaf={leaf} />
         {stub.verdict !== 0n && <FlagList verdict={stub.verdict} />}
       </div>
     </li>
@@ -71,11 +79,15 @@ export function Timeline({ leaves, isComplete, revocation }: Props): JSX.Element
   const [text, overview] = [useText(RECORD_TEXT), useText(OVERVIEW_TEXT)];
   const sorted = [...leaves].sort((one, other) => Number(timeOf(one) - timeOf(other)));
   const end = sorted.find((leaf) => leaf.record?.body.case === revocation && effectiveMs(leaf) !== undefined);
+  const corrections = useContext(CorrectionsContext);
+  const count = (role: string): number => leaves.filter((leaf) => roleOf(leaf, corrections) === role).length;
+  const failures = count("attempt");
   const revoked = end ? <Time ms={timeOf(end)} /> : text.notRevoked;
   return (
     <>
       <div class="figures">
-        <Figure name={text.uses}>{grouped(leaves.filter(isUse).length)}</Figure>
+        <Figure name={text.uses}>{grouped(count("use"))}</Figure>
+        {failures > 0 && <Figure name={text.failures}>{grouped(failures)}</Figure>}
         <Figure name={overview.flagged}>
           {grouped(leaves.filter(({ stub }) => stub.verdict !== 0n).length)}
         </Figure>

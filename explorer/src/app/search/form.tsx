@@ -7,6 +7,7 @@ import { SEARCH_TEXT } from "../../text/search";
 import { SHELL_TEXT } from "../../text/shell";
 import { useText } from "../../ui/preferences";
 import { FLAGS, KIND_NAMES } from "../../verifier";
+import { useDirectory } from "../data/directory";
 import { pageHref } from "../route";
 import { Option, PeriodInputs, Repeated, RouteForm } from "./inputs";
 import type { FieldName, Form } from "./values";
@@ -25,16 +26,18 @@ export function SearchForm({ params }: { params: URLSearchParams }): JSX.Element
   const [schema, meanings] = [useText(SCHEMA_TEXT), useText(FLAG_TEXT)];
   const kinds = [...KIND_NAMES.values()].map((name) => [name, schema.kind(name)] as const);
   const flags = FLAGS.map(({ code }) => [code, `${code} ${meanings[code]}`] as const);
+  const { bureaus, parties, dataSets } = useDirectory();
+  const submitters = bureaus.map(({ code, title }) => ({ name: code, title }));
   const hasRare =
     RARE_FIELDS.some(([name]) => params.has(name)) || params.has("accepted") || params.has("unproven");
   // A search without conditions needs a parameter too, to differ from the blank form.
   return (
     <RouteForm page="search" fixed={{ run: "1" }}>
       <div class="fields">
-        <Repeated params={params} name="provider" values="party" />
-        <Repeated params={params} name="consumer" values="party" />
-        <Repeated params={params} name="data_set" values="identifier" />
-        <Repeated params={params} name="submitter" values="bureau" />
+        <Repeated params={params} name="provider" values="party" offered={parties} />
+        <Repeated params={params} name="consumer" values="party" offered={parties} />
+        <Repeated params={params} name="data_set" values="dataSet" offered={dataSets} />
+        <Repeated params={params} name="submitter" values="bureau" offered={submitters} />
         <Repeated params={params} name="kind" values={kinds} />
         <Repeated params={params} name="flag" values={[["any", common.anyFlag], ...flags]} />
         <PeriodInputs params={params} />

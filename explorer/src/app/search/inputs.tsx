@@ -3,6 +3,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 
+import type { KnownName } from "../../names/closest";
 import { spellText } from "../../names/spelling";
 import { SEARCH_TEXT } from "../../text/search";
 import { Icon } from "../../ui/icon";
@@ -50,16 +51,19 @@ interface RepeatedProps {
   name: FieldName;
   /** The form of typed values, or the value and text of each choice. */
   values: Form | readonly (readonly [string, string])[];
+  /** Offered while typing, by name or title. */
+  offered?: readonly KnownName[];
 }
 
 /** A condition that any number of values can meet. */
-export function Repeated({ params, name, values }: RepeatedProps): JSX.Element {
+export function Repeated({ params, name, values, offered }: RepeatedProps): JSX.Element {
   const [text, id] = [useText(SEARCH_TEXT), useId()];
   const initial = params.has(name) ? params.getAll(name) : [""];
   const [added, setAdded] = useState(0);
   const group = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
-    if (added > 0) group.current?.querySelector<HTMLElement>(":scope > :last-child")?.focus();
+    if (added > 0)
+      group.current?.querySelector<HTMLElement>(":scope > :is(input, select):last-of-type")?.focus();
   }, [added]);
   const input = (value: string): JSX.Element =>
     typeof values === "string" ? (
@@ -69,6 +73,8 @@ export function Repeated({ params, name, values }: RepeatedProps): JSX.Element {
         defaultValue={value}
         placeholder={text.forms[values]}
         spellcheck={false}
+        list={offered && `${id}-offered`}
+        autocomplete={offered && "off"}
       />
     ) : (
       <Choice name={name} labelId={id} initial={value} choices={[["", text.any], ...values]} />
@@ -87,6 +93,13 @@ export function Repeated({ params, name, values }: RepeatedProps): JSX.Element {
         </button>
       </div>
       {[...initial, ...Array<string>(added).fill("")].map(input)}
+      {offered && (
+        <datalist id={`${id}-offered`}>
+          {offered.map((each) => (
+            <option key={each.name} value={each.name} label={each.title || undefined} />
+          ))}
+        </datalist>
+      )}
     </div>
   );
 }
@@ -98,7 +111,7 @@ interface ChoiceProps {
   choices: readonly (readonly [string, string])[];
 }
 
-function Choice({ name, labelId, initial, choices }: ChoiceProps): JSX.Element {
+export function Choice({ name, labelId, initial, choices }: ChoiceProps): JSX.Element {
   const [chosen, setChosen] = useState(initial);
   return (
     <select

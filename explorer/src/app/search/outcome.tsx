@@ -2,12 +2,19 @@
 
 import type { ComponentChildren, JSX } from "preact";
 
+import { CSV_TEXT } from "../../text/csv";
+import { RECORD_TEXT } from "../../text/record";
 import { SEARCH_TEXT } from "../../text/search";
 import { grouped } from "../../text/table";
 import { AnswerReservations, LeafCount, ProvenComplete, QuestionFacts } from "../../ui/answer";
 import { Fill } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Loading, Notice } from "../../ui/status";
+import type { Leaf } from "../../verifier";
+import { Corrected } from "../corrected";
+import type { CorrectionsState } from "../corrected";
+import { csvFile } from "../csv/file";
+import { useRecordSheet } from "../csv/records";
 import { MATCHES_MAX } from "../data/answer";
 import type { Answer } from "../data/answer";
 import type { Search } from "../data/use-search";
@@ -39,7 +46,10 @@ function Completeness({ answer, ifEmpty }: { answer: Answer; ifEmpty: ComponentC
         <Incomplete gap={gap} leaves={leaves} />
       ) : (
         <ProvenComplete answer={verifier} leaves={leaves}>
-          <Download name={`search-${verifier.checkpoint.size}.answer`} label={text.download} content={file} />
+          <Download
+            label={text.download}
+            file={() => ({ name: `search-${verifier.checkpoint.size}.answer`, content: file() })}
+          />
         </ProvenComplete>
       )}
       <AnswerReservations answer={verifier} />
@@ -54,16 +64,41 @@ function Completeness({ answer, ifEmpty }: { answer: Answer; ifEmpty: ComponentC
   );
 }
 
+interface ExportProps {
+  answer: Answer;
+  leaves: readonly Leaf[];
+  corrections: CorrectionsState;
+}
+
+function Export({ answer: { gap, verifier }, leaves, corrections }: ExportProps): JSX.Element {
+  const [text, csv, record] = [useText(SEARCH_TEXT), useText(CSV_TEXT), useText(RECORD_TEXT)];
+  const sheet = useRecordSheet();
+  const gaps = [
+    ...(gap ? [text.why[gap].replace("{limit}", grouped(MATCHES_MAX))] : []),
+    ...(corrections === "partial" ? [record.correctionsMissing] : []),
+  ].map((why) => csv.incomplete + why);
+  const stem = `search-${verifier.checkpoint.size}`;
+  return (
+    <div class="actions export">
+      {corrections !== "loading" && (
+        <Download label={csv.download} file={() => csvFile(stem, sheet(leaves), gaps)} />
+      )}
+    </div>
+  );
+}
+
 interface Props {
   search: Search;
+  /** A record that the page shows before the matches. */
+  first?: Leaf;
   /** Shown below the line that says that nothing matches. */
   ifEmpty?: ComponentChildren;
   children: (answer: Answer) => ComponentChildren;
 }
 
 /** Shows records only once the search has ended without a failure. */
-export function SearchOutcome({ search: { load, progress, cancel }, ifEmpty, children }: Props): JSX.Element {
-  const text = useText(SEARCH_TEXT);
+export function SearchOutcome({ search, first, ifEmpty, children }: Props): JSX.Element {
+  const [text, { load, progress, cancel }] = [useText(SEARCH_TEXT), search];
   if (load.state === "loading") {
     return (
       <div class="running">
@@ -75,15 +110,25 @@ export function SearchOutcome({ search: { load, progress, cancel }, ifEmpty, chi
       </div>
     );
   }
+  const show = (answer: Answer): JSX.Element => {
+    const leaves = first ? [first, ...answer.leaves] : answer.leaves;
+    return (
+      <>
+        <Completeness answer={answer} ifEmpty={ifEmpty} />
+        <Corrected leaves={leaves} unproven={answer.verifier.unproven}>
+          {(corrections) => (
+            <>
+              {leaves.length > 0 && <Export answer={answer} leaves={leaves} corrections={corrections} />}
+              {children(answer)}
+            </>
+          )}
+        </Corrected>
+      </>
+    );
+  };
   return (
     <Loaded load={load}>
-      {(answer) =>
-        answer ? (
-          [<Completeness answer={answer} ifEmpty={ifEmpty} />, children(answer)]
-        ) : (
-          <Incomplete gap="cancelled" leaves={[]} />
-        )
-      }
+      {(answer) => (answer ? show(answer) : <Incomplete gap="cancelled" leaves={[]} />)}
     </Loaded>
   );
 }

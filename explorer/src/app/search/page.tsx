@@ -9,12 +9,16 @@ import { Paged } from "../../ui/table";
 import type { Leaf } from "../../verifier";
 import { ask } from "../data/answer";
 import { readBureaus } from "../data/bureaus";
+import { readDataSets } from "../data/known-names";
 import { useLedger } from "../data/ledger";
 import { useSearch } from "../data/use-search";
 import { SearchForm } from "./form";
 import { SearchOutcome } from "./outcome";
-import { namesBureaus, readQuestion } from "./question";
+import { namesBureaus, namesDataSetTitles, readQuestion } from "./question";
 import { Suggestions } from "./suggestions";
+
+/** What tells the reports of one exchange apart. */
+const COMPARED_FIELDS = ["side", "authorisation", "items", "purpose", "rows", "subjects", "bytes"];
 
 function byStatedTime(leaves: readonly Leaf[]): Leaf[] {
   return [...leaves].sort((one, other) => Number(one.stub.occurredAtMs - other.stub.occurredAtMs));
@@ -24,7 +28,8 @@ function Results({ params }: { params: URLSearchParams }): JSX.Element {
   const [text, ledger] = [useText(SEARCH_TEXT), useLedger()];
   const search = useSearch(async (options) => {
     const bureaus = namesBureaus(params) ? await readBureaus(ledger, options.signal) : [];
-    const question = readQuestion(params, bureaus, ledger.context.bureau);
+    const dataSets = namesDataSetTitles(params) ? await readDataSets(ledger, options.signal) : [];
+    const question = readQuestion(params, { bureaus, dataSets }, ledger.context.bureau);
     return ask(ledger, question, { ...options, unproven: params.has("unproven") });
   });
   const byAcceptance = params.has("accepted");
@@ -34,7 +39,13 @@ function Results({ params }: { params: URLSearchParams }): JSX.Element {
         {({ leaves }) =>
           leaves.length > 0 && (
             <Paged items={byAcceptance ? leaves : byStatedTime(leaves)}>
-              {(page) => <LeafTable leaves={page} byAcceptance={byAcceptance} />}
+              {(page) => (
+                <LeafTable
+                  leaves={page}
+                  byAcceptance={byAcceptance}
+                  fields={params.has("exchange") ? COMPARED_FIELDS : undefined}
+                />
+              )}
             </Paged>
           )
         }

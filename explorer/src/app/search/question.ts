@@ -4,17 +4,31 @@ import { create } from "@bufbuild/protobuf";
 
 import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
 import type { Question } from "../../gen/muniment/v1/answer_pb";
+import type { KnownName } from "../../names/closest";
 import { ownerOf } from "../../names/owner";
-import { spellText } from "../../names/spelling";
+import { spellings, spellText } from "../../names/spelling";
 import { ANY_FLAG } from "../../ui/answer";
 import { FLAGS, KIND_NAMES } from "../../verifier";
 import type { BureauEntry } from "../data/bureaus";
+import { partyNames as listedNames } from "../data/known-names";
 import { parseLeafIndex } from "../route";
 import { parseDigest, readExchanges, readPeriod, readSpellings, readValues } from "./values";
-import type { FieldName } from "./values";
+import type { FieldName, Form } from "./values";
 
 export function namesBureaus(params: URLSearchParams): boolean {
   return ["provider", "consumer", "submitter"].some((field) => params.has(field));
+}
+
+export function namesDataSetTitles(params: URLSearchParams): boolean {
+  return params.getAll("data_set").some((typed) => spellings(typed).length === 0);
+}
+
+/** The spellings of a typed identifier. Text that is no identifier stands for all names with that title. */
+function readNames(field: FieldName, form: Form, typed: string, known: readonly KnownName[]): string[] {
+  const wanted = spellText(typed).toLowerCase();
+  const titled = known.filter(({ title }) => title !== "" && spellText(title).toLowerCase() === wanted);
+  const isTitle = titled.length > 0 && spellings(typed).length === 0;
+  return isTitle ? titled.map(({ name }) => name) : readSpellings(field, form, typed);
 }
 
 function parseFlag(text: string): bigint | undefined {
@@ -37,7 +51,9 @@ function findBureau(text: string, bureaus: readonly BureauEntry[]): BureauEntry 
 function partyNames(field: FieldName, typed: string, bureaus: readonly BureauEntry[]): string[] {
   const named = findBureau(spellText(typed), bureaus);
   if (named && !named.ownNames.includes(spellText(typed))) return named.ownNames;
-  return readSpellings(field, "party", typed).flatMap((name) => findBureau(name, bureaus)?.ownNames ?? name);
+  return readNames(field, "party", typed, listedNames(bureaus)).flatMap(
+    (name) => findBureau(name, bureaus)?.ownNames ?? name,
+  );
 }
 
 /** Only auditors and supervisors may ask by others' names, so any other caller asks for those that it owns. */
@@ -51,10 +67,10 @@ function distinct(values: readonly string[]): string[] {
   return [...new Set(values)];
 }
 
-/** `bureaus` is needed only if the search `namesBureaus`. */
+/** `bureaus` is needed only if the search `namesBureaus`, and `dataSets` only if it `namesDataSetTitles`. */
 export function readQuestion(
   params: URLSearchParams,
-  bureaus: readonly BureauEntry[],
+  { bureaus, dataSets }: { bureaus: readonly BureauEntry[]; dataSets: readonly KnownName[] },
   caller: number | null,
 ): Question {
   const parties = (field: FieldName): string[] =>
@@ -71,7 +87,9 @@ export function readQuestion(
   return create(QuestionSchema, {
     providers: parties("provider"),
     consumers: parties("consumer"),
-    dataSets: identifiers("data_set"),
+    dataSets: distinct(
+      params.getAll("data_set").flatMap((typed) => readNames("data_set", "dataSet", typed, dataSets)),
+    ),
     authorisations: readValues(params, "authorisation", "leaf", parseLeafIndex),
     licences: identifiers("licence"),
     subjectTags: digests("subject_tag"),

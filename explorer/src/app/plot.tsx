@@ -3,9 +3,9 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
-import { OVERVIEW_TEXT } from "../../text/overview";
-import { grouped } from "../../text/table";
-import { useText } from "../../ui/preferences";
+import { OVERVIEW_TEXT } from "../text/overview";
+import { grouped } from "../text/table";
+import { useText } from "../ui/preferences";
 
 const HEIGHT = 160;
 const [TOP, BASE, RIGHT] = [10, HEIGHT - 24, 14];
@@ -17,6 +17,10 @@ interface Props {
   series: "traffic" | "flagged";
   dates: readonly string[];
   values: readonly number[];
+  /** How many of the first days are of an earlier period, and drawn in its colour. */
+  earlier?: number;
+  /** The scale goes at least this far, so that several plots can share it. */
+  scale?: number;
 }
 
 /** At most five round values from 0, of which the last is at least `peak`. */
@@ -27,7 +31,7 @@ function ticksUpTo(peak: number): number[] {
   return Array.from({ length: Math.max(Math.ceil(peak / step), 1) + 1 }, (_, position) => position * step);
 }
 
-export function Plot({ title, series, dates, values }: Props): JSX.Element {
+export function Plot({ title, series, dates, values, earlier = 0, scale = 0 }: Props): JSX.Element {
   const text = useText(OVERVIEW_TEXT);
   const figure = useRef<HTMLElement>(null);
   const [width, setWidth] = useState(300);
@@ -38,7 +42,7 @@ export function Plot({ title, series, dates, values }: Props): JSX.Element {
   }, []);
 
   const [peak, total] = [Math.max(...values), values.reduce((sum, value) => sum + value, 0)];
-  const ticks = ticksUpTo(peak);
+  const ticks = ticksUpTo(Math.max(peak, scale));
   const top = Math.max(...ticks);
   const left = grouped(top).length * DIGIT_WIDTH + 12;
   const slot = (width - left - RIGHT) / values.length;
@@ -58,7 +62,7 @@ export function Plot({ title, series, dates, values }: Props): JSX.Element {
     // A small count must not look like none.
     const height = value > 0 ? Math.max(BASE - y(value), 1.5) : 0;
     return (
-      <g key={date}>
+      <g key={position} class={position < earlier ? "earlier" : undefined}>
         <rect x={left + (position + 0.14) * slot} y={BASE - height} width={0.72 * slot} height={height}>
           <title>{`${date}: ${grouped(value)}`}</title>
         </rect>

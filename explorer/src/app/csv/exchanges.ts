@@ -1,0 +1,81 @@
+// The exchanges of a reconciliation as the rows of a sheet.
+
+import { useContext } from "preact/hooks";
+
+import { COMMON_TEXT } from "../../text/common";
+import { CSV_TEXT } from "../../text/csv";
+import { RECONCILIATION_TEXT } from "../../text/reconciliation";
+import { REPORT_TEXT } from "../../text/report";
+import { SCHEMA_TEXT } from "../../text/schema";
+import { fill, SurroundingsContext, useBureauName } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import { zoneName } from "../../ui/time";
+import { useDifferenceValue, useRemarks } from "../reports/remarks";
+import { SIDES } from "../reports/report";
+import type { Exchange, Side, SideReport } from "../reports/report";
+import { SEPARATOR, timeCell } from "./file";
+import type { SheetColumn } from "./file";
+
+function useSideColumns(): (side: Side) => SheetColumn<Exchange>[] {
+  const [text, common] = [useText(RECONCILIATION_TEXT), useText(COMMON_TEXT)];
+  const [csv, schema] = [useText(CSV_TEXT), useText(SCHEMA_TEXT)];
+  const [{ titles }, bureauName] = [useContext(SurroundingsContext), useBureauName()];
+  const marks = ({ unattributed, late, corrections }: SideReport): string[] => [
+    ...(unattributed ? [text.unattributed] : []),
+    ...(late ? [text.late] : []),
+    ...corrections.map(({ field, was, value, leaf }) =>
+      csv.correctionFrom(schema.field(field), was || common.notStated, value, leaf),
+    ),
+  ];
+  return (side) => {
+    const name = schema.field(side);
+    const each = (cells: (report: SideReport) => string[]) => (row: Exchange) =>
+      row.reports.flatMap((report) => (report.side === side ? cells(report) : [])).join(SEPARATOR);
+    return [
+      [name, (row) => row[side]],
+      [csv.titleOf(name), (row) => titles?.party(row[side])],
+      [`${name} / ${common.record}`, each(({ leaf }) => [String(leaf)])],
+      [`${name} / ${common.submitter}`, each(({ submitter }) => [bureauName(submitter)])],
+      [`${name} / ${text.remarks}`, each(marks)],
+    ];
+  };
+}
+
+export function useExchangeColumns(): SheetColumn<Exchange>[] {
+  const [text, report, common] = [useText(RECONCILIATION_TEXT), useText(REPORT_TEXT), useText(COMMON_TEXT)];
+  const [csv, schema, { titles }] = [
+    useText(CSV_TEXT),
+    useText(SCHEMA_TEXT),
+    useContext(SurroundingsContext),
+  ];
+  const [bureauName, remarks, inWords] = [useBureauName(), useRemarks(), useDifferenceValue()];
+  const difference = ({ field, provider, consumer }: Exchange["differences"][number]): string => {
+    const values = {
+      field: schema.field(field),
+      provider: inWords(field, provider),
+      consumer: inWords(field, consumer),
+    };
+    return fill(text.difference, (name) => values[name as keyof typeof values]).join("");
+  };
+  const debtor = ({ status, missing }: Exchange): string => {
+    if (status !== "one_sided" || !missing) return "";
+    return missing.bureau === null ? report.noBureau : bureauName(missing.bureau);
+  };
+  const allRemarks = (row: Exchange): string[] => [
+    ...remarks(row),
+    ...(debtor(row) && row.missing?.inferred ? [text.inferred] : []),
+  ];
+  const zone = zoneName();
+  return [
+    [text.status, ({ status }) => report.statuses[status][0]],
+    [common.occurred, ({ occurred_at_ms }) => timeCell(occurred_at_ms)],
+    [csv.zone, () => zone],
+    [schema.field("exchange"), ({ exchange }) => exchange],
+    [text.missingFrom, debtor],
+    [text.differences, ({ differences }) => differences.map(difference).join(SEPARATOR)],
+    [schema.field("data_set"), ({ data_set }) => data_set],
+    [csv.titleOf(schema.field("data_set")), ({ data_set }) => titles?.dataSet(data_set)],
+    ...SIDES.flatMap(useSideColumns()),
+    [text.remarks, (row) => allRemarks(row).join(SEPARATOR)],
+  ];
+}

@@ -1,0 +1,50 @@
+// CSV files for spreadsheets.
+
+import { localTime } from "../../ui/time";
+
+export type Cell = string | number | bigint | null | undefined;
+
+/** Between several values in one cell. */
+export const SEPARATOR = "; ";
+
+/** What a spreadsheet may take for the start of a formula, also in full width or after white space. */
+const FORMULA = /^[\t\r\n]|^\s*[=+\-@＝＋－＠]/;
+
+function encode(cell: Cell): string {
+  if (typeof cell !== "string") return String(cell ?? "");
+  const text = FORMULA.test(cell) ? `'${cell}` : cell;
+  return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}
+
+/** A time as spreadsheets read it, in the browser's zone. */
+export function timeCell(ms: number | bigint): string {
+  return Number(ms) < Date.UTC(10_000, 0, 1) ? localTime(Number(ms)).replace("T", " ") : `${ms} ms`;
+}
+
+export interface Sheet {
+  readonly headings: readonly string[];
+  readonly rows: readonly (readonly Cell[])[];
+}
+
+export type SheetColumn<T> = readonly [heading: string, cell: (row: T) => Cell];
+
+export function sheetOf<T>(columns: readonly SheetColumn<T>[], rows: readonly T[]): Sheet {
+  return {
+    headings: columns.map(([heading]) => heading),
+    rows: rows.map((row) => columns.map(([, cell]) => cell(row))),
+  };
+}
+
+/**
+ * UTF-8 with a byte order mark. Each of `gaps` says why something may be missing: it becomes a last row, and
+ * the file's name then ends in `-incomplete`.
+ */
+export function csvFile(
+  stem: string,
+  { headings, rows }: Sheet,
+  gaps: readonly string[],
+): { name: string; content: string } {
+  const notes = gaps.map((gap) => headings.map((_, column) => (column === 0 ? gap : "")));
+  const lines = [headings, ...rows, ...notes].map((cells) => `${cells.map(encode).join(",")}\r\n`);
+  return { name: `${stem}${gaps.length > 0 ? "-incomplete" : ""}.csv`, content: `\ufeff${lines.join("")}` };
+}

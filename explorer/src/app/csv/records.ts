@@ -1,0 +1,107 @@
+// Records as the rows of a sheet: a column for each field that any of them has.
+
+import { isMessage } from "@bufbuild/protobuf";
+import type { DescField } from "@bufbuild/protobuf";
+import { isReflectList, isReflectMessage, reflect } from "@bufbuild/protobuf/reflect";
+import type { ReflectMessage } from "@bufbuild/protobuf/reflect";
+import { useContext } from "preact/hooks";
+
+import { LeafSchema, RecordSchema } from "../../gen/muniment/v1/record_pb";
+import { COMMON_TEXT } from "../../text/common";
+import { CSV_TEXT } from "../../text/csv";
+import { SCHEMA_TEXT } from "../../text/schema";
+import { CorrectionsContext } from "../../ui/corrections";
+import { bodyOf, ENVELOPE_FIELDS, nameKindOf } from "../../ui/fields";
+import { useFlagMeaning } from "../../ui/flags";
+import { SurroundingsContext, useBureauName } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import { zoneName } from "../../ui/time";
+import { flagCodes, KIND_NAMES, occurredUntilMs, toHex } from "../../verifier";
+import type { Leaf } from "../../verifier";
+import { SEPARATOR, sheetOf, timeCell } from "./file";
+import type { Sheet, SheetColumn } from "./file";
+
+/** A plain value of a record. `path` identifies its column. */
+interface Value {
+  readonly path: string;
+  readonly heading: string;
+  readonly text: string;
+}
+
+function useValues(): (leaf: Leaf) => Value[] {
+  const [common, csv, schema] = [useText(COMMON_TEXT), useText(CSV_TEXT), useText(SCHEMA_TEXT)];
+  const { titles } = useContext(SurroundingsContext);
+  const plain = (field: DescField, value: unknown): string => {
+    if (value instanceof Uint8Array)
+      return field.name === "document" ? new TextDecoder().decode(value) : toHex(value);
+    if (typeof value === "boolean") return value ? common.yes : common.no;
+    if (typeof value === "bigint" && field.name.endsWith("_ms")) return timeCell(value);
+    const known = field.enum?.values.find(({ number }) => number === value);
+    return known ? schema.value(known.localName) : String(value);
+  };
+  const ofField = (field: DescField, value: unknown): Value[] => {
+    const [path, heading] = [field.name, schema.field(field.name)];
+    if (isReflectList(value)) return [...value].flatMap((item) => ofField(field, item));
+    if (isReflectMessage(value)) {
+      if (isMessage(value.message, LeafSchema)) return [{ path, heading, text: String(value.message.index) }];
+      return ofMessage(value).map((inner) => ({
+        ...inner,
+        path: `${path}.${inner.path}`,
+        heading: `${heading} / ${inner.heading}`,
+      }));
+    }
+    const [text, kind] = [plain(field, value), nameKindOf(path)];
+    const title = kind && {
+      path: `${path}.`,
+      heading: csv.titleOf(heading),
+      text: titles?.[kind](text) ?? "",
+    };
+    return [{ path, heading, text }, ...(title ? [title] : [])];
+  };
+  const ofMessage = (message: ReflectMessage, fields = message.fields): Value[] =>
+    fields.filter((field) => message.isSet(field)).flatMap((field) => ofField(field, message.get(field)));
+  return ({ record }) => {
+    const body = record && bodyOf(record);
+    const envelope = record ? ofMessage(reflect(RecordSchema, record), ENVELOPE_FIELDS) : [];
+    return [...(body ? ofMessage(body) : []), ...envelope.map((it) => ({ ...it, path: `.${it.path}` }))];
+  };
+}
+
+export function useRecordSheet(): (leaves: readonly Leaf[]) => Sheet {
+  const [common, csv, schema] = [useText(COMMON_TEXT), useText(CSV_TEXT), useText(SCHEMA_TEXT)];
+  const [meaning, bureauName, valuesOf] = [useFlagMeaning(), useBureauName(), useValues()];
+  const corrections = useContext(CorrectionsContext);
+  const corrected = (leaf: Leaf): string[] =>
+    corrections(leaf)
+      .filter(({ isReplaced }) => !isReplaced)
+      .map(({ field, value, index }) => csv.correction(schema.field(field), value, index));
+  const zone = zoneName();
+  const fixed: SheetColumn<Leaf>[] = [
+    [common.record, ({ index }) => index],
+    [common.kind, ({ stub }) => schema.kind(KIND_NAMES.get(stub.kind) ?? String(stub.kind))],
+    [common.occurred, ({ stub }) => timeCell(stub.occurredAtMs)],
+    [
+      csv.occurredUntil,
+      ({ stub, record }) => (record && stub.imprecise ? timeCell(occurredUntilMs(record)) : ""),
+    ],
+    [common.accepted, ({ stub }) => timeCell(stub.acceptedAtMs)],
+    [csv.zone, () => zone],
+    [common.submitter, ({ stub }) => bureauName(stub.submitter)],
+    [common.flags, ({ stub }) => flagCodes(stub.verdict).join(" ")],
+    [csv.meanings, ({ stub }) => flagCodes(stub.verdict).map(meaning).join(SEPARATOR)],
+    [common.corrections, (leaf) => corrected(leaf).join(SEPARATOR)],
+    [csv.withheld, ({ form }) => (form === "withheld" ? common.yes : common.no)],
+  ];
+  return (leaves) => {
+    const values = new Map(leaves.map((leaf) => [leaf, valuesOf(leaf)]));
+    const headings = new Map([...values.values()].flat().map(({ path, heading }) => [path, heading]));
+    const column = ([path, heading]: [string, string]): SheetColumn<Leaf> => [
+      heading,
+      (leaf) => {
+        const texts = values.get(leaf)?.flatMap((value) => (value.path === path ? value.text : [])) ?? [];
+        return texts.some(Boolean) ? texts.join(SEPARATOR) : "";
+      },
+    ];
+    return sheetOf([...fixed, ...[...headings].map(column)], leaves);
+  };
+}

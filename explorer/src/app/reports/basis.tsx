@@ -1,0 +1,49 @@
+// What a report rests on, and what it cannot show.
+
+import type { JSX } from "preact";
+
+import { CSV_TEXT } from "../../text/csv";
+import { REPORT_TEXT } from "../../text/report";
+import { useText } from "../../ui/preferences";
+import { Notice } from "../../ui/status";
+import type { Basis } from "./report";
+
+/** Shown before the results, because it changes how to read them. */
+export function WithheldNotice({
+  basis,
+  cannotTell,
+}: {
+  basis: Basis;
+  cannotTell: number;
+}): JSX.Element | null {
+  const text = useText(REPORT_TEXT);
+  if (basis.withheld === 0 && cannotTell === 0) return null;
+  return (
+    <Notice tone="warning" title={text.partial}>
+      <p>
+        {text.withheld(basis.withheld)} {cannotTell > 0 && text.cannotTell(cannotTell)} {text.askAuditor}
+      </p>
+    </Notice>
+  );
+}
+
+export function BasisNotice({ basis, dependent = 0 }: { basis: Basis; dependent?: number }): JSX.Element {
+  const text = useText(REPORT_TEXT);
+  return (
+    <Notice tone="unproven" title={text.local}>
+      <p>
+        {text.basis(basis.records)} {basis.complete ? text.complete : text.incomplete}{" "}
+        {dependent > 0 && text.dependent(dependent)}
+      </p>
+    </Notice>
+  );
+}
+
+/** The notes that end a CSV file of a report with this basis. */
+export function useGaps(): (basis: Basis) => string[] {
+  const [text, csv] = [useText(REPORT_TEXT), useText(CSV_TEXT)];
+  return ({ complete, withheld }) =>
+    [...(complete ? [] : [text.incomplete]), ...(withheld > 0 ? [text.withheld(withheld)] : [])].map(
+      (why) => csv.incomplete + why,
+    );
+}

@@ -1,0 +1,147 @@
+// The exchanges of a reconciliation.
+
+import type { JSX } from "preact";
+
+import { ownerOf } from "../../names/owner";
+import { RECONCILIATION_TEXT } from "../../text/reconciliation";
+import { SCHEMA_TEXT } from "../../text/schema";
+import { CorrectionNote } from "../../ui/corrections";
+import { Bureau, Fill, Named, Quoted, Reference, Time } from "../../ui/inline";
+import { useText } from "../../ui/preferences";
+import { Status } from "../../ui/status";
+import { Paged, Table } from "../../ui/table";
+import type { Column } from "../../ui/table";
+import { useDirectory, useIsLimited } from "../data/directory";
+import { useLedger } from "../data/ledger";
+import { pageHref } from "../route";
+import { useDifferenceValue, useRemarks } from "./remarks";
+import { SIDES } from "./report";
+import type { Exchange, Side, SideReport } from "./report";
+
+/** Only auditors and supervisors may search by an exchange ID alone. Others add a name that they own. */
+function ExchangeLink({ row }: { row: Exchange }): JSX.Element {
+  const [{ bureaus }, caller] = [useDirectory(), useLedger().context.bureau];
+  const isLimited = useIsLimited();
+  const own = SIDES.find((side) => ownerOf(row[side], bureaus) === caller);
+  const limit: Record<string, string> = own ? { [own]: row[own] } : { submitter: String(caller) };
+  return (
+    <a href={pageHref("search", { exchange: row.exchange, ...(isLimited && limit) })}>
+      <Quoted text={row.exchange} />
+    </a>
+  );
+}
+
+function Reported({ report, isThirdParty }: { report: SideReport; isThirdParty: boolean }): JSX.Element {
+  const text = useText(RECONCILIATION_TEXT);
+  const values = {
+    record: <Reference to="record" value={report.leaf} />,
+    bureau: <Bureau number={report.submitter} />,
+  };
+  const correction = ({ leaf, field, value }: SideReport["corrections"][number], at: number): JSX.Element => {
+    // As on the record's page, each is compared with the recorded value.
+    const was = report.corrections.find((first) => first.field === field)?.was;
+    const isReplaced = report.corrections.slice(at + 1).some((later) => later.field === field);
+    return (
+      <CorrectionNote
+        correction={{ index: leaf, field, value, reason: "", isReplaced }}
+        was={was ? <Quoted text={was} /> : undefined}
+      />
+    );
+  };
+  return (
+    <>
+      <span class="muted">
+        <Fill text={text.reportedBy} values={values} />
+      </span>
+      {isThirdParty && <Status tone="bad">{text.thirdParty}</Status>}
+      {report.unattributed && <Status tone="plain">{text.unattributed}</Status>}
+      {report.late && <Status tone="warning">{text.late}</Status>}
+      {report.corrections.map(correction)}
+    </>
+  );
+}
+
+/** A side without a report is blamed only if that is overdue, and cannot be among the withheld records. */
+function Unreported({ row: { status, missing } }: { row: Exchange }): JSX.Element | null {
+  const text = useText(RECONCILIATION_TEXT);
+  if (status === "pending") return <Status tone="plain">{text.notDue}</Status>;
+  if (status === "cannot_tell") return <Status tone="plain">{text.notVisible}</Status>;
+  if (status !== "one_sided") return null;
+  const bureau = missing?.bureau ?? undefined;
+  const template =
+    bureau === undefined ? text.notReported : missing?.inferred ? text.probablyOwed : text.owed;
+  return (
+    <Status tone="warning">
+      <span>
+        <Fill text={template} values={{ bureau: bureau !== undefined && <Bureau number={bureau} /> }} />
+      </span>
+    </Status>
+  );
+}
+
+function SideCell({ row, side }: { row: Exchange; side: Side }): JSX.Element {
+  const reports = row.reports.filter((report) => report.side === side);
+  return (
+    <div class="lines">
+      <Named kind="party" name={row[side]} />
+      {reports.map((report) => (
+        <Reported key={report.leaf} report={report} isThirdParty={row.status === "third_party"} />
+      ))}
+      {reports.length === 0 && <Unreported row={row} />}
+    </div>
+  );
+}
+
+function Findings({ row }: { row: Exchange }): JSX.Element {
+  const [text, schema] = [useText(RECONCILIATION_TEXT), useText(SCHEMA_TEXT)];
+  const [remarks, inWords] = [useRemarks(), useDifferenceValue()];
+  const difference = ({ field, provider, consumer }: Exchange["differences"][number]): JSX.Element => {
+    const value = (raw: string): JSX.Element => (
+      <b>
+        <Quoted text={inWords(field, raw)} />
+      </b>
+    );
+    const values = { field: schema.field(field), provider: value(provider), consumer: value(consumer) };
+    return (
+      <span>
+        <Fill text={text.difference} values={values} />
+      </span>
+    );
+  };
+  return (
+    <div class="lines">
+      {row.differences.map(difference)}
+      {remarks(row).map((remark) => (
+        <Status tone="plain">{remark}</Status>
+      ))}
+    </div>
+  );
+}
+
+export function ExchangeTable({ exchanges }: { exchanges: readonly Exchange[] }): JSX.Element {
+  const [text, schema, remarks] = [useText(RECONCILIATION_TEXT), useText(SCHEMA_TEXT), useRemarks()];
+  const name = (row: Exchange): JSX.Element => (
+    <div class="lines">
+      <ExchangeLink row={row} />
+      <Time ms={row.occurred_at_ms} />
+      {row.data_set && <Named kind="dataSet" name={row.data_set} />}
+    </div>
+  );
+  const hasFindings = exchanges.some((row) => row.differences.length + remarks(row).length > 0);
+  const columns: Column<Exchange>[] = [
+    { name: text.exchange, cell: name },
+    ...SIDES.map((side) => ({
+      name: schema.field(side),
+      cell: (row: Exchange) => <SideCell row={row} side={side} />,
+    })),
+    ...(hasFindings ? [{ name: text.findings, cell: (row: Exchange) => <Findings row={row} /> }] : []),
+  ];
+  const rowKey = (row: Exchange): string => row.reports.map(({ leaf }) => leaf).join();
+  return (
+    <div class="exchanges">
+      <Paged items={exchanges} size={20}>
+        {(page) => <Table columns={columns} rows={page} rowKey={rowKey} />}
+      </Paged>
+    </div>
+  );
+}

@@ -1,0 +1,111 @@
+// The figures and flags of both periods, in words.
+
+import type { ComponentChildren, JSX } from "preact";
+
+import { COMMON_TEXT } from "../../text/common";
+import { EFFECTIVENESS_TEXT } from "../../text/effectiveness";
+import { grouped, percent } from "../../text/table";
+import { useFlagMeaning } from "../../ui/flags";
+import { Card } from "../../ui/layout";
+import { useText } from "../../ui/preferences";
+import { Unproven } from "../../ui/status";
+import { Table } from "../../ui/table";
+import type { Column } from "../../ui/table";
+import { FLAGS } from "../../verifier";
+import { csvFile } from "../csv/file";
+import { Download } from "../download";
+import type { SavedFile } from "../download";
+import { useGaps } from "./basis";
+import type { ReportProps } from "./comparison";
+import { SearchLink } from "./groups";
+import { periodParams } from "./periods";
+import type { PeriodReport } from "./report";
+
+const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000] as const;
+
+/** In its two largest units. `units` are those of `UNITS_MS`, and then milliseconds. */
+function duration(ms: number, units: readonly string[]): string {
+  const parts = UNITS_MS.map((unit, at) => Math.floor((ms % (UNITS_MS[at - 1] ?? Infinity)) / unit));
+  const first = parts.findIndex((part) => part > 0);
+  if (first < 0) return `${ms} ${units[UNITS_MS.length] ?? ""}`;
+  return parts
+    .flatMap((part, at) => (part > 0 && at <= first + 1 ? `${part} ${units[at] ?? ""}` : []))
+    .join(" ");
+}
+
+function useFigure(): (period: PeriodReport, name: string) => string {
+  const { units } = useText(EFFECTIVENESS_TEXT);
+  return ({ figures }, name) => {
+    const value = figures[name] ?? undefined;
+    if (value === undefined) return "–";
+    if (name.includes("_percent")) return percent(value / 100);
+    return name.endsWith("_ms") ? duration(value, units) : grouped(value);
+  };
+}
+
+export function FigureCards({ report, periods }: ReportProps): JSX.Element {
+  const [text, common] = [useText(EFFECTIVENESS_TEXT), useText(COMMON_TEXT)];
+  const [figure, meaning, gaps] = [useFigure(), useFlagMeaning(), useGaps()];
+  const { before, after } = report;
+  const figures = Object.entries(text.figures);
+  const flags = FLAGS.map(({ code }) => code).filter((code) => code in after.figures);
+  const periodColumns = <T,>(cell: (period: PeriodReport, row: T) => ComponentChildren): Column<T>[] => [
+    { name: text.first, cell: (row) => cell(before, row), isNumber: true },
+    { name: text.second, cell: (row) => cell(after, row), isNumber: true },
+  ];
+  const figureColumns: Column<[string, string]>[] = [
+    { name: text.figure, cell: ([, label]) => label },
+    ...periodColumns<[string, string]>((period, [name]) => figure(period, name)),
+  ];
+  const flagLink = (code: string): JSX.Element => (
+    <>
+      <span class="flag raised">{code}</span>{" "}
+      <SearchLink params={{ ...periodParams(periods[1]), flag: code }}>{meaning(code)}</SearchLink>
+    </>
+  );
+  const flagColumns: Column<string>[] = [
+    { name: common.flags, cell: flagLink },
+    ...periodColumns<string>((period, code) => [
+      figure(period, code),
+      <span class="muted"> ({figure(period, `${code}_percent_of_judged`)})</span>,
+    ]),
+  ];
+  // Spreadsheets get plain numbers, so each name has its unit.
+  const file = (): SavedFile => {
+    const ofFlags = flags.flatMap((code) =>
+      Object.entries(text.flagFigures).map(
+        ([suffix, label]) => [code + suffix, `${code} ${meaning(code)} / ${label}`] as const,
+      ),
+    );
+    const rows = [...figures, ...ofFlags].map(([name, label]) => [
+      label + (name.includes("_percent") ? " (%)" : name.endsWith("_ms") ? " (ms)" : ""),
+      before.figures[name],
+      after.figures[name],
+    ]);
+    const headings = [
+      text.figure,
+      text.firstPeriod(...periods[0].dates),
+      text.secondPeriod(...periods[1].dates),
+    ];
+    return csvFile("effectiveness-figures", { headings, rows }, gaps(report.basis));
+  };
+  return (
+    <div class="columns">
+      <Card title={text.allFigures} aside={<Unproven />}>
+        <Table columns={figureColumns} rows={figures} rowKey={([name]) => name} />
+        <p class="muted">{text.delays}</p>
+        <Download label={text.downloadFigures} file={file} />
+      </Card>
+      <Card title={text.flagged} aside={<Unproven />}>
+        {flags.length > 0 ? (
+          <>
+            <Table columns={flagColumns} rows={flags} rowKey={(code) => code} />
+            <p class="muted">{text.flagShare}</p>
+          </>
+        ) : (
+          <p class="empty">{common.noFlags}</p>
+        )}
+      </Card>
+    </div>
+  );
+}

@@ -1,0 +1,27 @@
+// Words about an exchange that the page and its CSV file share.
+
+import { COMMON_TEXT } from "../../text/common";
+import { RECONCILIATION_TEXT } from "../../text/reconciliation";
+import { SCHEMA_TEXT } from "../../text/schema";
+import { useText } from "../../ui/preferences";
+import type { Exchange } from "./report";
+
+/** What a reader must know besides an exchange's status and differences. */
+export function useRemarks(): (exchange: Exchange) => string[] {
+  const text = useText(RECONCILIATION_TEXT);
+  return ({ status, independent, id_reused }) => [
+    ...(!independent && (status === "matched" || status === "mismatched") ? [text.sameSubmitter] : []),
+    ...(id_reused ? [text.idReused] : []),
+  ];
+}
+
+/** One side's value in a difference. */
+export function useDifferenceValue(): (field: string, value: string) => string {
+  const [common, schema] = [useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
+  return (field, value) => {
+    if (value === "") return common.notStated;
+    return field === "outcome"
+      ? value.replace(/succeeded|refused|failed/g, (name) => schema.value(name.toUpperCase()))
+      : value;
+  };
+}

@@ -1,0 +1,149 @@
+// The certificate of an answer. It counts all records and flags, and says how many records it lists.
+
+import type { JSX } from "preact";
+import { useContext, useState } from "preact/hooks";
+
+import { COMMON_TEXT } from "../text/common";
+import { OFFLINE_TEXT } from "../text/offline";
+import { grouped } from "../text/table";
+import { AnswerReservations, ProvenComplete, QuestionFacts, useConditions } from "../ui/answer";
+import { CorrectionsContext } from "../ui/corrections";
+import { useFlagMeaning } from "../ui/flags";
+import { Fill, Time } from "../ui/inline";
+import { LeafTable } from "../ui/leaf-table";
+import { useText } from "../ui/preferences";
+import { checkpointMs } from "../ui/receipt";
+import { flagCodes } from "../verifier";
+import type { Corrections, Leaf, VerifiedAnswer } from "../verifier";
+import type { Additions } from "./additions";
+import { Coverage, Frame } from "./certificate";
+import type { Circumstances } from "./check";
+import { comparisonLines } from "./comparison";
+
+/** The lines that an answer's conditions, flags and records and the comparison share on the first page. */
+const SHARED_LINES = 28;
+const CONDITION_LINES = 2;
+const VALUES_MAX = 3;
+/** Further pages list at most so many records, and are printed by default for at most so many. */
+const [ANNEX_MAX, ANNEX_DEFAULT_MAX] = [2000, 200];
+
+const isFlagged = ({ stub }: Leaf): boolean => stub.verdict !== 0n;
+
+/** Flagged records first, then corrected ones. */
+function byUrgency(leaves: readonly Leaf[], corrections: Corrections): Leaf[] {
+  const rank = (leaf: Leaf): number => (isFlagged(leaf) ? 0 : corrections(leaf).length > 0 ? 1 : 2);
+  return [0, 1, 2].flatMap((wanted) => leaves.filter((leaf) => rank(leaf) === wanted));
+}
+
+/** How many records fit into so many lines. A record has two, or one for each flag, its corrections and a margin. */
+function fitting(leaves: readonly Leaf[], corrections: Corrections, lines: number): number {
+  let used = 0;
+  const end = leaves.findIndex((leaf) => {
+    used += Math.max(flagCodes(leaf.stub.verdict).length, 2) + 2 * corrections(leaf).length + 0.5;
+    return used > lines;
+  });
+  return end < 0 ? leaves.length : end;
+}
+
+function flagCounts(leaves: readonly Leaf[]): [string, number][] {
+  const counts = new Map<string, number>();
+  for (const code of leaves.flatMap(({ stub }) => flagCodes(stub.verdict)))
+    counts.set(code, (counts.get(code) ?? 0) + 1);
+  return [...counts].sort(([one], [other]) => one.localeCompare(other));
+}
+
+function FlagSummary({
+  leaves,
+  counts,
+}: {
+  leaves: readonly Leaf[];
+  counts: [string, number][];
+}): JSX.Element {
+  const [text, common, meaning] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT), useFlagMeaning()];
+  if (counts.length === 0) return <p>{common.noFlags}</p>;
+  return (
+    <>
+      <p>{text.flagged(leaves.filter(isFlagged).length, leaves.length)}</p>
+      <ul class="flag-list">
+        {counts.map(([code, count]) => (
+          <li key={code}>
+            <span class="flag raised">{code}</span> {meaning(code)} · <b>{grouped(count)}</b>
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+interface Props {
+  answer: VerifiedAnswer;
+  circumstances: Circumstances;
+  additions: Additions;
+}
+
+export function AnswerCertificate({
+  answer: { answer, leaves },
+  circumstances,
+  additions,
+}: Props): JSX.Element {
+  const [text, common] = [useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
+  const [wantsAnnex, setAnnex] = useState(leaves.length <= ANNEX_DEFAULT_MAX);
+  const [corrections, counts] = [useContext(CorrectionsContext), flagCounts(leaves)];
+  const used = CONDITION_LINES * useConditions(answer.question).length + comparisonLines(additions.basis);
+  const spare = SHARED_LINES - used - counts.length;
+  const urgent = byUrgency(leaves, corrections);
+  const fit = fitting(urgent, corrections, spare);
+  const hasAnnex = wantsAnnex && fit < leaves.length;
+  const count = hasAnnex ? Math.min(leaves.length, ANNEX_MAX) : fit;
+  const shown = urgent.slice(0, count).sort((one, other) => Number(one.index - other.index));
+  const omitted = urgent.slice(count);
+  const table = shown.length > 0 && <LeafTable leaves={shown} />;
+  return (
+    <>
+      {fit < leaves.length && (
+        <label class="option screen-only">
+          <input type="checkbox" checked={wantsAnnex} onChange={() => setAnnex(!wantsAnnex)} />{" "}
+          {text.annexOption}
+        </label>
+      )}
+      <Frame circumstances={circumstances} additions={additions} isDense={spare < 0}>
+        <ProvenComplete answer={answer} leaves={leaves}>
+          <p>
+            <Fill
+              text={text.answerMeaning}
+              values={{ time: <Time ms={checkpointMs(answer.checkpoint)} /> }}
+            />
+          </p>
+        </ProvenComplete>
+        <AnswerReservations answer={answer} />
+        <h3>{common.question}</h3>
+        <QuestionFacts question={answer.question} valuesMax={VALUES_MAX} />
+        {leaves.length > 0 && (
+          <>
+            <h3>{text.records}</h3>
+            <FlagSummary leaves={leaves} counts={counts} />
+            <Coverage records={leaves} additions={additions} />
+            <p>
+              <b>
+                {omitted.length === 0
+                  ? text.allListed(leaves.length)
+                  : text.someListed(count, leaves.length, omitted.filter(isFlagged).length)}
+              </b>{" "}
+              {hasAnnex && text.seeAnnex}
+            </p>
+            {!hasAnnex && <div class="print-only">{table}</div>}
+          </>
+        )}
+      </Frame>
+      {hasAnnex && (
+        <section class="annex print-only">
+          <h2>{text.annex}</h2>
+          <p>
+            {text.sha256}: <code>{circumstances.sha256}</code>
+          </p>
+          {table}
+        </section>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,92 @@
+// Text that the reconciliation and the effectiveness page share.
+
+import { counted, grouped, table } from "./table";
+
+type Named = readonly [name: string, meaning: string];
+
+export const REPORT_TEXT = table(
+  {
+    local: "The local program computed this from records that it verified. This browser has not checked it.",
+    basis: (records: number) => `It is based on ${counted(records, "record")}.`,
+    complete: "The members signed that none is missing.",
+    incomplete: "Only one node was asked, so records may be missing.",
+    dependent: (count: number) => `Pairs of which one bureau submitted both sides: ${grouped(count)}.`,
+    partial: "You cannot see all reports, so this is only part of the picture",
+    withheld: (count: number) =>
+      `Records that are withheld from you or pruned, and so not compared: ${grouped(count)}.`,
+    cannotTell: (count: number) =>
+      `For ${counted(count, "exchange")}, the other side’s report may be among them, so it does not count as missing.`,
+    askAuditor: "An auditor or a supervisor can read all that is not pruned.",
+    statuses: {
+      mismatched: ["Mismatched", "Both sides reported, and they differ."],
+      one_sided: ["One-sided", "Only one side has reported after 24 hours."],
+      ambiguous: [
+        "Ambiguous",
+        "One side reported several times under one ID, and the reports cannot be paired.",
+      ],
+      third_party: [
+        "Third party",
+        "A bureau reported in a name that another bureau owns. Such a report counts for nothing.",
+      ],
+      cannot_tell: [
+        "Cannot tell",
+        "You see one side’s report. The other may be among the records that are withheld from you.",
+      ],
+      pending: ["Pending", "Only one side has reported, and 24 hours have not passed."],
+      matched: ["Matched", "Both sides reported, and they agree."],
+    } satisfies Record<string, Named>,
+    counts: {
+      exchanges: "Exchanges",
+      records: "Reports",
+      missing: "Missing reports",
+      late: "Late reports",
+      flagged_exchanges: "Flagged exchanges",
+      flagged_records: "Flagged reports",
+    },
+    missingShare: "Share missing",
+    grouping: "Totals",
+    by: { bureaus: "By bureau", data_sets: "By data set", consumers: "By consumer" },
+    groups: { bureaus: "Bureau", data_sets: "Data set", consumers: "Consumer" },
+    noBureau: "No known bureau",
+    noDataSet: "No data set stated",
+    bureauCounts:
+      "An exchange counts for both its bureaus, and a missing or late report only for the one that owed it. Reports are due within 24 hours.",
+    downloadTotals: "Download the totals as CSV",
+  },
+  {
+    local: "以上结果由本机程序根据其验证过的记录计算得出，未经本浏览器核验。",
+    basis: (records) => `共依据 ${grouped(records)} 条记录。`,
+    complete: "成员已签名确认没有遗漏。",
+    incomplete: "仅查询了单个节点，可能有遗漏。",
+    dependent: (count) => `${grouped(count)} 对报告的双方由同一单位提交。`,
+    partial: "您无法查看全部报告，以下仅为部分情况",
+    withheld: (count) => `${grouped(count)} 条记录因无权查看或已到期清理，未参与比对。`,
+    cannotTell: (count) => `有 ${grouped(count)} 次交换的对方报告可能就在其中，因此不计为漏报。`,
+    askAuditor: "审计单位或监督单位可以查看所有未清理的记录。",
+    statuses: {
+      mismatched: ["不一致", "双方均已报告，但内容不同。"],
+      one_sided: ["单方报告", "超过 24 小时仍只有一方报告。"],
+      ambiguous: ["多次报告", "一方以同一编号报告了多次，无法配对。"],
+      third_party: ["第三方报告", "某单位以归属于其他单位的名义提交了报告。此类报告不参与对账。"],
+      cannot_tell: ["无法判断", "您只能看到一方的报告，另一方的报告可能在您无权查看的记录中。"],
+      pending: ["待对账", "只有一方报告，尚未超过 24 小时。"],
+      matched: ["一致", "双方均已报告，且内容一致。"],
+    },
+    counts: {
+      exchanges: "交换次数",
+      records: "报告数",
+      missing: "漏报",
+      late: "迟报",
+      flagged_exchanges: "异常交换",
+      flagged_records: "异常报告",
+    },
+    missingShare: "漏报率",
+    grouping: "汇总方式",
+    by: { bureaus: "按单位", data_sets: "按数据集", consumers: "按使用方" },
+    groups: { bureaus: "单位", data_sets: "数据集", consumers: "使用方" },
+    noBureau: "所属单位不明",
+    noDataSet: "未说明数据集",
+    bureauCounts: "每次交换计入双方单位，漏报和迟报仅计入应报单位。报告应在 24 小时内提交。",
+    downloadTotals: "导出汇总 CSV",
+  },
+);

@@ -1,0 +1,191 @@
+// A supervisor's questions, and reports that must not mislead.
+
+import { card, downloadCsv, expect, fact, listed, numbers, test } from "./fixtures";
+
+interface Total {
+  name: string;
+  missing: number;
+}
+
+interface Reconciliation {
+  counts: Record<string, number>;
+  totals: { bureaus: Total[] };
+}
+
+const DAY_MS = 86_400_000;
+
+test("a supervisor goes from the overview to the worst bureau, an exchange and CSV files without typing", async ({
+  page,
+  open,
+  sample: { ledger },
+}) => {
+  const { totals } = await ledger.json<Reconciliation>("auditor", "report", "reconcile");
+  const [worst] = totals.bureaus;
+  await open("");
+  await page.getByRole("link", { name: "Which bureau fails to report?" }).click();
+  const who = card(page, "Who fails to report");
+  await expect(who.locator(".statement")).toContainText(`${worst.name} owes the most reports`);
+  const byBureau = await downloadCsv(page, "Download the totals as CSV");
+  expect(byBureau.name).toBe("reconciliation-bureaus.csv");
+  expect(byBureau.rows.map((row) => row.Bureau)).toEqual(totals.bureaus.map(({ name }) => name));
+  // An exchange can turn from pending to one-sided at any moment.
+  const owed = Number(byBureau.rows[0]["Missing reports"]);
+  expect([0, 1]).toContain(owed - worst.missing);
+
+  await who.locator(".statement").getByRole("link").click();
+  const tile = page.getByRole("button", { name: /^Its missing reports/, pressed: true });
+  const count = Number(await tile.locator("b").innerText());
+  expect([0, 1]).toContain(count - owed);
+  const first = page.locator(".exchanges tbody tr").first();
+  await expect(first).toContainText(`No report from ${worst.name}`);
+  await expect(first.locator(".named")).toHaveCount(3);
+  const missing = await downloadCsv(page, "Download these exchanges as CSV");
+  expect(missing.rows.map((row) => row["Report missing from"])).toEqual(Array(count).fill(worst.name));
+
+  const exchange = await first.getByRole("link").first().innerText();
+  await first.getByRole("link", { name: exchange }).click();
+  const reports = numbers(await ledger.query("--exchange", exchange));
+  await expect(listed(card(page, "Results"))).toHaveText(reports);
+  await expect(fact(card(page, "Results"), "Reported by")).toHaveText([/^(Provider|Consumer)$/]);
+  const { name, rows } = await downloadCsv(page, "Download as CSV");
+  expect(name).toMatch(/^search-\d+\.csv$/);
+  const line = missing.rows.find((row) => row.Exchange === exchange);
+  expect(line?.["Data set: title"]).toMatch(/\w \w/);
+  expect(rows).toMatchObject([
+    {
+      Record: reports[0],
+      Exchange: exchange,
+      "Provider: title": line?.["Provider: title"],
+      "Data set: title": line?.["Data set: title"],
+    },
+  ]);
+});
+
+test("the effectiveness page has the report's figures, in words", async ({ page, open, sample }) => {
+  type Period = { figures: Record<string, number>; totals: { bureaus: Total[] } };
+  const day = (ago: number): string => new Date(Date.now() - ago * DAY_MS).toISOString().slice(0, 10);
+  const [start, firstEnd, middle, secondEnd, end] = [29, 17, 16, 4, 3].map(day);
+  const span = (from: string, until: string): string => `${from}T00:00:00+08:00..${until}T00:00:00+08:00`;
+  const periods = ["--before", span(start, middle), "--after", span(middle, end)];
+  const { before, after } = await sample.ledger.json<Record<string, Period>>(
+    "auditor",
+    "report",
+    "effectiveness",
+    ...periods,
+  );
+  const [worst] = after.totals.bureaus;
+
+  await open("");
+  await page.getByRole("link", { name: "Is it getting better?" }).click();
+  await expect(page.getByRole("row", { name: "95% of the events" }).getByRole("cell").last()).toHaveText(
+    /^\d+ (min|s)/,
+  );
+  const dates = {
+    "First period, from": start,
+    "First period, through": firstEnd,
+    "Second period, from": middle,
+    "Second period, through": secondEnd,
+  };
+  for (const [name, date] of Object.entries(dates)) await page.getByLabel(name).fill(date);
+  await page.getByRole("button", { name: "Compare" }).click();
+  await expect(card(page, "Missing reports")).toContainText(`Second period: ${middle} to ${secondEnd}`);
+  await expect(page.locator(".statement").last()).toHaveText(
+    new RegExp(`^${worst.name} owes the most reports: ${worst.missing}, .* Better$`),
+  );
+  const total = before.totals.bureaus[0].missing + worst.missing;
+  await expect(
+    page.getByRole("img", { name: `Missing reports: ${worst.name}: ${total} from` }),
+  ).toBeVisible();
+  await expect(
+    page.getByRole("row", { name: "A01 No authorisation is cited" }).getByRole("cell").nth(1),
+  ).toContainText(`${before.figures.A01} (`);
+  const figures = await downloadCsv(page, "Download the figures and flags as CSV");
+  expect(figures.rows.map((row) => Object.values(row))).toContainEqual([
+    "Reported by both sides (%)",
+    ...[before, after].map((period) => String(period.figures.two_sided_percent)),
+  ]);
+  const days = (await downloadCsv(page, "Download the days as CSV")).rows.filter(
+    (row) => row.Bureau === worst.name,
+  );
+  expect(days.reduce((sum, row) => sum + Number(row["Missing reports"]), 0)).toBe(total);
+
+  await page.getByLabel("Second period, from").fill(firstEnd);
+  await page.getByRole("button", { name: "Compare" }).click();
+  await expect(page.getByRole("alert")).toContainText("a date after the first period");
+});
+
+test("a CSV file has the exchanges that the page leaves out, or says what it lacks", async ({
+  page,
+  open,
+  sample,
+}) => {
+  await open("reconciliation?status=matched", await sample.ledger.explore("hefei"));
+  await expect(page.getByText("You cannot see all reports")).toBeVisible();
+  await expect(page.getByText("Only the latest 200 are listed")).toBeVisible();
+  const count = Number(
+    (
+      await page
+        .getByRole("button", { name: /^Matched/ })
+        .locator("b")
+        .innerText()
+    ).replace(",", ""),
+  );
+  const { name, rows } = await downloadCsv(page, "Download these exchanges as CSV");
+  expect(name).toBe("exchanges-matched-incomplete.csv");
+  expect(rows.map((row) => row.Status)).toEqual([
+    ...Array(count).fill("Matched"),
+    expect.stringMatching(/^NOT COMPLETE\. Records that are withheld/),
+  ]);
+  // An ordinary bureau may not search by an exchange ID alone.
+  await page.getByRole("link", { name: "review-30" }).click();
+  await expect(listed(card(page, "Results"))).toHaveCount(2);
+});
+
+test("reports of third parties, unowned names and withheld halves accuse nobody", async ({
+  page,
+  open,
+  newLedger,
+}) => {
+  const ledger = await newLedger("--auditor");
+  const report = (
+    context: string,
+    side: string,
+    exchange: string,
+    parties: string[],
+    rows = 1,
+  ): Promise<void> => {
+    const [provider, consumer] = parties;
+    const access_executed = {
+      side: `SIDE_${side}`,
+      exchange,
+      provider,
+      consumer,
+      data_set: "dataset:a",
+      rows,
+    };
+    return ledger.submit(context, { occurred_at: { from_ms: Date.now() - 2 * DAY_MS }, access_executed });
+  };
+  await report("hefei", "PROVIDER", "=framed", ["bureau:hefei", "bureau:bozhou"], 9000);
+  await report("wuhu", "CONSUMER", "=framed", ["bureau:hefei", "bureau:bozhou"]);
+  await report("hefei", "PROVIDER", "unowned", ["org:east", "org:west"]);
+  await report("bozhou", "CONSUMER", "unowned", ["org:east", "org:west"]);
+  const select = (status: string): Promise<void> => page.getByRole("button", { name: `${status} 1` }).click();
+  const row = page.locator(".exchanges tbody tr");
+
+  await open("reconciliation", await ledger.explore("auditor"));
+  await expect(page.getByRole("button", { name: "Mismatched 0" })).toBeVisible();
+  await select("Third party");
+  await expect(row).toContainText("from wuhuThis bureau does not own the name");
+  await expect(row).not.toContainText("No report");
+  const { rows } = await downloadCsv(page, "Download these exchanges as CSV");
+  expect(rows).toMatchObject([
+    { Exchange: "'=framed", "Consumer / Submitted by": "wuhu", "Report missing from": "" },
+  ]);
+  await select("Matched");
+  await expect(row.getByText("Unattributed")).toHaveCount(2);
+
+  await open("reconciliation", await ledger.explore("hefei"));
+  await expect(page.getByText("For 1 exchange, the other side’s report may be among them")).toBeVisible();
+  await select("Cannot tell");
+  await expect(row).toContainText("No report that you may read");
+});
