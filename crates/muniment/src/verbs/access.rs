@@ -6,13 +6,15 @@ use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Leaf, Record, Side, Time};
-use muniment_core::{Flag, Judged, RulesVersion, UnixMillis, Verdict, spelling};
+use muniment_core::{Flag, Judged, LeafIndex, RulesVersion, UnixMillis, Verdict};
 use muniment_proto::v1::CheckAccessRequest;
 use muniment_proto::v1::check_access_request::Access;
 use serde_json::json;
 
+use super::bureau::Bureaus;
+use super::party::Parties;
 use super::record::meaning;
-use super::typed::identifier;
+use super::typed::Spellings;
 use super::view;
 use crate::cli::OutputFormat;
 use crate::exit::Exit;
@@ -38,13 +40,13 @@ pub(crate) enum AccessVerb {
 #[derive(Debug, Args)]
 pub(crate) struct CheckArguments {
     /// Data set, as SCHEME:VALUE.
-    #[arg(long, value_name = "CODE", value_parser = identifier)]
-    data_set: String,
-    /// Provider of the data set, as SCHEME:VALUE.
-    #[arg(long, value_name = "CODE", value_parser = identifier)]
+    #[arg(long, value_name = "CODE", value_parser = Spellings::of_identifier)]
+    data_set: Spellings,
+    /// Provider of the data set, as SCHEME:VALUE or a bureau's name.
+    #[arg(long, value_name = "CODE")]
     provider: String,
-    /// Recipient of the data, as SCHEME:VALUE.
-    #[arg(long, value_name = "CODE", value_parser = identifier)]
+    /// Recipient of the data, as SCHEME:VALUE or a bureau's name.
+    #[arg(long, value_name = "CODE")]
     consumer: String,
     /// Leaf index of the authorisation that the access relies on.
     #[arg(long, value_name = "LEAF")]
@@ -59,8 +61,8 @@ pub(crate) struct CheckArguments {
     #[arg(long, value_name = "COUNT", default_value_t = 1)]
     rows: u64,
     /// System that would make the access, as SCHEME:VALUE.
-    #[arg(long, value_name = "CODE", value_parser = identifier)]
-    system: Option<String>,
+    #[arg(long, value_name = "CODE", value_parser = Spellings::of_identifier)]
+    system: Option<Spellings>,
     /// SHA-256 of the certificate that the system would use, in hexadecimal or base64.
     #[arg(long, value_name = "DIGEST", value_parser = super::query::digest, requires = "system")]
     certificate: Option<[u8; 32]>,
@@ -76,20 +78,39 @@ pub(crate) struct CheckArguments {
 }
 
 impl CheckArguments {
-    fn access(&self) -> AccessExecuted {
+    /// Where a typed value has several spellings, the cited authorisation tells which one is meant.
+    async fn access(&self, client: &Client) -> anyhow::Result<AccessExecuted> {
+        let typed = [&self.provider, &self.consumer];
+        let (bureaus, parties) = if typed.iter().all(|name| name.contains(':')) {
+            (Bureaus::of_lists(&[]), Parties::default())
+        } else {
+            (Bureaus::read(client).await?, Parties::read(client).await?)
+        };
+        let [provider, consumer] = typed.map(|name| Spellings::of_party(name, &bureaus, &parties));
+        let mut known = BTreeSet::new();
+        // If it cannot be read, the check itself says why.
+        if let Some(leaf) = self.authorisation
+            && let Ok(state) = client.authorisation(LeafIndex(leaf), super::stale::freshness()).await
+        {
+            known.extend([state.grantor, state.grantee]);
+            for it in state.versions {
+                known.extend([it.data_sets, it.items, it.purposes, vec![it.processor]].concat());
+            }
+        }
+        let meant = |typed: &Spellings| typed.choose(|spelling| known.contains(spelling));
         let items: BTreeSet<String> =
-            self.items.iter().map(|item| spelling::text(item).into_owned()).collect();
-        AccessExecuted {
+            self.items.iter().map(|item| meant(&Spellings::of_text(item))).collect();
+        Ok(AccessExecuted {
             side: Side::Provider.into(),
             authorisation: self.authorisation.map(|index| Leaf { index }),
-            provider: self.provider.clone(),
-            consumer: self.consumer.clone(),
-            data_set: self.data_set.clone(),
+            provider: meant(&provider?),
+            consumer: meant(&consumer?),
+            data_set: meant(&self.data_set),
             items: items.into_iter().collect(),
-            purpose: spelling::text(&self.purpose).into_owned(),
+            purpose: meant(&Spellings::of_text(&self.purpose)),
             rows: self.rows,
             ..AccessExecuted::default()
-        }
+        })
     }
 }
 
@@ -109,10 +130,11 @@ fn in_words(access: &AccessExecuted) -> String {
 /// Runs a verb.
 pub(crate) async fn run(client: &Client, verb: AccessVerb) -> anyhow::Result<Exit> {
     let AccessVerb::Check(arguments) = verb;
-    let access = arguments.access();
+    let access = Box::pin(arguments.access(client)).await?;
     let has_purpose = !access.purpose.is_empty();
     let certificate = arguments.certificate.map(Vec::from).unwrap_or_default();
-    let actor = arguments.system.map(|system| Actor { system, certificate, ..Actor::default() });
+    let actor =
+        arguments.system.map(|system| Actor { system: system.0[0].clone(), certificate, ..Actor::default() });
     let body = Some(Body::AccessExecuted(access.clone()));
     let record = Record { actor: actor.clone(), body, ..Record::default() };
     let request = CheckAccessRequest {

@@ -14,6 +14,7 @@ use muniment_core::{BureauNumber, Kind, Reason, spelling};
 use muniment_proto::v1::{BureauParties, GetBureauResponse, RecordFilter};
 use serde_json::json;
 
+use super::party::Parties;
 use super::view::roles;
 use crate::cli::{OutputFormat, RowsFormat};
 use crate::exit::{Exit, UsageError};
@@ -213,7 +214,7 @@ async fn numbers(client: &Client) -> Result<Vec<u32>, Error> {
 pub(crate) async fn run(client: &Client, verb: BureauVerb) -> anyhow::Result<Exit> {
     let bureaus = Bureaus::read(client).await?;
     match verb {
-        BureauVerb::List(arguments) => list(client, bureaus, &arguments),
+        BureauVerb::List(arguments) => list(client, bureaus, &Parties::read(client).await?, &arguments),
         BureauVerb::Suspend(SuspendArguments { name, reason, output }) => {
             let suspended = BureauSuspended { number: bureaus.find(&name)?.0, reason };
             Box::pin(proposal::submit(client, Body::BureauSuspended(suspended), output)).await
@@ -221,8 +222,23 @@ pub(crate) async fn run(client: &Client, verb: BureauVerb) -> anyhow::Result<Exi
     }
 }
 
-fn list(client: &Client, Bureaus(bureaus): Bureaus, arguments: &ListArguments) -> anyhow::Result<Exit> {
-    let mut rows = Rows::new(&["number", "member", "code", "name", "region", "roles", "state", "membership"]);
+fn list(
+    client: &Client,
+    Bureaus(bureaus): Bureaus,
+    parties: &Parties,
+    arguments: &ListArguments,
+) -> anyhow::Result<Exit> {
+    let mut rows = Rows::new(&[
+        "number",
+        "member",
+        "code",
+        "name",
+        "region",
+        "roles",
+        "state",
+        "membership",
+        "identifiers",
+    ]);
     let trust = client.current_trust();
     for (number, Bureau { mut member, state: bureau }) in bureaus {
         let is_member =
@@ -234,17 +250,27 @@ fn list(client: &Client, Bureaus(bureaus): Bureaus, arguments: &ListArguments) -
         };
         let state = if bureau.is_suspended { "suspended" } else { "active" };
         let roles = roles(bureau.roles());
+        let identifiers = parties.of(BureauNumber(number)).map_or(&[][..], |it| &it.own_names);
         let GetBureauResponse { code, name, region, .. } = bureau;
         let json = json!({
             "number": number, "member": member, "code": code, "name": name, "region": region, "roles": roles, "state": state,
-            "membership": membership,
+            "membership": membership, "identifiers": identifiers,
         });
         // Programs find the names of a former member's keys in this field.
         if !is_member && matches!(arguments.output, RowsFormat::Table) {
             member.clear();
         }
-        let cells =
-            [number.to_string(), member, code, name, region, roles, state.to_owned(), membership.to_owned()];
+        let cells = [
+            number.to_string(),
+            member,
+            code,
+            name,
+            region,
+            roles,
+            state.to_owned(),
+            membership.to_owned(),
+            identifiers.join(" "),
+        ];
         rows.push(cells.into(), json);
     }
     rows.print(arguments.output)?;

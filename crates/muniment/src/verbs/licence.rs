@@ -52,19 +52,19 @@ pub(crate) async fn run(client: &Client, verb: LicenceVerb) -> anyhow::Result<Ex
     let kinds = KINDS.iter().map(|kind| i32::from(kind.number())).collect();
     let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
     let options = ListOptions { filter, ..stale::list_options() };
-    let mut withheld = 0_u64;
+    let (spellings, mut withheld) = (arguments.licence.searched(true), 0_u64);
     let mut is_meant = |record: &LedgerRecord| {
         withheld += u64::from(record.is_withheld());
         let body = record.record.as_ref().and_then(|record| record.body.as_ref());
-        body.and_then(licence).is_some_and(|licence| arguments.licence.0.contains(licence))
+        body.and_then(licence).is_some_and(|licence| spellings.contains(licence))
     };
     let bureaus = Bureaus::read(client).await?;
-    let (period, shown) = (&arguments.period, (&bureaus, arguments.output));
+    let period = &arguments.period;
     let wanted = (period, usize::MAX);
-    let records = Listing::read(client, options.clone(), wanted, shown, &mut is_meant).await?;
+    let records = Listing::read(client, options.clone(), wanted, &mut is_meant).await?;
     let all = Period::default();
     let is_outside = records.is_empty() && *period != all;
-    if is_outside && !Listing::read(client, options, (&all, usize::MAX), shown, is_meant).await?.is_empty() {
+    if is_outside && !Listing::read(client, options, (&all, usize::MAX), is_meant).await?.is_empty() {
         console::note("this licence has records, but none in that period: omit --since and --until")?;
     } else if records.is_empty() {
         let text = format!(
@@ -74,7 +74,7 @@ pub(crate) async fn run(client: &Client, verb: LicenceVerb) -> anyhow::Result<Ex
         );
         return Err(Missing(text).into());
     }
-    records.print()?;
+    records.shown(&bureaus, None).print(arguments.output)?;
     Ok(Exit::Ok)
 }
 

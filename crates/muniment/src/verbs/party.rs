@@ -4,7 +4,7 @@ pub(super) mod change;
 mod file;
 mod names;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand};
@@ -121,10 +121,14 @@ pub(crate) async fn run(client: &Client, verb: PartyVerb) -> anyhow::Result<Exit
             let owner = bureaus.find(&arguments.owner)?;
             let (known, mut list) = (parties.list(owner), parties.list(owner));
             for typed in &arguments.names {
-                let spelled = word(typed, "").map(|word| word.code).unwrap_or_default();
-                let code = [typed, &spelled].into_iter().find(|code| known.contains_key(*code));
-                let missing = format!("{typed:?} is not on the list of {}", bureaus.name(owner));
-                list.remove(code.ok_or_else(|| Missing(format!("{missing}: see `muniment party list`")))?);
+                let spelled = entries(typed, "").into_iter().flatten().map(|word| word.code);
+                let codes: Vec<String> =
+                    spelled.chain([typed.clone()]).filter(|it| known.contains_key(it)).collect();
+                if codes.is_empty() {
+                    let missing = format!("{typed:?} is not on the list of {}", bureaus.name(owner));
+                    return Err(Missing(format!("{missing}: see `muniment party list`")).into());
+                }
+                list.retain(|code, _| !codes.contains(code));
             }
             (owner, list, arguments.output)
         }
@@ -136,6 +140,9 @@ fn print(bureaus: &Bureaus, parties: &Parties, arguments: &ListArguments) -> any
     let only = arguments.owner.as_deref().map(|name| bureaus.find(name)).transpose()?;
     let lists = parties.bureaus().filter(|it| only.is_none_or(|only| only.0 == it.bureau));
     let entries = lists.flat_map(|it| it.parties.iter().map(move |word| (it, word)));
+    let active = parties.bureaus().filter(|it| !it.is_suspended).flat_map(|it| &it.parties);
+    let active: BTreeSet<&String> = active.map(|word| &word.code).collect();
+    let entries = entries.filter(|(it, word)| !it.is_suspended || !active.contains(&word.code));
     if arguments.output == RowsFormat::Json {
         let all = entries.map(|(it, word)| {
             json!({
@@ -173,7 +180,7 @@ async fn added(
         words.extend(file::read(path)?);
     }
     for name in &arguments.names {
-        words.push(word(name, arguments.title.as_deref().unwrap_or_default()).map_err(UsageError)?);
+        words.extend(entries(name, arguments.title.as_deref().unwrap_or_default()).map_err(UsageError)?);
     }
     Ok(words)
 }
@@ -209,6 +216,16 @@ async fn inherited(
         }
     }
     Ok(words)
+}
+
+/// The entries for a typed name. One with a `/` has two, because a mapping's template encodes that and other sources do not.
+fn entries(name: &str, title: &str) -> Result<Vec<Word>, String> {
+    let first = word(name, title)?;
+    let encoded = Word { code: first.code.replace('/', "%2F"), label: first.label.clone() };
+    let is_other = encoded != first && Entry(&encoded.code).check().is_ok();
+    // X-Road and catalogue codes have no escapes, which a prefix's check does not know.
+    let has_escapes = !["xroad:", "catalogue:"].iter().any(|scheme| first.code.starts_with(scheme));
+    Ok(std::iter::once(first).chain((is_other && has_escapes).then_some(encoded)).collect())
 }
 
 /// An entry from typed text, in the spelling of records.

@@ -1,5 +1,6 @@
 //! `muniment query`: a search whose answer is proven complete.
 
+mod names;
 mod suggest;
 mod words;
 
@@ -14,13 +15,14 @@ use clap::Args;
 use muniment_client::{Answer, Client, QueryError, QueryOptions};
 use muniment_core::answer::{AnswerVerifier, file};
 use muniment_core::v1::{Period, Question};
-use muniment_core::{BureauNumber, Flag, Kind, Reason, UnixMillis};
+use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Reason, UnixMillis};
 use muniment_io::draft::Draft;
 
+use self::names::{EARLIER_IMPORTS, Lists, Names};
 pub(crate) use self::words::{in_words, period_in_words};
-use super::bureau::Bureaus;
+use super::corrected::day_of;
+use super::corrections::Corrections;
 use super::listing::Listing;
-use super::party::Parties;
 use super::record::{flag, hex, kind};
 use super::typed::Spellings;
 use super::{period, stale};
@@ -101,36 +103,15 @@ pub(super) fn digest(text: &str) -> Result<[u8; 32], String> {
     hex(text).or_else(from_base64).ok_or_else(|| "expected 32 bytes in hexadecimal or base64".to_owned())
 }
 
-/// The identifiers by which records name typed parties: all spellings, and all names of a bureau. With `owner`, only those
-/// that it owns, wherever it owns any.
-fn identifiers(
-    typed: &[String],
-    (bureaus, parties): (&Bureaus, &Parties),
-    owner: Option<BureauNumber>,
-) -> Result<Vec<String>, UsageError> {
-    let mut all = BTreeSet::new();
-    for name in typed {
-        let mut names = if name.contains(':') {
-            let spellings =
-                Spellings::of_identifier(name).map_err(|error| UsageError(format!("{name:?}: {error}")))?;
-            spellings.0.iter().flat_map(|name| parties.names_of(name)).cloned().collect()
-        } else {
-            let bureau = parties.of(bureaus.find(name)?);
-            bureau.ok_or_else(|| UsageError("the ledger itself is no party".to_owned()))?.own_names.clone()
-        };
-        let is_owned = |name: &String| owner.is_some() && parties.owner(name) == owner;
-        if names.iter().any(is_owned) {
-            names.retain(is_owned);
-        }
-        all.extend(names);
-    }
-    Ok(all.into_iter().collect())
-}
-
 impl QueryArguments {
-    fn question(&self, names: (&Bureaus, &Parties), owner: Option<BureauNumber>) -> anyhow::Result<Question> {
-        let bureaus = names.0;
-        let spelled = |values: &[Spellings]| values.iter().flat_map(|value| value.0.clone()).collect();
+    /// The question, and warnings about the spellings that it leaves out. With `owner`, it has only the providers and
+    /// consumers that this bureau owns, wherever it owns any.
+    fn question(
+        &self,
+        names: &Names,
+        owner: Option<BureauNumber>,
+    ) -> anyhow::Result<(Question, Vec<String>)> {
+        let (bureaus, mut lists) = (&names.bureaus, Lists { names, owner, warnings: Vec::new() });
         let (from_ms, to_ms) = (self.since.map_or(0, |time| time.0), self.until.map_or(0, |time| time.0));
         if self.until.is_some() && to_ms <= from_ms {
             return Err(UsageError("--until must be later than --since".to_owned()).into());
@@ -140,14 +121,14 @@ impl QueryArguments {
         let any = if self.flagged { u64::MAX } else { 0 };
         let submitters = self.submitters.iter().map(|name| bureaus.find(name).map(|number| number.0));
         let question = Question {
-            providers: identifiers(&self.providers, names, owner)?,
-            consumers: identifiers(&self.consumers, names, owner)?,
-            data_sets: spelled(&self.data_sets),
+            providers: lists.parties(&self.providers)?,
+            consumers: lists.parties(&self.consumers)?,
+            data_sets: lists.values(&self.data_sets),
             authorisations: self.authorisations.clone(),
-            licences: spelled(&self.licences),
+            licences: lists.values(&self.licences),
             subject_tags: bytes(&self.subject_tags),
             holder_tags: bytes(&self.holder_tags),
-            exchanges: spelled(&self.exchanges),
+            exchanges: lists.values(&self.exchanges),
             certificates: bytes(&self.certificates),
             flags_any: self.flags.iter().fold(any, |bits, flag| bits | 1 << flag.bit()),
             kinds: self.kinds.iter().map(|kind| kind.number().into()).collect(),
@@ -156,63 +137,99 @@ impl QueryArguments {
             accepted: period.filter(|_| self.accepted),
         };
         question.check().map_err(|error| UsageError(format!("the question's {error}")))?;
-        Ok(question)
+        let Question { providers, consumers, data_sets, licences, exchanges, .. } = &question;
+        let is_by_name =
+            [providers, consumers, data_sets, licences, exchanges].iter().any(|it| !it.is_empty());
+        lists.warnings.extend((names.is_old && is_by_name).then(|| EARLIER_IMPORTS.to_owned()));
+        Ok((question, lists.warnings))
     }
 }
 
 /// Prints nothing, and saves nothing, before the whole answer is verified.
 pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::Result<Exit> {
-    let bureaus = Bureaus::read(client).await?;
-    let parties = Parties::read(client).await?;
-    let mut answer = Box::pin(ask(client, arguments, (&bureaus, &parties))).await?;
+    let names = Names::read(client).await?;
+    let (mut answer, warnings) = Box::pin(ask(client, arguments, &names)).await?;
     let mut saved = match &arguments.save {
         Some(path) => Some(Saved::begin(path, &answer).await?),
         None => None,
     };
-    let mut listing = Listing::new(&bureaus, arguments.output);
-    let (mut count, mut withheld) = (0, 0);
+    let (mut listing, mut own_corrections) = (Listing::new(), BTreeSet::new());
+    let (mut count, mut withheld, mut first_day) = (0, 0, None);
     while let Some(page) = answer.next_page().await.map_err(failure)? {
         saved.iter_mut().try_for_each(|saved| saved.write(&file::page_line(&page.evidence)))?;
         page.records.iter().try_for_each(|record| listing.push(record, !arguments.accepted))?;
         count += page.records.len();
         withheld += page.records.iter().filter(|record| record.is_withheld()).count();
+        let open = page.records.iter().filter(|found| found.record.is_some());
+        first_day = first_day.or_else(|| open.clone().next().map(day_of));
+        own_corrections.extend(open.filter(|it| it.stub.kind == Kind::Corrected.number()).map(|it| it.leaf));
     }
+    let corrections = match first_day {
+        Some(day) => Box::pin(Corrections::read(client, day, arguments.unproven)).await?,
+        None => Corrections::default(),
+    };
     saved.map(Saved::finish).transpose()?;
-    listing.print()?;
+    listing.shown(&names.bureaus, Some(&corrections)).print(arguments.output)?;
+    if arguments.save.is_some() {
+        note_unsaved(&listing, &corrections, &own_corrections)?;
+    }
     let question = answer.verified().question();
     let always = if question.occurred.or(question.accepted).is_none() { "; at any time" } else { "" };
     console::note(format_args!("question: {}{always}", in_words(question, period::in_words)))?;
     if count == 0 {
         console::note("no record matches this question")?;
-        Box::pin(suggest::lines(client, &parties, question)).await.iter().try_for_each(console::note)?;
+        Box::pin(suggest::lines(client, &names.parties, question))
+            .await
+            .iter()
+            .try_for_each(console::note)?;
     }
     console::note(format_args!("{}, {}", records(count, withheld), extent(answer.verified())))?;
+    warnings.iter().try_for_each(console::note)?;
     if answer.verified().question().misses_confidential() {
         console::note(CONFIDENTIAL)?;
     }
     Ok(Exit::Ok)
 }
 
+/// Names the corrections of saved records that are not among the `saved` leaves.
+fn note_unsaved(
+    listing: &Listing,
+    corrections: &Corrections,
+    saved: &BTreeSet<LeafIndex>,
+) -> anyhow::Result<()> {
+    listing.each(|record| {
+        for leaf in corrections.of(record).map(|it| it.leaf).filter(|leaf| !saved.contains(leaf)) {
+            console::note(format_args!(
+                "the saved answer lacks leaf {leaf}, which corrects leaf {}: add its receipt, with \
+                 `muniment receipt get {leaf} --out {leaf}.receipt`",
+                record.leaf
+            ))?;
+        }
+        Ok(())
+    })
+}
+
 /// Asks for every spelling. A bureau may be permitted to ask only by those that it owns.
 async fn ask(
     client: &Client,
     arguments: &QueryArguments,
-    names: (&Bureaus, &Parties),
-) -> anyhow::Result<Answer> {
+    names: &Names,
+) -> anyhow::Result<(Answer, Vec<String>)> {
     let ask = |question| {
         let (freshness, unproven) = (stale::freshness(), arguments.unproven);
         Box::pin(client.query(QueryOptions { question, freshness, unproven, page_size: None }))
     };
     let is_refused = |asked: &Result<Answer, QueryError>| matches!(asked, Err(QueryError::Call(error)) if error.reason() == Some(Reason::NotPermitted));
-    let (all, owned) = (arguments.question(names, None)?, arguments.question(names, client.bureau())?);
+    let ((all, mut warnings), owned) =
+        (arguments.question(names, None)?, arguments.question(names, client.bureau())?);
     let mut asked = ask(all.clone()).await;
-    if is_refused(&asked) && owned != all {
-        asked = ask(owned).await;
+    if is_refused(&asked) && owned.0 != all {
+        (asked, warnings) = (ask(owned.0).await, owned.1);
     }
     if is_refused(&asked) {
-        suggest::lines(client, names.1, &all).await.iter().try_for_each(console::note)?;
+        suggest::lines(client, &names.parties, &all).await.iter().try_for_each(console::note)?;
     }
-    asked.map_err(failure)
+    Ok((asked.map_err(failure)?, warnings))
 }
 
 /// What an answer by licence or tag leaves out.

@@ -119,6 +119,7 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
         ("bozhou", "waits for wuhu"),
         ("wuhu", "1 of 2 approvals"),
         ("wuhu", "1 of 2 approvals"),
+        ("bozhou", "version 3 has 1 of 2 approvals"),
     ] {
         let said = bureaus.admin(code, "muniment cluster upgrade").expect_code(0).stdout;
         assert!(said.contains(state), "{code}: {said}");
@@ -126,7 +127,7 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
     for code in FOUNDERS {
         let said = bureaus
             .run(code, &format!("export MUNIMENT_CONFIG=$CODE/contexts.toml\n{}", block(UPGRADE, "rules")));
-        assert!(said.expect_code(0).stdout.contains("rules version 2 is in force"));
+        assert!(said.expect_code(0).stdout.contains("rules version 3 is in force"));
     }
 
     // As mail delivers it.
@@ -152,6 +153,11 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
         let listed = bureaus.admin("hefei", "muniment checkpoint show; muniment bureau list").expect_code(0);
         assert!(listed.stdout.contains("epoch 1") && listed.stdout.contains("fuyang"), "{}", listed.stdout);
     }
+    bureaus.admin("hefei", "muniment query --submitter fuyang --save joined.answer").expect_code(0);
+    let verified = bureaus.run("hefei", "muniment verify joined.answer --trust hefei/trust.json");
+    let verified = verified.expect_code(0).stdout;
+    assert!(verified.contains("handovers lead there from epoch 0"), "{verified}");
+    assert!(verified.contains("access_executed  fuyang"), "only a handover has its code: {verified}");
     one_command_updates_the_bureau(&bureaus);
     bureaus.run("hefei", "muniment verify receipt --trust hefei/trust.json").expect_code(0);
     let compared =

@@ -105,14 +105,31 @@ fn the_owner_of_a_name_sees_its_misuse_and_no_other_bureau_acts_in_it() {
     bureaus
         .run("wuhu", "MUNIMENT_CONFIG=wuhu/contexts.toml muniment --context wuhu party add wuhu org:port")
         .expect_code(6);
+    typed_names_find_their_records(&bureaus);
+}
 
+fn typed_names_find_their_records(bureaus: &Bureaus) {
     fs::write(bureaus.at("parties.csv"), "name,title\norg:A/B Lab,=Lab\norg:clinic,Clinic\n").unwrap();
-    assert_has(&agree(&bureaus, "muniment party add hefei --file parties.csv"), "retitled");
-    // Hefei owns one of the two readings of this name, and may ask by that one.
+    assert_has(&agree(bureaus, "muniment party add hefei --file parties.csv"), "retitled");
+    // A template encodes the slash, so the list has both spellings.
+    let lab = ["dataset:In%2FOut", "org:A%2FB%20Lab", "org:Mu\u{308}ller"];
+    submit(bureaus, "wuhu", "catalogue_published", entry(lab[0], lab[1])).expect_code(7);
+    record(bureaus, "hefei", "catalogue_published", entry(lab[0], lab[1]));
+    let (leaf, _) = record(bureaus, "hefei", "authorisation_granted", grant(lab[0], lab[1], lab[2]));
     let asked = bureaus
-        .admin("hefei", "TZ=CST-8 muniment query --consumer 'org:A/B Lab' --since 2026-12")
+        .admin("hefei", "TZ=CST-8 muniment query --provider 'org:A/B Lab' --since 2020-12")
         .expect_code(0);
-    assert_has(&asked.stderr, r#"consumer "org:A/B%20Lab"; occurred from 2026-12-01 00:00:00 +08:00"#);
+    assert_has(
+        &asked.stderr,
+        r#""org:A/B%20Lab" or "org:A%2FB%20Lab"; occurred from 2020-12-01 00:00:00 +08:00"#,
+    );
+    assert_has(&asked.stderr, "\n2 records, complete");
+    let narrowed = bureaus.admin("hefei", "muniment query --provider org:A%2FB%20Lab").expect_code(0);
+    assert_has(&narrowed.stderr, "NOT SEARCHED, because your bureau does not own them: org:A%252FB%2520Lab");
+    let typed = "--data-set dataset:In/Out --provider 'org:A/B Lab' --consumer org:M\u{fc}ller";
+    bureaus
+        .admin("hefei", &format!("muniment access check {typed} --authorisation {leaf} --exit-code"))
+        .expect_code(0);
     let empty =
         bureaus.admin("hefei", "muniment query --provider org:clinic --data-set 'dataset:land regsiter'");
     assert_has(
@@ -128,9 +145,9 @@ fn the_owner_of_a_name_sees_its_misuse_and_no_other_bureau_acts_in_it() {
         "\"uscc:1234\": no record can have it",
     );
 
-    assert_has(&agree(&bureaus, "muniment party remove hefei org:clinic"), "1 data set from hefei to wuhu");
+    assert_has(&agree(bureaus, "muniment party remove hefei org:clinic"), "1 data set from hefei to wuhu");
     let listed = bureaus.admin("wuhu", "muniment party list -o csv").expect_code(0).stdout;
-    assert_eq!(listed, "\u{feff}name,bureau,title\norg:A/B%20Lab,hefei,'=Lab\n");
+    assert_eq!(listed, "\u{feff}name,bureau,title\norg:A%2FB%20Lab,hefei,'=Lab\norg:A/B%20Lab,hefei,'=Lab\n");
     bureaus.admin("hefei", "muniment party remove hefei org:clinic").expect_code(4);
 }
 
@@ -204,12 +221,21 @@ fn reports_take_a_bureau_s_names_for_one_party_before_the_rules_do() {
         bureaus.admin(code, "muniment cluster upgrade").expect_code(0);
     }
     let check = format!(
-        "muniment access check --data-set 'dataset: a' --provider {hefei} --consumer {bozhou} --authorisation {} -o json",
+        "muniment access check --data-set 'dataset: a' --provider hefei --consumer {bozhou} --authorisation {} -o json",
         grant.unwrap()
     );
     let checked = || json(&bureaus.admin("bozhou", &check).expect_code(0))["flags"].clone();
     assert_eq!((checked(), exchange("second")), (json!([]), json!([])));
     assert_eq!(checked(), json!(["A09"]), "the quota is spent");
     assert_eq!(counts()["matched"], 2);
+    // Release 0.2.0 imported a web server's escapes as they were.
+    let logged = ["dataset:a", "bureau:hefei", "user:\\xE5\\xB8\\x82%20A"];
+    record(&bureaus, "hefei", "access_executed", access("logged", "SIDE_PROVIDER", logged, None));
+    let found = bureaus
+        .admin("hefei", "muniment query --provider hefei --consumer 'user:市 A'")
+        .expect_code(0)
+        .stderr;
+    assert_has(&found, "\n1 record, complete");
+    assert_has(&found, "release 0.2.0 or earlier imported are not found if");
     audit(&mut bureaus, "bozhou");
 }

@@ -1,13 +1,11 @@
 //! Queries, saved answers and reports, as an auditor uses them.
 
 use std::fs;
-use std::io::Read as _;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
-use crate::inputs::{public_data, synthetic};
 use crate::ledger::{Ledger, json, now_ms};
 use crate::muniment::{Ended, muniment};
 
@@ -40,29 +38,6 @@ pub(crate) fn report(ledger: &Ledger, bureau: &str, (exchange, from_ms): (&str, 
 }
 
 #[test]
-fn the_sample_has_a_month_of_traffic_and_every_outcome_of_a_reconciliation() {
-    let ledger = Ledger::of_members("3 --sample");
-    let report = json(&run(&ledger, "auditor", "report reconcile -o json").expect_code(0));
-    for status in ["matched", "mismatched", "one_sided", "ambiguous"] {
-        assert!(report["counts"][status].as_u64().unwrap() > 0, "{status}: {}", report["counts"]);
-    }
-    let flags = |options: &str| {
-        let records = json(&run(&ledger, "auditor", &format!("query {options} -o json")).expect_code(0));
-        records
-            .as_array()
-            .unwrap()
-            .iter()
-            .map(|record| record["flags"].to_string())
-            .collect::<Vec<_>>()
-            .join("")
-    };
-    let licence = flags("--licence licence:food-business/0417");
-    assert_eq!(licence, "[]".repeat(7) + r#"["L01"]"#, "issued, five uses, revoked, and one more");
-    let accesses = flags("--data-set dataset:insurance-status --kind access_executed");
-    assert_eq!(accesses, "[]".repeat(10) + &r#"["A03"]"#.repeat(2));
-}
-
-#[test]
 fn a_query_is_answered_completely_saved_and_verified_offline() {
     let ledger = audited();
     let (november, december) = (1_699_000_000_000, 1_701_388_800_000);
@@ -90,7 +65,7 @@ fn a_query_is_answered_completely_saved_and_verified_offline() {
     assert!(by_tag.stderr.contains("confidential records are not searched"), "{}", by_tag.stderr);
     assert!(query("bozhou", "--flagged").stderr.contains("3 records (1 withheld), complete"));
     assert!(
-        query("auditor", "--unproven --licence a:b")
+        query("auditor", "--unproven --licence licence:b")
             .stderr
             .contains("0 records, up to tree size 5; NOT PROVEN")
     );
@@ -185,61 +160,6 @@ fn reports_classify_each_exchange_and_compare_two_periods() {
         found["before"]["shared_certificates"][0]["first_leaf_by_terminal"],
         json!({"alone": 2, "differs": 3})
     );
-    assert!(run(&ledger, "auditor", &format!("{command} -o csv")).stdout.contains("\nmismatched,1,0\n"));
+    assert!(run(&ledger, "auditor", &format!("{command} -o csv")).stdout.contains("\nmismatched,1,0,"));
     ledger.end();
-}
-
-#[test]
-fn the_x_road_sample_reconciles_and_a_removed_and_a_changed_row_are_found() {
-    let Some(file) = public_data("xroad_opmon_records.jsonl.gz") else { return };
-    let mut text = String::new();
-    flate2::read::GzDecoder::new(fs::File::open(file).unwrap()).read_to_string(&mut text).unwrap();
-    check_x_road_reconciliation(&text, "xRequestId", (2_615, 0), 100, 2_000);
-}
-
-#[test]
-fn synthetic_x_road_rows_reconcile_and_a_removed_and_a_changed_row_are_found() {
-    check_x_road_reconciliation(
-        &fs::read_to_string(synthetic("xroad-opmon.jsonl")).unwrap(),
-        "messageId",
-        (6, 1),
-        0,
-        2,
-    );
-}
-
-/// Reconciles the rows as they are, and again with one removed and the first success from `change_from` on changed.
-fn check_x_road_reconciliation(
-    text: &str,
-    id: &str,
-    (matched, ambiguous): (u64, u64),
-    remove_at: usize,
-    change_from: usize,
-) {
-    let reconcile = |rows: &[Value]| {
-        let ledger = Ledger::of_members("1 --auditor");
-        fs::write(ledger.dir.join("rows"), rows.iter().map(|row| row.to_string() + "\n").collect::<String>())
-            .unwrap();
-        run(&ledger, "hefei", "record import rows --mapping xroad-opmon").expect_code(0);
-        let found = json(&run(&ledger, "auditor", "report reconcile -o json").expect_code(0));
-        ledger.end();
-        found
-    };
-    let mut rows: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    let counts = |matched, broken| json!({"matched": matched, "mismatched": broken, "one_sided": broken, "pending": 0, "ambiguous": ambiguous});
-    assert_eq!(reconcile(&rows)["counts"], counts(matched, 0));
-    let removed = rows.remove(remove_at);
-    let changed = rows.iter_mut().skip(change_from).find(|row| row["succeeded"] == true).unwrap();
-    changed["succeeded"] = false.into();
-    let changed = changed[id].clone();
-    let found = reconcile(&rows);
-    assert_eq!(found["counts"], counts(matched - 2, 1));
-    let listed = |status: &str| {
-        found["exchanges"].as_array().unwrap().iter().find(|it| it["status"] == status).unwrap()
-    };
-    assert_eq!(
-        (&listed("one_sided")["exchange"], &listed("mismatched")["exchange"]),
-        (&removed[id], &changed)
-    );
-    assert_eq!(listed("mismatched")["differences"][0]["field"], "outcome");
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 use muniment_core::spelling;
 use muniment_core::v1::Word;
 
-use super::word;
+use super::entries;
 use crate::exit::UsageError;
 
 /// Several times the size of a full list in UTF-16.
@@ -57,10 +57,12 @@ fn parse(bytes: &[u8]) -> Result<Vec<Word>, String> {
             return Err(format!("line {line} has more cells than the header: put quotes around the title"));
         }
         let cell = |at: Option<usize>| at.and_then(|at| cells.get(at)).map_or("", String::as_str);
-        let Word { code, label } =
-            word(cell(name), cell(title)).map_err(|error| format!("line {line}: {error}"))?;
-        if titles.insert(code.clone(), label.clone()).is_some_and(|earlier| earlier != label) {
-            return Err(format!("line {line}: {code} has another title further up: keep one"));
+        for Word { code, label } in
+            entries(cell(name), cell(title)).map_err(|error| format!("line {line}: {error}"))?
+        {
+            if titles.insert(code.clone(), label.clone()).is_some_and(|earlier| earlier != label) {
+                return Err(format!("line {line}: {code} has another title further up: keep one"));
+            }
         }
     }
     if titles.is_empty() {

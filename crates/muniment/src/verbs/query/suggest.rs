@@ -23,9 +23,13 @@ pub(super) async fn lines(client: &Client, parties: &Parties, question: &Questio
     if providers.is_empty() && consumers.is_empty() && data_sets.is_empty() {
         return Vec::new();
     }
+    if providers.iter().chain(consumers).chain(data_sets).any(|name| name.ends_with('*')) {
+        return vec!["a query matches whole names: `*` is no wildcard in it".to_owned()];
+    }
     let untitled = |code: &String| Word { code: code.clone(), label: String::new() };
     let mut names: Vec<Word> = parties.bureaus().flat_map(|it| it.own_names.iter().map(untitled)).collect();
     names.extend(parties.bureaus().flat_map(|it| it.parties.iter().cloned()));
+    names.retain(|word| !word.code.ends_with('*'));
     let filter = RecordFilter { kinds: vec![Kind::CataloguePublished.number().into()], ..Default::default() };
     let options = ListOptions { filter: Some(filter), page_size: Some(1_000), ..stale::list_options() };
     let mut entries = std::pin::pin!(client.list(options).take(ENTRIES_MAX));
