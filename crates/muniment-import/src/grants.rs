@@ -2,49 +2,95 @@
 
 use std::collections::BTreeMap;
 
-use futures::TryStreamExt as _;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{Client, Error, ListOptions};
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, RulesVersion};
-use muniment_intake::{Grant, Import, Mapping};
+use muniment_core::{BureauNumber, Kind, LeafIndex, Reason, RulesVersion};
+use muniment_intake::{Foreign, Grant, Import};
 use muniment_proto::header::Freshness;
-use muniment_proto::v1::{ListPartiesResponse, RecordFilter};
+use muniment_proto::v1::RecordFilter;
 
-use crate::Unusable;
+use crate::known::PAGE_SIZE;
+use crate::{Owners, Unusable};
 
-/// Sets the rules version of an import, and its authorisations if the mapping cites by `granted_to`.
+/// Requests for the state of authorisations that are in flight at once.
+const CONCURRENT_REQUESTS: usize = 8;
+
+/// An authorisation whose grant the bureau can read, with the changes that it can read.
+struct Listed {
+    leaf: LeafIndex,
+    submitter: BureauNumber,
+    grantor: String,
+    grantee: String,
+    grant: Grant,
+}
+
+/// Sets the rules version of an import.
 ///
 /// # Errors
-/// A [`muniment_client::Error`], or [`Unusable`] if there are no authorisations: every row would be flagged for good.
-pub async fn consult(client: &Client, mapping: &Mapping, import: &mut Import) -> anyhow::Result<()> {
-    let parties = match client.parties(Freshness::Linearizable).await {
+/// If no member tells it.
+pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Error> {
+    import.rules = match client.parties(Freshness::Linearizable).await {
         // A member without the method knows no later version.
-        Err(Error::Foreign { .. }) => {
-            ListPartiesResponse { rules: RulesVersion::MEMBERSHIP.0.into(), ..ListPartiesResponse::default() }
-        }
-        parties => parties?,
+        Err(Error::Foreign { .. }) => RulesVersion::MEMBERSHIP,
+        parties => RulesVersion(u8::try_from(parties?.rules).unwrap_or(u8::MAX)),
     };
-    import.rules = RulesVersion(u8::try_from(parties.rules).unwrap_or(u8::MAX));
-    if !mapping.needs_grants() {
-        return Ok(());
-    }
-    let bureaus = parties.bureaus.iter().filter(|_| import.rules >= RulesVersion::PARTIES);
-    for (grantee, grant) in grants(client, import.submitter).await? {
-        let bureau = bureaus.clone().find(|bureau| bureau.own_names.contains(&grantee));
-        for name in bureau.map_or(std::slice::from_ref(&grantee), |bureau| &bureau.own_names) {
-            import.grants.entry(name.clone()).or_default().push(grant.clone());
+    Ok(())
+}
+
+/// Sets the authorisations that `granted_to` chooses from. Call [`read_rules`] first.
+///
+/// # Errors
+/// A [`muniment_client::Error`], or [`Unusable`] if there are none: every row would be flagged for good.
+pub async fn read_grants(client: &Client, owners: &dyn Owners, import: &mut Import) -> anyhow::Result<()> {
+    let bureau = import.submitter;
+    let (listed, is_complete) = list(client).await?;
+    let admit = |listed: Listed| async move {
+        let Listed { leaf, submitter, grantor, grantee, grant } = listed;
+        let owner = owners.owner(&grantor);
+        if owner.unwrap_or(submitter) == bureau {
+            return Ok(Some((grantee, grant)));
+        }
+        // Any bureau can grant in a name without an owner.
+        if owner.is_none() {
+            return Ok(None);
+        }
+        let has_changed_hands = submitter == bureau;
+        // The requests that these conditions save would be one for each grant of an auditor's ledger.
+        let is_readable = owners.owner(&grantee) == Some(bureau)
+            || is_complete && !has_changed_hands
+            || can_read_state(client, leaf).await?;
+        let foreign = Foreign { grantor: owners.names_of(&grantor), has_changed_hands, is_readable };
+        Ok::<_, Error>(Some((grantee, grant.foreign(foreign))))
+    };
+    let mut admitted = std::pin::pin!(stream::iter(listed).map(admit).buffered(CONCURRENT_REQUESTS));
+    while let Some(found) = admitted.try_next().await? {
+        let Some((grantee, grant)) = found else { continue };
+        let names =
+            if import.rules >= RulesVersion::PARTIES { owners.names_of(&grantee) } else { vec![grantee] };
+        for name in names {
+            import.grants.entry(name).or_default().push(grant.clone());
         }
     }
     if import.grants.is_empty() {
-        let what = "the mapping cites authorisations by `granted_to`, but this bureau has recorded none";
+        let what = "the mapping cites authorisations by `granted_to`, but this bureau holds none, and can read \
+             none whose grantor has an owner";
         return Err(Unusable(format!("{what}: import them first")).into());
     }
     Ok(())
 }
 
-/// The authorisations that `bureau` submitted, with their grantees. Those of other bureaus are left out, because any
-/// bureau can grant to any name.
-async fn grants(client: &Client, bureau: BureauNumber) -> Result<Vec<(String, Grant)>, Error> {
+/// A bureau that may read an authorisation's state may also read all records that changed it.
+async fn can_read_state(client: &Client, leaf: LeafIndex) -> Result<bool, Error> {
+    match client.authorisation(leaf, Freshness::Linearizable).await {
+        Ok(_) => Ok(true),
+        Err(error) if error.reason() == Some(Reason::NotPermitted) => Ok(false),
+        Err(error) => Err(error),
+    }
+}
+
+/// The authorisations of all bureaus that the caller can read, and whether it could read every change in the ledger.
+async fn list(client: &Client) -> Result<(Vec<Listed>, bool), Error> {
     let kinds = [
         Kind::AuthorisationGranted,
         Kind::AuthorisationAmended,
@@ -53,16 +99,21 @@ async fn grants(client: &Client, bureau: BureauNumber) -> Result<Vec<(String, Gr
         Kind::AuthorisationRevoked,
     ];
     let kinds = kinds.map(|kind| kind.number().into()).to_vec();
-    let filter = RecordFilter { submitter: Some(bureau.0), kinds, ..RecordFilter::default() };
-    let mut records =
-        std::pin::pin!(client.list(ListOptions { filter: Some(filter), ..ListOptions::default() }));
-    let mut grants = BTreeMap::new();
+    let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
+    let options = ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() };
+    let mut records = std::pin::pin!(client.list(options));
+    let (mut grants, mut is_complete) = (BTreeMap::new(), true);
     while let Some(found) = records.try_next().await? {
-        let Some(body) = found.record.and_then(|record| record.body) else { continue };
+        let (leaf, stub) = (found.leaf, found.stub);
+        let Some(body) = found.record.and_then(|record| record.body) else {
+            is_complete &= stub.kind == Kind::AuthorisationGranted.number();
+            continue;
+        };
         let changed = match &body {
             Body::AuthorisationGranted(terms) => {
-                let grant = Grant::new(found.leaf, terms, found.stub.accepted_at);
-                grants.insert(found.leaf.0, (terms.grantee.clone(), grant));
+                let (grantor, grantee) = (terms.grantor.clone(), terms.grantee.clone());
+                let grant = Grant::new(leaf, terms, stub.accepted_at);
+                grants.insert(leaf.0, Listed { leaf, submitter: stub.submitter, grantor, grantee, grant });
                 continue;
             }
             Body::AuthorisationAmended(change) => change.authorisation,
@@ -71,9 +122,9 @@ async fn grants(client: &Client, bureau: BureauNumber) -> Result<Vec<(String, Gr
             Body::AuthorisationRevoked(change) => change.authorisation,
             _ => continue,
         };
-        if let Some((_, grant)) = changed.and_then(|leaf| grants.get_mut(&leaf.index)) {
-            grant.change(&body, found.stub.accepted_at);
+        if let Some(listed) = changed.and_then(|leaf| grants.get_mut(&leaf.index)) {
+            listed.grant.change(&body, stub.accepted_at);
         }
     }
-    Ok(grants.into_values().collect())
+    Ok((grants.into_values().collect(), is_complete))
 }

@@ -13,12 +13,14 @@ mod known;
 mod moments;
 mod named;
 mod origin;
+mod owners;
 mod problems;
 mod reader;
 mod recognise;
 mod run;
 mod server_name;
 mod spool;
+mod taken_over;
 mod tally;
 
 use std::io;
@@ -27,8 +29,9 @@ use std::path::PathBuf;
 use muniment_intake::{Import, Mapping};
 use thiserror::Error;
 
-pub use self::grants::consult;
+pub use self::grants::{read_grants, read_rules};
 pub use self::key_check::check_key;
+pub use self::owners::Owners;
 pub use self::problems::check_rejects;
 pub use self::reader::{Counts, without_row};
 pub use self::run::run;

@@ -345,6 +345,13 @@ impl Reader {
         problems.keep(source, &self.recogniser.remark_of(found.origin), found.text.as_ref())
     }
 
+    /// Reports a row that the ledger does not have, and that must not be written.
+    fn unwritable(&self, error: &RowError, found: &Found, source: &Source) -> anyhow::Result<()> {
+        self.unreadable(error)?;
+        let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
+        problems.keep(source, &self.recogniser.remark_of(found.origin), found.text.as_ref())
+    }
+
     /// Sends the records that the ledger does not have.
     fn send(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
         while let Some(mut found) = self.recogniser.next_certain()? {
@@ -364,7 +371,9 @@ impl Reader {
                     continue;
                 }
                 (Presence::Absent, _) => {}
-                (Presence::Repeated, None) | (_, Some(EqualRows::Other)) => self.counts.repeated += 1,
+                (Presence::Repeated, None) | (_, Some(EqualRows::Other)) => {
+                    self.counts.repeated += u64::from(found.unwritable.is_none());
+                }
                 (Presence::Doubtful, None) => {
                     self.doubtful(&found, source)?;
                     continue;
@@ -378,6 +387,10 @@ impl Reader {
                     self.counts.copied += 1;
                     continue;
                 }
+            }
+            if let Some(error) = &found.unwritable {
+                self.unwritable(error, &found, source)?;
+                continue;
             }
             let blind = self.recogniser.place(&mut found)?;
             let Found { record, at, text, origin, .. } = found;

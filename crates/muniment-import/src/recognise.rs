@@ -8,14 +8,14 @@
 //! they share from the other one: whether they are the same accesses is as doubtful as with other equal rows of two files
 //! ([`crate::moments`]).
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::io;
 use std::path::Path;
 
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{Blind, Hash, RulesVersion};
 use muniment_intake::event::{self, MADE};
-use muniment_intake::{Position, Row};
+use muniment_intake::{Position, Row, RowError};
 
 use crate::Job;
 use crate::answers::Answers;
@@ -33,6 +33,8 @@ const FIRST_ROWS: usize = 256;
 /// What the ledger has, and what this import added.
 pub(crate) struct Recogniser {
     events: Events,
+    /// The catalogue entries and authorisations that other bureaus recorded in this bureau's names.
+    taken_over: HashSet<Name>,
     /// Of each event without an id that was met: how often it is there by now, the last file that had it, and how often that one did.
     met: Tally<3>,
     /// The rows that this import wrote, each by what no other row has: its event if it has an id, else its place in its file; with the
@@ -84,6 +86,8 @@ pub(crate) struct Found {
     pub(crate) text: Option<RowText>,
     /// Whether the rest of it may still be to come.
     pub(crate) is_unfinished: bool,
+    /// Why it must not be written.
+    pub(crate) unwritable: Option<Box<RowError>>,
     /// Whether the ledger has it.
     pub(crate) presence: Presence,
     /// Whether it has it without an id from another file of this import.
@@ -109,10 +113,17 @@ pub(crate) struct ReadBack {
 }
 
 impl Recogniser {
-    pub(crate) fn new(events: Events, key: ImportKey, job: &Job, dir: &Path) -> io::Result<Self> {
+    pub(crate) fn new(
+        events: Events,
+        taken_over: HashSet<Name>,
+        key: ImportKey,
+        job: &Job,
+        dir: &Path,
+    ) -> io::Result<Self> {
         let takes_serials = job.import.rules >= RulesVersion::PARTIES;
         Ok(Self {
             events,
+            taken_over,
             met: Tally::temporary(dir)?,
             written: Tally::temporary(dir)?,
             firsts: Tally::temporary(dir)?,
@@ -210,7 +221,7 @@ impl Recogniser {
         remark: &[u8],
     ) -> io::Result<()> {
         let origin = Origin::of_remark(remark, &self.server);
-        let Row { record, at, is_unfinished, formers: earlier, .. } = row;
+        let Row { record, at, is_unfinished, formers: earlier, unwritable, .. } = row;
         let mut record = Box::new(record);
         let (event, cited) = self.key.event(&mut record);
         if self.stream.is_empty() {
@@ -221,7 +232,7 @@ impl Recogniser {
         self.has_ids |= has_id;
         let presence = Presence::Absent;
         let is_of_another = false;
-        let mut is_known_by_id = has_id && self.has(&event)?;
+        let mut is_known_by_id = has_id && (self.has(&event)? || self.taken_over.contains(&event));
         if is_known_by_id {
             self.stands_for(&event, &event)?;
         }
@@ -242,6 +253,7 @@ impl Recogniser {
             at,
             text,
             is_unfinished,
+            unwritable,
             presence,
             is_of_another,
             event,
@@ -267,7 +279,8 @@ impl Recogniser {
     /// Whether another release, mapping or rules version wrote the event `former`, and it stands for the row that is
     /// `event` now. It stands for one row only, the first that asks: rows that differ now are different accesses.
     fn stands_for(&mut self, former: &Name, event: &Name) -> io::Result<bool> {
-        if self.events.get(former)? == [0] || self.events.get(&written(self.reading, former))? != [0] {
+        let is_there = self.events.get(former)? != [0] || self.taken_over.contains(former);
+        if !is_there || self.events.get(&written(self.reading, former))? != [0] {
             return Ok(false);
         }
         let row = std::array::from_fn(|half| u32::from_be_bytes(event.as_chunks().0[half]));

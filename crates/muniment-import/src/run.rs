@@ -17,7 +17,7 @@ use crate::problems::Problems;
 use crate::reader::{Counts, Reader, Sent, TOGETHER};
 use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
-use crate::{Job, Observer, Progress, Report, key_check};
+use crate::{Job, Observer, Owners, Progress, Report, key_check, taken_over};
 
 /// Rows that are read ahead of what is sent.
 const AHEAD: usize = 1_024;
@@ -42,7 +42,12 @@ struct Written {
 /// # Errors
 /// What ended the import early: [`crate::Unusable`], a [`muniment_intake::FileError`], a
 /// [`muniment_client::Error`], or a failure of the state directory. Running the same import again is safe.
-pub async fn run(client: &Client, job: Job, observer: Arc<dyn Observer>) -> anyhow::Result<Report> {
+pub async fn run(
+    client: &Client,
+    job: Job,
+    owners: &dyn Owners,
+    observer: Arc<dyn Observer>,
+) -> anyhow::Result<Report> {
     let dir = client.state_dir().context("the client has no state directory")?;
     let files: Vec<Named> = job.files.iter().map(|file| Named::new(file)).collect();
     let key = ImportKey::read(&job.key_file)?;
@@ -50,6 +55,7 @@ pub async fn run(client: &Client, job: Job, observer: Arc<dyn Observer>) -> anyh
     key_check::accept(dir, client, job.import.submitter, &key)?;
     observer.progress(Progress::Reading(0));
     let events = known.read(client, |records| observer.progress(Progress::Reading(records))).await?;
+    let taken_over = taken_over::read(client, &job, owners, &key).await?;
 
     let making = || format!("create files in {}", dir.display());
     let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).with_context(making)?;
@@ -58,7 +64,7 @@ pub async fn run(client: &Client, job: Job, observer: Arc<dyn Observer>) -> anyh
     let (sent, sent_rows) = std::sync::mpsc::channel();
     let reader = Reader {
         client: client.clone(),
-        recogniser: Recogniser::new(events, key, &job, dir).with_context(making)?,
+        recogniser: Recogniser::new(events, taken_over, key, &job, dir).with_context(making)?,
         job,
         held: Vec::new(),
         observer: Arc::clone(&observer),

@@ -280,12 +280,23 @@ pub enum RowFault {
          constant = \"org:unknown\" }}]`"
     )]
     Missing,
-    /// A row that cites a grantee for which the bureau has recorded no authorisation.
+    /// A row whose grantee has no authorisation that the row may cite.
     #[error(
-        "this bureau has recorded no authorisation for that grantee; import it first, or set `optional = \
-         true` in the mapping to record the row without one"
+        "that grantee has no authorisation from this bureau, and none that this bureau can read from the \
+         owner of the row's provider; import it first, or set `optional = true` in the mapping to record \
+         the row without one"
     )]
     NoGrant,
+    /// A row whose citation depends on an authorisation whose state the bureau may not read.
+    #[error(
+        "the authorisation at leaf {leaf} has changed hands, and this bureau cannot read whether it is in \
+         force; have the grantor's owner import the row (see `muniment party list`), or ask it for the \
+         leaf and map that with `cite`"
+    )]
+    ChangedHands {
+        /// The one that fits the row best, as far as is known.
+        leaf: muniment_core::LeafIndex,
+    },
     /// A row without the time of its event.
     #[error(
         "missing, and a record needs a time; add it in the `--rejects` file, or give `occurred_at` in the \

@@ -7,6 +7,8 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{AuthorisationGranted, Record};
 use muniment_core::{LeafIndex, UnixMillis};
 
+use crate::error::RowFault;
+
 /// An authorisation that rows can cite. Times are milliseconds since 1970.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Grant {
@@ -16,6 +18,21 @@ pub struct Grant {
     /// Ascending. One that was not resumed has no end.
     suspensions: Vec<Range<u64>>,
     revoked_from: u64,
+    foreign: Option<Foreign>,
+}
+
+/// What limits the use of an authorisation whose grantor another bureau owns.
+///
+/// A citation opens the record to the authorisation's parties. That bureau chooses them, so it may do so only for
+/// rows that it can read anyway, as their provider.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Foreign {
+    /// All names of the grantor.
+    pub grantor: Vec<String>,
+    /// Whether the importing bureau recorded it. Rows for the data sets that it granted then need no such provider.
+    pub has_changed_hands: bool,
+    /// Whether the importing bureau can read its amendments, suspensions and revocation.
+    pub is_readable: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -63,7 +80,13 @@ impl Grant {
     #[must_use]
     pub fn new(leaf: LeafIndex, terms: &AuthorisationGranted, accepted_at: UnixMillis) -> Self {
         let versions = vec![Terms::new(terms, 0, accepted_at)];
-        Self { leaf, versions, suspensions: Vec::new(), revoked_from: u64::MAX }
+        Self { leaf, versions, suspensions: Vec::new(), revoked_from: u64::MAX, foreign: None }
+    }
+
+    /// The same, where another bureau owns the grantor.
+    #[must_use]
+    pub fn foreign(self, foreign: Foreign) -> Self {
+        Self { foreign: Some(foreign), ..self }
     }
 
     /// Applies the next amendment, suspension, resumption or revocation that the ledger accepted. None of them ends
@@ -91,9 +114,31 @@ impl Grant {
         }
     }
 
-    /// The newest of those that fit a record best.
-    pub(crate) fn cited_by(grants: &[Self], record: &Record) -> Option<(Fit, LeafIndex)> {
-        grants.iter().map(|grant| (grant.fit(record), grant.leaf)).max()
+    /// The newest of those that a record may cite and that fit it best. It fails if there is none, or if one whose
+    /// state is unknown might fit better.
+    pub(crate) fn cited_by(grants: &[Self], record: &Record) -> Result<(Fit, LeafIndex), RowFault> {
+        let citable = grants.iter().filter(|grant| grant.is_citable_by(record));
+        let is_readable = |grant: &&Self| grant.foreign.as_ref().is_none_or(|foreign| foreign.is_readable);
+        let ranked = |grant: &Self| (grant.fit(record), grant.leaf);
+        let best = citable.clone().filter(is_readable).map(ranked).max();
+        match (best, citable.filter(|grant| !is_readable(grant)).map(ranked).max()) {
+            (Some(best @ (Fit::Covered, _)), _) | (Some(best), None) => Ok(best),
+            (_, Some((_, leaf))) => Err(RowFault::ChangedHands { leaf }),
+            (None, None) => Err(RowFault::NoGrant),
+        }
+    }
+
+    fn is_citable_by(&self, record: &Record) -> bool {
+        let Some(foreign) = &self.foreign else { return true };
+        let (provider, data_set) = match &record.body {
+            Some(Body::AccessExecuted(access)) => (&access.provider, Some(&access.data_set)),
+            Some(Body::DataDelivered(delivery)) => (&delivery.provider, Some(&delivery.data_set)),
+            Some(Body::LicenceUsed(used)) => (&used.issuer, None),
+            _ => return false,
+        };
+        let was_granted = |terms: &Terms| data_set.is_none_or(|data_set| terms.data_sets.contains(data_set));
+        foreign.grantor.contains(provider)
+            || foreign.has_changed_hands && self.versions.first().is_some_and(was_granted)
     }
 
     fn fit(&self, record: &Record) -> Fit {

@@ -35,7 +35,7 @@ mod target;
 mod texts;
 
 pub use error::{FileError, IntakeError, Position, RowError, RowFault};
-pub use grant::Grant;
+pub use grant::{Foreign, Grant};
 pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
 pub use mapping::{Mapping, MappingError, MappingFault};
 pub use rows::{Former, Import, PLACE, Row, Rows};

@@ -92,6 +92,8 @@ pub struct Mapping {
     pub(crate) compares_plain_texts: bool,
     /// The mapping with its `former` sources, newest first.
     pub(crate) formers: Vec<Self>,
+    /// Of one of those: the fields whose sources differ from those of the next newer one.
+    changed: Vec<&'static str>,
 }
 
 impl Mapping {
@@ -205,6 +207,30 @@ impl Mapping {
     pub fn needs_grants(&self) -> bool {
         let mut sources = self.rules.iter().flat_map(|rule| &rule.sources);
         sources.any(|source| matches!(source.origin, Origin::GrantedTo(_)))
+    }
+
+    /// Whether its records are catalogue entries or authorisations.
+    #[must_use]
+    pub const fn is_register(&self) -> bool {
+        matches!(self.kind, Kind::CataloguePublished | Kind::AuthorisationGranted)
+    }
+
+    /// Whether this former mapping certainly fills its changed fields from a row as the next `newer` one does, in any
+    /// spelling of a field. That is much cheaper to find out than its whole record.
+    pub(crate) fn agrees_with(&self, newer: &Self, fields: &Fields, import: &Import) -> bool {
+        let changed_part = |mapping: &Self| {
+            let mut record = Record { body: empty_body(self.kind), ..Record::default() };
+            let mut notes = Notes::default();
+            for rule in mapping.rules.iter().filter(|rule| self.changed.contains(&rule.target.path)) {
+                // A citation depends on the rest of the record.
+                if matches!(rule.target.slot, Slot::Leaf(_)) {
+                    return None;
+                }
+                rule.apply(fields, import, None, &mut record, &mut notes).ok()?;
+            }
+            (!notes.is_respelled).then_some(record)
+        };
+        self.each.is_none() && changed_part(self).is_some_and(|part| changed_part(newer) == Some(part))
     }
 
     /// The citations without which no file is read.

@@ -40,7 +40,7 @@ pub struct Import {
     pub citations: BTreeMap<String, LeafIndex>,
     /// The rules version in force.
     pub rules: RulesVersion,
-    /// The bureau's authorisations, by each name of their grantee.
+    /// The authorisations that rows may cite, by each name of their grantee.
     pub grants: BTreeMap<String, Vec<Grant>>,
     /// The importer's clock: what lies ahead of it is questioned. It is read for each row, since an import may run for days.
     pub now: fn() -> UnixMillis,
@@ -81,6 +81,8 @@ pub struct Row {
     pub refused_id: Option<Vec<u8>>,
     /// What earlier imports may have made of the row instead, newest first.
     pub formers: Vec<Former>,
+    /// Why it must not be written, if it is unknown what it should cite. It can still be recognised in the ledger.
+    pub unwritable: Option<Box<RowError>>,
 }
 
 /// A row as read with a release's spelling, an earlier rules version or the mapping's `former` sources. A ledger that
@@ -123,6 +125,8 @@ pub struct Rows {
     remark: Vec<u8>,
     /// Whether somebody may still write it.
     may_grow: bool,
+    /// Whether rows come with [`Row::formers`].
+    has_formers: bool,
     /// Number of the row read last; 0 before the first.
     number: u64,
     passed_over: u64,
@@ -190,6 +194,7 @@ impl Rows {
             is_container_s: layout.container == Share::All,
             remark: Vec::new(),
             may_grow: false,
+            has_formers: true,
             number: 0,
             passed_over: 0,
             untold: 0,
@@ -209,6 +214,13 @@ impl Rows {
     #[must_use]
     pub fn growing(mut self, may_grow: bool) -> Self {
         self.may_grow = may_grow && self.kept.is_none();
+        self
+    }
+
+    /// Saves the work for [`Row::formers`], where rows are not compared with a ledger.
+    #[must_use]
+    pub const fn without_formers(mut self) -> Self {
+        self.has_formers = false;
         self
     }
 
@@ -459,10 +471,9 @@ impl Iterator for Rows {
     type Item = Result<Row, IntakeError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if let Some(Reading { record, refused_id, formers, .. }) = self.further.next() {
+        if let Some(reading) = self.further.next() {
             // No row is read behind an unfinished one.
-            let (number, at, is_unfinished) = (self.number, self.texts.at, self.ended);
-            return Some(Ok(Row { number, at, is_unfinished, record, refused_id, formers }));
+            return Some(Ok(self.row(reading, self.number, self.ended)));
         }
         let mut remark = Vec::new();
         while !self.ended {
@@ -515,9 +526,7 @@ impl Iterator for Rows {
                 _ => found.and_then(|()| self.is_one_row()),
             };
             let row = match found.map_err(|fault| (None, fault)).and_then(|()| self.record()) {
-                Ok(Some(Reading { record, refused_id, formers, .. })) => {
-                    Ok(Row { number, at, is_unfinished, record, refused_id, formers })
-                }
+                Ok(Some(reading)) => Ok(self.row(reading, number, is_unfinished)),
                 Err((field, fault @ RowFault::OpenQuoteAtEnd)) => {
                     Err(RowError { file: self.file.clone(), at, field, fault }.into())
                 }

@@ -132,6 +132,7 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
         numbered_list: None,
         compares_plain_texts: false,
         formers: Vec::new(),
+        changed: Vec::new(),
     };
     Ok(with_formers(mapping, formers))
 }
@@ -186,6 +187,7 @@ fn with_formers(mapping: Mapping, formers: Vec<Vec<Rule>>) -> Mapping {
     let mut earlier = mapping.clone();
     let undo = |rules: Vec<Rule>| {
         earlier.rules.retain(|kept| rules.iter().all(|rule| rule.target.path != kept.target.path));
+        earlier.changed = rules.iter().map(|rule| rule.target.path).collect();
         earlier.rules.extend(rules);
         earlier.clone().completed()
     };

@@ -183,18 +183,19 @@ impl Rule {
                 value => value,
             };
             let value = match (value, instead) {
-                (missing @ Err((_, RowFault::Missing | RowFault::NoGrant)), _) => missing,
+                (missing @ Err((_, RowFault::Missing)), _) => missing,
                 (_, Some(template)) => filled(template, fields).map(Cow::Owned),
                 (value, None) => value,
             };
             match value {
-                Ok(value) => {
-                    notes.is_fallback |= was_absent && matches!(source.origin, Origin::Constant(_));
-                    return source
-                        .set(self.target, &value, (fields, import), record, notes)
-                        .map_err(|fault| (source.field(), fault));
-                }
-                Err((_, RowFault::Missing | RowFault::NoGrant)) if source.optional => was_absent = true,
+                Ok(value) => match source.set(self.target, &value, (fields, import), record, notes) {
+                    Err(RowFault::NoGrant) if source.optional => was_absent = true,
+                    set => {
+                        notes.is_fallback |= was_absent && matches!(source.origin, Origin::Constant(_));
+                        return set.map_err(|fault| (source.field(), fault));
+                    }
+                },
+                Err((_, RowFault::Missing)) if source.optional => was_absent = true,
                 Err(fault) => return Err(fault),
             }
         }
@@ -232,7 +233,8 @@ impl Source {
     pub(super) fn field(&self) -> Option<String> {
         match &self.origin {
             Origin::Field(field) => Some(field.clone()),
-            Origin::Constant(_) | Origin::Template(_) | Origin::Citation(_) | Origin::GrantedTo(_) => None,
+            Origin::GrantedTo(template) => template.fields().next().map(str::to_owned),
+            Origin::Constant(_) | Origin::Template(_) | Origin::Citation(_) => None,
         }
     }
 
@@ -286,10 +288,9 @@ impl Source {
                 // A field alone holds the whole identifier.
                 let whole = template.only_field().and_then(|name| fields.get(name));
                 let names = whole.into_iter().chain([&filled]).filter_map(Value::as_str);
-                let mut names = names.flat_map(|name| [fields.spelling.field(name, true), name.into()]);
-                let grantee = names.find(|name| import.grants.contains_key(&**name));
-                let missing = || (template.fields().next().map(str::to_owned), RowFault::NoGrant);
-                grantee.map(|name| Cow::Owned(Value::from(name))).ok_or_else(missing)
+                // The readings of the grantee's name. The rest of the record decides which has a grant to cite.
+                let names = names.flat_map(|name| [fields.spelling.field(name, true), name.into()]);
+                Ok(Cow::Owned(names.collect()))
             }
         }
     }
@@ -317,8 +318,10 @@ impl Source {
             }
             Slot::Number(set) => set(record, number(value)?),
             Slot::Leaf(set) if matches!(self.origin, Origin::GrantedTo(_)) => {
-                let grants = import.grants.get(&*text(value)?).map_or(&[][..], Vec::as_slice);
-                let (fit, leaf) = Grant::cited_by(grants, record).ok_or(RowFault::NoGrant)?;
+                let grants = items(value)?.iter().filter_map(|name| import.grants.get(name.as_str()?));
+                let mut cited = grants.map(|grants| Grant::cited_by(grants, record));
+                let found = cited.find(|cited| *cited != Err(RowFault::NoGrant));
+                let (fit, leaf) = found.ok_or(RowFault::NoGrant)??;
                 notes.is_covered = fit >= Fit::Backdated;
                 set(record, leaf);
             }

@@ -6,8 +6,8 @@
 use muniment_core::v1::Record;
 use muniment_core::{RulesVersion, record};
 
-use super::{Former, Rows};
-use crate::error::RowFault;
+use super::{Former, Row, Rows};
+use crate::error::{RowError, RowFault};
 use crate::event;
 use crate::fields::Fields;
 use crate::mapping::{Fault, Format, Mapping, Notes};
@@ -28,6 +28,11 @@ pub(super) struct Reading {
 }
 
 impl Reading {
+    /// Whether it is unknown what it should cite. That matters only if the ledger does not have the row.
+    const fn is_undecided(&self) -> bool {
+        matches!(self.uncited, Some((_, RowFault::ChangedHands { .. })))
+    }
+
     fn add_former(&mut self, Self { record, refused_id, .. }: Self) {
         let is_own = record == self.record && refused_id == self.refused_id;
         let former = Former { record, refused_id };
@@ -37,28 +42,58 @@ impl Reading {
     }
 }
 
+/// Whether a mapping may have made other records of a row than `current` under earlier rules and spellings.
+fn may_have_differed(mapping: &Mapping, fields: &Fields, current: &[Reading]) -> bool {
+    let differs = |reading: &Reading| reading.is_serial || reading.notes.is_respelled;
+    fields.is_respelled || !mapping.compares_plain_texts || current.iter().any(differs)
+}
+
+/// Whether a mapping makes one record of a row, the same under all rules and spellings, and replaces no value.
+fn reads_alike(mapping: &Mapping, fields: &Fields, current: &[Reading]) -> bool {
+    matches!(current, [Reading { withheld: 0, .. }]) && !may_have_differed(mapping, fields, current)
+}
+
 impl Rows {
+    /// A record of the row read last.
+    pub(super) fn row(&self, reading: Reading, number: u64, is_unfinished: bool) -> Row {
+        let (Reading { record, refused_id, formers, uncited, .. }, at) = (reading, self.texts.at);
+        let unwritable =
+            uncited.map(|(field, fault)| Box::new(RowError { file: self.file.clone(), at, field, fault }));
+        Row { number, at, is_unfinished, record, refused_id, formers, unwritable }
+    }
+
     /// The records of the row read last, which has these values: one, or one for each item if the mapping has `each`.
     pub(super) fn readings(&self, fields: &Fields, is_garbled: bool) -> Result<Vec<Reading>, Fault> {
         let mut readings = self.items(&self.mapping, fields, self.import.rules, is_garbled)?;
-        for earlier in self.earlier(&self.mapping, fields, &readings, is_garbled) {
+        let mut is_plain = reads_alike(&self.mapping, fields, &readings);
+        let is_needed = self.has_formers || self.mapping.needs_grants();
+        let earlier = is_needed.then(|| self.earlier(&self.mapping, fields, &readings, is_garbled));
+        for earlier in earlier.unwrap_or_default() {
             for (reading, mut earlier) in readings.iter_mut().zip(earlier) {
                 // An authorisation that a release imported covers its names only in that release's spelling.
-                if earlier.notes.is_covered && !reading.notes.is_covered {
+                let may_be_covered =
+                    earlier.notes.is_covered || earlier.is_undecided() && !reading.is_undecided();
+                if may_be_covered && !reading.notes.is_covered {
                     std::mem::swap(reading, &mut earlier);
                     reading.formers = std::mem::take(&mut earlier.formers);
                 }
                 reading.add_former(earlier);
             }
         }
-        for mapping in &self.mapping.formers {
+        let newer = std::iter::once(&self.mapping).chain(&self.mapping.formers);
+        for (mapping, newer) in self.mapping.formers.iter().zip(newer).filter(|_| self.has_formers) {
+            if is_plain && mapping.compares_plain_texts && mapping.agrees_with(newer, fields, &self.import) {
+                continue;
+            }
             let current = self.items(mapping, fields, self.import.rules, is_garbled).unwrap_or_default();
+            is_plain = reads_alike(mapping, fields, &current);
             let earlier = self.earlier(mapping, fields, &current, is_garbled);
             for formers in std::iter::once(current).chain(earlier) {
                 readings.iter_mut().zip(formers).for_each(|(reading, former)| reading.add_former(former));
             }
         }
-        readings.iter_mut().find_map(|reading| reading.uncited.take()).map_or(Ok(readings), Err)
+        let mut decided = readings.iter_mut().filter(|reading| !reading.is_undecided());
+        decided.find_map(|reading| reading.uncited.take()).map_or(Ok(readings), Err)
     }
 
     /// What a mapping made of the row under earlier rules and spellings, newest first. None if they cannot differ from
@@ -70,11 +105,10 @@ impl Rows {
         current: &[Reading],
         is_garbled: bool,
     ) -> Vec<Vec<Reading>> {
-        let is_serial = current.iter().any(|reading| reading.is_serial);
-        let is_respelled = fields.is_respelled || current.iter().any(|reading| reading.notes.is_respelled);
-        if !is_serial && !is_respelled && mapping.compares_plain_texts {
+        if !may_have_differed(mapping, fields, current) {
             return Vec::new();
         }
+        let is_serial = current.iter().any(|reading| reading.is_serial);
         let spellings = [
             is_serial.then_some(Spelling::Current),
             matches!(mapping.format, Format::Csv).then_some(Spelling::Trimmed),

@@ -1,5 +1,7 @@
 //! Imports under rules versions 2 and 3, and rows that are the same whatever they cite.
 
+mod owners;
+
 use std::fs;
 
 use serde_json::{Value, json};

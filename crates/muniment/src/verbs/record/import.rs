@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use anyhow::anyhow;
 use muniment_client::{Class, Client, Error};
-use muniment_core::Reason;
-use muniment_import::{Counts, Job, Report};
+use muniment_core::{BureauNumber, Reason};
+use muniment_import::{Counts, Job, Owners, Report};
 use muniment_intake::{Import, Mapping};
 use serde_json::json;
 
@@ -19,6 +19,7 @@ use crate::cli::OutputFormat;
 use crate::exit::{Exit, UsageError};
 use crate::rows::print_one;
 use crate::utc::now;
+use crate::verbs::party::Parties;
 use crate::{console, mappings, secret};
 
 /// Imports files one after another.
@@ -40,7 +41,7 @@ pub(super) async fn import(
         Box::pin(preview::consult(client, &mapping, &mut import)).await?;
         return preview::preview(&arguments.files, arguments.complete, &mapping, &import);
     }
-    Box::pin(muniment_import::consult(client, &mapping, &mut import)).await?;
+    let parties = Box::pin(consult(client, &mapping, &mut import)).await?;
     if !arguments.new_key {
         Box::pin(muniment_import::check_key(client, submitter, key_file, &Bar::new())).await?;
     }
@@ -57,7 +58,7 @@ pub(super) async fn import(
     });
     let (count, key_file) = (files.len(), key_file.to_owned());
     let job = Job { files, mapping, import, key_file, complete, strict, equal_rows, rejects };
-    let report = Box::pin(muniment_import::run(client, job, Arc::new(Bar::new()))).await?;
+    let report = Box::pin(muniment_import::run(client, job, &parties, Arc::new(Bar::new()))).await?;
     let Report { counts, doubled, .. } = report;
     print(&report, count, output)?;
     tell_of_replaced(counts)?;
@@ -71,6 +72,29 @@ pub(super) async fn import(
         ))?;
     }
     Ok(if report.is_whole() { Exit::Ok } else { Exit::Malformed })
+}
+
+/// Asks the ledger what the mapping needs: the rules version, and for some mappings the names and the authorisations.
+async fn consult(client: &Client, mapping: &Mapping, import: &mut Import) -> anyhow::Result<Parties> {
+    muniment_import::read_rules(client, import).await?;
+    if !mapping.needs_grants() && !mapping.is_register() {
+        return Ok(Parties::default());
+    }
+    let parties = Parties::read(client).await?;
+    if mapping.needs_grants() {
+        muniment_import::read_grants(client, &parties, import).await?;
+    }
+    Ok(parties)
+}
+
+impl Owners for Parties {
+    fn owner(&self, name: &str) -> Option<BureauNumber> {
+        Self::owner(self, name)
+    }
+
+    fn names_of(&self, name: &str) -> Vec<String> {
+        Self::names_of(self, &name.to_owned()).to_vec()
+    }
 }
 
 /// What to do about a call that ended an import.

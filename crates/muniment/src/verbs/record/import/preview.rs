@@ -9,7 +9,7 @@ use muniment_core::limits::FUTURE_MS;
 use muniment_core::v1::{Record, Time};
 use muniment_import::{Counts, without_row};
 use muniment_intake::event::{self, WITHHELD};
-use muniment_intake::{Import, IntakeError, Mapping, RowError, Rows};
+use muniment_intake::{Import, IntakeError, Mapping, Row, RowError, Rows};
 
 use crate::console;
 use crate::exit::Exit;
@@ -22,10 +22,10 @@ const PATIENCE: Duration = Duration::from_secs(5);
 
 /// Asks the ledger what an import would. A mapping without `granted_to` can be tried without a ledger.
 pub(super) async fn consult(client: &Client, mapping: &Mapping, import: &mut Import) -> anyhow::Result<()> {
-    let asking = muniment_import::consult(client, mapping, import);
     if mapping.needs_grants() {
-        return asking.await;
+        return super::consult(client, mapping, import).await.map(drop);
     }
+    let asking = muniment_import::read_rules(client, import);
     if !matches!(tokio::time::timeout(PATIENCE, asking).await, Ok(Ok(()))) {
         console::note(format_args!(
             "no member told the rules version, so this assumes version {}",
@@ -53,7 +53,7 @@ pub(super) fn preview(
     let mut counts = Counts::default();
     for file in files {
         let mut rows = match Rows::open(file, mapping, import.clone()) {
-            Ok(rows) => rows.growing(!complete),
+            Ok(rows) => rows.growing(!complete).without_formers(),
             Err(error) => {
                 bad += 1;
                 console::note(&error)?;
@@ -66,6 +66,10 @@ pub(super) fn preview(
                 Ok(row) if row.is_unfinished => {
                     bad += 1;
                     console::note(RowError::unfinished(&file.display().to_string(), row.at))?;
+                }
+                Ok(Row { unwritable: Some(error), .. }) => {
+                    bad += 1;
+                    console::note(&error)?;
                 }
                 Ok(mut row) => {
                     good += 1;
