@@ -44,6 +44,8 @@ test("typed names find their records, and an owner asks only for its own spellin
   await expect(fact(results, "Provider")).toHaveText("Health offices (org:health/east)");
   await expect(fact(results, "Data set")).toHaveText("dataset:Land%20Register");
   await expect(fact(results, "Period")).toHaveText("Any time. Times are shown in the zone Asia/Shanghai.");
+  await expect(results).toContainText("your bureau does not own them: org:health%2Feast.");
+  await expect(results).not.toContainText("Release 0.2.0");
 
   const auditor = await ledger.explore("auditor");
   await open("search?provider=org:health/east&since=2001-01-01T00:00Z", auditor);
@@ -125,8 +127,10 @@ test("a value that no record can have is refused with the reason", async ({ page
 test("a bureau's names are also found at a member without party lists", async ({ page, open }) => {
   const json = { class: "other", reason: null, message: "Unimplemented" };
   await page.route("**/api/ListParties", (route) => route.fulfill({ status: 502, json }));
+  await page.route("**/api/is-old", (route) => route.fulfill({ json: true }));
   await open("search?provider=hefei");
   await expect(fact(page, "Provider")).toHaveText(/^bureau:hefei, hefei \(uscc:\w+\)$/);
+  await expect(card(page, "Results")).toContainText("Release 0.2.0 and earlier imported names");
 });
 
 test("timelines and reconciliations show what was asked", async ({ page, open, sample }) => {

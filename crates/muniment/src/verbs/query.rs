@@ -18,6 +18,7 @@ use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Reason, UnixMillis};
 use muniment_io::draft::Draft;
 
+pub(crate) use self::names::is_old;
 use self::names::{EARLIER_IMPORTS, Lists, Names};
 pub(crate) use self::words::{in_words, period_in_words};
 use super::corrected::day_of;

@@ -12,6 +12,7 @@ import { readBureaus } from "../data/bureaus";
 import { readDataSets } from "../data/known-names";
 import { useLedger } from "../data/ledger";
 import { useSearch } from "../data/use-search";
+import { Caveats } from "./caveats";
 import { SearchForm } from "./form";
 import { SearchOutcome } from "./outcome";
 import { namesBureaus, namesDataSetTitles, readQuestion } from "./question";
@@ -36,19 +37,22 @@ function Results({ params }: { params: URLSearchParams }): JSX.Element {
   return (
     <Card title={text.results} isResult>
       <SearchOutcome search={search} ifEmpty={<Suggestions params={params} />}>
-        {({ leaves }) =>
-          leaves.length > 0 && (
-            <Paged items={byAcceptance ? leaves : byStatedTime(leaves)}>
-              {(page) => (
-                <LeafTable
-                  leaves={page}
-                  byAcceptance={byAcceptance}
-                  fields={params.has("exchange") ? COMPARED_FIELDS : undefined}
-                />
-              )}
-            </Paged>
-          )
-        }
+        {({ leaves }) => (
+          <>
+            <Caveats params={params} />
+            {leaves.length > 0 && (
+              <Paged items={byAcceptance ? leaves : byStatedTime(leaves)}>
+                {(page) => (
+                  <LeafTable
+                    leaves={page}
+                    byAcceptance={byAcceptance}
+                    fields={params.has("exchange") ? COMPARED_FIELDS : undefined}
+                  />
+                )}
+              </Paged>
+            )}
+          </>
+        )}
       </SearchOutcome>
     </Card>
   );

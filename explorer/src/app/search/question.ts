@@ -63,6 +63,21 @@ function askable(names: string[], bureaus: readonly BureauEntry[], caller: numbe
   return owned.length > 0 ? owned : names;
 }
 
+/** The spellings of typed parties that the question leaves out. None until `bureaus` is loaded. */
+export function unaskedParties(
+  params: URLSearchParams,
+  bureaus: readonly BureauEntry[],
+  caller: number | null,
+): string[] {
+  const unasked = (field: FieldName): string[] =>
+    params.getAll(field).flatMap((typed) => {
+      const names = partyNames(field, typed, bureaus);
+      const asked = askable(names, bureaus, caller);
+      return names.filter((name) => !asked.includes(name));
+    });
+  return bureaus.length > 0 ? distinct([...unasked("provider"), ...unasked("consumer")]) : [];
+}
+
 function distinct(values: readonly string[]): string[] {
   return [...new Set(values)];
 }

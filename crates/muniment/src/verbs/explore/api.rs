@@ -19,7 +19,7 @@ use crate::exit::{Exit, Missing, UsageError};
 use crate::failure;
 use crate::verbs::report::effectiveness::{Effectiveness, TERMINALS};
 use crate::verbs::report::reconcile::Reconciliation;
-use crate::verbs::stale;
+use crate::verbs::{query, stale};
 
 /// Exchanges of each status that a reconciliation lists by default, and at most.
 const LISTED: usize = 200;
@@ -36,6 +36,7 @@ pub(super) fn routes(client: Client, context: String) -> Router {
     Router::new()
         .route("/api/context", post(describe))
         .route("/api/members", post(members))
+        .route("/api/is-old", post(is_old))
         .route("/api/reconcile", post(reconcile))
         .route("/api/effectiveness", post(effectiveness))
         .route("/api/{method}", post(relay))
@@ -46,6 +47,11 @@ pub(super) fn routes(client: Client, context: String) -> Router {
 async fn describe(State(api): Shared) -> Response {
     let (bureau, trust) = (api.client.bureau().map(|bureau| bureau.0), api.client.trust().to_json());
     respond(&json!({"name": api.context, "bureau": bureau, "stale": stale::is_allowed(), "trust": trust}))
+}
+
+/// Whether earlier releases may have imported names in other spellings.
+async fn is_old(State(api): Shared) -> Response {
+    respond(&query::is_old(&api.client).await.into())
 }
 
 /// How far each endpoint is. The client compares each checkpoint with its pin, and so notices a fork.

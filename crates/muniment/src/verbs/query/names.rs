@@ -1,6 +1,6 @@
 //! Turns typed names into the values of a question.
 
-use muniment_client::{Client, Error};
+use muniment_client::Client;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::{BureauNumber, LeafIndex, Reason, RulesVersion};
 use muniment_proto::record_filter::RecordName;
@@ -19,7 +19,7 @@ pub(super) const EARLIER_IMPORTS: &str = "rows that release 0.2.0 or earlier imp
 pub(super) struct Names {
     pub(super) bureaus: Bureaus,
     pub(super) parties: Parties,
-    /// Whether the ledger began under rules that earlier releases know, and so may have their imports.
+    /// As [`is_old`].
     pub(super) is_old: bool,
 }
 
@@ -35,14 +35,16 @@ pub(super) struct Lists<'a> {
 impl Names {
     pub(super) async fn read(client: &Client) -> anyhow::Result<Self> {
         let (bureaus, parties) = (Bureaus::read(client).await?, Parties::read(client).await?);
-        let first = Box::pin(client.get(RecordName::Leaf(LeafIndex(0)), stale::freshness())).await;
-        let is_old = match first {
-            Ok(first) => first.stub.rules < RulesVersion::PARTIES,
-            Err(error @ Error::Refused(_)) if error.reason() == Some(Reason::NotFound) => false,
-            // Such as a recovered archive that lacks the leaf.
-            Err(_) => true,
-        };
-        Ok(Self { bureaus, parties, is_old })
+        Ok(Self { bureaus, parties, is_old: is_old(client).await })
+    }
+}
+
+/// Whether the ledger began under rules that earlier releases know, and so may have their imports.
+pub(crate) async fn is_old(client: &Client) -> bool {
+    match Box::pin(client.get(RecordName::Leaf(LeafIndex(0)), stale::freshness())).await {
+        Ok(first) => first.stub.rules < RulesVersion::PARTIES,
+        // A recovered archive may lack the leaf.
+        Err(error) => error.reason() != Some(Reason::NotFound),
     }
 }
 
