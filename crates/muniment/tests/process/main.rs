@@ -13,6 +13,8 @@ mod clocks;
 #[cfg(test)]
 mod contexts;
 #[cfg(test)]
+mod corrections;
+#[cfg(test)]
 mod decisions;
 #[cfg(test)]
 mod demo;
@@ -67,6 +69,8 @@ mod recovery;
 mod registers;
 #[cfg(test)]
 mod replicas;
+#[cfg(test)]
+mod reports;
 #[cfg(test)]
 mod revocation;
 #[cfg(test)]

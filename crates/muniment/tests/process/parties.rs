@@ -198,8 +198,8 @@ fn reports_take_a_bureau_s_names_for_one_party_before_the_rules_do() {
     let (hefei, bozhou) = (official_code("hefei"), official_code("bozhou"));
     let (short, official) = (["dataset:a", "bureau:hefei", "bureau:bozhou"], ["dataset:a", &hefei, &bozhou]);
     record(&bureaus, "hefei", "catalogue_published", entry(short[0], short[1]));
-    let grant =
-        Some(record(&bureaus, "hefei", "authorisation_granted", grant(short[0], short[1], short[2])).0);
+    let (leaf, _) = record(&bureaus, "hefei", "authorisation_granted", grant(short[0], short[1], short[2]));
+    let grant = Some(leaf);
     let exchange = |id: &str| {
         assert_eq!(
             record(&bureaus, "hefei", "access_executed", access(id, "SIDE_PROVIDER", short, grant)).1,
@@ -221,8 +221,7 @@ fn reports_take_a_bureau_s_names_for_one_party_before_the_rules_do() {
         bureaus.admin(code, "muniment cluster upgrade").expect_code(0);
     }
     let check = format!(
-        "muniment access check --data-set 'dataset: a' --provider hefei --consumer {bozhou} --authorisation {} -o json",
-        grant.unwrap()
+        "muniment access check --data-set 'dataset: a' --provider hefei --consumer {bozhou} --authorisation {leaf} -o json"
     );
     let checked = || json(&bureaus.admin("bozhou", &check).expect_code(0))["flags"].clone();
     assert_eq!((checked(), exchange("second")), (json!([]), json!([])));

@@ -46,7 +46,11 @@ type QueryRequest struct {
 	StaleOk *StaleOk `protobuf:"bytes,6,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
 	// Asks only this node, and returns no signatures. The records are still proven, but nothing shows that none is
 	// missing. No other bureau sees the question, and a read replica does not pass it to its member.
-	Unproven      bool `protobuf:"varint,7,opt,name=unproven,proto3" json:"unproven,omitempty"`
+	Unproven bool `protobuf:"varint,7,opt,name=unproven,proto3" json:"unproven,omitempty"`
+	// Lets any bureau also ask by `occurred`, if that is in whole UTC days and the question has no index terms. Matches that
+	// it may not read are withheld. Verifiers of saved answers reject those, so the answer must not be saved. Members
+	// before 0.3.0 ignore this field.
+	ByDays        bool `protobuf:"varint,8,opt,name=by_days,json=byDays,proto3" json:"by_days,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -126,6 +130,13 @@ func (x *QueryRequest) GetStaleOk() *StaleOk {
 func (x *QueryRequest) GetUnproven() bool {
 	if x != nil {
 		return x.Unproven
+	}
+	return false
+}
+
+func (x *QueryRequest) GetByDays() bool {
+	if x != nil {
+		return x.ByDays
 	}
 	return false
 }
@@ -216,7 +227,7 @@ var File_muniment_v1_query_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_query_proto_rawDesc = "" +
 	"\n" +
-	"\x17muniment/v1/query.proto\x12\vmuniment.v1\x1a\x18muniment/v1/answer.proto\x1a\x18muniment/v1/header.proto\"\x8e\x02\n" +
+	"\x17muniment/v1/query.proto\x12\vmuniment.v1\x1a\x18muniment/v1/answer.proto\x1a\x18muniment/v1/header.proto\"\xa7\x02\n" +
 	"\fQueryRequest\x121\n" +
 	"\bquestion\x18\x01 \x01(\v2\x15.muniment.v1.QuestionR\bquestion\x12'\n" +
 	"\x0fquestion_digest\x18\x02 \x01(\fR\x0equestionDigest\x12\x1b\n" +
@@ -224,7 +235,8 @@ const file_muniment_v1_query_proto_rawDesc = "" +
 	"\ttree_size\x18\x04 \x01(\x04R\btreeSize\x12\x1b\n" +
 	"\tpage_size\x18\x05 \x01(\rR\bpageSize\x12/\n" +
 	"\bstale_ok\x18\x06 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\x12\x1a\n" +
-	"\bunproven\x18\a \x01(\bR\bunproven\"\xcb\x01\n" +
+	"\bunproven\x18\a \x01(\bR\bunproven\x12\x17\n" +
+	"\aby_days\x18\b \x01(\bR\x06byDays\"\xcb\x01\n" +
 	"\rQueryResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12\x1e\n" +
 	"\n" +
