@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -68,7 +70,7 @@ public final class ClientBuilder {
   /** Sets the members' addresses, each {@code host:port}. The client dials no others. */
   public ClientBuilder endpoints(List<String> endpoints) {
     endpoints.forEach(ClientBuilder::checkEndpoint);
-    this.endpoints = endpoints.stream().distinct().toList();
+    this.endpoints = endpoints.stream().distinct().collect(toUnmodifiableList());
     return this;
   }
 

@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
@@ -18,7 +20,10 @@ final class Cluster {
   private volatile boolean closed;
 
   Cluster(List<String> endpoints, Dialer dialer, TrustFile trust) {
-    this.members = endpoints.stream().map(address -> new Member(address, dialer)).toList();
+    this.members =
+        endpoints.stream()
+            .map(address -> new Member(address, dialer))
+            .collect(toUnmodifiableList());
     this.trust = trust;
   }
 

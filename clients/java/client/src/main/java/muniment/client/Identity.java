@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -47,7 +49,9 @@ final class Identity extends X509ExtendedKeyManager {
         throw new ConfigurationException(source + " is missing, or is not a private key");
       }
       return new Identity(
-          Stream.of(store.getCertificateChain(alias)).map(X509Certificate.class::cast).toList(),
+          Stream.of(store.getCertificateChain(alias))
+              .map(X509Certificate.class::cast)
+              .collect(toUnmodifiableList()),
           key,
           source);
     } catch (GeneralSecurityException e) {

@@ -9,10 +9,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.HexFormat;
 import java.util.Objects;
 import muniment.verifier.Checkpoint;
 import muniment.verifier.InvalidEvidenceException;
+import org.bouncycastle.util.encoders.Hex;
 
 /** The last verified checkpoint on disk, in the same file as the Rust client's. */
 final class PinFile {
@@ -27,7 +27,7 @@ final class PinFile {
   private volatile ByteString verified;
 
   PinFile(Path directory, KnownEpochs epochs) {
-    String ledger = HexFormat.of().formatHex(epochs.trust().ledgerId().toByteArray());
+    String ledger = Hex.toHexString(epochs.trust().ledgerId().toByteArray());
     this.file = directory.toAbsolutePath().resolve(ledger + ".checkpoint");
     this.lockFile = file.resolveSibling(ledger + ".lock");
     this.epochs = epochs;

@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import java.time.Instant;
@@ -169,7 +171,9 @@ final class Reads {
     if (!proof.equals(PageProof.getDefaultInstance())) {
       Checkpoint checkpoint = pin.accept(endpoint, proof.getCheckpoint(), deadline);
       List<Leaf> covered =
-          leaves.stream().takeWhile(leaf -> leaf.index() < checkpoint.size()).toList();
+          leaves.stream()
+              .takeWhile(leaf -> leaf.index() < checkpoint.size())
+              .collect(toUnmodifiableList());
       if (!checkpoint.includesAll(covered, proof.getHashesList())) {
         throw new VerificationException(
             endpoint, "the records are not in the tree of " + checkpoint);

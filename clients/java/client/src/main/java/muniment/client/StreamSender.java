@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -175,7 +177,7 @@ final class StreamSender implements Runnable {
     for (Item item : items) {
       writes.commit(item.submission(), Level.LEVEL_COMMITTED, Deadlines.after(timeout));
     }
-    List<Slot> slots = items.stream().map(Item::slot).toList();
+    List<Slot> slots = items.stream().map(Item::slot).collect(toUnmodifiableList());
     Iterator<Supplier<Submitted>> results =
         session.receipts().start(slots, confirmation, Deadlines.after(timeout)).iterator();
     for (Item item : items) {
@@ -238,13 +240,18 @@ final class StreamSender implements Runnable {
    */
   private void stop(MunimentException cause) {
     window.first(inFlight).forEach(item -> item.submission().mayBeWritten = true);
-    List<Item> left = window.stop(cause).stream().filter(item -> !item.result().isDone()).toList();
+    List<Item> left =
+        window.stop(cause).stream()
+            .filter(item -> !item.result().isDone())
+            .collect(toUnmodifiableList());
     MunimentException error = cause;
     boolean isUnknown = left.stream().anyMatch(item -> item.submission().mayBeWritten);
     if (isUnknown && !(cause instanceof VerificationException)) {
       error =
           new OutcomeUnknownException(
-              left.stream().map(Item::submission).toList(), confirmation, cause);
+              left.stream().map(Item::submission).collect(toUnmodifiableList()),
+              confirmation,
+              cause);
     }
     WriterStoppedException stopped = new WriterStoppedException(cause);
     for (Item item : left) {

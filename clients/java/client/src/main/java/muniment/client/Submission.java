@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import com.google.protobuf.ByteString;
 import java.util.List;
 
@@ -45,11 +47,11 @@ final class Submission {
 
   Submission(ByteString requestId, List<Prepared> records) {
     this.requestId = requestId;
-    slots = records.stream().map(Slot::new).toList();
+    slots = records.stream().map(Slot::new).collect(toUnmodifiableList());
     sent = slots;
   }
 
   List<Slot> unsettled() {
-    return slots.stream().filter(slot -> !slot.isSettled()).toList();
+    return slots.stream().filter(slot -> !slot.isSettled()).collect(toUnmodifiableList());
   }
 }

@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
@@ -77,7 +79,9 @@ final class Writes {
   List<Submitted> write(
       List<Submission> submissions, Confirmation confirmation, Deadline deadline) {
     List<Slot> slots =
-        submissions.stream().flatMap(submission -> submission.slots.stream()).toList();
+        submissions.stream()
+            .flatMap(submission -> submission.slots.stream())
+            .collect(toUnmodifiableList());
     boolean wantsReceipt = confirmation == Confirmation.RECEIPT && slots.size() == 1;
     for (Submission submission : submissions) {
       try {
@@ -283,7 +287,7 @@ final class Writes {
     for (Submission submission : submissions) {
       admission.add(
           submission.requestId,
-          submission.sent.stream().map(slot -> slot.record.digest()).toList());
+          submission.sent.stream().map(slot -> slot.record.digest()).collect(toUnmodifiableList()));
     }
     return key.get().sign(admission, encoder.ledgerTime());
   }
