@@ -30,6 +30,7 @@
     <!-- The newest version with a Linux executable. Its output runs on the newer library. -->
     <grpc.generator.version>1.83.1</grpc.generator.version>
     <jackson.version>2.20.1</jackson.version>
+    <jna.version>5.18.1</jna.version>
     <junit.version>5.14.4</junit.version>
     <protobuf.version>4.36.2</protobuf.version>
     <slf4j.version>2.0.17</slf4j.version>
