@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import io.grpc.Deadline;
 import java.io.IOException;
 import java.io.Writer;
@@ -171,7 +173,10 @@ public final class Answer {
     AnswerPage page = response.message().getPage();
     try {
       return new Page(
-          verifier.page(page).stream().map(leaf -> new Entry(leaf, true)).toList(), page);
+          verifier.page(page).stream()
+              .map(leaf -> new Entry(leaf, true))
+              .collect(toUnmodifiableList()),
+          page);
     } catch (InvalidEvidenceException e) {
       throw new VerificationException(response.endpoint(), e);
     }

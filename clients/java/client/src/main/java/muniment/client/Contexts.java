@@ -1,13 +1,15 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.toml.TomlMapper;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -29,7 +31,8 @@ final class Contexts {
             .orElseThrow(() -> new ConfigurationException(file, "no current context: name one"));
     context = root.path("contexts").path(name);
     if (!context.isObject()) {
-      List<String> known = root.path("contexts").propertyStream().map(Map.Entry::getKey).toList();
+      List<String> known = new ArrayList<>();
+      root.path("contexts").fieldNames().forEachRemaining(known::add);
       throw new ConfigurationException(
           file, "no context \"" + name + "\"; its contexts are " + known);
     }
@@ -37,7 +40,9 @@ final class Contexts {
 
   void applyTo(ClientBuilder builder) {
     builder.endpoints(
-        array("endpoints").stream().map(endpoint -> text(endpoint, "endpoints")).toList());
+        array("endpoints").stream()
+            .map(endpoint -> text(endpoint, "endpoints"))
+            .collect(toUnmodifiableList()));
     Path key = path(context, "key");
     builder.identity(path(context, "certificate"), key).trustFile(path(context, "trust"));
     for (JsonNode authority : array("authorities")) {
@@ -102,7 +107,9 @@ final class Contexts {
     if (!context.path(key).isArray()) {
       throw invalid(key, "an array");
     }
-    return context.get(key).valueStream().toList();
+    List<JsonNode> values = new ArrayList<>();
+    context.get(key).forEach(values::add);
+    return values;
   }
 
   private Path path(JsonNode table, String key) {

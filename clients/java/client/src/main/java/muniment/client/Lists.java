@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
@@ -46,7 +48,7 @@ final class Lists {
     for (int i = 1; i < list.size(); i++) {
       if (compare(list.get(i - 1), list.get(i)) >= 0) {
         // Different items with one code both stay, and the ledger refuses them.
-        return list.stream().distinct().sorted(Lists::compare).toList();
+        return list.stream().distinct().sorted(Lists::compare).collect(toUnmodifiableList());
       }
     }
     return list;
@@ -56,7 +58,7 @@ final class Lists {
   private static List<FieldDescriptor> fieldsWithLists(Descriptor type) {
     List<FieldDescriptor> fields = FIELDS.get(type);
     if (fields == null) {
-      fields = type.getFields().stream().filter(Lists::hasList).toList();
+      fields = type.getFields().stream().filter(Lists::hasList).collect(toUnmodifiableList());
       FIELDS.put(type, fields);
     }
     return fields;

@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import com.google.protobuf.ByteString;
 import java.util.Arrays;
 import java.util.List;
@@ -144,7 +146,7 @@ public final class Question {
   }
 
   private static <T> List<T> some(Stream<T> values) {
-    List<T> list = values.toList();
+    List<T> list = values.collect(toUnmodifiableList());
     if (list.isEmpty()) {
       throw new IllegalArgumentException(
           "a condition has no values: leave it out to match every leaf");

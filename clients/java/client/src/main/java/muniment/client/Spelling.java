@@ -1,9 +1,9 @@
 package muniment.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toUnmodifiableList;
 
 import java.text.Normalizer;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -20,7 +20,6 @@ import java.util.stream.Stream;
  */
 public final class Spelling {
   private static final int IDENTIFIER_BYTES_MAX = 256;
-  private static final HexFormat ESCAPES = HexFormat.of().withPrefix("%").withUpperCase();
 
   private static final String PAD = "[\\p{IsWhite_Space}\\x{200b}\\x{feff}]";
   private static final Pattern PADDING =
@@ -98,7 +97,7 @@ public final class Spelling {
           Stream.of(spell(raw), prefix + part(halves[1]), raw, unnormalised)
               .filter(name -> fault(name).isEmpty())
               .distinct()
-              .toList();
+              .collect(toUnmodifiableList());
       if (!all.isEmpty()) {
         return all;
       }
@@ -114,7 +113,15 @@ public final class Spelling {
   }
 
   private static String escape(String text, Pattern reserved) {
-    return reserved.matcher(text).replaceAll(it -> ESCAPES.formatHex(it.group().getBytes(UTF_8)));
+    return reserved.matcher(text).replaceAll(it -> percentEncoded(it.group()));
+  }
+
+  private static String percentEncoded(String text) {
+    StringBuilder escapes = new StringBuilder();
+    for (byte each : text.getBytes(UTF_8)) {
+      escapes.append(String.format("%%%02X", each));
+    }
+    return escapes.toString();
   }
 
   /** Returns why no record can have a name. */
@@ -139,6 +146,6 @@ public final class Spelling {
         .results()
         .findFirst()
         .map(it -> it.group().codePointAt(0))
-        .map(it -> "scheme %s does not allow U+%04X".formatted(halves[0], it));
+        .map(it -> String.format("scheme %s does not allow U+%04X", halves[0], it));
   }
 }

@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
@@ -22,7 +24,7 @@ record SpiffeId(String trustDomain, String role) {
         names.stream()
             .filter(name -> name.get(0).equals(URI_NAME))
             .map(name -> (String) name.get(1))
-            .toList();
+            .collect(toUnmodifiableList());
     if (uris.size() != 1) {
       throw new CertificateException(
           "the certificate has " + uris.size() + " URI names, but needs one");

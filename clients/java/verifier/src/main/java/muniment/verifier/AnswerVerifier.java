@@ -1,5 +1,6 @@
 package muniment.verifier;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
 import static muniment.verifier.InvalidEvidenceException.require;
 import static muniment.verifier.Outcome.MALFORMED;
 import static muniment.verifier.Outcome.TAMPERED;
@@ -135,7 +136,10 @@ public final class AnswerVerifier {
 
   /** Returns the codes of the bureaus that signed any page so far, ascending by bureau number. */
   public List<String> signers() {
-    return epoch.members().members().stream().filter(signers::contains).map(Member::code).toList();
+    return epoch.members().members().stream()
+        .filter(signers::contains)
+        .map(Member::code)
+        .collect(toUnmodifiableList());
   }
 
   /** As {@link Receipt#dependsOnOldKeys}. */

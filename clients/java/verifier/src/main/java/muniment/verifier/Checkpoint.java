@@ -1,16 +1,17 @@
 package muniment.verifier;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
 import static muniment.verifier.InvalidEvidenceException.require;
 import static muniment.verifier.Outcome.MALFORMED;
 import static muniment.verifier.Outcome.UNDECIDABLE;
 
 import com.google.protobuf.ByteString;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.bouncycastle.util.encoders.Hex;
 
 /**
  * A signed statement of the tree's size and root. Parsing verifies no signature: use {@link
@@ -118,9 +119,14 @@ public final class Checkpoint {
   /** Returns whether the multiproof proves that the leaves, which must ascend, are in this tree. */
   public boolean includesAll(List<Leaf> leaves, List<ByteString> multiproof) {
     MerkleTree tree = MerkleTree.ledger(suite);
-    List<ByteString> hashes = leaves.stream().map(leaf -> tree.leafHash(leaf.stub())).toList();
+    List<ByteString> hashes =
+        leaves.stream().map(leaf -> tree.leafHash(leaf.stub())).collect(toUnmodifiableList());
     return tree.includesAll(
-        size, root, leaves.stream().map(Leaf::index).toList(), hashes, multiproof);
+        size,
+        root,
+        leaves.stream().map(Leaf::index).collect(toUnmodifiableList()),
+        hashes,
+        multiproof);
   }
 
   /** Returns whether the consistency path proves that the newer tree begins with this one. */
@@ -145,7 +151,8 @@ public final class Checkpoint {
   }
 
   boolean signaturesAscend() {
-    return List.copyOf(signatures.keySet()).equals(signatures.keySet().stream().sorted().toList());
+    return List.copyOf(signatures.keySet())
+        .equals(signatures.keySet().stream().sorted().collect(toUnmodifiableList()));
   }
 
   @Override
@@ -160,6 +167,6 @@ public final class Checkpoint {
 
   @Override
   public String toString() {
-    return "size " + size + ", root " + HexFormat.of().formatHex(root.toByteArray());
+    return "size " + size + ", root " + Hex.toHexString(root.toByteArray());
   }
 }

@@ -1,25 +1,22 @@
 package muniment.verifier;
 
 import com.google.protobuf.ByteString;
-import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
-import java.security.Signature;
-import java.security.spec.X509EncodedKeySpec;
+import java.math.BigInteger;
 import java.util.Optional;
+import org.bouncycastle.crypto.digests.SHA512Digest;
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
 
 /**
  * A public key that verifies without the cofactor, and rejects points of small order.
  *
- * <p>Bouncy Castle verifies with the cofactor. For a key in the prime-order subgroup, the two
- * equations agree exactly if R is in that subgroup too. Other keys use the JDK, which omits the
- * cofactor but is much slower.
+ * <p>Bouncy Castle verifies with the cofactor. The two equations agree exactly if R + [k]A is in
+ * the prime-order subgroup. For a key A in that subgroup, that depends on R alone.
  */
 final class Ed25519Key {
   static final int KEY_BYTES = 32;
   static final int SIGNATURE_BYTES = 64;
 
-  private static final ByteString X509_PREFIX = ByteString.fromHex("302a300506032b6570032100");
+  private static final int COFACTOR = 8;
 
   private final ByteString bytes;
 
@@ -46,24 +43,29 @@ final class Ed25519Key {
     if (signature.size() != SIGNATURE_BYTES) {
       return false;
     }
-    if (point == null) {
-      return verifiesWithJdk(message, signature);
-    }
     byte[] rs = signature.toByteArray();
+    if (point == null) {
+      return Ed25519.validatePublicKeyPartial(rs, 0)
+          && Ed25519.verify(rs, 0, bytes.toByteArray(), 0, message.toByteArray(), 0, message.size())
+          && torsionCancels(signature.substring(0, KEY_BYTES), message);
+    }
     return Ed25519.verify(rs, 0, point, message.toByteArray(), 0, message.size())
         && Ed25519.validatePublicKeyFull(rs, 0);
   }
 
-  boolean verifiesWithJdk(ByteString message, ByteString signature) {
-    byte[] rs = signature.toByteArray();
-    try {
-      X509EncodedKeySpec spec = new X509EncodedKeySpec(X509_PREFIX.concat(bytes).toByteArray());
-      Signature verifier = Signature.getInstance("Ed25519");
-      verifier.initVerify(KeyFactory.getInstance("Ed25519").generatePublic(spec));
-      verifier.update(message.toByteArray());
-      return Ed25519.validatePublicKeyPartial(rs, 0) && verifier.verify(rs);
-    } catch (GeneralSecurityException e) {
-      return false;
+  /** Returns whether R + [k]A is in the prime-order subgroup, as [8]A always is. */
+  private boolean torsionCancels(ByteString r, ByteString message) {
+    byte[] input = r.concat(bytes).concat(message).toByteArray();
+    SHA512Digest digest = new SHA512Digest();
+    digest.update(input, 0, input.length);
+    byte[] hash = new byte[digest.getDigestSize()];
+    digest.doFinal(hash, 0);
+    BigInteger k = EdwardsPoint.littleEndian(hash).mod(EdwardsPoint.ORDER);
+    EdwardsPoint key = EdwardsPoint.decode(bytes.toByteArray());
+    EdwardsPoint sum = EdwardsPoint.decode(r.toByteArray());
+    for (int left = Math.floorMod(k.intValue(), COFACTOR); left > 0; left--) {
+      sum = sum.plus(key);
     }
+    return sum.isIdentity() || Ed25519.validatePublicKeyFull(sum.encode(), 0);
   }
 }

@@ -1,5 +1,6 @@
 package muniment.verifier;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
 import static muniment.verifier.InvalidEvidenceException.require;
 import static muniment.verifier.Outcome.MALFORMED;
 import static muniment.verifier.Outcome.TAMPERED;
@@ -126,6 +127,7 @@ record Epochs(List<Epoch> all) {
     require(checkpoint.signaturesAscend(), TAMPERED, "a handover's signatures do not ascend");
     old.verifySignatures(checkpoint, cache);
     next.verifySignatures(checkpoint, cache);
-    return new Epochs(Stream.concat(all.stream(), Stream.of(new Epoch(next))).toList());
+    return new Epochs(
+        Stream.concat(all.stream(), Stream.of(new Epoch(next))).collect(toUnmodifiableList()));
   }
 }

@@ -1,5 +1,7 @@
 package muniment.verifier;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
@@ -78,7 +80,7 @@ final class IndexTerms {
                 list.getValue().stream()
                     .map(value -> key(suite, list.getKey(), bytesOf(value)))
                     .collect(Collectors.toSet()))
-        .toList();
+        .collect(toUnmodifiableList());
   }
 
   private void addStub() {

@@ -5,7 +5,6 @@ import static muniment.verifier.Outcome.MALFORMED;
 import static muniment.verifier.Outcome.TAMPERED;
 
 import com.google.protobuf.ByteString;
-import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -36,7 +35,7 @@ record NoteKey(Signer signer, ByteString type, Ed25519Key key) {
             .asReadOnlyByteBuffer()
             .getInt();
     require(
-        keyId == HexFormat.fromHexDigits(parts.group(2)),
+        keyId == Integer.parseUnsignedInt(parts.group(2), 16),
         MALFORMED,
         "the key " + name + " has a wrong id");
     Optional<Ed25519Key> key = Ed25519Key.of(bytes.substring(type.size()));

@@ -16,8 +16,8 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import muniment.v1.Evidence.Handover;
 
@@ -216,9 +216,9 @@ public final class TrustFile {
   }
 
   private static void allowOnly(JsonNode object, String... names) throws InvalidEvidenceException {
-    for (Map.Entry<String, JsonNode> field : object.properties()) {
-      require(
-          List.of(names).contains(field.getKey()), MALFORMED, "unknown field " + field.getKey());
+    for (Iterator<String> fields = object.fieldNames(); fields.hasNext(); ) {
+      String field = fields.next();
+      require(List.of(names).contains(field), MALFORMED, "unknown field " + field);
     }
   }
 

@@ -1,5 +1,7 @@
 package muniment.verifier;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -22,7 +24,7 @@ public record Verdict(long bits) {
 
   /** Returns the raised flags that this library knows. */
   public List<Flag> flags() {
-    return Arrays.stream(Flag.values()).filter(this::has).toList();
+    return Arrays.stream(Flag.values()).filter(this::has).collect(toUnmodifiableList());
   }
 
   /** Returns each flag's code and meaning, or "no flags". */

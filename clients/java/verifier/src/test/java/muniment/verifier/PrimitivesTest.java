@@ -73,10 +73,8 @@ final class PrimitivesTest {
     Ed25519Key key = Ed25519Key.of(hex(vectors.get("public_key"))).orElseThrow();
     ByteString message = hex(vectors.get("message"));
     assertTrue(key.verifies(message, hex(vectors.get("signature"))));
-    assertTrue(key.verifiesWithJdk(message, hex(vectors.get("signature"))));
     for (JsonNode refused : cases(vectors, "refused_signatures")) {
       assertFalse(key.verifies(message, hex(refused.get("signature"))), refused::toString);
-      assertFalse(key.verifiesWithJdk(message, hex(refused.get("signature"))), refused::toString);
     }
     for (String group : List.of("refused_keys_small_order", "refused_keys_not_canonical")) {
       for (JsonNode refused : cases(vectors, group)) {

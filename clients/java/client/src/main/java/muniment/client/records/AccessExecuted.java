@@ -1,5 +1,7 @@
 package muniment.client.records;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import com.google.protobuf.ByteString;
 import java.util.Collection;
 import java.util.List;
@@ -228,7 +230,8 @@ public final class AccessExecuted implements Body {
     public Builder subjectTags(Collection<byte[]> subjectTags) {
       message
           .clearSubjectTags()
-          .addAllSubjectTags(subjectTags.stream().map(ByteString::copyFrom).toList());
+          .addAllSubjectTags(
+              subjectTags.stream().map(ByteString::copyFrom).collect(toUnmodifiableList()));
       return this;
     }
 

@@ -1,5 +1,7 @@
 package muniment.client.records;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import java.util.Collection;
 import java.util.List;
 import muniment.v1.RecordOuterClass;
@@ -34,7 +36,7 @@ public final class CataloguePublished implements Body {
 
   /** Returns the data items. */
   public List<DataItem> items() {
-    return message.getItemsList().stream().map(DataItem::from).toList();
+    return message.getItemsList().stream().map(DataItem::from).collect(toUnmodifiableList());
   }
 
   /** Returns how freely the data set is shared. */
@@ -51,7 +53,7 @@ public final class CataloguePublished implements Body {
   public List<SharingMode> modes() {
     return message.getModesValueList().stream()
         .map(mode -> Convert.constant(SharingMode.values(), mode))
-        .toList();
+        .collect(toUnmodifiableList());
   }
 
   /** Returns whether the data set holds personal data. */
@@ -111,7 +113,9 @@ public final class CataloguePublished implements Body {
 
     /** Sets the data items. */
     public Builder items(Collection<DataItem> items) {
-      message.clearItems().addAllItems(items.stream().map(DataItem::toMessage).toList());
+      message
+          .clearItems()
+          .addAllItems(items.stream().map(DataItem::toMessage).collect(toUnmodifiableList()));
       return this;
     }
 
@@ -129,7 +133,9 @@ public final class CataloguePublished implements Body {
 
     /** Sets the ways in which the data is offered. */
     public Builder modes(Collection<SharingMode> modes) {
-      message.clearModes().addAllModesValue(modes.stream().map(SharingMode::ordinal).toList());
+      message
+          .clearModes()
+          .addAllModesValue(modes.stream().map(SharingMode::ordinal).collect(toUnmodifiableList()));
       return this;
     }
 
