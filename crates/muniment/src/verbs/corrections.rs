@@ -3,8 +3,9 @@
 //! The ledger accepts a `corrected` record from any bureau about any leaf. One counts only if it comes after its
 //! target, and has the same submitter.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use chrono::DateTime;
 use muniment_client::{Client, LedgerRecord};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Period, Question};
@@ -12,6 +13,9 @@ use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 
 use super::scan::{Basis, scan};
 use super::view::kind_name;
+
+/// The end of the times that a record can claim.
+const YEAR_10000_MS: i64 = 253_402_300_800_000;
 
 /// One `corrected` record.
 #[derive(Clone, Debug)]
@@ -28,6 +32,15 @@ impl Correction {
     pub(crate) fn field_in(&self, target: &LedgerRecord) -> &str {
         let within = self.field.strip_prefix(kind_name(target.stub.kind)).and_then(|it| it.strip_prefix('.'));
         within.unwrap_or(&self.field)
+    }
+
+    /// The start of the claimed time, if it corrects that to milliseconds or to a time with a zone.
+    pub(crate) fn new_start(&self) -> Option<UnixMillis> {
+        let value = Some(self.value.trim())
+            .filter(|_| matches!(&*self.field, "occurred_at" | "occurred_at.from_ms"))?;
+        let written = || DateTime::parse_from_rfc3339(value).ok().map(|it| it.timestamp_millis());
+        let ms = value.parse().ok().or_else(written).filter(|ms| *ms < YEAR_10000_MS)?;
+        u64::try_from(ms).ok().map(UnixMillis)
     }
 }
 
@@ -67,6 +80,12 @@ impl Corrections {
             let correction = Correction { leaf: found.leaf, submitter, field, value };
             self.by_target.entry(target).or_default().push(correction);
         }
+    }
+
+    /// The leaves whose claimed time some bureau's correction moves into a period.
+    pub(crate) fn moved_into(&self, period: Period) -> BTreeSet<LeafIndex> {
+        let moves = |it: &Correction| it.new_start().is_some_and(|start| period.contains(start));
+        self.by_target.iter().filter(|(_, all)| all.iter().any(moves)).map(|(leaf, _)| *leaf).collect()
     }
 
     /// The corrections of a record that count, oldest first.

@@ -128,8 +128,7 @@ fn a_third_bureau_neither_frames_nor_confirms_a_side_and_a_correction_settles_a_
         assert_eq!(by_bureau(&found["totals"], &["missing", "late", "third_party"]), expected);
     }
     let mut command = ledger.command("auditor");
-    let table =
-        ended(command.args(["report", "reconcile", "--all"]).env("TZ", "CST-8")).expect_code(0).stdout;
+    let table = ended(command.args(["report", "reconcile"]).env("TZ", "CST-8")).expect_code(0).stdout;
     for told in [
         "one-sided    2026-03-10 08:00:00 +08:00",
         "missing from bozhou",
@@ -189,7 +188,7 @@ fn a_period_has_each_exchange_with_a_report_in_it_and_finds_the_other_half_outsi
     let month = json!({"side": "SIDE_PROVIDER", "exchange": "month", "data_set": "dataset:a"});
     submit("hefei", "access_executed", json!({"from_ms": TENTH, "until_ms": TENTH + 30 * DAY_MS}), month);
     report(&ledger, "bozhou", ("month", later), &json!({}));
-    report(&ledger, "hefei", ("elsewhere", TENTH + 5 * DAY_MS), &json!({}));
+    let misdated = report(&ledger, "hefei", ("elsewhere", TENTH + 5 * DAY_MS), &json!({}));
     report(&ledger, "auditor", ("withheld", TENTH), &json!({"provider": "org:a", "consumer": "org:b"}));
 
     for (context, options, withheld) in [("bozhou", "", 1), ("bozhou", " --unproven", 1), ("auditor", "", 0)]
@@ -201,6 +200,18 @@ fn a_period_has_each_exchange_with_a_report_in_it_and_finds_the_other_half_outsi
         );
         assert_eq!((&found["basis"]["records"], &found["basis"]["withheld"]), (&json!(6), &json!(withheld)));
     }
+    // A correction moves a report into the period from a day that is not read.
+    let moved =
+        json!({"target": {"index": misdated}, "field": "occurred_at", "value": "2026-03-10T08:00:00+08:00"});
+    let now = json!({"from_ms": TENTH + 6 * DAY_MS});
+    let correction =
+        json!({"actor": {"system": "system:t"}, "historic": true, "occurred_at": now, "corrected": moved});
+    ledger.submit("hefei", &correction);
+    let found = reconcile(&ledger, "bozhou", " --since 2026-03-10 --until 2026-03-11");
+    assert_eq!(
+        (&found["counts"]["one_sided"], &found["exchanges"][0]["exchange"]),
+        (&json!(1), &json!("elsewhere"))
+    );
     // Only whole days are open to every bureau, and only to reports.
     run(&ledger, "bozhou", "query --since 2026-03-10 --until 2026-03-11").expect_code(6);
     ledger.end();

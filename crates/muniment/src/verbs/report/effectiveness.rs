@@ -111,7 +111,7 @@ impl Tally {
     /// Each figure's name, value and meaning.
     fn figures(&self, flags: &BTreeSet<Flag>, least: u16) -> Vec<(String, Value, String)> {
         let all = &self.totals.all;
-        let two_sided = all.of(Status::Matched) + all.of(Status::Mismatched);
+        let two_sided = self.totals.independent + self.totals.dependent;
         let decided = all.exchanges() - all.of(Status::Pending) - all.of(Status::CannotTell);
         let delay = |percent: usize| {
             json!(self.delays_ms.get((self.delays_ms.len() * percent).div_ceil(100).max(1) - 1))

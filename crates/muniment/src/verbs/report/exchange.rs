@@ -65,11 +65,14 @@ pub(super) struct Exchange {
     /// The bureau from which a single report awaits the other half, if that is known.
     #[prost(uint32, optional, tag = "4")]
     pub(super) awaited: Option<u32>,
+    /// Whether only the first report belongs to it. The second contradicts it, but has a line of its own.
+    #[prost(bool, tag = "5")]
+    pub(super) is_claim: bool,
 }
 
 impl Exchange {
     pub(super) fn new(status: Status, reports: Vec<Report>, id_reused: bool) -> Self {
-        Self { status: status.into(), reports, id_reused, awaited: None }
+        Self { status: status.into(), reports, id_reused, awaited: None, is_claim: false }
     }
 
     /// Two reports that belong together.
@@ -82,13 +85,22 @@ impl Exchange {
         &self.reports[0]
     }
 
+    /// The reports that are counted with it.
+    pub(super) fn own_reports(&self) -> &[Report] {
+        if self.is_claim { &self.reports[..1] } else { &self.reports }
+    }
+
+    pub(super) fn is_corrected(&self) -> bool {
+        self.reports.iter().any(|report| !report.corrections.is_empty())
+    }
+
     pub(super) fn side(&self, side: usize) -> impl Iterator<Item = &Report> {
         self.reports.iter().filter(move |report| report.side() == side)
     }
 
     /// The earliest start of its reports within a period. `None` if the exchange is not in that period.
     pub(super) fn start_within(&self, period: &Range<UnixMillis>) -> Option<UnixMillis> {
-        self.reports
+        self.own_reports()
             .iter()
             .map(|report| UnixMillis(report.from_ms))
             .filter(|from| period.contains(from))
@@ -101,7 +113,7 @@ impl Exchange {
 
     /// Empty if no report states it.
     pub(super) fn data_set(&self) -> &str {
-        self.reports.iter().map(Report::data_set).find(|it| !it.is_empty()).unwrap_or_default()
+        self.own_reports().iter().map(Report::data_set).find(|it| !it.is_empty()).unwrap_or_default()
     }
 
     /// Whether it has one report, and the other half is missing or may be.
@@ -111,8 +123,9 @@ impl Exchange {
 
     /// The bureaus that reported a side or owe a report, without repeats. `None` stands for an unknown one.
     pub(super) fn bureaus(&self) -> Vec<Option<u32>> {
-        let submitters = self.reports.iter().map(|report| Some(report.submitter));
-        let mut all: Vec<_> = submitters.chain(self.is_single().then_some(self.awaited)).collect();
+        let submitters = self.own_reports().iter().flat_map(|it| it.also_by.iter().chain([&it.submitter]));
+        let mut all: Vec<_> =
+            submitters.copied().map(Some).chain(self.is_single().then_some(self.awaited)).collect();
         all.sort_unstable();
         all.dedup();
         all
@@ -122,7 +135,7 @@ impl Exchange {
     pub(super) fn is_independent(&self) -> bool {
         let [providers, consumers] = [0, 1]
             .map(|side| self.side(side).map(|it| it.submitter).collect::<std::collections::BTreeSet<_>>());
-        !providers.is_empty() && !consumers.is_empty() && providers.is_disjoint(&consumers)
+        !self.is_claim && !providers.is_empty() && !consumers.is_empty() && providers.is_disjoint(&consumers)
     }
 
     /// Each field for which the reports state several values, with the provider's and the consumer's.

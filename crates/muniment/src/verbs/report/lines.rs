@@ -78,7 +78,8 @@ impl Line<'_> {
         let reports = exchange.reports.iter().map(|it| {
             json!({
                 "leaf": it.leaf, "side": SIDES[it.side()], "submitter": it.submitter, "submitter_name": self.submitter(it),
-                "unattributed": it.own().owners.is_empty(), "late": it.is_late(), "corrections": it.corrections,
+                "unattributed": self.is_unattributed(it), "late": it.is_late(), "corrections": it.corrections,
+                "also_by": it.also_by,
             })
         });
         let missing = exchange.is_single().then(|| {
@@ -120,9 +121,14 @@ impl Line<'_> {
         name(Some(report.submitter), self.bureaus)
     }
 
-    /// Whether the awaited bureau is only the one that usually reports for a name without an owner.
+    /// Whether a report counts although its submitter does not own the name.
+    fn is_unattributed(&self, report: &Report) -> bool {
+        report.is_unattributed() && self.exchange.status() != Status::ThirdParty
+    }
+
+    /// Whether the awaited bureau is only the one that usually reports for a name that it does not own.
     fn is_inferred(&self) -> bool {
-        self.exchange.awaited.is_some() && self.exchange.first().other().owners.is_empty()
+        self.exchange.awaited.is_some_and(|awaited| !self.exchange.first().other().owners.contains(&awaited))
     }
 
     fn missing_from(&self) -> Option<String> {
@@ -150,14 +156,19 @@ impl Line<'_> {
                 let (leaf, field, value) = (correction.leaf, &correction.field, &correction.value);
                 notes.push(format!("leaf {leaf} corrects {field} of leaf {}{was} to {value}", it.leaf));
             }
-            if let Some(owner) = it.own().owners.first().filter(|_| !it.own().accepts(it.submitter)) {
+            let also =
+                |bureau: &u32| format!("{} repeats leaf {}", name(Some(*bureau), self.bureaus), it.leaf);
+            notes.extend(it.also_by.iter().map(also));
+            if let Some(owner) = it.own().owners.last().filter(|_| it.is_unattributed()) {
                 notes.push(format!("{} belongs to {}", it.own().name, name(Some(*owner), self.bureaus)));
             }
         }
         for (side, name) in SIDES.iter().enumerate() {
-            let is_unattributed = self.exchange.side(side).any(|it| it.own().owners.is_empty());
+            let is_unattributed = self.exchange.side(side).any(|it| self.is_unattributed(it));
             notes.extend(is_unattributed.then(|| format!("{name} unattributed")));
         }
+        let cited = self.exchange.reports.last().filter(|_| self.exchange.is_claim);
+        notes.extend(cited.map(|it| format!("leaf {} is counted in its own line", it.leaf)));
         notes.extend(self.exchange.id_reused.then(|| "ID used more than once".to_owned()));
         notes
     }

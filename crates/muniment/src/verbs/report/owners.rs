@@ -1,25 +1,31 @@
-//! Who could report for a name: its owner today, and its owner when the report was recorded. Without the second, a
-//! bureau's reports would stop counting when its names go to a successor.
+//! Who may report for a name: its owner at the claimed time, when the report was recorded, and today. A bureau's
+//! reports therefore still count, and it can still supply late ones, after its names have gone to a successor.
 
 use std::collections::BTreeMap;
 
 use muniment_client::{Client, LedgerRecord};
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, parties};
+use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis, parties};
 use muniment_ledger::world::names::{Names, PartyList};
 
 use super::side::Party;
 use crate::verbs::party::Parties;
 use crate::verbs::scan::scan;
 
+/// The most states of the party lists that are kept in memory.
+const STATES_MAX: usize = 64;
+
+/// A bureau's party list, and when it was adopted.
+pub(super) type Adopted = (BureauNumber, PartyList, UnixMillis);
+
 /// The party lists over time.
 pub(super) struct Owners {
     today: Parties,
     /// Every list that was adopted, ascending by leaf.
-    lists: Vec<(BureauNumber, PartyList)>,
+    lists: Vec<Adopted>,
     /// The names after so many of those lists.
-    then: Option<(usize, Names)>,
+    states: BTreeMap<usize, Names>,
 }
 
 impl Owners {
@@ -33,7 +39,8 @@ impl Owners {
                 && found.stub.rules >= RulesVersion::PARTIES
                 && today.of(bureau).is_some_and(|known| it.version <= known.version)
             {
-                last.insert((bureau, it.version), PartyList::of(&it.words, found.leaf));
+                let list = PartyList::of(&it.words, found.leaf);
+                last.insert((bureau, it.version), (bureau, list, found.stub.accepted_at));
             }
             Ok(())
         };
@@ -42,12 +49,12 @@ impl Owners {
                 Question { kinds: vec![Kind::VocabularyAdopted.number().into()], ..Question::default() };
             Box::pin(scan(client, question, unproven, note)).await?;
         }
-        Ok(Self::new(today, last.into_iter().map(|((bureau, _), list)| (bureau, list)).collect()))
+        Ok(Self::new(today, last.into_values().collect()))
     }
 
-    pub(super) fn new(today: Parties, mut lists: Vec<(BureauNumber, PartyList)>) -> Self {
-        lists.sort_by_key(|(_, list)| list.leaf);
-        Self { today, lists, then: None }
+    pub(super) fn new(today: Parties, mut lists: Vec<Adopted>) -> Self {
+        lists.sort_by_key(|(_, list, _)| list.leaf);
+        Self { today, lists, states: BTreeMap::new() }
     }
 
     /// Whether a bureau reads every record that has a name.
@@ -55,29 +62,32 @@ impl Owners {
         self.today.owner(name) == Some(bureau)
     }
 
-    /// A party that the record at `leaf` names. It is fastest for ascending leaves.
-    pub(super) fn party(&mut self, name: String, leaf: LeafIndex) -> Party {
-        let adopted = self.lists.partition_point(|(_, list)| list.leaf < leaf);
-        let (applied, mut then) = self.then.take().filter(|it| it.0 <= adopted).unwrap_or_else(|| {
+    /// A party that the record at `leaf` names for the time `claimed`.
+    pub(super) fn party(&mut self, name: String, leaf: LeafIndex, claimed: UnixMillis) -> Party {
+        let recorded = self.lists.partition_point(|(_, list, _)| list.leaf < leaf);
+        let occurred = self.lists[..recorded].partition_point(|(.., adopted)| *adopted <= claimed);
+        let [at_claimed, at_leaf] = [occurred, recorded].map(|adopted| self.after(adopted).owner(&name));
+        let mut owners: Vec<u32> =
+            [at_claimed, at_leaf, self.today.owner(&name)].iter().flatten().map(|it| it.0).collect();
+        owners.dedup();
+        let first_name = self.today.names_of(&name).first().filter(|first| **first != name).cloned();
+        Party { name, first_name, owners, was_open: at_leaf.is_none(), owner_then: at_claimed.map(|it| it.0) }
+    }
+
+    /// The names after a number of adoptions.
+    fn after(&mut self, adopted: usize) -> &Names {
+        if self.states.len() > STATES_MAX {
+            self.states.clear();
+        }
+        self.states.entry(adopted).or_insert_with(|| {
             let mut names = Names::default();
             for it in self.today.bureaus() {
-                names.add_bureau(
-                    BureauNumber(it.bureau),
-                    it.own_names.iter().cloned(),
-                    it.is_suspended,
-                    None,
-                );
+                let bureau = BureauNumber(it.bureau);
+                let list =
+                    self.lists[..adopted].iter().rfind(|(of, ..)| *of == bureau).map(|it| it.1.clone());
+                names.add_bureau(bureau, it.own_names.iter().cloned(), it.is_suspended, list);
             }
-            (0, names)
-        });
-        for (bureau, list) in &self.lists[applied..adopted] {
-            then.add_bureau(*bureau, std::iter::empty(), false, Some(list.clone()));
-        }
-        let mut owners: Vec<u32> =
-            [then.owner(&name), self.today.owner(&name)].iter().flatten().map(|it| it.0).collect();
-        owners.dedup();
-        self.then = Some((adopted, then));
-        let first_name = self.today.names_of(&name).first().filter(|first| **first != name).cloned();
-        Party { name, first_name, owners }
+            names
+        })
     }
 }

@@ -37,8 +37,8 @@ pub(super) struct Pairing {
 /// What decides the status of a single report, and who owes the other half.
 #[derive(Default)]
 struct Surroundings {
-    /// For each side and name without an owner, the bureau that reports for it; `None` if several do.
-    reporters: [BTreeMap<String, Option<u32>>; 2],
+    /// For each side and name that had no owner, how many reports each bureau submitted for it.
+    reporters: [BTreeMap<String, BTreeMap<u32, usize>>; 2],
     /// By kind and submitter, the days on which withheld reports begin, and whether they are spans.
     withheld: BTreeMap<(u8, u32), BTreeSet<(bool, u64)>>,
 }
@@ -56,11 +56,10 @@ impl Pairing {
     }
 
     pub(super) fn add(&mut self, report: &Report) -> anyhow::Result<()> {
-        if report.own().owners.is_empty() {
-            let (reporters, submitter) =
-                (&mut self.surroundings.reporters[report.side()], Some(report.submitter));
-            let known = reporters.entry(report.own().name.clone()).or_insert(submitter);
-            *known = known.filter(|_| *known == submitter);
+        if report.own().owner_then.is_none() && report.own().accepts(report.submitter) {
+            let counts =
+                self.surroundings.reporters[report.side()].entry(report.own().name.clone()).or_default();
+            *counts.entry(report.submitter).or_default() += 1;
         }
         #[expect(clippy::cast_possible_truncation, reason = "part of a hash")]
         let parties = self.hasher.hash_one(report.party_keys()) as u32;
@@ -90,8 +89,9 @@ impl Pairing {
             let is_same =
                 is_same_id && both.is_some_and(|(last, next)| last.party_keys() == next.party_keys());
             if !is_same || group.len() == GROUP_MAX {
-                let found = same_parties(std::mem::take(&mut group), is_cut || is_same, &mut singles);
-                found.into_iter().try_for_each(&mut visit)?;
+                let (reports, superseded) = without_superseded(std::mem::take(&mut group));
+                let found = same_parties(without_repeats(reports), is_cut || is_same, &mut singles);
+                superseded.into_iter().chain(found).try_for_each(&mut visit)?;
                 is_cut = is_same;
             }
             if !is_same_id || singles.len() >= GROUP_MAX {
@@ -104,32 +104,74 @@ impl Pairing {
     }
 }
 
-/// Pairs reports of one ID and the same parties, which ascend by time. `is_part` says that there are more of them.
-fn same_parties(reports: Vec<Report>, is_part: bool, singles: &mut Vec<Report>) -> Vec<Exchange> {
-    let mut distinct: Vec<Report> = Vec::with_capacity(reports.len());
-    for report in reports {
-        let is_repeated = |it: &Report| {
-            (it.side(), it.last_ms, &it.values) == (report.side(), report.last_ms, &report.values)
+/// A report for a name that had no owner yet becomes a third party's, if the later owner has reported that side too.
+fn without_superseded(reports: Vec<Report>) -> (Vec<Report>, Vec<Exchange>) {
+    let is_superseded = |report: &Report| {
+        let supersedes = |it: &Report| {
+            it.side() == report.side()
+                && !it.is_unattributed()
+                && it.distance_ms(report) <= margin_ms(report.is_delivery)
         };
-        if !distinct.iter().rev().take_while(|it| it.from_ms == report.from_ms).any(is_repeated) {
-            distinct.push(report);
+        !report.own().still_accepts(report.submitter) && reports.iter().any(supersedes)
+    };
+    let superseded: Vec<bool> = reports.iter().map(is_superseded).collect();
+    let (mut kept, mut third_party) = (Vec::with_capacity(reports.len()), Vec::new());
+    for (report, is_superseded) in reports.into_iter().zip(superseded) {
+        if is_superseded {
+            third_party.push(Exchange::new(Status::ThirdParty, vec![report], false));
+        } else {
+            kept.push(report);
         }
     }
+    (kept, third_party)
+}
+
+/// Keeps the first of equal reports, which ascend by time, and notes the other bureaus that submitted it.
+fn without_repeats(reports: Vec<Report>) -> Vec<Report> {
+    let mut distinct: Vec<Report> = Vec::with_capacity(reports.len());
+    for report in reports {
+        let mut same_start = distinct.iter_mut().rev().take_while(|it| it.from_ms == report.from_ms);
+        match same_start
+            .find(|it| (it.side(), it.last_ms, &it.values) == (report.side(), report.last_ms, &report.values))
+        {
+            None => distinct.push(report),
+            Some(first)
+                if first.submitter == report.submitter || first.also_by.contains(&report.submitter) => {}
+            Some(first) => first.also_by.push(report.submitter),
+        }
+    }
+    distinct
+}
+
+/// Whether two reports can be the halves of one exchange. A former owner cannot reach a later exchange by claiming an
+/// early time.
+fn may_pair(one: &Report, other: &Report) -> bool {
+    let is_near = one.distance_ms(other) <= margin_ms(one.is_delivery);
+    let answers = |answer: &Report, to: &Report| {
+        to.other().accepts(answer.submitter) || (is_near && answer.own().was_open)
+    };
+    // Reports that differ and lie far apart may be of two exchanges.
+    one.side() != other.side()
+        && (is_near || one.agrees_with(other))
+        && answers(one, other)
+        && answers(other, one)
+}
+
+/// Pairs distinct reports of one ID and the same parties, which ascend by time. `is_part` says that there are more.
+fn same_parties(mut distinct: Vec<Report>, is_part: bool, singles: &mut Vec<Report>) -> Vec<Exchange> {
     match &distinct[..] {
         _ if is_part => return by_time(distinct),
-        [one, other] if one.side() != other.side() => {
-            // Reports that differ and lie far apart may be of two exchanges.
-            if one.agrees_with(other) || one.distance_ms(other) <= margin_ms(one.is_delivery) {
-                distinct.sort_by_key(Report::side);
-                let mut both = distinct.into_iter();
-                return both
-                    .next()
-                    .zip(both.next())
-                    .map(|(a, b)| Exchange::pair(a, b, false))
-                    .into_iter()
-                    .collect();
-            }
+        [one, other] if may_pair(one, other) => {
+            distinct.sort_by_key(Report::side);
+            let mut both = distinct.into_iter();
+            return both
+                .next()
+                .zip(both.next())
+                .map(|(a, b)| Exchange::pair(a, b, false))
+                .into_iter()
+                .collect();
         }
+        [one, other] if one.side() != other.side() => {}
         [] | [_] => {}
         _ => return by_time(distinct),
     }
@@ -149,7 +191,7 @@ fn by_time(reports: Vec<Report>) -> Vec<Exchange> {
             // A wrong pair that differs would accuse both sides, so it needs more room.
             let (distance_ms, factor) =
                 (report.distance_ms(next), if report.agrees_with(next) { 2 } else { 10 });
-            next.side() != report.side()
+            may_pair(&report, next)
                 && distance_ms <= margin_ms(report.is_delivery)
                 && before_ms.min(after_ms) >= factor * distance_ms + SEPARATION_MS
         };
@@ -163,20 +205,34 @@ fn by_time(reports: Vec<Report>) -> Vec<Exchange> {
             (None, _) => exchanges.push(Exchange::new(Status::Ambiguous, vec![report], true)),
         }
     }
+    doubt_mismatches(&mut exchanges);
     exchanges
+}
+
+/// A clock that is off by about the time between two exchanges pairs each report with a neighbour's. So a pair that
+/// differs is ambiguous, if one of its reports agrees with a report of the other side that has no match.
+fn doubt_mismatches(exchanges: &mut [Exchange]) {
+    let unmatched =
+        || exchanges.iter().filter(|it| it.status() != Status::Matched).flat_map(|it| &it.reports);
+    let has_rival =
+        |report: &Report| unmatched().any(|it| it.side() != report.side() && it.agrees_with(report));
+    let is_doubted = |it: &Exchange| it.status() == Status::Mismatched && it.reports.iter().any(has_rival);
+    let doubted: Vec<usize> = (0..exchanges.len()).filter(|at| is_doubted(&exchanges[*at])).collect();
+    doubted.into_iter().for_each(|at| exchanges[at].set_status(Status::Ambiguous));
 }
 
 /// Compares single reports of one ID that name different parties.
 ///
 /// Each is judged from its own point of view: only a bureau that may speak for its other side can contradict it. Two
-/// reports that contradict each other are one exchange.
+/// reports that contradict each other are one exchange. Otherwise the mismatch counts against the contradicted one alone.
 fn other_parties(singles: &[Report], single: impl Fn(Report) -> Exchange) -> Vec<Exchange> {
     let contradicts = |report: &Report, other: &Report| {
         let ([provider, consumer], named) = (report.party_keys(), other.party_keys());
         let is_related = provider == named[0] || consumer == named[1] || [consumer, provider] == named;
         other.side() != report.side()
             && is_related
-            && report.other().accepts(other.submitter)
+            && [provider, consumer] != named
+            && report.other().still_accepts(other.submitter)
             && report.distance_ms(other) <= margin_ms(report.is_delivery)
     };
     let only_one = |report: &Report| {
@@ -186,7 +242,10 @@ fn other_parties(singles: &[Report], single: impl Fn(Report) -> Exchange) -> Vec
     let partners: Vec<Option<usize>> = singles.iter().map(only_one).collect();
     let judged = singles.iter().enumerate().filter_map(|(at, report)| match partners[at] {
         Some(partner) if partners[partner] == Some(at) && report.is_consumer => None,
-        Some(partner) => Some(Exchange::pair(report.clone(), singles[partner].clone(), false)),
+        Some(partner) => {
+            let pair = Exchange::pair(report.clone(), singles[partner].clone(), false);
+            Some(Exchange { is_claim: partners[partner] != Some(at), ..pair })
+        }
         None => Some(single(report.clone())),
     });
     judged.collect()
@@ -194,9 +253,7 @@ fn other_parties(singles: &[Report], single: impl Fn(Report) -> Exchange) -> Vec
 
 impl Surroundings {
     fn single(&self, report: Report, viewpoint: &Viewpoint<'_>) -> Exchange {
-        let other = report.other();
-        let usual = || *self.reporters[1 - report.side()].get(&other.name)?;
-        let awaited = other.owners.first().copied().or_else(usual);
+        let awaited = self.debtor(&report);
         let sees_all = report.parties.iter().any(|party| (viewpoint.owns)(&party.name));
         let status = if !sees_all && self.may_be_withheld(&report) {
             Status::CannotTell
@@ -206,6 +263,20 @@ impl Surroundings {
             Status::OneSided
         };
         Exchange { awaited, ..Exchange::new(status, vec![report], false) }
+    }
+
+    /// The bureau that owes the other half: the owner at that time. If there was none, it is a later owner that reports
+    /// for the name, or else the bureau that does so most often, or else a later owner.
+    fn debtor(&self, report: &Report) -> Option<u32> {
+        let other = report.other();
+        let (later, counts) =
+            (other.owners.first().copied(), self.reporters[1 - report.side()].get(&other.name));
+        let usual = || {
+            let (bureau, most) = counts?.iter().max_by_key(|(_, count)| **count)?;
+            counts?.iter().all(|(it, count)| it == bureau || count < most).then_some(*bureau)
+        };
+        let reporting = later.filter(|owner| counts.is_some_and(|counts| counts.contains_key(owner)));
+        other.owner_then.or(reporting).or_else(usual).or(later)
     }
 
     /// Whether the stub of a withheld record fits the other half of a report.

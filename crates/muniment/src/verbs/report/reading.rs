@@ -1,10 +1,12 @@
 //! Reads a period's records, and enough around it to find the other half of each exchange.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use muniment_client::{Client, LedgerRecord};
 use muniment_core::v1::{Period, Question};
-use muniment_core::{Kind, UnixMillis};
+use muniment_core::{Kind, LeafIndex, UnixMillis};
+use muniment_proto::record_filter::RecordName;
 
 use super::exchange::Exchange;
 use super::owners::Owners;
@@ -15,6 +17,7 @@ use crate::utc::now;
 use crate::verbs::bureau::Bureaus;
 use crate::verbs::corrections::Corrections;
 use crate::verbs::scan::{Basis, scan};
+use crate::verbs::stale;
 
 const DELIVERIES: [Kind; 2] = [Kind::DataDelivered, Kind::DeliveryAcknowledged];
 
@@ -35,6 +38,18 @@ struct Collected<'a> {
     totals: Totals,
     /// The latest end of an access that begins in the period.
     last_ms: u64,
+    /// Records that a correction may have moved near the period, and that were not read yet.
+    moved: BTreeSet<LeafIndex>,
+}
+
+impl Collected<'_> {
+    fn add(&mut self, report: &Report) -> anyhow::Result<()> {
+        if self.period.contains(&UnixMillis(report.from_ms)) {
+            self.totals.add_report(report);
+            self.last_ms = self.last_ms.max(if report.is_delivery { 0 } else { report.last_ms });
+        }
+        self.pairing.add(report)
+    }
 }
 
 impl<'a> Reader<'a> {
@@ -54,10 +69,11 @@ impl<'a> Reader<'a> {
         mut records: impl FnMut(&LedgerRecord),
         mut exchanges: impl FnMut(&Exchange) -> anyhow::Result<()>,
     ) -> anyhow::Result<Totals> {
-        let mut collected =
-            Collected { period, pairing: Pairing::new(), totals: Totals::default(), last_ms: 0 };
         let around =
             |margin: u64| days(period.start.0.saturating_sub(margin), period.end.0.saturating_add(margin));
+        let moved = self.corrections.moved_into(around(margin_ms(true)).unwrap_or_default());
+        let mut collected =
+            Collected { period, pairing: Pairing::new(), totals: Totals::default(), last_ms: 0, moved };
         let (near, others) =
             (around(margin_ms(false)), kinds.iter().filter(|kind| !DELIVERIES.contains(kind)));
         let kinds: Vec<Kind> = others
@@ -75,6 +91,12 @@ impl<'a> Reader<'a> {
             if later.is_some_and(|later| later.to_ms > read_ms) {
                 self.read((&[Kind::AccessExecuted], later, read_ms), &mut collected, &mut records).await?;
             }
+        }
+        for leaf in std::mem::take(&mut collected.moved) {
+            let found = self.client.get(RecordName::Leaf(leaf), stale::freshness()).await?;
+            Report::of(&found, &self.corrections, &mut self.owners)
+                .iter()
+                .try_for_each(|it| collected.add(it))?;
         }
         let Collected { pairing, mut totals, .. } = collected;
         let owns = |name: &str| self.client.bureau().is_some_and(|caller| self.owners.is_owner(caller, name));
@@ -103,8 +125,7 @@ impl<'a> Reader<'a> {
             if found.stub.occurred_at.0 < from_ms || basis.end.is_some_and(|end| found.leaf >= end) {
                 return Ok(());
             }
-            let is_within = collected.period.contains(&found.stub.occurred_at);
-            if is_within {
+            if collected.period.contains(&found.stub.occurred_at) {
                 basis.records += 1;
                 basis.withheld += usize::from(found.is_withheld());
                 records(found);
@@ -112,13 +133,8 @@ impl<'a> Reader<'a> {
             if found.is_withheld() {
                 collected.pairing.add_withheld(found);
             }
-            let Some(report) = Report::of(found, corrections, owners) else { return Ok(()) };
-            if is_within {
-                collected.totals.add_report(&report);
-                collected.last_ms =
-                    collected.last_ms.max(if report.is_delivery { 0 } else { report.last_ms });
-            }
-            collected.pairing.add(&report)
+            collected.moved.remove(&found.leaf);
+            Report::of(found, corrections, owners).iter().try_for_each(|report| collected.add(report))
         };
         Box::pin(scan(self.client, question, self.unproven, visit)).await.map(drop)
     }

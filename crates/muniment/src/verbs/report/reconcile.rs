@@ -35,7 +35,7 @@ pub(crate) struct Arguments {
     /// Select exchanges with a report that began before TIME.
     #[arg(long, value_name = "TIME", value_parser = last_time)]
     until: Option<UnixMillis>,
-    /// List matched exchanges too.
+    /// List all matched exchanges too, not only the corrected ones.
     #[arg(long)]
     all: bool,
     /// List only the exchanges in which this bureau submitted or owes a report. The totals cover all.
@@ -61,7 +61,7 @@ pub(super) async fn run(client: &Client, arguments: &Arguments) -> anyhow::Resul
     let bureau = arguments.involving.as_ref().map(|name| reader.bureaus.find(name)).transpose()?;
     let is_listed = |it: &Exchange| {
         arguments.by.is_none()
-            && (arguments.all || it.status() != Status::Matched)
+            && (arguments.all || it.status() != Status::Matched || it.is_corrected())
             && bureau.is_none_or(|bureau| it.bureaus().contains(&Some(bureau.0)))
     };
     let report = Reconciliation::read(reader, &period, is_listed).await?;

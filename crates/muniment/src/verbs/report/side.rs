@@ -3,10 +3,11 @@
 use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Outcome, Side};
-use muniment_core::{Flag, Hash, Verdict, spelling};
+use muniment_core::{Flag, Hash, UnixMillis, Verdict, spelling};
 
 use super::owners::Owners;
-use crate::verbs::corrections::Corrections;
+use crate::utc::utc;
+use crate::verbs::corrections::{Correction, Corrections};
 use crate::verbs::query::digest;
 
 /// The sides, by their index in [`Report::parties`].
@@ -36,9 +37,15 @@ pub(super) struct Party {
     /// The first of its bureau's own names, if that is another one.
     #[prost(string, optional, tag = "2")]
     pub(super) first_name: Option<String>,
-    /// The name's owner when the report was recorded, then today's. Empty if it has none.
+    /// The name's owners at the claimed time, when the report was recorded, and today, as far as it had any.
     #[prost(uint32, repeated, tag = "3")]
     pub(super) owners: Vec<u32>,
+    /// Whether it had no owner when the report was recorded.
+    #[prost(bool, tag = "4")]
+    pub(super) was_open: bool,
+    /// Its owner at the claimed time.
+    #[prost(uint32, optional, tag = "5")]
+    pub(super) owner_then: Option<u32>,
 }
 
 impl Party {
@@ -49,6 +56,11 @@ impl Party {
 
     /// Whether a bureau's report for this party counts.
     pub(super) fn accepts(&self, submitter: u32) -> bool {
+        self.was_open || self.owners.contains(&submitter)
+    }
+
+    /// Whether a bureau may speak for this party today too.
+    pub(super) fn still_accepts(&self, submitter: u32) -> bool {
         self.owners.is_empty() || self.owners.contains(&submitter)
     }
 }
@@ -95,37 +107,56 @@ pub(super) struct Report {
     pub(super) values: Vec<String>,
     #[prost(message, repeated, tag = "11")]
     pub(super) corrections: Vec<Corrected>,
+    /// Other bureaus that submitted the same report later.
+    #[prost(uint32, repeated, tag = "12")]
+    pub(super) also_by: Vec<u32>,
 }
 
 impl Report {
-    /// `None` unless the record is readable and reports a side. An exact repetition (S04) says nothing new.
+    /// `None` unless the record is readable and reports a side. An exact repetition (S04) says nothing new, unless
+    /// it was corrected.
     pub(super) fn of(found: &LedgerRecord, corrections: &Corrections, owners: &mut Owners) -> Option<Self> {
-        let record = found.record.as_ref().filter(|_| !found.stub.verdict.has(Flag::S04))?;
-        let (mut names, side, mut values) = stated(record.body.as_ref()?)?;
-        let correct = |it: &crate::verbs::corrections::Correction| {
-            let field = it.field_in(found).trim_end_matches(".index");
-            let at = |fields: &[&str]| fields.iter().position(|name| *name == field);
-            let name = at(&["exchange", SIDES[0], SIDES[1]]).map(|at| &mut names[at]);
-            let value = comparable(field, &it.value);
-            let slot = name.or_else(|| at(&FIELDS).map(|at| &mut values[at]));
-            let was = slot.map(|slot| std::mem::replace(slot, value)).unwrap_or_default();
-            Corrected { leaf: it.leaf.0, field: field.to_owned(), was, value: it.value.clone() }
-        };
-        let corrections = corrections.of(found).map(correct).collect();
-        let [exchange, parties @ ..] = names;
-        Some(Self {
+        let is_new = !found.stub.verdict.has(Flag::S04) || corrections.of(found).next().is_some();
+        let record = found.record.as_ref().filter(|_| is_new)?;
+        let (mut names, side, values) = stated(record.body.as_ref()?)?;
+        let mut report = Self {
             leaf: found.leaf.0,
             submitter: found.stub.submitter.0,
             is_consumer: side == Side::Consumer,
             is_delivery: !matches!(record.body, Some(Body::AccessExecuted(_))),
-            exchange,
-            parties: parties.map(|name| owners.party(name, found.leaf)).into(),
             from_ms: found.stub.occurred_at.0,
             last_ms: record.occurred_at.unwrap_or_default().end().0.saturating_sub(1),
             verdict: found.stub.verdict.0,
             values,
-            corrections,
-        })
+            ..Self::default()
+        };
+        for it in corrections.of(found) {
+            let field = it.field_in(found).trim_end_matches(".index");
+            let was = report.correct(&mut names, field, it).unwrap_or_default();
+            let (leaf, field, value) = (it.leaf.0, field.to_owned(), it.value.clone());
+            report.corrections.push(Corrected { leaf, field, was, value });
+        }
+        let [exchange, parties @ ..] = names;
+        let parties = parties.map(|name| owners.party(name, found.leaf, UnixMillis(report.from_ms))).into();
+        Some(Self { exchange, parties, ..report })
+    }
+
+    /// Applies a correction, and returns the value before. `None` if reconciliation cannot use it.
+    fn correct(&mut self, names: &mut [String; 3], field: &str, correction: &Correction) -> Option<String> {
+        if let Some(UnixMillis(from_ms)) = correction.new_start() {
+            self.last_ms = from_ms + self.last_ms.saturating_sub(self.from_ms);
+            return Some(utc(UnixMillis(std::mem::replace(&mut self.from_ms, from_ms))));
+        }
+        let value = comparable(field, &correction.value);
+        if field == "side" && !self.is_delivery {
+            let was = SIDES[self.side()].to_owned();
+            self.is_consumer = SIDES.iter().position(|side| *side == value)? == 1;
+            return Some(was);
+        }
+        let at = |fields: &[&str]| fields.iter().position(|name| *name == field);
+        let name = at(&["exchange", SIDES[0], SIDES[1]]).map(|at| &mut names[at]);
+        let slot = name.or_else(|| at(&FIELDS).map(|at| &mut self.values[at]))?;
+        Some(std::mem::replace(slot, value))
     }
 
     /// The index of its side.
@@ -141,6 +172,11 @@ impl Report {
     /// The party whose report would confirm it.
     pub(super) fn other(&self) -> &Party {
         &self.parties[1 - self.side()]
+    }
+
+    /// Whether its submitter does not own the name for which it speaks.
+    pub(super) fn is_unattributed(&self) -> bool {
+        !self.own().owners.contains(&self.submitter)
     }
 
     /// What both sides' IDs must have in common. Hexadecimal parts, such as a UUID, are in lower case.
@@ -219,13 +255,16 @@ fn accessed(access: &AccessExecuted) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// A correction's free text in the form in which a record's own value is compared.
+/// A correction's free text in the form in which a record's own value is compared. It always states something,
+/// so that a bureau cannot end a mismatch by taking its value back.
 fn comparable(field: &str, value: &str) -> String {
     let value = spelling::text(value);
     let converted = match field {
         "provider" | "consumer" | "data_set" => spelling::identifier(&value).ok(),
-        "outcome" => Some(value.to_lowercase().trim_start_matches("outcome_").to_owned()),
-        "rows" | "subjects" | "bytes" | "request_bytes" | "response_bytes" => value.parse().ok().map(nonzero),
+        "outcome" | "side" => Some(value.to_lowercase().trim_start_matches(&format!("{field}_")).to_owned()),
+        "rows" | "subjects" | "bytes" | "request_bytes" | "response_bytes" => {
+            value.parse::<u64>().ok().map(|number| number.to_string())
+        }
         "digest" | "request_digest" | "response_digest" => digest(&value).ok().map(|it| hex(&it)),
         "items" => {
             let mut items: Vec<&str> =
@@ -235,7 +274,8 @@ fn comparable(field: &str, value: &str) -> String {
         }
         _ => None,
     };
-    converted.unwrap_or_else(|| value.into_owned())
+    let value = converted.unwrap_or_else(|| value.into_owned());
+    if value.is_empty() { "(none)".to_owned() } else { value }
 }
 
 /// A record cannot tell 0 from a number that is not stated.

@@ -124,10 +124,10 @@ impl Totals {
     /// Counts an exchange on the day of `at`.
     pub(super) fn add_exchange(&mut self, exchange: &Exchange, at: UnixMillis) {
         let status = exchange.status();
-        let counted = exchange.reports.iter().filter(|_| status != Status::ThirdParty);
+        let counted = exchange.own_reports().iter().filter(|_| status != Status::ThirdParty);
         let verdict = Verdict(counted.fold(0, |bits, report| bits | report.verdict));
         verdict.flags().for_each(|flag| *self.flags.entry(flag).or_default() += 1);
-        if matches!(status, Status::Matched | Status::Mismatched) {
+        if matches!(status, Status::Matched | Status::Mismatched) && !exchange.is_claim {
             *(if exchange.is_independent() { &mut self.independent } else { &mut self.dependent }) += 1;
         }
         let names = [exchange.data_set(), exchange.first().parties[1].key()];

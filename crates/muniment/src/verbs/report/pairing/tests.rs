@@ -22,8 +22,10 @@ const BETWEEN: [&str; 2] = [NAMES[0], NAMES[1]];
 const UNOWNED: [&str; 2] = ["org:port", "org:shop"];
 const START: u64 = 100 * DAY_MS;
 const HOUR: u64 = 3_600_000;
-/// The leaf from which `org:clinic` is Hefei's. It was Bozhou's before.
+/// The leaf from which `org:clinic` is Hefei's. It was Bozhou's before. `org:school` gets its first owner, Hefei, too.
 const MOVED: u64 = 100;
+/// The time of that leaf.
+const MOVED_MS: u64 = START - HOUR;
 
 /// A record before it has a leaf.
 #[derive(Clone, Debug)]
@@ -69,6 +71,10 @@ impl Told {
         Self { at_ms: START + ms, ..self }
     }
 
+    fn before(self, ms: u64) -> Self {
+        Self { at_ms: START - ms, ..self }
+    }
+
     fn id(mut self, id: &str) -> Self {
         if let Body::AccessExecuted(access) = &mut self.body {
             id.clone_into(&mut access.exchange);
@@ -103,15 +109,17 @@ impl Told {
 }
 
 fn owners() -> Owners {
-    let clinic = [Word { code: "org:clinic".to_owned(), label: String::new() }];
+    let words = ["org:clinic", "org:school"].map(|code| Word { code: code.to_owned(), label: String::new() });
     let bureau = |bureau: u32| {
         let own_names = vec![NAMES[bureau as usize - 1].to_owned(), format!("gov:{bureau}")];
-        let parties = if bureau == HEFEI { clinic.to_vec() } else { Vec::new() };
+        let parties = if bureau == HEFEI { words.to_vec() } else { Vec::new() };
         BureauParties { bureau, own_names, parties, leaf_index: Some(MOVED), ..Default::default() }
     };
-    let lists = [(BOZHOU, &clinic[..], 0), (BOZHOU, &[], MOVED - 1), (HEFEI, &clinic, MOVED)];
     let lists =
-        lists.map(|(bureau, words, leaf)| (BureauNumber(bureau), PartyList::of(words, LeafIndex(leaf))));
+        [(BOZHOU, &words[..1], 0, 0), (BOZHOU, &[], MOVED - 1, MOVED_MS), (HEFEI, &words, MOVED, MOVED_MS)];
+    let lists = lists.map(|(bureau, words, leaf, at_ms)| {
+        (BureauNumber(bureau), PartyList::of(words, LeafIndex(leaf)), UnixMillis(at_ms))
+    });
     Owners::new(Parties::new(true, (1..=3).map(bureau).collect()), lists.into())
 }
 
@@ -183,7 +191,10 @@ fn opposite_sides_of_one_id_with_another_party_are_one_mismatch() {
     check(&[provided(HEFEI, UNOWNED, 5), consumed(BOZHOU, ["org:port", "org:shop2"], 5)], &expected);
     // Hefei contradicts Bozhou's report. Bozhou has no say in what Hefei reports of Wuhu.
     let expected = ["one-sided 1, awaits 3", "mismatched 2 1, consumer: bureau:wuhu | bureau:bozhou"];
-    check(&[provided(HEFEI, [NAMES[0], NAMES[2]], 5), consumed(BOZHOU, BETWEEN, 5)], &expected);
+    let told = [provided(HEFEI, [NAMES[0], NAMES[2]], 5), consumed(BOZHOU, BETWEEN, 5)];
+    check(&told, &expected);
+    let claim = &reconcile(1, &told, None)[1];
+    assert_eq!((claim.bureaus(), claim.is_independent()), (vec![Some(BOZHOU)], false), "it is not Hefei's");
     // Unrelated systems count from the same number.
     check(
         &[provided(HEFEI, UNOWNED, 5), consumed(BOZHOU, ["org:a", "org:b"], 5)],
@@ -211,7 +222,35 @@ fn a_report_still_counts_after_its_name_has_moved_but_a_later_one_does_not() {
 }
 
 #[test]
-fn a_name_without_an_owner_counts_and_its_only_reporter_is_awaited() {
+fn a_former_owner_owes_and_supplies_the_reports_of_its_time_and_no_later_ones() {
+    let after_move = |told: &[Told]| in_words(&reconcile(MOVED + 1, told, None));
+    let parties = [NAMES[2], "org:clinic"];
+    let [provider, late] = [provided(WUHU, parties, 5), consumed(BOZHOU, parties, 5).before(2 * HOUR)];
+    assert_eq!(after_move(&[provider.clone().before(2 * HOUR)]), ["one-sided 101, awaits 2"]);
+    assert_eq!(after_move(&[provider.clone().before(2 * HOUR), late.clone()]), ["matched 101 102"]);
+    assert_eq!(after_move(&[provider, late]), ["one-sided 101, awaits 1", "one-sided 102, awaits 3"]);
+}
+
+#[test]
+fn assigning_a_name_keeps_earlier_reports_unless_the_owner_reported_too() {
+    let parties = [NAMES[2], "org:school"];
+    let told = [provided(WUHU, parties, 5), consumed(BOZHOU, parties, 5), provided(WUHU, parties, 5).id("y")];
+    check(&told, &["matched 1 2", "one-sided 3, awaits 2"]);
+    assert!(reconcile(1, &told, None)[0].reports[1].is_unattributed());
+    let framed = [provided(WUHU, parties, 5), consumed(BOZHOU, parties, 1), consumed(HEFEI, parties, 5)];
+    check(&framed, &["matched 1 3", "third-party 2"]);
+    check(&told[2..], &["one-sided 1, awaits 1"]);
+}
+
+#[test]
+fn a_copy_of_a_report_hides_neither_bureau() {
+    let told = [provided(HEFEI, UNOWNED, 5), consumed(WUHU, UNOWNED, 5), consumed(BOZHOU, UNOWNED, 5)];
+    check(&told, &["matched 1 2"]);
+    assert_eq!(reconcile(1, &told, None)[0].bureaus(), [HEFEI, BOZHOU, WUHU].map(Some));
+}
+
+#[test]
+fn a_name_without_an_owner_counts_and_its_usual_reporter_is_awaited() {
     let told = [provided(HEFEI, UNOWNED, 5), consumed(WUHU, UNOWNED, 5), provided(HEFEI, UNOWNED, 5).id("y")];
     check(&told, &["matched 1 2", "one-sided 3, awaits 3"]);
     assert!(reconcile(1, &told, None)[0].reports.iter().all(|report| report.own().owners.is_empty()));
@@ -219,6 +258,8 @@ fn a_name_without_an_owner_counts_and_its_only_reporter_is_awaited() {
         &[&told[..], &[consumed(BOZHOU, UNOWNED, 5).id("z")]].concat(),
         &["matched 1 2", "one-sided 3", "one-sided 4, awaits 1"],
     );
+    let further = [consumed(BOZHOU, UNOWNED, 5).id("z"), consumed(WUHU, UNOWNED, 5).id("w")];
+    assert_eq!(reconcile(1, &[&told[..], &further].concat(), None)[1].awaited, Some(WUHU));
 }
 
 #[test]
@@ -252,6 +293,9 @@ fn exchanges_under_one_id_are_paired_by_time_where_that_is_unique() {
     // The consumer's clock is so far ahead that each report is nearest to the next exchange.
     let skewed = [1, 2, 3].map(|rows| exchange(rows * 10_000, 8_000, [rows, rows])).concat();
     assert!(reconcile(1, &skewed, None).iter().all(|it| it.status() == Status::Ambiguous));
+    // It is ahead by just the time between two exchanges.
+    let shifted = [1, 2, 3].map(|rows| exchange(rows * HOUR, HOUR, [rows, rows])).concat();
+    assert!(reconcile(1, &shifted, None).iter().all(|it| it.status() == Status::Ambiguous));
     check(&exchange(0, 3 * DAY_MS, [1, 2]), &["one-sided 1, awaits 2", "one-sided 2, awaits 1"]);
     check(&exchange(0, 3 * DAY_MS, [1, 1]), &["matched 1 2"]);
 
@@ -299,6 +343,37 @@ fn the_submitter_s_latest_correction_is_compared_and_no_other_bureau_s() {
     );
 }
 
+#[test]
+fn a_side_and_a_time_can_be_corrected_but_a_value_cannot_be_taken_back() {
+    let provider = provided(HEFEI, BETWEEN, 5);
+    let wrong_side =
+        [provider.clone(), provided(BOZHOU, BETWEEN, 5), correction(BOZHOU, 2, "side", "SIDE_CONSUMER")];
+    check(&wrong_side, &["matched 1 2"]);
+    for (field, value) in
+        [("occurred_at", "1970-04-11T08:00:00+08:00"), ("occurred_at.from_ms", "8640000000")]
+    {
+        let early = consumed(BOZHOU, BETWEEN, 4).before(30 * DAY_MS);
+        check(
+            &[provider.clone(), early, correction(BOZHOU, 2, field, value)],
+            &["mismatched 1 2, rows: 5 | 4"],
+        );
+    }
+    for (value, shown) in [("0", "0"), ("", "(none)")] {
+        let told = [provider.clone(), consumed(BOZHOU, BETWEEN, 4), correction(BOZHOU, 2, "rows", value)];
+        check(&told, &[&format!("mismatched 1 2, rows: 5 | {shown}")]);
+    }
+}
+
+#[test]
+fn an_exact_repetition_counts_only_if_it_was_corrected() {
+    let mut repeated = provided(HEFEI, BETWEEN, 5).at_leaf(2, true);
+    repeated.stub.verdict = repeated.stub.verdict.with(muniment_core::Flag::S04);
+    let mut corrections = Corrections::default();
+    assert!(Report::of(&repeated, &corrections, &mut owners()).is_none());
+    corrections.add(&correction(HEFEI, 2, "exchange", "y").at_leaf(3, true));
+    assert_eq!(Report::of(&repeated, &corrections, &mut owners()).unwrap().exchange, "y");
+}
+
 /// A record of one of these bureaus, with few enough values that they collide.
 fn any_told(submitters: &'static [u32], names: &'static [&str]) -> impl Strategy<Value = Told> {
     let (name, submitter) = (prop::sample::select(names), prop::sample::select(submitters));
@@ -332,5 +407,6 @@ proptest! {
         let mut after = reconcile(MOVED + 1, &[own, third].concat(), None);
         after.retain(|exchange| exchange.first().submitter != WUHU);
         prop_assert_eq!(in_words(&after), in_words(&before));
+        prop_assert!(after.iter().map(Exchange::bureaus).eq(before.iter().map(Exchange::bureaus)));
     }
 }
