@@ -11,6 +11,7 @@ use serde_json::Value;
 use super::corrections::Corrections;
 use super::stale;
 use super::view::kind_name;
+use crate::console;
 use crate::exit::Exit;
 use crate::proto_json;
 
@@ -46,9 +47,21 @@ impl Corrected {
         Ok(all)
     }
 
-    /// Reads the corrections of one record. A query uses the index, but needs a quorum and members of 0.2.0 or
+    /// Reads the corrections of one record. If that fails, as on a damaged copy, the record is still shown: this
+    /// prints a warning and returns `None`.
+    pub(super) async fn read(client: &Client, record: &LedgerRecord) -> anyhow::Result<Option<Vec<Self>>> {
+        match Box::pin(Self::fetch(client, record)).await {
+            Err(error) if Exit::of(&error) != Exit::Tampered => {
+                console::note(format_args!("CORRECTIONS NOT READ, so this record may have some: {error:#}"))?;
+                Ok(None)
+            }
+            read => read.map(Some),
+        }
+    }
+
+    /// A query uses the index, but needs a quorum and members of 0.2.0 or
     /// later. Reading the record needs neither, so a list is the fallback.
-    pub(super) async fn read(client: &Client, record: &LedgerRecord) -> anyhow::Result<Vec<Self>> {
+    async fn fetch(client: &Client, record: &LedgerRecord) -> anyhow::Result<Vec<Self>> {
         if record.record.is_none() {
             return Ok(Vec::new());
         }

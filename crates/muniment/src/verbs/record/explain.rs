@@ -45,9 +45,9 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
     };
     let corrected = Box::pin(Corrected::read(client, &record)).await?;
     let mut later = disclosures::of(client, &record).await?;
-    lines.extend(corrected.iter().map(|it| ("corrected", it.to_string())));
+    lines.extend(corrected.iter().flatten().map(|it| ("corrected", it.to_string())));
     lines.extend(later.iter().filter_map(disclosures::in_words).map(|it| ("disclosed", it)));
-    for correction in &corrected {
+    for correction in corrected.iter().flatten() {
         later.push(client.get(RecordName::Leaf(LeafIndex(correction.leaf)), stale::freshness()).await?);
     }
     later.sort_by_key(|it| it.leaf);

@@ -35,7 +35,7 @@ pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Re
         ("record digest", record.record_digest.to_string()),
         ("proven", proven.unwrap_or_else(|| "not yet: no checkpoint covers it".to_owned())),
     ];
-    lines.extend(corrected.iter().map(|it| ("corrected", it.to_string())));
+    lines.extend(corrected.iter().flatten().map(|it| ("corrected", it.to_string())));
     let body = match &json["record"] {
         serde_json::Value::Null if record.is_withheld() => "withheld".to_owned(),
         serde_json::Value::Null => "written by the ledger".to_owned(),

@@ -223,5 +223,6 @@ fn assert_served(old: &mut Bureaus) {
     assert!(!old.at(RESUBMIT).exists());
     old.start_replica(block(RECOVERY, "archive"));
     assert_ne!(old.ask_replica("muniment --deadline 2 receipt get 50").code, 0);
-    old.ask_replica(&format!("for leaf in 49 51; do {each}; done")).expect_code(0);
+    let said = old.ask_replica(&format!("for leaf in 49 51; do {each}; done")).expect_code(0).stderr;
+    assert!(said.contains("CORRECTIONS NOT READ"), "the lost leaf may be a correction: {said}");
 }
