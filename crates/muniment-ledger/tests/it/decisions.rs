@@ -77,7 +77,7 @@ fn the_catalogue_changes_version_by_version_and_by_its_publisher_alone() {
             "granted after that",
             HEFEI,
             grant(&[DATA_SET], 0, 0).into(),
-            "DECISION_REFUSED authorisation_granted.grantor",
+            "DECISION_REFUSED authorisation_granted.data_sets",
         ),
     ];
     check(&mut scene, steps);
@@ -159,7 +159,12 @@ fn only_the_provider_of_every_data_set_grants() {
     let by_consumer = v1::AuthorisationGranted { grantor: CONSUMER.to_owned(), ..grant(&[DATA_SET], 0, 0) };
     let refused = "DECISION_REFUSED authorisation_granted.grantor";
     let steps: Vec<Told> = vec![
-        ("unknown data set", HEFEI, grant(&["dataset:unknown"], 0, 0).into(), refused),
+        (
+            "unknown data set",
+            HEFEI,
+            grant(&["dataset:unknown"], 0, 0).into(),
+            "DECISION_REFUSED authorisation_granted.data_sets",
+        ),
         ("another grantor", HEFEI, by_consumer.into(), refused),
         ("one data set of another", HEFEI, grant(&[foreign, DATA_SET], 0, 0).into(), refused),
         ("in the provider's name, by another bureau", BOZHOU, grant(&[DATA_SET], 0, 0).into(), refused),

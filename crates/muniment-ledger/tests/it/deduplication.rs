@@ -124,7 +124,7 @@ fn a_submission_of_which_nothing_was_appended_may_be_tried_again() {
     let mut scene = Scene::new(Suite::Blake3);
     let records = [scene.record(HEFEI, grant(&[DATA_SET], 0, 0))];
     let id = scene.id();
-    let refused = "DECISION_REFUSED authorisation_granted.grantor";
+    let refused = "DECISION_REFUSED authorisation_granted.data_sets";
     assert_eq!(told_all(&scene.submit_as(HEFEI, id, &records)), [refused]);
     scene.append(HEFEI, published(DATA_SET));
     scene.now += 1;
@@ -148,7 +148,7 @@ fn a_refused_decision_stays_refused_when_its_signed_bytes_come_back() {
         muniment_ledger::PartOutcome::Admission(admission) => told_all(&admission.outcomes),
         other => panic!("{other:?}"),
     };
-    let refused = "DECISION_REFUSED authorisation_granted.grantor";
+    let refused = "DECISION_REFUSED authorisation_granted.data_sets";
     assert_eq!(told_again(&mut scene), [refused, "leaf A01", refused]);
     scene.append(HEFEI, published(DATA_SET));
     let again = "DECISION_REFUSED request_id";
@@ -275,7 +275,7 @@ fn an_id_of_which_only_rows_of_a_stream_were_appended_may_be_tried_again() {
     };
     let records = [row, scene.record(HEFEI, grant(&[DATA_SET], 0, 0))];
     let id = scene.id();
-    let refused = "DECISION_REFUSED authorisation_granted.grantor";
+    let refused = "DECISION_REFUSED authorisation_granted.data_sets";
     assert_eq!(told_all(&scene.submit_as(HEFEI, id, &records)), ["leaf A01", refused]);
     scene.append(HEFEI, published(DATA_SET));
     scene.now += 1;

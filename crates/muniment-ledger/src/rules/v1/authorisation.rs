@@ -60,7 +60,13 @@ pub(super) fn granted(
     body: &v1::AuthorisationGranted,
 ) -> Result<Effects, Rejection> {
     let field = |name: &str| format!("authorisation_granted.{name}");
-    check_grantor(world, candidate, &body.grantor, &body.data_sets, &field("grantor"))?;
+    check_grantor(
+        world,
+        candidate,
+        &body.grantor,
+        &body.data_sets,
+        [&field("grantor"), &field("data_sets")],
+    )?;
     let mut authorisation = Authorisation {
         submitter: candidate.submitter,
         grantor: body.grantor.clone(),
@@ -74,7 +80,7 @@ pub(super) fn granted(
     if body.application.is_some() {
         let field = field("application");
         let (leaf, application) = open_application(world, body.application.as_ref(), &field)?;
-        check_grantor(world, candidate, &body.grantor, &application.data_sets, &field)?;
+        check_grantor(world, candidate, &body.grantor, &application.data_sets, [&field; 2])?;
         if !world.is_same_party(&application.applicant, &body.grantee) {
             return Err(refuse(&field, "was made by another applicant than the grantee"));
         }
@@ -94,7 +100,7 @@ pub(super) fn denied(
     let field = "authorisation_denied.application";
     let (leaf, application) = open_application(world, body.application.as_ref(), field)?;
     let grantor = "authorisation_denied.grantor";
-    check_grantor(world, candidate, &body.grantor, &application.data_sets, grantor)?;
+    check_grantor(world, candidate, &body.grantor, &application.data_sets, [grantor, field])?;
     Ok(Effects::of(&leaf, Application { state: ApplicationState::Denied, ..application.clone() }))
 }
 
@@ -112,7 +118,7 @@ pub(super) fn amended(
     {
         return Err(refuse(&field("terms"), "must keep grantor and grantee: grant a new authorisation"));
     }
-    check_grantor(world, candidate, &terms.grantor, &terms.data_sets, &field("terms.data_sets"))?;
+    check_grantor(world, candidate, &terms.grantor, &terms.data_sets, [&field("terms.data_sets"); 2])?;
     let effective = UnixMillis(body.effective_ms);
     if authorisation.versions.last().is_some_and(|last| effective < last.effective) {
         return Err(refuse(&field("effective_ms"), "lies before the version that it replaces"));
@@ -251,10 +257,10 @@ fn check_grantor(
     candidate: &Candidate<'_>,
     grantor: &str,
     data_sets: &[String],
-    field: &str,
+    [field, data_sets_field]: [&str; 2],
 ) -> Result<(), Rejection> {
     for data_set in data_sets {
-        let entry = entry(world, data_set, field)?;
+        let entry = entry(world, data_set, data_sets_field)?;
         if !world.is_same_party(&entry.provider, grantor) {
             return Err(refuse(field, "is not the provider of every data set"));
         }
