@@ -30,6 +30,8 @@ const ALONE: &str =
 pub(crate) enum Purpose {
     /// It does not.
     Read,
+    /// It does not, and the endpoint at this position gave a bad answer, so the ones after it are asked first.
+    ReadAfter(usize),
     /// It does not, and only the first endpoint may see it.
     Private,
     /// It does, under this request id.
@@ -44,14 +46,15 @@ impl Purpose {
         if unproven { Self::Private } else { Self::Read }
     }
 
-    /// Updates the routing of a write that the client can sign, after a fault at a member. Returns whether the
-    /// write should go on at the next member, although the refusal itself would not say so.
-    pub(crate) async fn reroute(&mut self, member: &Member, fault: &Fault) -> bool {
+    /// Updates the routing after a fault at a member. Returns whether the call should go on at the next member,
+    /// although the refusal itself would not say so.
+    pub(crate) fn reroute(&mut self, member: &Member, fault: &Fault) -> bool {
         let Fault::Refused(report) = fault else { return false };
         match (*self, report.reason) {
             // The member may be cut off from a majority that the client can reach.
-            (Self::Signed(_), Reason::NoQuorum | Reason::NotLeader | Reason::OutcomeUnknown) => {
-                member.failed().await
+            (_, Reason::NoQuorum | Reason::NotLeader | Reason::OutcomeUnknown) => {
+                member.lost_quorum();
+                return !matches!(self, Self::Write(_) | Self::Private);
             }
             // The key has expired or is revoked, so only the client's own member is left.
             (Self::Signed(id) | Self::Write(id), Reason::BadSignature)
@@ -119,26 +122,34 @@ impl Caller {
         Self { members, dialler, deadline, retry, next: AtomicUsize::new(0), leader: Default::default() }
     }
 
-    /// Members in the order in which to try them: in turn, and failing ones last. A write prefers the caller's own
-    /// bureau's, then the leader. An unsigned write leaves out those known to be of other bureaus.
+    /// Members in the order in which to try them: the own bureau's in turn, unknown ones, the others, and avoided
+    /// ones last. Among equals a write prefers the leader. An unsigned write leaves out those of other bureaus.
     pub(crate) fn order(&self, purpose: Purpose) -> Vec<Arc<Member>> {
-        if purpose == Purpose::Private {
-            return self.members.iter().take(1).cloned().collect();
+        let mut order = self.members.clone();
+        match purpose {
+            Purpose::Private => return order.into_iter().take(1).collect(),
+            Purpose::ReadAfter(position) => order.rotate_left(position + 1),
+            Purpose::Read | Purpose::Write(_) | Purpose::Signed(_) => {
+                order.sort_by_key(|member| member.bureau());
+                let own = order.iter().take_while(|member| member.bureau() == Bureau::Own).count();
+                order[..own].rotate_left(self.next.fetch_add(1, Ordering::Relaxed) % own.max(1));
+            }
         }
-        let turn = self.next.fetch_add(1, Ordering::Relaxed) % self.members.len().max(1);
-        let mut order: Vec<_> = self.members[turn..].iter().chain(&self.members[..turn]).cloned().collect();
-        if purpose != Purpose::Read {
+        if matches!(purpose, Purpose::Write(_) | Purpose::Signed(_)) {
             let leader = self.leader.lock().unwrap_or_else(std::sync::PoisonError::into_inner).clone();
             order.sort_by_key(|member| (member.bureau(), leader.as_ref() != Some(&member.address)));
         }
-        if matches!(purpose, Purpose::Signed(_)) {
-            let avoided =
-                order.iter().filter(|member| member.is_failing() && member.bureau() != Bureau::Other);
-            avoided.for_each(|member| member.probe(&self.dialler));
-        }
         order.retain(|member| self.is_asked(member, purpose));
-        order.sort_by_key(|member| member.is_failing());
+        if order.len() > 1 {
+            order.iter().filter(|member| member.is_avoided()).for_each(|member| member.probe(&self.dialler));
+        }
+        order.sort_by_key(|member| member.is_avoided());
         order
+    }
+
+    /// The purpose of a read that repeats one which a member answered badly.
+    pub(crate) fn after(&self, member: &Arc<Member>) -> Purpose {
+        self.members.iter().position(|it| Arc::ptr_eq(it, member)).map_or(Purpose::Read, Purpose::ReadAfter)
     }
 
     /// Whether a member is one of those to try.
@@ -191,7 +202,7 @@ impl Caller {
                 };
                 is_shut_out &= matches!(fault, Fault::Dial(DialError::CertificateRefused(_)));
                 is_reached |= !matches!(fault, Fault::Dial(_));
-                let is_rerouted = purpose.reroute(&member, &fault).await;
+                let is_rerouted = purpose.reroute(&member, &fault);
                 let goes_on = tried.note(purpose, &member, fault, name, is_rerouted)?;
                 match goes_on {
                     Next::Member => {}

@@ -4,18 +4,17 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
+use muniment_core::checkpoint::Checkpoint;
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
-use muniment_core::{BureauNumber, Reason, UnixMillis};
+use muniment_core::{BureauNumber, UnixMillis};
 use muniment_proto::bounds::ANSWER_BYTES_MAX;
 use muniment_proto::header::Header;
-use muniment_proto::proof::ConsistencyProof;
 use muniment_proto::v1::ledger_service_client::LedgerServiceClient;
-use muniment_proto::{FieldError, metadata, v1};
-use tokio::sync::Mutex;
+use muniment_proto::{FieldError, v1};
 use tonic::transport::Channel;
 
 use crate::call::{Answered, Caller, Purpose};
+use crate::consistency::Comparisons;
 use crate::error::Error;
 use crate::evidence::EvidenceError;
 use crate::options::{Options, OptionsError};
@@ -23,19 +22,10 @@ use crate::pin::Pins;
 use crate::prepared::now;
 use crate::signer::Signer;
 use crate::tls::Dialler;
-use crate::verifier::{Verifier, forked, rolled_back};
+use crate::verifier::Verifier;
 
 /// How far a clock may be off before request ids follow the ledger's time instead: well below the window of two minutes.
 const CLOCK_TOLERANCE_MS: u64 = 30_000;
-
-/// What a checkpoint came with.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Asked {
-    /// A receipt: an older one is as good, and those that were met before are not asked about again.
-    Receipt,
-    /// The question for the newest: an older one may be all that is left after a rollback.
-    Newest,
-}
 
 /// A client of one ledger.
 #[derive(Clone)]
@@ -48,8 +38,7 @@ struct Inner {
     verifier: Verifier,
     signer: Option<Signer>,
     pins: Pins,
-    /// One checkpoint is compared with the pin at a time.
-    turn: Mutex<()>,
+    comparisons: Comparisons,
     bureau: Option<BureauNumber>,
     state_dir: Option<PathBuf>,
     clock_offset_ms: AtomicI64,
@@ -103,7 +92,7 @@ impl Client {
                 verifier: Verifier::new(trust),
                 signer,
                 pins,
-                turn: Mutex::new(()),
+                comparisons: Comparisons::default(),
                 bureau: options.bureau,
                 state_dir: options.state_dir.clone(),
                 clock_offset_ms: AtomicI64::new(0),
@@ -149,6 +138,10 @@ impl Client {
         &self.inner.pins
     }
 
+    pub(crate) fn comparisons(&self) -> &Comparisons {
+        &self.inner.comparisons
+    }
+
     pub(crate) fn verifier(&self) -> &Verifier {
         &self.inner.verifier
     }
@@ -186,134 +179,6 @@ impl Client {
             self.caller().hint(&leader.client_address);
         }
         Ok(header)
-    }
-
-    /// Whether this very checkpoint was verified and proven consistent with the pin before.
-    pub(crate) fn has_met(&self, checkpoint: &CheckpointBody) -> bool {
-        self.inner.pins.has_met(checkpoint)
-    }
-
-    /// Takes in a checkpoint: verifies it, proves it consistent with the pin, and pins it if it is newer. Answers the newest.
-    pub(crate) async fn take(
-        &self,
-        call: &'static str,
-        endpoint: &str,
-        offered: Checkpoint,
-        asked: Asked,
-    ) -> Result<Checkpoint, Error> {
-        let pins = &self.inner.pins;
-        let known = || {
-            let newest = pins.newest()?;
-            let is_known =
-                newest.body == offered.body || (asked == Asked::Receipt && pins.has_met(&offered.body));
-            is_known.then_some(newest)
-        };
-        if let Some(newest) = known() {
-            return Ok(newest);
-        }
-        let _turn = self.inner.turn.lock().await;
-        if let Some(newest) = known() {
-            return Ok(newest);
-        }
-        let newest = self.take_in(call, endpoint, &offered).await?;
-        pins.meet(&offered.body);
-        Ok(newest)
-    }
-
-    /// [`Self::take`] of a checkpoint that was not met before, one at a time.
-    async fn take_in(
-        &self,
-        call: &'static str,
-        endpoint: &str,
-        offered: &Checkpoint,
-    ) -> Result<Checkpoint, Error> {
-        let fault = |fault| Error::evidence(call, endpoint, fault);
-        self.reach(offered).await?;
-        self.verifier().checkpoint(offered).map_err(fault)?;
-        let pins = &self.inner.pins;
-        loop {
-            let pinned = self.pin().await?;
-            let Some(pinned) = pinned else {
-                if pins.replace(None, offered)? {
-                    return Ok(offered.clone());
-                }
-                continue;
-            };
-            let (old, new) = (&pinned.body, &offered.body);
-            if new.size == old.size {
-                if new.root != old.root {
-                    return Err(fault(forked(old, new, "both have the same size".to_owned())));
-                }
-                pins.note(&pinned);
-                return Ok(pinned);
-            }
-            if new.size < old.size {
-                self.prove(old, new, old).await?;
-                pins.note(&pinned);
-                return Ok(pinned);
-            }
-            self.prove(old, old, new).await?;
-            if pins.replace(Some(&pinned), offered)? {
-                return Ok(offered.clone());
-            }
-        }
-    }
-
-    /// Proves that the tree of `newer` begins with that of `older`; one of the two is `pinned`.
-    async fn prove(
-        &self,
-        pinned: &CheckpointBody,
-        older: &CheckpointBody,
-        newer: &CheckpointBody,
-    ) -> Result<(), Error> {
-        const CALL: &str = "GetConsistencyProof";
-        if older.size.0 == 0 {
-            return Ok(());
-        }
-        let offered = if pinned == newer { older } else { newer };
-        // A proof that does not hold may be one member's fault: another one is asked before it counts as a fork.
-        let mut why = String::new();
-        let mut endpoint = String::new();
-        for _ in 0..2 {
-            let request = v1::GetConsistencyProofRequest { from_size: older.size.0, to_size: newer.size.0 };
-            let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
-                ledger.get_consistency_proof(request).await
-            });
-            let Answered { answer, member } = match answered.await {
-                Ok(answered) => answered,
-                Err(error) => return Err(self.is_rollback(error, pinned)),
-            };
-            self.header(CALL, &member.address, answer.header.clone())?;
-            let proof =
-                ConsistencyProof::try_from(&answer).map_err(|fault| broken(CALL, &member.address, fault))?;
-            let of_these = proof.from == older.size && proof.to == newer.size;
-            match self.verifier().consistency(older, newer, &proof.path) {
-                Ok(()) if of_these => return Ok(()),
-                Ok(()) => "the proof is for other sizes".clone_into(&mut why),
-                Err(error) => why = error.to_string(),
-            }
-            endpoint.clone_from(&member.address);
-        }
-        Err(Error::evidence(CALL, &endpoint, forked(pinned, offered, why)))
-    }
-
-    /// A size beyond the tree, of which a cosigned checkpoint exists, is a rollback; any other error is itself.
-    pub(crate) fn is_rollback(&self, error: Error, pinned: &CheckpointBody) -> Error {
-        match error {
-            Error::Refused(refusal) if refusal.report.reason == Reason::ResumePointUnavailable => {
-                let found = refusal.report.number(metadata::TREE_SIZE);
-                Error::evidence(refusal.call, &refusal.endpoint, rolled_back(pinned, found))
-            }
-            other => other,
-        }
-    }
-
-    /// Asks whether the tree still has as many leaves as the pin says.
-    pub(crate) async fn insist_on_pin(&self) -> Result<(), Error> {
-        match self.pin().await? {
-            Some(pinned) => self.prove(&pinned.body, &pinned.body, &pinned.body).await,
-            None => Ok(()),
-        }
     }
 
     /// Calls the ledger's service.

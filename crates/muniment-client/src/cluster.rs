@@ -12,7 +12,8 @@ use muniment_proto::v1;
 use tokio::time::Instant;
 
 use crate::call::Fault;
-use crate::client::{Asked, Client, ledger, refuted};
+use crate::client::{Client, ledger, refuted};
+use crate::consistency::Asked;
 use crate::error::Error;
 use crate::member::Member;
 

@@ -23,6 +23,7 @@
 mod call;
 mod client;
 mod cluster;
+mod consistency;
 mod error;
 mod evidence;
 mod first_word;
@@ -38,6 +39,7 @@ mod raw;
 mod reads;
 mod record;
 mod signer;
+mod stream_receipts;
 mod submit;
 mod submit_stream;
 mod tls;

@@ -17,7 +17,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// The least time between two probes of a member, and the longest that one waits.
 const PROBE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Whose node it is, in the order of preference for writes.
+/// Whose node it is, in the order of preference.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub(crate) enum Bureau {
@@ -38,6 +38,8 @@ pub(crate) struct Member {
     bureau: AtomicU8,
     /// Whether the last call to it failed for want of an answer.
     is_failing: AtomicBool,
+    /// Whether it said that it has no majority, and no probe has shown otherwise since.
+    lacks_quorum: AtomicBool,
     is_being_probed: AtomicBool,
 }
 
@@ -48,6 +50,7 @@ impl Member {
             channel: Mutex::new(None),
             bureau: AtomicU8::new(Bureau::Unknown as u8),
             is_failing: AtomicBool::new(false),
+            lacks_quorum: AtomicBool::new(false),
             is_being_probed: AtomicBool::new(false),
         }
     }
@@ -64,8 +67,14 @@ impl Member {
         self.bureau.store(bureau as u8, Ordering::Relaxed);
     }
 
-    pub(crate) fn is_failing(&self) -> bool {
-        self.is_failing.load(Ordering::Relaxed)
+    /// Whether other members are tried first.
+    pub(crate) fn is_avoided(&self) -> bool {
+        self.is_failing.load(Ordering::Relaxed) || self.lacks_quorum.load(Ordering::Relaxed)
+    }
+
+    /// Avoids it until a probe succeeds. A member that is cut off from its peers still answers some calls.
+    pub(crate) fn lost_quorum(&self) {
+        self.lacks_quorum.store(true, Ordering::Relaxed);
     }
 
     pub(crate) fn answered(&self) {
@@ -79,7 +88,7 @@ impl Member {
         *self.channel.lock().await = None;
     }
 
-    /// Finds out in the background whether a failing member reaches a majority again, so that no write waits for that.
+    /// Finds out in the background whether an avoided member reaches a majority again, so that no call waits for that.
     pub(crate) fn probe(self: &Arc<Self>, dialler: &Dialler) {
         if self.is_being_probed.swap(true, Ordering::Relaxed) {
             return;
@@ -92,7 +101,10 @@ impl Member {
                 ledger(channel).get_statistics(v1::GetStatisticsRequest::default()).await.ok()
             };
             match tokio::time::timeout(PROBE_INTERVAL, linearizable_read).await {
-                Ok(Some(_)) => member.answered(),
+                Ok(Some(_)) => {
+                    member.answered();
+                    member.lacks_quorum.store(false, Ordering::Relaxed);
+                }
                 Ok(None) | Err(_) => member.failed().await,
             }
             member.is_being_probed.store(false, Ordering::Relaxed);

@@ -110,9 +110,10 @@ impl Client {
     /// before the others have been asked.
     async fn follow(&self, min_epoch: u64) -> Result<(String, v1::GetMembersResponse), Error> {
         let mut others = self.caller().members.len().saturating_sub(1);
+        let mut purpose = Purpose::Read;
         loop {
             let request = v1::GetMembersRequest { min_epoch };
-            let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+            let answered = self.call(CALL, purpose, request, |mut ledger, request| async move {
                 ledger.get_members(request).await
             });
             let Answered { answer, member } = answered.await?;
@@ -132,6 +133,7 @@ impl Client {
                 return Err(broken(CALL, &member.address, FieldError::invalid("handovers", fault)));
             }
             others -= 1;
+            purpose = self.caller().after(&member);
         }
     }
 }

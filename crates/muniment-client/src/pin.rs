@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use muniment_core::LedgerId;
@@ -48,12 +49,26 @@ pub(crate) struct Pins {
     /// What was cosigned and consistent with the pin when it was met, newest last: submissions that were sealed together
     /// bring the same checkpoint.
     met: Mutex<VecDeque<CheckpointBody>>,
+    is_writable: AtomicBool,
 }
 
 impl Pins {
     pub(crate) fn new(state_dir: Option<&Path>, ledger: &LedgerId) -> Self {
         let file = state_dir.map(|dir| dir.join(format!("{ledger}.checkpoint")));
-        Self { file, newest: Mutex::new(None), met: Mutex::default() }
+        Self { file, newest: Mutex::new(None), met: Mutex::default(), is_writable: AtomicBool::new(false) }
+    }
+
+    /// Fails if a pin could not be stored, so that a record is not written without its receipt.
+    pub(crate) fn check_writable(&self) -> Result<(), StateError> {
+        if let Some(file) = &self.file
+            && !self.is_writable.load(Ordering::Relaxed)
+        {
+            let dir = file.parent().unwrap_or(Path::new("."));
+            let created = std::fs::create_dir_all(dir).and_then(|()| tempfile::NamedTempFile::new_in(dir));
+            created.map_err(|source| StateError::Io { verb: "write", file: file.clone(), source })?;
+            self.is_writable.store(true, Ordering::Relaxed);
+        }
+        Ok(())
     }
 
     /// What this process verified last.

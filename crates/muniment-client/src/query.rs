@@ -10,7 +10,8 @@ use muniment_proto::{FieldError, v1};
 use thiserror::Error;
 
 use crate::call::{Answered, Purpose};
-use crate::client::{Asked, Client, broken, refuted};
+use crate::client::{Client, broken, refuted};
+use crate::consistency::Asked;
 use crate::error::{Class, Error};
 use crate::record::LedgerRecord;
 use crate::verifier::rolled_back;

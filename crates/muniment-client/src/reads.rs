@@ -14,7 +14,8 @@ use muniment_proto::v1;
 use muniment_proto::v1::get_record_request::Name;
 
 use crate::call::{Answered, Purpose};
-use crate::client::{Asked, Client, broken, refuted};
+use crate::client::{Client, broken, refuted};
+use crate::consistency::Asked;
 use crate::error::Error;
 use crate::evidence::EvidenceError;
 use crate::record::LedgerRecord;

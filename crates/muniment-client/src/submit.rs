@@ -26,7 +26,7 @@ pub struct Submitted {
     pub level: Level,
     /// Whether it was there before.
     pub duplicate: bool,
-    /// The receipt, verified; from [`Client::submit`] at [`Level::Cosigned`] only.
+    /// The receipt, verified; from [`Client::submit`] at [`Level::Cosigned`], and [`Client::submit_stream_with_receipts`].
     pub receipt: Option<VerifiedReceipt>,
     /// The id under which it was submitted in the end, where the caller's was too old or ahead of the ledger's time.
     pub renewed: Option<RequestId>,
@@ -43,6 +43,9 @@ impl Client {
     /// [`Error::Refused`] says by its reason whether something was written; [`Error::OutcomeUnknown`]: submit the same
     /// again; evidence: the record may be in, but its receipt does not hold.
     pub async fn submit(&self, prepared: &Prepared, wait_for: Level) -> Result<Submitted, Error> {
+        if wait_for == Level::Cosigned {
+            self.pins().check_writable()?;
+        }
         let refused = match Box::pin(self.submit_once(prepared, wait_for)).await {
             Err(error) if matches!(error.reason(), Some(Reason::Expired | Reason::ClientClock)) => error,
             done => return done,
@@ -58,7 +61,7 @@ impl Client {
                     receipt: None,
                     renewed: None,
                 };
-                Box::pin(self.with_receipt(found, prepared, wait_for)).await
+                Box::pin(self.with_receipt(found, prepared.digest, wait_for)).await
             }
             Err(error) if error.reason() == Some(Reason::NotFound) => {
                 let renewed = Prepared { request_id: self.request_id()?, ..prepared.clone() };
@@ -91,19 +94,20 @@ impl Client {
         let record = SubmittedRecord::try_from(record).map_err(|fault| broken(CALL, endpoint, fault))?;
         let mut submitted = self.placed(self.submitted(record.clone()), prepared.digest).await?;
         let Some(place) = record.place else {
-            return Box::pin(self.with_receipt(submitted, prepared, wait_for)).await;
+            return Box::pin(self.with_receipt(submitted, prepared.digest, wait_for)).await;
         };
         if record.level == Level::Cosigned {
-            submitted.receipt = Some(self.own_receipt(endpoint, prepared, place, record.receipt).await?);
+            submitted.receipt =
+                Some(self.own_receipt(endpoint, prepared.digest, place, record.receipt).await?);
         }
         Ok(submitted)
     }
 
     /// Adds its receipt to a record that had to be looked up, if that is wanted and to be had in time.
-    async fn with_receipt(
+    pub(crate) async fn with_receipt(
         &self,
         found: Submitted,
-        prepared: &Prepared,
+        digest: Hash,
         wait_for: Level,
     ) -> Result<Submitted, Error> {
         let Some(place) = found.place.filter(|_| wait_for == Level::Cosigned) else { return Ok(found) };
@@ -111,7 +115,7 @@ impl Client {
             Err(error) if error.class() == Class::Unavailable => return Ok(found),
             answered => answered?,
         };
-        let receipt = self.own_receipt(&endpoint, prepared, place, text).await?;
+        let receipt = self.own_receipt(&endpoint, digest, place, text).await?;
         Ok(Submitted { level: Level::Cosigned, receipt: Some(receipt), ..found })
     }
 
@@ -119,7 +123,7 @@ impl Client {
     async fn own_receipt(
         &self,
         endpoint: &str,
-        prepared: &Prepared,
+        digest: Hash,
         place: Place,
         text: Bytes,
     ) -> Result<VerifiedReceipt, Error> {
@@ -127,7 +131,7 @@ impl Client {
         let receipt = self.take_receipt(CALL, endpoint, place.leaf, text).await?;
         let proven = &receipt.proven;
         let parts = [
-            ("record", proven.record_digest == prepared.digest),
+            ("record", proven.record_digest == digest),
             ("verdict", proven.stub.verdict == place.verdict),
             ("accepted_at", proven.stub.accepted_at == place.accepted_at),
         ];

@@ -181,7 +181,7 @@ impl Run {
     /// What follows from a fault: a pause, if any, and another call; or the end.
     async fn judge(&mut self, member: &Member, fault: Fault) -> Result<Option<Duration>, End> {
         let failing_since = *self.failing_since.get_or_insert_with(Instant::now);
-        let is_rerouted = self.purpose.reroute(member, &fault).await;
+        let is_rerouted = self.purpose.reroute(member, &fault);
         let caller = self.client.caller();
         let has_own = caller.members.iter().any(|member| member.bureau() != Bureau::Other);
         let is_shut_out = self.shut_out.note(caller, self.purpose, member, &fault);

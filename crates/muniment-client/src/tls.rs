@@ -128,8 +128,7 @@ impl Dialler {
         self.identity.refresh();
         let stream = dial::connect(address).await?;
         stream.set_nodelay(true)?;
-        // A name must be given; the verifier looks at none.
-        let name = ServerName::try_from("member.invalid").map_err(io::Error::other)?;
+        let name = server_name(address);
         let stream = TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await?;
         let (_, session) = stream.get_ref();
         let leaf = session.peer_certificates().and_then(|chain| chain.first());
@@ -138,6 +137,12 @@ impl Dialler {
         let (stream, first_word) = FirstWord::new(stream);
         Ok(Dialled { io: TokioIo::new(stream), first_word, is_own })
     }
+}
+
+/// The endpoint's host, by which a proxy can route. An IP address is not sent, and the verifier looks at neither.
+fn server_name(address: &str) -> ServerName<'static> {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
+    ServerName::try_from(host.to_owned()).unwrap_or_else(|_| std::net::Ipv4Addr::UNSPECIFIED.into())
 }
 
 impl From<io::Error> for DialError {

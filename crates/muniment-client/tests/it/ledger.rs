@@ -176,12 +176,16 @@ impl Ledger {
     }
 
     pub(crate) fn client(&self, identity: IdentityFiles) -> Client {
+        Client::new(&self.options(identity)).expect("the options hold")
+    }
+
+    pub(crate) fn options(&self, identity: IdentityFiles) -> Options {
         let authorities = vec![Authority { trust_domain: None, ca: self.dir.path().join("ca.pem") }];
         let endpoints = vec![self.server.public_address.to_string()];
         let mut options = Options::new(endpoints, identity, authorities, self.dir.path().join("trust.json"));
         options.bureau = Some(BureauNumber(1));
         options.deadline = Duration::from_secs(20);
-        Client::new(&options).expect("the options hold")
+        options
     }
 
     /// A record unlike any other, by `serial`.
