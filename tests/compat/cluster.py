@@ -173,16 +173,18 @@ class Cluster:
         self.add_context(name, bureau)
         return name
 
-    def add_context(self, name: str, bureau: str) -> None:
-        """A context of a bureau's service, which calls only the process of that name."""
+    def add_context(self, name: str, bureau: str, role: str = "client") -> None:
+        """A context of a bureau's service or administrator, which calls only the process of that name."""
         own = self.home / "ledger" / bureau
         options: list[str | Path] = ["--endpoint", self.addresses[name]["client"], "--bureau", self.node(bureau)]
-        options += ["--ca", own / "ca.pem", "--certificate", own / "client.pem", "--key", own / "client.key"]
+        options += ["--ca", own / "ca.pem", "--certificate", own / f"{role}.pem", "--key", own / f"{role}.key"]
         options += ["--trust", self.home / "ledger/trust.json", "--state", self.home / "state" / name]
-        self.muniment("hefei", "context", "set", name, *options)
+        self.muniment("hefei", "context", "set", name if role == "client" else f"{name}-{role}", *options)
 
     def adopt_rules(self, version: int, programs: Path | None = None) -> None:
         """Each bureau takes its steps of `cluster upgrade` in turn."""
+        for joined in set(self.bureaus) - set(BUREAUS):
+            self.add_context(joined, joined, "admin")
         for bureau in version * list(self.bureaus):
             said = self.muniment(f"{bureau}-admin", "cluster", "upgrade", programs=programs).stdout
         if f"rules version {version} is in force" not in said:

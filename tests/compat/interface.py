@@ -8,6 +8,13 @@ from cluster import Cluster, Json, run
 
 # Marks a line that restricts callers. Later builds may drop such lines, but add none to a released command.
 REQUIRES = " requires "
+# Defaults of a release that have changed on purpose, with today's line.
+CHANGED = {
+    # It gave a wrong result: an access under a spent quota was said to be covered.
+    "muniment access check --rows VALUE default 0": "muniment access check --rows VALUE default 1",
+    # The default is the newest version.
+    "munimentd founding --rules VALUE default 2": "munimentd founding --rules VALUE default 3",
+}
 
 
 def of(cluster: Cluster) -> list[str]:
@@ -22,6 +29,7 @@ def of(cluster: Cluster) -> list[str]:
 
 def breaks(released: list[str], current: list[str]) -> list[str]:
     """What a program written against `released` would miss, or would now have to supply."""
+    released = [CHANGED.get(line, line) for line in released]
     gone = [f"gone: {line}" for line in sorted(set(released) - set(current)) if REQUIRES not in line]
     added = sorted(set(current) - set(released))
     return gone + [f"new: {line}" for line in added if REQUIRES in line and line.split(REQUIRES)[0] in released]

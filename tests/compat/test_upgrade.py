@@ -68,6 +68,15 @@ class RollingUpgrade(unittest.TestCase):
         cluster.munimentd("backup", "create", "backup", *cluster.as_replica("hefei"), programs=programs)
         cluster.munimentd("backup", "verify", "backup", "--trust", "first.json", programs=PROGRAMS)
 
+    def check_new_commands(self):
+        """Today's command line, at members of the release, which lack some of the methods that it prefers."""
+        commands = ["bureau list", "record get 0", "report reconcile --unproven --since 2020-01"]
+        commands += ["access check --data-set dataset:c --provider hefei --consumer org:b"]
+        if not IS_FIRST:
+            commands += ["report reconcile --since 2020-01", "query --submitter hefei --consumer org:b"]
+        for command in commands:
+            self.cluster.muniment("hefei", *command.split(), programs=PROGRAMS)
+
     def test_no_record_is_lost_or_doubled(self):
         self.cluster = cluster = Cluster.bootstrap(scratch(self), RELEASED)
         shutil.copy(cluster.home / "ledger/trust.json", cluster.home / "first.json")
@@ -81,6 +90,7 @@ class RollingUpgrade(unittest.TestCase):
             writers = [pool.submit(self.write, bureau) for bureau in BUREAUS]
             try:
                 self.wait_for_writes(writers)
+                self.check_new_commands()
                 for bureau in BUREAUS:
                     cluster.muniment("hefei-admin", "cluster", "drain", bureau, "--wait", "60")
                     cluster.stop(bureau)
@@ -130,7 +140,9 @@ class RollingUpgrade(unittest.TestCase):
         cluster.stop_all()
         for bureau in (*BUREAUS, "fuyang"):
             self.assertEqual(cluster.fsck(bureau)["leaves"], leaves)
-        cluster.muniment("hefei", "audit", "run", "--dir=ledger/hefei/data", "--founding=ledger/founding", programs=PROGRAMS)
+        cluster.muniment(
+            "hefei", "audit", "run", "--dir=ledger/hefei/data", "--founding=ledger/founding", programs=PROGRAMS
+        )
 
     def check_replica(self, replica):
         """The released command line reads from a replica, and writes through it, as a service."""

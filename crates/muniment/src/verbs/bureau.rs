@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, Error, ListOptions};
+use muniment_core::founding::FOUNDERS_SCHEME;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::members::MemberList;
+use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::BureauSuspended;
 use muniment_core::v1::record::Body;
@@ -141,12 +143,17 @@ impl Bureaus {
     /// # Errors
     /// When the roster cannot be read.
     pub(super) async fn own_names(&self, client: &Client) -> anyhow::Result<Vec<BureauParties>> {
-        let roster = client.roster().await?;
-        let of_bureau = |(number, Bureau { state, .. }): (&u32, &Bureau)| {
-            let nodes = roster.nodes().filter(|node| node.number.0 == *number);
+        let roster = match client.roster().await {
+            // Release 0.1.0 has no roster either, and so does not tell the founders' official codes.
+            Err(Error::Foreign { .. }) => None,
+            roster => Some(roster?),
+        };
+        let of_bureau = |(number, Bureau { member, state }): (&u32, &Bureau)| {
+            let nodes = roster.iter().flat_map(Roster::nodes).filter(|node| node.number.0 == *number);
+            let by_code = (!member.is_empty()).then(|| format!("{FOUNDERS_SCHEME}:{member}"));
             let registered = Some(state.code.clone()).filter(|code| code.contains(':'));
             let mut own_names: Vec<String> =
-                nodes.flat_map(NodeEntry::identifiers).chain(registered).collect();
+                nodes.flat_map(NodeEntry::identifiers).chain(by_code).chain(registered).collect();
             own_names.sort_unstable();
             own_names.dedup();
             BureauParties {
