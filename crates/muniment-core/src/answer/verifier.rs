@@ -101,7 +101,7 @@ impl AnswerVerifier {
         Self { needs_signatures: false, ..self }
     }
 
-    /// Accepts withheld matches of a question [by days](Question::is_by_days), and checks them by their stubs. Other
+    /// Accepts withheld matches of a question [by days](crate::v1::Question::is_by_days), and checks them by their stubs. Other
     /// verifiers reject such an answer, so it must not be saved.
     #[must_use]
     pub fn by_days(self) -> Self {

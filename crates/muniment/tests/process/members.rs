@@ -237,7 +237,11 @@ fn the_leader_is_removed_and_says_why_it_stops_at_every_start() {
         assert_eq!((&row["member"], &row["membership"]), (&json!(code), &json!(membership)));
     }
     let table = bureaus.admin(staying[0], "muniment bureau list").expect_code(0).stdout;
-    assert_eq!(table.matches(&leader).count(), 1, "its code, and no member: {table}");
+    assert_eq!(
+        table.split_whitespace().filter(|cell| *cell == leader).count(),
+        1,
+        "its code, and no member: {table}"
+    );
     sync(&bureaus, &staying);
     bureaus.kill(staying[2]);
     assert_eq!(bureaus.write(staying[1]).len(), 2, "three members need two signatures");
