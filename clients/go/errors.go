@@ -19,9 +19,11 @@ var (
 	// ErrNoStreamKey means that a record has a stream, but the client has no stream key.
 	ErrNoStreamKey = errors.New("a record with a stream needs a stream key: " +
 		"create one with `muniment context set NAME --stream-key FILE`")
-	// ErrSequenceReused means that the ledger has other content at an old sequence number of a stream.
-	ErrSequenceReused = errors.New("the ledger has other content at this sequence number of the stream: " +
-		"check that the record and the stream key are unchanged")
+	// ErrSequenceReused means that a record's sequence number is too old to be used, and that the record is not
+	// in the ledger. Either another record has that number, or it was skipped and the ledger has forgotten the gap.
+	ErrSequenceReused = errors.New("the record is not in the ledger, and its sequence number was used by another " +
+		"record or skipped too long ago: if neither the record nor the stream key has changed, " +
+		"give it the stream's next number")
 
 	// ErrForked is the cause of a [*VerificationError] about two checkpoints that are not shown to be
 	// consistent with each other.

@@ -2,17 +2,22 @@ package muniment.client;
 
 import muniment.v1.RecordOuterClass;
 
-/** The stream already has another record at this sequence. Nothing was written. */
+/**
+ * A record's sequence number is too old to be used, and the record is not in the ledger. Either
+ * another record has that number, or it was skipped and the ledger has forgotten the gap. Nothing
+ * was written.
+ */
 public final class SequenceConflictException extends MunimentException {
   private static final long serialVersionUID = 1;
 
   SequenceConflictException(RecordOuterClass.Stream stream) {
     super(
-        "stream "
-            + stream.getId()
-            + " has other content at sequence "
+        "the record is not in the ledger, and sequence "
             + stream.getSequence()
-            + ": send a row again only unchanged and with the same stream key",
+            + " of stream "
+            + stream.getId()
+            + " was used by another record or skipped too long ago: if neither the record nor the"
+            + " stream key has changed, give it the stream's next number",
         null);
   }
 }
