@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"encoding/binary"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -16,50 +17,71 @@ import (
 	"muniment.example/muniment/internal/suite"
 )
 
-// An admissionKey is the bound key with which a client signs its own writes.
-type admissionKey struct {
-	path string
-	log  *slog.Logger
+var errNotAnAdmissionKey = errors.New("is not an Ed25519 key in PKCS #8 PEM form: create one with `muniment key bind`")
 
-	mu      sync.Mutex
-	content []byte // Of the file, when it was last read.
-	key     ed25519.PrivateKey
+// ParseAdmissionKey parses the content of a file that `muniment key bind` wrote, for [WithAdmissionKey].
+func ParseAdmissionKey(text []byte) (ed25519.PrivateKey, error) {
+	if block, _ := pem.Decode(bytes.TrimPrefix(text, []byte("\ufeff"))); block != nil {
+		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes)
+		if key, ok := parsed.(ed25519.PrivateKey); ok {
+			return key, nil
+		}
+	}
+	return nil, fmt.Errorf("muniment: the admission key %w", errNotAnAdmissionKey)
 }
 
-func loadAdmissionKey(path string, log *slog.Logger) (*admissionKey, error) {
-	k := &admissionKey{path: path, log: log}
+func admissionKeyFile(path string) func() (ed25519.PrivateKey, error) {
+	return func() (ed25519.PrivateKey, error) {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return nil, fmt.Errorf("admission key: %w", err)
+		}
+		key, err := ParseAdmissionKey(text)
+		if err != nil {
+			return nil, fmt.Errorf("admission key %s %w", path, errNotAnAdmissionKey)
+		}
+		return key, nil
+	}
+}
+
+// An admissionKey is the bound key with which a client signs its own writes.
+type admissionKey struct {
+	source func() (ed25519.PrivateKey, error)
+	log    *slog.Logger
+
+	mu  sync.Mutex
+	key ed25519.PrivateKey
+	// isStale reports that the source failed when it was last read.
+	isStale bool
+}
+
+func loadAdmissionKey(source func() (ed25519.PrivateKey, error), log *slog.Logger) (*admissionKey, error) {
+	k := &admissionKey{source: source, log: log}
 	return k, k.reload()
 }
 
-// current returns the key that is in the file now, or the previous one if the file cannot be used.
+// current returns the source's key, or the previous one if the source fails. It logs a series of failures once.
 func (k *admissionKey) current() ed25519.PrivateKey {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if err := k.reload(); err != nil {
+	err := k.reload()
+	if err != nil && !k.isStale {
 		k.log.Warn("cannot reload the admission key; using the previous one", "error", err)
 	}
+	k.isStale = err != nil
 	return k.key
 }
 
-// reload reports a fault only once for each content of the file.
 func (k *admissionKey) reload() error {
-	content, err := os.ReadFile(k.path)
-	if k.key != nil && bytes.Equal(content, k.content) {
-		return nil
-	}
-	k.content = content
+	key, err := k.source()
 	if err != nil {
-		return fmt.Errorf("admission key: %w", err)
+		return err
 	}
-	if block, _ := pem.Decode(content); block != nil {
-		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes)
-		if key, ok := parsed.(ed25519.PrivateKey); ok {
-			k.key = key
-			return nil
-		}
+	if len(key) != ed25519.PrivateKeySize {
+		return fmt.Errorf("the admission key has %d bytes, not %d: use ParseAdmissionKey", len(key), ed25519.PrivateKeySize)
 	}
-	return fmt.Errorf("admission key %s is not an Ed25519 key in PKCS #8 PEM form: create one with `muniment key bind`",
-		k.path)
+	k.key = slices.Clone(key)
+	return nil
 }
 
 // A submission is one request ID with its records.

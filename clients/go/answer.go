@@ -114,7 +114,7 @@ func (a *Answer) fetchFirst(ctx context.Context) error {
 			ErrRolledBack, pinned, a.checkpoint.Size)
 	}
 	a.request.TreeSize = a.checkpoint.Size
-	return c.accept(ctx, a.firstFrom, a.checkpoint)
+	return c.accept(ctx, offer{a.checkpoint, a.firstFrom})
 }
 
 // ask sends the current request. An unproven question goes only to the first endpoint.

@@ -6,6 +6,8 @@ import (
 	"io"
 
 	"google.golang.org/protobuf/proto"
+
+	"muniment.example/muniment/internal/canonical"
 )
 
 // An answerFile writes the lines of a saved answer.
@@ -30,7 +32,8 @@ func (f *answerFile) write(prefix string, message proto.Message) error {
 }
 
 // marshalKnownFields drops the fields of a later schema, which would make the file undecidable. The result is
-// canonical for the messages of an answer, because their only oneof follows all other fields.
+// canonical for the messages of an answer, because their only oneof follows all other fields. Protobuf does
+// not promise that, so it is checked.
 func marshalKnownFields(message proto.Message) ([]byte, error) {
 	data, err := proto.Marshal(message)
 	if err != nil {
@@ -40,5 +43,11 @@ func marshalKnownFields(message proto.Message) ([]byte, error) {
 	if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(data, known); err != nil {
 		return nil, err
 	}
-	return proto.Marshal(known)
+	if data, err = proto.Marshal(known); err != nil {
+		return nil, err
+	}
+	if err := canonical.Check(data, known.ProtoReflect().Descriptor()); err != nil {
+		return nil, fmt.Errorf("the protobuf encoder's output %w", err)
+	}
+	return data, nil
 }

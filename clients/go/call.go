@@ -25,11 +25,11 @@ func (r *retrier) do(
 		if err != nil {
 			return origin{}, err
 		}
-		limited, cancel := attemptContext(ctx)
+		deadline, _ := ctx.Deadline()
+		limited, cancel := context.WithTimeout(ctx, r.timeoutAt(conn.Member, deadline))
 		err = attempt(limited, conn)
 		cancel()
 		if err == nil {
-			conn.Member.Report(nil)
 			return origin{r.method, conn.Member.Address}, nil
 		}
 		if err := r.failed(ctx, conn, err); err != nil {
@@ -53,6 +53,35 @@ func (c *Client) invoke(
 		return err
 	}
 	return c.checkHeader(origin{method, conn.Member.Address}, into)
+}
+
+// streamed is the next response of a streaming call, or why the call ended.
+type streamed[M any] struct {
+	message *M
+	err     error
+}
+
+// receiveAll reads the responses of a call until it or ctx ends, up to this many ahead of the channel's reader.
+func receiveAll[M any, P interface {
+	*M
+	response
+}](ctx context.Context, call transport.Stream, ahead int) <-chan streamed[M] {
+	responses := make(chan streamed[M], ahead)
+	go func() {
+		for {
+			next := streamed[M]{message: new(M)}
+			next.err = call.Receive(P(next.message))
+			select {
+			case responses <- next:
+			case <-ctx.Done():
+				return
+			}
+			if next.err != nil {
+				return
+			}
+		}
+	}()
+	return responses
 }
 
 func (c *Client) checkHeader(from origin, message response) error {

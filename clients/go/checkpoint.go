@@ -1,9 +1,11 @@
 package muniment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	munimentv1 "muniment.example/muniment/gen/muniment/v1"
 	"muniment.example/muniment/verify"
@@ -40,7 +42,7 @@ func (c *Client) checkpoint(ctx context.Context, minSize uint64) (*verify.Checkp
 		return nil, from.invalid("the checkpoint has size %d, but at least %d was requested", offered.Size, minSize)
 	}
 	// Not accept, which skips recent checkpoints: an old one may be all that a rollback has left.
-	if err := c.reconcile(ctx, from, offered, func() bool { return false }); err != nil {
+	if err := c.reconcile(ctx, []offer{{offered, from}}, func() bool { return false }); err != nil {
 		return nil, err
 	}
 	return c.pin.get(), nil
@@ -62,21 +64,30 @@ func (c *Client) pinned(ctx context.Context) (*verify.Checkpoint, error) {
 	return c.pin.setFirst(inherited), nil
 }
 
-// accept proves that a verified checkpoint is consistent with the pin, and pins it if it is newer.
-func (c *Client) accept(ctx context.Context, from origin, offered *verify.Checkpoint) error {
-	isRecent := func() bool { return c.pin.isRecent(offered) }
-	if isRecent() {
+// An offer is a verified checkpoint from a response, which may not be consistent with the pin.
+type offer struct {
+	*verify.Checkpoint
+	from origin
+}
+
+// accept proves that the checkpoints are consistent with the pin, and pins the newest.
+func (c *Client) accept(ctx context.Context, offers ...offer) error {
+	isDone := func() bool { return c.pin.areRecent(offers) }
+	if isDone() {
 		return nil
 	}
-	return c.reconcile(ctx, from, offered, isRecent)
+	return c.reconcile(ctx, offers, isDone)
 }
 
 // reconcile waits for its turn. Unless isDone reports that another call did the work meanwhile, it then
-// compares the pin's file and the offered checkpoint with the pin, and stores the newest of them.
-func (c *Client) reconcile(ctx context.Context, from origin, offered *verify.Checkpoint, isDone func() bool) error {
+// compares the pin's file and the offers with the pin, and stores the newest of them. It includes the offers of
+// all calls that are waiting, so that they share one round trip and one write.
+func (c *Client) reconcile(ctx context.Context, offers []offer, isDone func() bool) error {
 	if _, err := c.pinned(ctx); err != nil {
 		return err
 	}
+	from := offers[0].from
+	defer c.pin.enqueue(offers)()
 	select {
 	case c.pin.turn <- struct{}{}:
 		defer func() { <-c.pin.turn }()
@@ -94,39 +105,48 @@ func (c *Client) reconcile(ctx context.Context, from origin, offered *verify.Che
 			}
 			continue
 		}
-		for _, checkpoint := range []*verify.Checkpoint{c.pin.stored, offered} {
-			if err := c.advance(ctx, from, checkpoint); err != nil {
-				return err
-			}
+		all := slices.Concat(offers, c.pin.waitingOffers())
+		if c.pin.stored != nil {
+			all = append(all, offer{c.pin.stored, from})
+		}
+		if all, err = c.advance(ctx, all); err != nil {
+			return err
 		}
 		if done, err = c.pin.store(ctx); err != nil {
 			return fmt.Errorf("muniment: store the pinned checkpoint: %w", err)
 		}
 		if done {
-			c.pin.addRecent(offered)
+			c.pin.addRecent(all)
 		}
 	}
 	return nil
 }
 
-// advance compares a checkpoint with the pin in memory, and replaces that pin if the checkpoint is newer.
-func (c *Client) advance(ctx context.Context, from origin, offered *verify.Checkpoint) error {
-	pinned := c.pin.get()
-	switch {
-	case offered == nil || pinned != nil && isSameTree(pinned, offered):
-		return nil
-	case pinned == nil:
-	case pinned.Size == offered.Size:
-		return from.invalid("%w: the pinned checkpoint has %v, but the member offered %v", ErrForked, pinned, offered)
-	case offered.Size < pinned.Size:
-		return c.proveConsistent(ctx, offered, pinned)
-	default:
-		if err := c.proveConsistent(ctx, pinned, offered); err != nil {
-			return err
+// advance proves that the newest of the offers and the pin in memory extends all the others, and makes it that
+// pin. It returns them all, in ascending order and without repetitions.
+func (c *Client) advance(ctx context.Context, offers []offer) ([]offer, error) {
+	if pinned := c.pin.get(); pinned != nil {
+		offers = slices.Insert(offers, 0, offer{pinned, offers[0].from})
+	}
+	slices.SortStableFunc(offers, func(a, b offer) int { return cmp.Compare(a.Size, b.Size) })
+	offers = slices.CompactFunc(offers, func(a, b offer) bool { return isSameTree(a.Checkpoint, b.Checkpoint) })
+	older, newest := offers[:len(offers)-1], offers[len(offers)-1].Checkpoint
+	for i, known := range older {
+		if next := offers[i+1]; next.Size == known.Size {
+			return nil, next.from.invalid("%w: a checkpoint of %v was cosigned, but the member offered %v",
+				ErrForked, known.Checkpoint, next.Checkpoint)
 		}
 	}
-	c.pin.set(offered)
-	return nil
+	errs := make([]error, len(older))
+	inParallel(len(older), func(i int) { errs[i] = c.proveConsistent(ctx, older[i].Checkpoint, newest) })
+	if i := slices.IndexFunc(errs, isVerification); i >= 0 {
+		return nil, errs[i]
+	}
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
+	}
+	c.pin.set(newest)
+	return offers, nil
 }
 
 func (c *Client) proveConsistent(ctx context.Context, older, newer *verify.Checkpoint) error {

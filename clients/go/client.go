@@ -43,7 +43,8 @@ func Open(file, name string, opts ...Option) (*Client, error) {
 	return New(config, opts...)
 }
 
-// New reads the files that config names and returns a client. It connects on the first call.
+// New reads the credentials, checks that the state directory is writable, and returns a client. It connects on
+// the first call.
 func New(config Config, opts ...Option) (*Client, error) {
 	o := options{timeout: defaultTimeout, log: slog.Default(), dial: new(net.Dialer).DialContext}
 	for _, opt := range opts {
@@ -57,39 +58,57 @@ func New(config Config, opts ...Option) (*Client, error) {
 }
 
 func newClient(config Config, o options) (*Client, error) {
-	if err := config.validate(); err != nil {
+	if err := config.validate(&o); err != nil {
 		return nil, err
 	}
 	if o.timeout <= 0 {
 		return nil, fmt.Errorf("the timeout is %v, but must be positive", o.timeout)
 	}
-	trust, err := verify.LoadTrust(config.Trust)
+	err := o.useFiles(config)
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{suite: suite.ByName(trust.Suite()), timeout: o.timeout, bureau: config.Bureau}
-	c.trust.Store(trust)
+	c := &Client{suite: suite.ByName(o.trust.Suite()), timeout: o.timeout, bureau: config.Bureau}
+	c.trust.Store(o.trust)
 	if c.pin, err = loadPin(c.Trust, config.State); err != nil {
 		return nil, err
 	}
 	if c.streamKey, err = loadStreamKey(config.StreamKey, o.streamKey); err != nil {
 		return nil, err
 	}
-	if config.AdmissionKey != "" {
-		if c.admissionKey, err = loadAdmissionKey(config.AdmissionKey, o.log); err != nil {
+	if o.admissionKey != nil {
+		if c.admissionKey, err = loadAdmissionKey(o.admissionKey, o.log); err != nil {
 			return nil, err
 		}
 	}
-	files := transport.Files{Certificate: config.Certificate, Key: config.Key}
-	for _, authority := range config.Authorities {
-		files.Authorities = append(files.Authorities, transport.Authority(authority))
-	}
-	identity, err := transport.LoadIdentity(files)
+	identity, err := transport.LoadIdentity(o.certificate, o.authorities)
 	if err != nil {
 		return nil, err
 	}
-	c.pool = transport.NewPool(config.Endpoints, identity, o.dial, o.log)
+	c.pool = transport.NewPool(config.Endpoints,
+		transport.Options{Identity: identity, Dial: o.dial, Log: o.log, Hooks: o.hooks})
 	return c, nil
+}
+
+// useFiles takes the credentials that no option has supplied from the files that config names.
+func (o *options) useFiles(config Config) (err error) {
+	if o.certificate == nil {
+		o.certificate = transport.CertificateFiles(config.Certificate, config.Key)
+	}
+	if o.authorities == nil {
+		var files []transport.Authority
+		for _, authority := range config.Authorities {
+			files = append(files, transport.Authority(authority))
+		}
+		o.authorities = transport.AuthorityFiles(files)
+	}
+	if o.admissionKey == nil && config.AdmissionKey != "" {
+		o.admissionKey = admissionKeyFile(config.AdmissionKey)
+	}
+	if o.trust == nil {
+		o.trust, err = verify.LoadTrust(config.Trust)
+	}
+	return err
 }
 
 func loadStreamKey(file string, key []byte) (_ []byte, err error) {

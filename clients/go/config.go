@@ -1,19 +1,18 @@
 package muniment
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Config describes which members to call, as whom, and whom to believe. Files are given by their paths.
+// [WithCertificate], [WithAuthorities], [WithTrust], [WithAdmissionKey] and [WithStreamKey] replace them.
 type Config struct {
-	// Endpoints lists members as host:port, in order of preference. The client dials no other address.
+	// Endpoints lists members as host:port. The client prefers those of its own bureau, and otherwise keeps this
+	// order. It dials no other address.
 	Endpoints []string
 	// Certificate and Key are the client's certificate chain and private key, in PEM form. Like the files of
 	// Authorities, they are read again for each new connection.
@@ -26,10 +25,11 @@ type Config struct {
 	Bureau uint32
 
 	// State is an optional directory for the last verified checkpoint. Without it, the client cannot detect
-	// a fork or a rollback that happened before it started.
+	// a fork or a rollback that happened before it started. It must be writable, and is created if it is missing.
 	State string
 	// AdmissionKey is an optional Ed25519 key in PKCS #8 PEM form, bound by `muniment key bind`. With it,
-	// the client writes through other bureaus' members while its own is down. It is reloaded when it changes.
+	// the client writes through other bureaus' members while its own is down or cut off. It is reloaded when
+	// it changes.
 	AdmissionKey string
 	// StreamKey is an optional secret file of 32 bytes. Records that have a Stream need it.
 	StreamKey string
@@ -43,15 +43,16 @@ type Authority struct {
 	CA string
 }
 
-func (c *Config) validate() error {
+// validate checks that the configuration has all that the options do not supply.
+func (c *Config) validate(o *options) error {
 	switch {
 	case len(c.Endpoints) == 0:
 		return errors.New("no endpoint is configured: set at least one member's host:port")
-	case c.Certificate == "" || c.Key == "":
+	case o.certificate == nil && (c.Certificate == "" || c.Key == ""):
 		return errors.New("the certificate or its key is not configured: set both")
-	case len(c.Authorities) == 0:
+	case o.authorities == nil && len(c.Authorities) == 0:
 		return errors.New("no authority is configured: set the CA of at least one member's bureau")
-	case c.Trust == "":
+	case o.trust == nil && c.Trust == "":
 		return errors.New("no trust file is configured: get one from the ledger's operators")
 	}
 	for _, endpoint := range c.Endpoints {
@@ -62,36 +63,4 @@ func (c *Config) validate() error {
 		}
 	}
 	return nil
-}
-
-// An Option changes a default of [New] or [Open].
-type Option func(*options)
-
-type options struct {
-	timeout   time.Duration
-	streamKey []byte
-	log       *slog.Logger
-	dial      func(ctx context.Context, network, address string) (net.Conn, error)
-}
-
-// WithTimeout sets the time limit of a call whose context has no deadline, including its retries. For a
-// list, a watch or a stream, it limits the time without progress. The default is 30 seconds.
-func WithTimeout(timeout time.Duration) Option {
-	return func(o *options) { o.timeout = timeout }
-}
-
-// WithStreamKey sets the 32 bytes of the stream key, instead of reading them from [Config.StreamKey].
-func WithStreamKey(key []byte) Option {
-	return func(o *options) { o.streamKey = append([]byte{}, key...) }
-}
-
-// WithLogger sets where the client reports unavailable members and files that it cannot reload. The default
-// is [slog.Default].
-func WithLogger(log *slog.Logger) Option {
-	return func(o *options) { o.log = log }
-}
-
-// WithDialer sets the function that opens TCP connections. The client adds TLS.
-func WithDialer(dial func(ctx context.Context, network, address string) (net.Conn, error)) Option {
-	return func(o *options) { o.dial = dial }
 }

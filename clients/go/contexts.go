@@ -97,7 +97,7 @@ func loadContext(file, name string) (Config, error) {
 			config.StreamKey = beside
 		}
 	}
-	if err := config.validate(); err != nil {
+	if err := config.validate(&options{}); err != nil {
 		return Config{}, fmt.Errorf("context %q: %w", name, err)
 	}
 	return config, nil

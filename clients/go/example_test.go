@@ -3,13 +3,17 @@ package muniment_test
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log"
+	"os"
 	"time"
 
 	"muniment.example/muniment"
 	"muniment.example/muniment/munimenttest"
+	"muniment.example/muniment/verify"
 )
 
 func Example() {
@@ -140,6 +144,49 @@ func ExampleClient_Query() {
 	// Output:
 	// KIND_ACCESS_EXECUTED A01 (no authorisation cited)
 	// complete: true for [exchange-3]
+}
+
+func ExampleWithCertificate() {
+	ledger, err := launchShared()
+	if err != nil {
+		log.Fatal(err)
+	}
+	files, err := muniment.LoadContext(ledger.ContextsFile(), "hefei")
+	if err != nil {
+		log.Fatal(err)
+	}
+	// The files stand for a secret store.
+	secret := func(name string) []byte {
+		content, err := os.ReadFile(name)
+		if err != nil {
+			log.Fatal(err)
+		}
+		return content
+	}
+	endpoints, chainPEM, keyPEM := files.Endpoints[:1], secret(files.Certificate), secret(files.Key)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(secret(files.Authorities[0].CA))
+	trust, err := verify.ParseTrust(secret(files.Trust))
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	client, err := muniment.New(muniment.Config{Endpoints: endpoints, Bureau: 1},
+		muniment.WithTrust(trust),
+		muniment.WithCertificate(func() (tls.Certificate, error) { return tls.X509KeyPair(chainPEM, keyPEM) }),
+		muniment.WithAuthorities(func() (map[string]*x509.CertPool, error) {
+			return map[string]*x509.CertPool{"hefei.dev.anhui.example": roots}, nil
+		}))
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer client.Close()
+
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	result, err := client.Submit(ctx, access("exchange-4"))
+	fmt.Println(result.Proven, err)
+	// Output: true <nil>
 }
 
 func ExampleClient_Resume() {

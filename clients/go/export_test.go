@@ -7,9 +7,20 @@ import (
 	"muniment.example/muniment/verify"
 )
 
-// Accept makes the client behave as if a member had sent this checkpoint.
-func (c *Client) Accept(ctx context.Context, checkpoint *verify.Checkpoint) error {
-	return c.accept(ctx, origin{}, checkpoint)
+// Accept makes the client behave as if a member had sent these checkpoints.
+func (c *Client) Accept(ctx context.Context, checkpoints ...*verify.Checkpoint) error {
+	var offers []offer
+	for _, checkpoint := range checkpoints {
+		offers = append(offers, offer{checkpoint, origin{}})
+	}
+	return c.accept(ctx, offers...)
+}
+
+// CallsAtThePin counts the calls that compare checkpoints with the pin, or wait to do so.
+func (c *Client) CallsAtThePin() int {
+	c.pin.mu.Lock()
+	defer c.pin.mu.Unlock()
+	return len(c.pin.waiting)
 }
 
 // SkewClock makes the client behave as if the machine's clock were off by this much.

@@ -21,7 +21,7 @@ import (
 
 // maxRecent is how many checkpoints a pin remembers as consistent. Records that were sealed together have
 // receipts with the same checkpoint.
-const maxRecent = 64
+const maxRecent = 256
 
 // A pin holds the newest verified checkpoint, in memory and optionally in a file. Other processes, including
 // the Rust client, may share the file.
@@ -38,17 +38,41 @@ type pin struct {
 
 	mu     sync.Mutex
 	newest *verify.Checkpoint
-	recent []*verify.Checkpoint
+	recent []offer
+	// waiting holds the offers of each call that waits for its turn.
+	waiting map[*[]offer]bool
 }
 
 func loadPin(trust func() *verify.Trust, dir string) (*pin, error) {
-	p := &pin{trust: trust, turn: make(chan struct{}, 1)}
+	p := &pin{trust: trust, turn: make(chan struct{}, 1), waiting: map[*[]offer]bool{}}
 	if dir != "" {
 		p.path = filepath.Join(dir, trust().LedgerID().String()+".checkpoint")
+		if err := p.checkWritable(); err != nil {
+			return nil, fmt.Errorf("cannot write to the state directory %s; set a writable one: %w", dir, err)
+		}
 	}
 	later, err := p.load()
 	p.newest, p.inherited = p.stored, later
 	return p, err
+}
+
+// checkWritable creates the directory, and tries what store needs. Otherwise the first call to fail could be a
+// write whose record is in the ledger already.
+func (p *pin) checkWritable() error {
+	if err := os.MkdirAll(filepath.Dir(p.path), 0o700); err != nil {
+		return err
+	}
+	draft, err := createDraft(p.path)
+	if err != nil {
+		return err
+	}
+	lock := p.fileLock()
+	_, err = lock.TryLock() // Another process may hold it.
+	return errors.Join(err, lock.Unlock(), draft.Close(), os.Remove(draft.Name()))
+}
+
+func (p *pin) fileLock() *flock.Flock {
+	return flock.New(strings.TrimSuffix(p.path, ".checkpoint") + ".lock")
 }
 
 // get returns the newest verified checkpoint, or nil.
@@ -72,16 +96,48 @@ func (p *pin) setFirst(first *verify.Checkpoint) *verify.Checkpoint {
 	return p.newest
 }
 
-func (p *pin) isRecent(c *verify.Checkpoint) bool {
+// areRecent reports whether all the offers are known to be consistent with the pin.
+func (p *pin) areRecent(offers []offer) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.ContainsFunc(p.recent, func(r *verify.Checkpoint) bool { return isSameTree(r, c) })
+	return !slices.ContainsFunc(offers, func(o offer) bool { return !p.isRecent(o) })
 }
 
-func (p *pin) addRecent(c *verify.Checkpoint) {
+// isRecent needs p.mu.
+func (p *pin) isRecent(o offer) bool {
+	return slices.ContainsFunc(p.recent, func(r offer) bool { return isSameTree(r.Checkpoint, o.Checkpoint) })
+}
+
+func (p *pin) addRecent(offers []offer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.recent = append(p.recent[max(0, len(p.recent)+1-maxRecent):], c)
+	for _, o := range offers {
+		if !p.isRecent(o) {
+			p.recent = append(p.recent[max(0, len(p.recent)+1-maxRecent):], o)
+		}
+	}
+}
+
+// enqueue shows a call's offers to the call that has the turn, until dequeue is called.
+func (p *pin) enqueue(offers []offer) (dequeue func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.waiting[&offers] = true
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.waiting, &offers)
+	}
+}
+
+// waitingOffers returns the enqueued offers that still need a proof.
+func (p *pin) waitingOffers() (all []offer) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for offers := range p.waiting {
+		all = append(all, *offers...)
+	}
+	return slices.DeleteFunc(all, p.isRecent)
 }
 
 func isSameTree(a, b *verify.Checkpoint) bool { return a.Size == b.Size && a.Root == b.Root }
@@ -130,7 +186,7 @@ func (p *pin) store(ctx context.Context) (bool, error) {
 	if err := os.MkdirAll(filepath.Dir(p.path), 0o700); err != nil {
 		return false, err
 	}
-	lock := flock.New(strings.TrimSuffix(p.path, ".checkpoint") + ".lock")
+	lock := p.fileLock()
 	if _, err := lock.TryLockContext(ctx, time.Millisecond); err != nil {
 		return false, err
 	}
@@ -145,9 +201,13 @@ func (p *pin) store(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
+func createDraft(path string) (*os.File, error) {
+	return os.CreateTemp(filepath.Dir(path), ".checkpoint-*")
+}
+
 // replaceFile replaces a file atomically: a crash leaves the old content or the new.
 func replaceFile(path, content string) error {
-	draft, err := os.CreateTemp(filepath.Dir(path), ".checkpoint-*")
+	draft, err := createDraft(path)
 	if err != nil {
 		return err
 	}

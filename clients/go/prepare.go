@@ -24,9 +24,23 @@ type prepared struct {
 	blind  [16]byte
 	bytes  []byte
 	digest verify.Hash
+	recordTag
 	// The remaining fields are for SubmitStream, where each record has a request ID of its own.
 	id     requestID
 	isFact bool
+}
+
+// A recordTag tells the caller which of its records a result belongs to.
+type recordTag struct {
+	position uint64
+	stream   string
+	sequence uint64
+}
+
+// label returns the result with the fields that identify the record.
+func (t recordTag) label(result Result) Result {
+	result.Position, result.Stream, result.Sequence = t.position, t.stream, t.sequence
+	return result
 }
 
 func (p *prepared) message() *munimentv1.NewRecord {
@@ -52,7 +66,8 @@ func (c *Client) prepare(record *Record) (*prepared, error) {
 	ledgerID := c.Trust().LedgerID()
 	message.SchemaVersion, message.LedgerId, message.Submitter = schemaVersion, ledgerID[:], c.bureau
 
-	// Go writes fields in ascending order and a oneof last, which is the canonical form of every record.
+	// Go writes fields in ascending order and a oneof last, which is the canonical form of every record. Its
+	// documentation does not promise that, so the output is checked.
 	bytes, err := proto.MarshalOptions{Deterministic: true}.Marshal(message)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalidRecord, err)
@@ -61,8 +76,13 @@ func (c *Client) prepare(record *Record) (*prepared, error) {
 		return nil, fmt.Errorf("%w: the record has %d bytes, but the limit is %d: store digests instead of content",
 			ErrRecordTooLarge, len(bytes), maxRecordBytes)
 	}
+	if err := canonical.Check(bytes, message.ProtoReflect().Descriptor()); err != nil {
+		return nil, fmt.Errorf("%w: the encoded record %v: remove unknown fields from its body, "+
+			"or else build with the version of google.golang.org/protobuf that this module requires", ErrNotCanonical, err)
+	}
 	kind := Kind(message.ProtoReflect().WhichOneof(bodyOneof).Number())
 	p := &prepared{bytes: bytes, isFact: canonical.IsFact(kind)}
+	p.stream, p.sequence = record.Stream, record.Sequence
 	switch {
 	case record.Stream == "":
 		rand.Read(p.blind[:])

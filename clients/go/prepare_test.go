@@ -145,6 +145,12 @@ func TestRecordsThatCannotBeSent(t *testing.T) {
 	client := offlineClient(t, "blake3")
 	client.streamKey = nil
 	body, now := CatalogueWithdrawn{DataSet: "catalogue:1"}, time.Now()
+	// The encoder keeps a field that the schema lacks, and one that was set as unknown although the schema has it.
+	withRaw := func(fields ...byte) Generated {
+		message := &munimentv1.CatalogueWithdrawn{DataSet: "catalogue:1"}
+		message.ProtoReflect().SetUnknown(fields)
+		return Generated{message}
+	}
 	for _, c := range []struct {
 		record Record
 		is     error
@@ -155,6 +161,8 @@ func TestRecordsThatCannotBeSent(t *testing.T) {
 		{Record{Body: Generated{&munimentv1.Actor{}}}, ErrInvalidRecord, "not the body"},
 		{Record{Body: body, Stream: "outbox"}, ErrInvalidRecord, "must set OccurredAt"},
 		{Record{Body: body, Stream: "outbox", OccurredAt: now}, ErrNoStreamKey, "--stream-key"},
+		{Record{Body: withRaw(15<<3, 1)}, ErrNotCanonical, "later schema"},
+		{Record{Body: withRaw(1<<3|2, 1, 'x')}, ErrNotCanonical, "not canonically encoded"},
 		{Record{Body: body, Sequence: 1}, ErrInvalidRecord, "without Stream"},
 		{Record{Body: body, OccurredBefore: now}, ErrInvalidRecord, "without OccurredAt"},
 		{Record{Body: body, OccurredAt: time.Unix(-1, 0)}, ErrInvalidRecord, "before 1970"},

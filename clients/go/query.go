@@ -103,5 +103,5 @@ func (c *Client) provePage(
 	if err := c.Trust().VerifyPage(leaves[:covered], checkpoint, proof.Hashes); err != nil {
 		return 0, from.invalid("%w", err)
 	}
-	return covered, c.accept(ctx, from, checkpoint)
+	return covered, c.accept(ctx, offer{checkpoint, from})
 }

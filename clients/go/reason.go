@@ -4,7 +4,8 @@ package muniment
 //
 //	if errors.Is(err, muniment.ErrNotFound) { ... }
 //
-// The client also uses [ErrInvalidRecord] and [ErrRecordTooLarge] for records that it refuses to send.
+// The client also uses [ErrInvalidRecord], [ErrRecordTooLarge] and [ErrNotCanonical] for records that it
+// refuses to send.
 type Reason string
 
 func (r Reason) Error() string { return string(r) }

@@ -7,6 +7,8 @@ import (
 	"muniment.example/muniment/verify"
 )
 
+const methodReceipt = "GetReceipt"
+
 // Receipt returns the verified receipt of a leaf, or [ErrNotFound]. It waits until the leaf is cosigned.
 func (c *Client) Receipt(ctx context.Context, leaf uint64) (*verify.Receipt, error) {
 	ctx, cancel := c.withDeadline(ctx)
@@ -15,16 +17,23 @@ func (c *Client) Receipt(ctx context.Context, leaf uint64) (*verify.Receipt, err
 	if err != nil {
 		return nil, err
 	}
-	return c.verifyReceipt(ctx, from, leaf, text)
+	receipt, err := c.verifyReceipt(ctx, from, leaf, text)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.accept(ctx, offer{receipt.Checkpoint, from}); err != nil {
+		return nil, err
+	}
+	return receipt, nil
 }
 
 func (c *Client) fetchReceipt(ctx context.Context, leaf uint64) (origin, []byte, error) {
 	var response munimentv1.GetReceiptResponse
-	from, err := c.read(ctx, "GetReceipt", &munimentv1.GetReceiptRequest{LeafIndex: leaf}, &response)
+	from, err := c.read(ctx, methodReceipt, &munimentv1.GetReceiptRequest{LeafIndex: leaf}, &response)
 	return from, response.Receipt, err
 }
 
-// verifyReceipt verifies the receipt of a leaf, and compares its checkpoint with the pin.
+// verifyReceipt verifies the receipt of a leaf. The caller must still compare its checkpoint with the pin.
 func (c *Client) verifyReceipt(ctx context.Context, from origin, leaf uint64, text []byte) (*verify.Receipt, error) {
 	trust := c.Trust()
 	receipt, err := trust.VerifyReceipt(text)
@@ -40,9 +49,6 @@ func (c *Client) verifyReceipt(ctx context.Context, from origin, leaf uint64, te
 	}
 	if receipt.Index != leaf {
 		return nil, from.invalid("the receipt is of leaf %d, not of leaf %d", receipt.Index, leaf)
-	}
-	if err := c.accept(ctx, from, receipt.Checkpoint); err != nil {
-		return nil, err
 	}
 	return receipt, nil
 }

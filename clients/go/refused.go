@@ -90,9 +90,10 @@ func (e *RefusedError) isTransient() bool {
 	return e.Code == codes.Unavailable || e.is(ErrRateLimited, ErrSlowReader, ErrDamaged, ErrInternal)
 }
 
-// isOfCluster reports whether a transient refusal would be the same at any other member.
+// isOfCluster reports whether a transient refusal would be the same at any other member. NOT_LEADER, NO_QUORUM
+// and OUTCOME_UNKNOWN would not: the member may be cut off from a majority that the client can reach.
 func (e *RefusedError) isOfCluster() bool {
-	return e.is(ErrNotLeader, ErrOutcomeUnknown, ErrRateLimited, ErrOverloaded, ErrStorageFull, ErrSlowReader)
+	return e.is(ErrRateLimited, ErrOverloaded, ErrStorageFull, ErrSlowReader)
 }
 
 func (e *RefusedError) mayHaveWritten() bool {

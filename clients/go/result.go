@@ -13,8 +13,9 @@ import (
 	"muniment.example/muniment/verify"
 )
 
-// maxParallelReads bounds the receipts and lookups that one write requests at a time.
-const maxParallelReads = 16
+// maxParallelReads bounds the receipts, proofs and lookups that one call requests at a time. Divided by the
+// round-trip time, it is the highest rate of receipts.
+const maxParallelReads = 128
 
 // A Result describes a record that is in the ledger.
 type Result struct {
@@ -30,6 +31,12 @@ type Result struct {
 	// result is then one member's statement, and Receipt is nil.
 	Proven  bool
 	Receipt *verify.Receipt
+
+	// Position counts the records that were passed to the batch or stream before this one. Stream and Sequence
+	// are those of the [Record]. A batch or stream also sets these three for a record that failed.
+	Position uint64
+	Stream   string
+	Sequence uint64
 }
 
 // An outcome is what is known so far about one record of a write.
@@ -41,6 +48,13 @@ type outcome struct {
 	// receipt is the unverified receipt that came with the acknowledgement, if any.
 	receipt []byte
 	from    origin
+}
+
+// label tells each outcome which of the records it belongs to.
+func label(outcomes []outcome, records []*prepared) {
+	for i := range outcomes {
+		outcomes[i].Result = records[i].label(outcomes[i].Result)
+	}
 }
 
 // outcomeOf reads one result of a batch or a stream.
@@ -102,7 +116,11 @@ func (c *Client) lookUpAll(ctx context.Context, refusal *RefusedError, records [
 	return outcomes, nil
 }
 
-// complete finds the leaves that are missing from the outcomes, and adds verified receipts if wanted.
+// complete finds the leaves that are missing from the outcomes, and adds verified receipts if wanted. ctx must
+// have a deadline.
+//
+// All receipts are fetched before any checkpoint is compared with the pin, so that the comparison takes one
+// round trip and one write of the pin's file.
 func (c *Client) complete(ctx context.Context, outcomes []outcome, commitOnly bool) {
 	var open []*outcome
 	for i := range outcomes {
@@ -110,37 +128,76 @@ func (c *Client) complete(ctx context.Context, outcomes []outcome, commitOnly bo
 			open = append(open, o)
 		}
 	}
+	fetching := ctx
+	if deadline, _ := ctx.Deadline(); len(open) > 1 && !commitOnly {
+		// A receipt that never comes must leave time to prove the others.
+		var cancel context.CancelFunc
+		fetching, cancel = context.WithTimeout(ctx, time.Until(deadline)/10*9)
+		defer cancel()
+	}
+	receipts := make([]*verify.Receipt, len(open))
 	inParallel(len(open), func(i int) {
 		o := open[i]
 		if o.needsLookup {
-			if *o = c.lookUp(ctx, o.Digest); errors.Is(o.err, ErrNotFound) {
-				o.err = fmt.Errorf("muniment: %w", ErrSequenceReused)
-			}
+			c.findLeaf(fetching, o)
 		}
 		if o.err == nil && !commitOnly {
-			if o.err = c.prove(ctx, o); o.err != nil && !isVerification(o.err) {
-				o.err = &NoReceiptError{Result: o.Result, Last: o.err}
+			var err error
+			if receipts[i], err = c.receiptOf(fetching, o); err != nil {
+				o.lacksReceipt(err)
 			}
 		}
 	})
+	var offers []offer
+	for i, receipt := range receipts {
+		if receipt != nil {
+			offers = append(offers, offer{receipt.Checkpoint, open[i].from})
+		}
+	}
+	err := c.accept(ctx, offers...)
+	for i, receipt := range receipts {
+		switch {
+		case receipt == nil:
+		case err != nil:
+			open[i].lacksReceipt(err)
+		default:
+			open[i].Proven, open[i].Receipt = true, receipt
+		}
+	}
 }
 
-// prove adds the receipt to an outcome. The receipt must be of these very bytes, and confirm the result.
-func (c *Client) prove(ctx context.Context, o *outcome) (err error) {
+// findLeaf completes the outcome of a duplicate whose leaf the member did not report.
+func (c *Client) findLeaf(ctx context.Context, o *outcome) {
+	found := c.lookUp(ctx, o.Digest)
+	o.Result, o.err = recordTag{o.Position, o.Stream, o.Sequence}.label(found.Result), found.err
+	if errors.Is(o.err, ErrNotFound) {
+		o.err = fmt.Errorf("muniment: %w", ErrSequenceReused)
+	}
+}
+
+// lacksReceipt sets the error of a record that is written but could not be proven.
+func (o *outcome) lacksReceipt(err error) {
+	if o.err = err; !isVerification(err) {
+		o.err = &NoReceiptError{Result: o.Result, Last: err}
+	}
+}
+
+// receiptOf returns the receipt of an outcome, whose checkpoint is not yet compared with the pin. The receipt
+// must be of these very bytes, and confirm the result.
+func (c *Client) receiptOf(ctx context.Context, o *outcome) (_ *verify.Receipt, err error) {
 	if len(o.receipt) == 0 {
 		if o.from, o.receipt, err = c.fetchReceipt(ctx, o.Leaf); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	receipt, err := c.verifyReceipt(ctx, o.from, o.Leaf, o.receipt)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if receipt.Digest != o.Digest || receipt.Flags != o.Flags || !receipt.AcceptedAt.Equal(o.AcceptedAt) {
-		return o.from.invalid("the receipt of leaf %d is valid, but has another record, verdict or time", o.Leaf)
+		return nil, o.from.invalid("the receipt of leaf %d is valid, but has another record, verdict or time", o.Leaf)
 	}
-	o.Proven, o.Receipt = true, receipt
-	return nil
+	return receipt, nil
 }
 
 // inParallel calls work for 0 to n-1, on at most maxParallelReads goroutines, and waits for all.

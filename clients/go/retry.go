@@ -19,6 +19,9 @@ import (
 const (
 	minPause = 50 * time.Millisecond
 	maxPause = time.Second
+	// failoverTimeout limits an attempt that waits for a quorum, if another member could take the call. A member
+	// that is cut off from its peers would keep it waiting for longer.
+	failoverTimeout = 10 * time.Second
 )
 
 // A retrier chooses the member for each attempt of one call, and decides when to give up.
@@ -75,10 +78,11 @@ func (r *retrier) next(ctx context.Context) (*transport.Conn, error) {
 			}
 			continue
 		}
-		attempt, cancel := attemptContext(ctx)
+		deadline, _ := ctx.Deadline()
+		attempt, cancel := context.WithTimeout(ctx, attemptTimeout(deadline))
 		conn, err := member.Connect(attempt)
 		cancel()
-		if err == nil && r.isWrite && !conn.Own && !known.Foreign {
+		if err == nil && !conn.Own && !known.Foreign {
 			continue // Another member may be the own one: choose again.
 		}
 		r.tried = append(r.tried, member)
@@ -96,35 +100,56 @@ func (r *retrier) next(ctx context.Context) (*transport.Conn, error) {
 	}
 }
 
-// choose returns the best member that this round has not tried, or nil. Members that respond come before
-// failing ones. For a write, members that may be the client's own come before those of other bureaus.
+// choose returns the best member that this round has not tried, or nil.
 func (r *retrier) choose() (best *transport.Member, known transport.Status) {
 	if r.endRound && r.refuted == nil {
 		return nil, known
 	}
+	for member, s := range r.eligible {
+		if !slices.Contains(r.tried, member) && (best == nil || rank(s) < rank(known)) {
+			best, known = member, s
+		}
+	}
+	return best, known
+}
+
+// rank orders members: the own bureau's, then unknown ones, then the others. Avoided ones follow in that order.
+func rank(s transport.Status) (rank int) {
+	switch {
+	case s.Foreign:
+		rank = 2
+	case !s.Own:
+		rank = 1
+	}
+	if s.Avoided {
+		rank += 3
+	}
+	return rank
+}
+
+// eligible yields the members that may take the call.
+func (r *retrier) eligible(yield func(*transport.Member, transport.Status) bool) {
 	// Without any own member, an unsigned write goes to another one, whose refusal explains the remedy.
 	usesForeign := !r.isWrite || r.client.admissionKey != nil && r.keyErr == nil || !r.mayHaveOwnMember()
-	rank := func(s transport.Status) (rank int) {
-		if s.Failing {
-			rank += 2
-		}
-		if s.Foreign && r.isWrite {
-			rank++
-		}
-		return rank
-	}
 	members := r.client.pool.Members
 	if r.firstOnly {
 		members = members[:1]
 	}
 	for _, member := range members {
-		s := member.Status()
-		eligible := (usesForeign || !s.Foreign) && !slices.Contains(r.tried, member)
-		if eligible && (best == nil || rank(s) < rank(known)) {
-			best, known = member, s
+		if s := member.Status(); (usesForeign || !s.Foreign) && !yield(member, s) {
+			return
 		}
 	}
-	return best, known
+}
+
+// hasAlternativeTo reports whether another member, which is not avoided, may take the call.
+func (r *retrier) hasAlternativeTo(current *transport.Member) bool {
+	for member, s := range r.eligible {
+		if member != current && !s.Avoided {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *retrier) mayHaveOwnMember() bool {
@@ -202,25 +227,34 @@ func (r *retrier) failed(ctx context.Context, conn *transport.Conn, err error) e
 		r.refusal, r.retryAfter, r.endRound = refusal, refusal.RetryAfter, true
 	default:
 		r.refusal, r.retryAfter = refusal, refusal.RetryAfter
-		conn.Member.Report(refusal)
+		conn.Member.Avoid(refusal)
 	}
 	return nil
 }
 
 // blame records that a member did not respond, unless the caller gave up first.
 func (r *retrier) blame(ctx context.Context, member *transport.Member, err error) {
-	if ctx.Err() == nil {
-		member.Report(err)
+	ended := hasEnded(ctx)
+	if !ended {
+		member.Avoid(err)
 	}
-	if ctx.Err() == nil || r.last == nil {
+	if !ended || r.last == nil {
 		r.last = fmt.Errorf("%s: %w", member.Address, err)
 	}
 }
 
 // progressed starts the retries of a streaming call anew, after a member has responded.
-func (r *retrier) progressed(conn *transport.Conn) {
-	conn.Member.Report(nil)
+func (r *retrier) progressed() {
 	*r = retrier{client: r.client, method: r.method, isWrite: r.isWrite}
+}
+
+// hasEnded reports whether a context has ended. A call can fail for its deadline a moment before the context's
+// own timer fires.
+func hasEnded(ctx context.Context) bool {
+	if deadline, ok := ctx.Deadline(); ok && !time.Now().Before(deadline) {
+		<-ctx.Done()
+	}
+	return ctx.Err() != nil
 }
 
 // isLost reports whether an error that did not come from a member looks like a lost response.
@@ -237,8 +271,10 @@ func attemptTimeout(deadline time.Time) time.Duration {
 	return min(max(time.Until(deadline)/2, 4*minPause), defaultTimeout)
 }
 
-// attemptContext limits one attempt of a call. ctx must have a deadline.
-func attemptContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	deadline, _ := ctx.Deadline()
-	return context.WithTimeout(ctx, attemptTimeout(deadline))
+// timeoutAt returns how long an attempt may wait for this member.
+func (r *retrier) timeoutAt(member *transport.Member, deadline time.Time) time.Duration {
+	if waitsForQuorum := r.isWrite || r.method == methodReceipt; waitsForQuorum && r.hasAlternativeTo(member) {
+		return min(attemptTimeout(deadline), failoverTimeout)
+	}
+	return attemptTimeout(deadline)
 }

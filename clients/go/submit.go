@@ -24,6 +24,8 @@ const (
 	methodSubmitStream = "SubmitStream"
 )
 
+var errNotCosigned = errors.New("a committed record was not cosigned in time")
+
 // A SubmitOption changes a default of a write.
 type SubmitOption func(*write)
 
@@ -98,7 +100,7 @@ func (c *Client) SubmitBatch(ctx context.Context, records []Record, opts ...Subm
 			return nil, fmt.Errorf("muniment: %w: a batch of %d records exceeds the limit of %d records or 1 MiB: "+
 				"split it, or use SubmitStream", ErrRecordTooLarge, len(records), maxBatchRecords)
 		}
-		w.records[i] = p
+		p.position, w.records[i] = uint64(i), p
 	}
 	return resultsOf(c.submit(ctx, w))
 }
@@ -150,6 +152,7 @@ func (c *Client) submit(ctx context.Context, w write) ([]outcome, error) {
 		}
 		return nil, err
 	}
+	label(outcomes, w.records)
 	c.complete(ctx, outcomes, w.commitOnly)
 	return outcomes, nil
 }
@@ -222,7 +225,12 @@ func (c *Client) sendOne(ctx context.Context, conn *transport.Conn, w *write, ad
 	if err := c.invoke(ctx, conn, w.method, request, &response); err != nil {
 		return nil, err
 	}
-	return []outcome{c.acknowledged(origin{w.method, conn.Member.Address}, w.records[0], response.Submitted)}, nil
+	o := c.acknowledged(origin{w.method, conn.Member.Address}, w.records[0], response.Submitted)
+	if !w.commitOnly && o.err == nil && !o.needsLookup && len(o.receipt) == 0 {
+		// The member may have been cut off after the commit. Asking it for the receipt would wait as long again.
+		conn.Member.Avoid(errNotCosigned)
+	}
+	return []outcome{o}, nil
 }
 
 func (c *Client) sendBatch(ctx context.Context, conn *transport.Conn, w *write, admission []byte) ([]outcome, error) {

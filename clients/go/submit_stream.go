@@ -8,11 +8,9 @@ import (
 	"iter"
 	"slices"
 	"time"
-
-	"muniment.example/muniment/internal/transport"
 )
 
-// The bounds of a stream's unanswered records: half of those at which a member stops reading.
+// The bounds of a stream's records without a result: half of those at which a member stops reading.
 const (
 	maxWindowRecords = 2048
 	maxWindowBytes   = 2 << 20
@@ -24,8 +22,9 @@ const (
 //
 // It reads records on another goroutine, which ends when records next yields or returns.
 //
-// An error takes the place of the next record's result. After a [*NoReceiptError] or [ErrSequenceReused],
-// the stream goes on. Any other error ends it; after a refusal, no later record was appended.
+// An error takes the place of the next record's result, and comes with that record's [Result.Position], Stream
+// and Sequence. After a [*NoReceiptError] or [ErrSequenceReused], the stream goes on. Any other error ends it;
+// after a refusal, no later record was appended.
 //
 // If you leave the loop early, or after a [*VerificationError], records beyond the last result may be in the
 // ledger. Give records a Stream to make it safe to submit them again.
@@ -39,12 +38,12 @@ func (c *Client) SubmitStream(
 		go c.feed(ctx, records, source)
 		s := &stream{client: c, write: newWrite(methodSubmitStream, opts), source: source, yield: yield}
 		if err := s.run(ctx); err != nil && err != errStopped {
-			yield(Result{}, err)
+			yield(s.nextTag().label(Result{}), err)
 		}
 	}
 }
 
-// sourced is the caller's next record, or why it cannot be sent.
+// sourced is the caller's next record. If it cannot be sent, err says why, and the record has only its tag.
 type sourced struct {
 	record *prepared
 	err    error
@@ -52,12 +51,14 @@ type sourced struct {
 
 func (c *Client) feed(ctx context.Context, records iter.Seq[Record], source chan<- sourced) {
 	defer close(source)
-	position := 0
+	var position uint64
 	for record := range records {
 		p, err := c.prepare(&record)
 		if err != nil {
 			err = fmt.Errorf("muniment: record %d: %w", position, err)
+			p = &prepared{recordTag: recordTag{stream: record.Stream, sequence: record.Sequence}}
 		}
+		p.position = position
 		select {
 		case source <- sourced{p, err}:
 		case <-ctx.Done():
@@ -84,7 +85,9 @@ func (c *Client) resumeStream(ctx context.Context, w write) ([]Result, error) {
 	if len(outcomes) == 0 {
 		return nil, err
 	}
-	return resultsOf(append(outcomes, slices.Repeat([]outcome{{err: err}}, len(w.records)-len(outcomes))...), nil)
+	outcomes = append(outcomes, slices.Repeat([]outcome{{err: err}}, len(w.records)-len(outcomes))...)
+	label(outcomes, w.records)
+	return resultsOf(outcomes, nil)
 }
 
 // errStopped ends an iterator whose caller has left the loop.
@@ -93,25 +96,41 @@ var errStopped = errors.New("the caller stopped")
 // A stream is one SubmitStream, over as many gRPC calls as it takes.
 type stream struct {
 	client *Client
-	// write.records is the window: the records that were taken from the source and have no result yet.
+	// write.records is the window: the records that were taken from the source and are not acknowledged.
 	write
 	windowBytes int
-	// position counts the results so far, and is the position of the window's first record.
+	// position counts the acknowledged records, and is the position of the window's first record.
 	position uint64
 	// sent and inDoubt count records from the start of the window: those that the current call has sent, and
 	// those that a broken call may have written.
 	sent, inDoubt int
 
 	source <-chan sourced // Nil once it has ended.
-	// final is the error to end with once the window is empty.
-	final   error
-	yield   func(Result, error) bool
-	retrier *retrier
+	// final is the error to end with once the window is empty, and finalTag the record that it concerns.
+	final    error
+	finalTag recordTag
+	prover   prover
+	yield    func(Result, error) bool
+	retrier  *retrier
 	// deadline is when the stream gives up, unless there is progress.
 	deadline time.Time
 }
 
+// nextTag identifies the record that follows the last result.
+func (s *stream) nextTag() recordTag {
+	switch {
+	case len(s.records) > 0:
+		return s.records[0].recordTag
+	case s.final != nil:
+		return s.finalTag
+	}
+	return recordTag{position: s.position}
+}
+
 func (s *stream) run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx) // Stops the prover.
+	defer cancel()
+	s.prover = prover{client: s.client, commitOnly: s.commitOnly}
 	s.retrier, s.deadline = s.client.writing(methodSubmitStream), time.Now().Add(s.client.timeout)
 	for {
 		if len(s.records) == 0 && s.source != nil {
@@ -127,7 +146,10 @@ func (s *stream) run(ctx context.Context) error {
 			return cmp.Or(s.final, s.retrier.checkOpen(ctx))
 		}
 		err := s.attempt(ctx)
-		if err != nil && err != errStopped && s.inDoubt > 0 {
+		if err == errStopped || s.flush(ctx) == errStopped {
+			return errStopped
+		}
+		if err != nil && s.inDoubt > 0 {
 			return s.unknown(err)
 		}
 		if err != nil {
@@ -138,8 +160,12 @@ func (s *stream) run(ctx context.Context) error {
 
 // take adds a record from the source to the window.
 func (s *stream) take(next sourced, ok bool) {
-	if !ok || next.err != nil {
-		s.source, s.final = nil, next.err
+	if !ok {
+		s.source = nil
+		return
+	}
+	if next.err != nil {
+		s.source, s.final, s.finalTag = nil, next.err, next.record.recordTag
 		return
 	}
 	if len(s.records) == 0 {
@@ -151,7 +177,7 @@ func (s *stream) take(next sourced, ok bool) {
 }
 
 func (s *stream) hasRoom() bool {
-	return s.source != nil && len(s.records) < maxWindowRecords && s.windowBytes < maxWindowBytes
+	return s.source != nil && len(s.records)+s.prover.count < maxWindowRecords && s.windowBytes < maxWindowBytes
 }
 
 // attempt runs one call. It returns nil if the stream can go on.
@@ -172,19 +198,20 @@ func (s *stream) attempt(ctx context.Context) error {
 		s.inDoubt = max(s.inDoubt, s.sent)
 	}
 	if refusal, ok := err.(*RefusedError); ok {
-		return s.refused(ctx, conn, refusal)
+		return s.refused(ctx, refusal)
 	}
 	return err
 }
 
 // refused handles a refusal that a plain retry would not change.
-func (s *stream) refused(ctx context.Context, conn *transport.Conn, refusal *RefusedError) error {
+func (s *stream) refused(ctx context.Context, refusal *RefusedError) error {
 	if refusal.isOfTime() && len(s.records) > 0 {
-		return s.renew(ctx, conn, refusal)
+		return s.renew(ctx, refusal)
 	}
 	// A member refuses a signed message as a whole. The records before the malformed one are still due.
 	position, _ := refusal.number("position")
 	if refusal.isOfContent() && s.position < position && position < s.position+uint64(len(s.records)) {
+		s.finalTag = s.records[position-s.position].recordTag
 		s.records, s.source, s.final = s.records[:position-s.position], nil, refusal
 		s.inDoubt = min(s.inDoubt, len(s.records))
 		return nil
@@ -194,7 +221,7 @@ func (s *stream) refused(ctx context.Context, conn *transport.Conn, refusal *Ref
 
 // renew recovers from request IDs that are too far from the ledger's time: it delivers the records that are
 // in the ledger already, and gives the missing ones new IDs.
-func (s *stream) renew(ctx context.Context, conn *transport.Conn, refusal *RefusedError) error {
+func (s *stream) renew(ctx context.Context, refusal *RefusedError) error {
 	limited, cancel := context.WithDeadline(ctx, s.deadline)
 	defer cancel()
 	outcomes, err := s.client.lookUpAll(limited, refusal, s.records)
@@ -211,28 +238,47 @@ func (s *stream) renew(ctx context.Context, conn *transport.Conn, refusal *Refus
 			s.records[i].id = s.client.clock.newRequestID()
 		}
 	}
-	if found == 0 {
-		return nil
+	if found > 0 {
+		s.acknowledge(ctx, outcomes[:found])
 	}
-	return s.deliver(ctx, conn, outcomes[:found])
+	return nil
 }
 
-// deliver yields the outcomes of the first records of the window.
-func (s *stream) deliver(ctx context.Context, conn *transport.Conn, outcomes []outcome) error {
+// acknowledge moves the first records of the window to the prover, with their outcomes.
+func (s *stream) acknowledge(ctx context.Context, outcomes []outcome) {
 	s.client.followClock(outcomes)
-	limited, cancel := context.WithTimeout(ctx, s.client.timeout)
-	s.client.complete(limited, outcomes, s.commitOnly)
-	cancel()
+	label(outcomes, s.records)
+	n := len(outcomes)
+	for _, record := range s.records[:n] {
+		s.windowBytes -= len(record.bytes)
+	}
+	clear(s.records[:n])
+	s.records, s.position = s.records[n:], s.position+uint64(n)
+	s.sent, s.inDoubt = max(s.sent-n, 0), max(s.inDoubt-n, 0)
+	s.prover.add(ctx, outcomes)
+	s.retrier.progressed()
+	s.deadline = time.Now().Add(s.client.timeout)
+}
+
+// deliver yields the outcomes that the prover has completed. It returns nil or errStopped.
+func (s *stream) deliver(ctx context.Context, outcomes []outcome) error {
+	s.prover.advance(ctx, len(outcomes))
 	for _, o := range outcomes {
-		s.windowBytes -= len(s.records[0].bytes)
-		s.records[0] = nil
-		s.records, s.position = s.records[1:], s.position+1
-		s.sent, s.inDoubt = max(s.sent-1, 0), max(s.inDoubt-1, 0)
 		if !s.yield(o.Result, o.err) || isVerification(o.err) {
 			return errStopped
 		}
 	}
-	s.retrier.progressed(conn)
+	// The time that the caller took is not the member's.
 	s.deadline = time.Now().Add(s.client.timeout)
+	return nil
+}
+
+// flush yields the results of all acknowledged records. It returns nil or errStopped.
+func (s *stream) flush(ctx context.Context) error {
+	for s.prover.count > 0 {
+		if err := s.deliver(ctx, <-s.prover.completed); err != nil {
+			return err
+		}
+	}
 	return nil
 }

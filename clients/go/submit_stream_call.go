@@ -16,18 +16,15 @@ const (
 	maxMessageBytes   = 256 << 10
 )
 
-var errSilent = errors.New("no response in time")
+var (
+	errSilent  = errors.New("no response in time")
+	errAvoided = errors.New("the member failed another call")
+)
 
 // A streamMessage holds copies of consecutive records of the window, which the stream may change meanwhile.
 type streamMessage struct {
 	position uint64
 	records  []prepared
-}
-
-// streamResponse is the next response of a call, or why the call ended.
-type streamResponse struct {
-	message *munimentv1.SubmitStreamResponse
-	err     error
 }
 
 // exchange sends the window and further records on one gRPC call, and delivers the results. It returns nil
@@ -41,10 +38,10 @@ func (s *stream) exchange(ctx context.Context, conn *transport.Conn) error {
 		return err
 	}
 	signs := s.retrier.signs(conn)
-	messages, responses := make(chan streamMessage), make(chan streamResponse)
+	messages, responses := make(chan streamMessage), receiveAll[munimentv1.SubmitStreamResponse](callCtx, call, 0)
 	go s.client.sendMessages(callCtx, call, messages, signs)
-	go receiveResponses(callCtx, call, responses)
 
+	wasAvoided := conn.Member.Status().Avoided
 	var next streamMessage
 	var timedFor time.Time
 	timer := time.NewTimer(s.client.timeout)
@@ -55,6 +52,12 @@ func (s *stream) exchange(ctx context.Context, conn *transport.Conn) error {
 		if len(s.records) == 0 && (s.source == nil || leaving) {
 			return nil
 		}
+		// Another call, such as one for a receipt, may be the first to find that the member is cut off.
+		isAvoided := conn.Member.Status().Avoided
+		if isAvoided && !wasAvoided && s.retrier.hasAlternativeTo(conn.Member) {
+			return errAvoided
+		}
+		wasAvoided = wasAvoided && isAvoided
 		// A nil channel disables its case.
 		var source <-chan sourced
 		var sender chan<- streamMessage
@@ -73,7 +76,7 @@ func (s *stream) exchange(ctx context.Context, conn *transport.Conn) error {
 		}
 		if !timedFor.Equal(s.deadline) {
 			timedFor = s.deadline
-			timer.Reset(attemptTimeout(s.deadline))
+			timer.Reset(s.retrier.timeoutAt(conn.Member, s.deadline))
 		}
 		select {
 		case record, ok := <-source:
@@ -87,6 +90,10 @@ func (s *stream) exchange(ctx context.Context, conn *transport.Conn) error {
 			if err := s.received(ctx, conn, response); err != nil {
 				return err
 			}
+		case outcomes := <-s.prover.completed:
+			if err := s.deliver(ctx, outcomes); err != nil {
+				return err
+			}
 		case <-silence:
 			return errSilent
 		case <-ctx.Done():
@@ -98,7 +105,7 @@ func (s *stream) exchange(ctx context.Context, conn *transport.Conn) error {
 func (c *Client) ownMemberResponds() bool {
 	return slices.ContainsFunc(c.pool.Members, func(m *transport.Member) bool {
 		status := m.Status()
-		return status.Own && !status.Failing
+		return status.Own && !status.Avoided
 	})
 }
 
@@ -122,7 +129,7 @@ func (c *Client) sendMessages(ctx context.Context, call transport.Stream, messag
 	for {
 		select {
 		case message := <-messages:
-			// If sending fails, receiveResponses gets the reason.
+			// If sending fails, receiveAll gets the reason.
 			if call.SendMsg(c.streamRequest(message, signs)) != nil {
 				return
 			}
@@ -148,22 +155,9 @@ func (c *Client) streamRequest(message streamMessage, signs bool) *munimentv1.Su
 	return request
 }
 
-func receiveResponses(ctx context.Context, call transport.Stream, responses chan<- streamResponse) {
-	for {
-		response := streamResponse{message: new(munimentv1.SubmitStreamResponse)}
-		response.err = call.Receive(response.message)
-		select {
-		case responses <- response:
-		case <-ctx.Done():
-			return
-		}
-		if response.err != nil {
-			return
-		}
-	}
-}
-
-func (s *stream) received(ctx context.Context, conn *transport.Conn, response streamResponse) error {
+func (s *stream) received(
+	ctx context.Context, conn *transport.Conn, response streamed[munimentv1.SubmitStreamResponse],
+) error {
 	if response.err != nil {
 		return response.err
 	}
@@ -179,5 +173,6 @@ func (s *stream) received(ctx context.Context, conn *transport.Conn, response st
 	for i, result := range results {
 		outcomes[i] = s.client.outcomeOf(from, s.records[i], result)
 	}
-	return s.deliver(ctx, conn, outcomes)
+	s.acknowledge(ctx, outcomes)
+	return nil
 }

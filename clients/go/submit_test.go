@@ -95,6 +95,31 @@ func TestAStreamEndsAtABadRecord(t *testing.T) {
 	streamEndsAtABadRecord(t, sharedClient(t))
 }
 
+func TestAResultSaysWhichRecordItBelongsTo(t *testing.T) {
+	t.Parallel()
+	client := sharedClient(t)
+	for _, bad := range []muniment.Record{{}, {Body: access("x").Body, Actor: access("x").Actor, Region: "no scheme"}} {
+		// The first row was sent earlier, so positions and sequence numbers differ.
+		rows, name := append(accesses(4), bad), rand.Text()
+		for i := range rows {
+			rows[i].Stream, rows[i].Sequence, rows[i].OccurredAt = name, uint64(i), time.Now()
+		}
+		must(client.Submit(t.Context(), rows[0]))(t)
+		var results []muniment.Result
+		for result, err := range client.SubmitStream(t.Context(), slices.Values(rows[1:])) {
+			if results = append(results, result); (err != nil) != (len(results) == 4) {
+				t.Fatalf("result %d has the error %v", len(results), err)
+			}
+		}
+		results = append(results, must(client.SubmitBatch(t.Context(), rows[1:4]))(t)...)
+		for i, want := range []uint64{0, 1, 2, 3, 0, 1, 2} {
+			if got := results[i]; got.Position != want || got.Stream != name || got.Sequence != want+1 {
+				t.Errorf("got %+v, want position %d", got, want)
+			}
+		}
+	}
+}
+
 func TestAStreamReadsABoundedNumberOfRecordsAhead(t *testing.T) {
 	t.Parallel()
 	p := startProxy(t)
@@ -133,7 +158,8 @@ func TestAnOutboxIsNeverAppendedTwice(t *testing.T) {
 		restarted := sharedClient(t)
 		again := must(write(t.Context(), restarted, slices.Concat(rows[:2], rows[298:])))(t)
 		for i, want := range slices.Concat(first[:2], first[298:]) {
-			if got := again[i]; !got.Duplicate || !got.Proven || got.Leaf != want.Leaf || got.Flags.Has(verify.S02) {
+			if got := again[i]; !got.Duplicate || !got.Proven || got.Leaf != want.Leaf || got.Flags.Has(verify.S02) ||
+				got.Stream != name || got.Sequence != want.Sequence {
 				t.Errorf("got %+v, want a duplicate of leaf %d", got, want.Leaf)
 			}
 		}

@@ -15,11 +15,14 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/peer"
 
 	"muniment.example/muniment"
 )
@@ -159,6 +162,32 @@ func TestOnlyANodeCertifiedByItsOwnBureauIsBelieved(t *testing.T) {
 	}
 	// A node's certificate needs no host name.
 	must(connect(t, startProxyAs(t, mint(t, "hefei", "/node/hefei", time.Hour)).config).Checkpoint(t.Context()))(t)
+}
+
+func TestTheServerNameIsTheEndpointsHost(t *testing.T) {
+	t.Parallel()
+	cosignedLeaf(t)
+	for host, want := range map[string]string{"hefei.test": "hefei.test", "hefei.test.": "hefei.test", "127.0.0.1": ""} {
+		var name atomic.Value
+		p := startProxy(t, grpc.StreamInterceptor(
+			func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
+				client, _ := peer.FromContext(stream.Context())
+				name.Store(client.AuthInfo.(credentials.TLSInfo).State.ServerName)
+				return handle(server, stream)
+			}))
+		// A real member accepts the name too.
+		for _, address := range []string{p.config.Endpoints[0], configOf(t, sharedDir(t), "hefei").Endpoints[0]} {
+			config := p.config
+			config.Endpoints = []string{host + ":443"}
+			client := connect(t, config, muniment.WithDialer(func(ctx context.Context, network, _ string) (net.Conn, error) {
+				return new(net.Dialer).DialContext(ctx, network, address)
+			}))
+			must(client.Checkpoint(t.Context()))(t)
+		}
+		if name.Load() != want {
+			t.Errorf("%s: the server name is %q", host, name.Load())
+		}
+	}
 }
 
 func TestAnIdleConnectionSurvivesKeepalive(t *testing.T) {

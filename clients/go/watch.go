@@ -2,6 +2,7 @@ package muniment
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"time"
 
@@ -13,6 +14,8 @@ const (
 	methodWatch = "WatchRecords"
 	// maxWatchSilence is longer than the 10 seconds after which a member reports that nothing happened.
 	maxWatchSilence = 15 * time.Second
+	// maxWatchAhead bounds the messages that a watch reads ahead, so as to prove their checkpoints together.
+	maxWatchAhead = 64
 )
 
 // A WatchOption changes a default of [Client.Watch].
@@ -29,7 +32,8 @@ func OnProgress(report func(next uint64)) WatchOption {
 // or repetitions. To resume in a later process, set Query.From to the last entry's Leaf plus one.
 //
 // The watch ends at Query.Until, or with an error: when ctx ends, when no member responds within the client's
-// timeout, or when a check fails.
+// timeout, or when a check fails. If ctx ends while a member serves the watch, the error wraps the context's
+// error, and is not [ErrUnavailable].
 func (c *Client) Watch(ctx context.Context, query Query, opts ...WatchOption) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		w := watch{
@@ -94,27 +98,86 @@ func (w *watch) follow(ctx context.Context, conn *transport.Conn) error {
 	if err != nil {
 		return w.retrier.failed(ctx, conn, err)
 	}
-	// If sending fails, Receive returns the reason.
+	// If sending fails, receiveAll gets the reason.
 	_ = call.SendMsg(&munimentv1.WatchRecordsRequest{FromLeaf: w.next, Filter: w.query.filter()})
 	_ = call.CloseSend()
-	for responded := false; ; responded = true {
-		var message munimentv1.WatchRecordsResponse
-		err := call.Receive(&message)
-		if !silence.Stop() && err != nil {
-			err = errSilent
+	responses := receiveAll[munimentv1.WatchRecordsResponse](callCtx, call, maxWatchAhead)
+	for responded := false; ; {
+		messages, broken := takeWaiting(callCtx, responses)
+		if !silence.Stop() && broken != nil {
+			broken = errSilent
 		}
-		if err != nil {
+		var err error
+		if len(messages) > 0 {
+			responded = true
+			w.retrier.progressed()
+			err = w.deliverAll(ctx, origin{methodWatch, conn.Member.Address}, messages)
+		}
+		switch {
+		case err == errStopped || isVerification(err):
+			return err
+		case responded && hasEnded(ctx):
+			return fmt.Errorf("muniment: %s: %w", methodWatch, ctx.Err())
+		case err != nil:
+			return err
+		case broken != nil:
 			if responded {
 				w.deadline = time.Now().Add(w.client.timeout)
 			}
-			return w.retrier.failed(ctx, conn, err)
-		}
-		w.retrier.progressed(conn)
-		if err := w.deliver(ctx, origin{methodWatch, conn.Member.Address}, &message); err != nil {
-			return err
+			return w.retrier.failed(ctx, conn, broken)
 		}
 		silence.Reset(maxWatchSilence)
 	}
+}
+
+// takeWaiting waits for a response, and returns it with those that have arrived behind it. An error follows
+// the messages.
+func takeWaiting[M any](ctx context.Context, responses <-chan streamed[M]) (messages []*M, _ error) {
+	for len(messages) == 0 || len(responses) > 0 && len(messages) < cap(responses) {
+		select {
+		case next := <-responses:
+			if next.err != nil {
+				return messages, next.err
+			}
+			messages = append(messages, next.message)
+		case <-ctx.Done():
+			return messages, ctx.Err()
+		}
+	}
+	return messages, nil
+}
+
+func (w *watch) deliverAll(ctx context.Context, from origin, messages []*munimentv1.WatchRecordsResponse) error {
+	if len(messages) > 1 {
+		if err := w.acceptCheckpoints(ctx, from, messages); err != nil {
+			return err
+		}
+	}
+	for _, message := range messages {
+		if err := w.deliver(ctx, from, message); err != nil || ctx.Err() != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// acceptCheckpoints compares the messages' checkpoints with the pin in one step. At one round trip for each,
+// a watch would fall behind a ledger that is sealed more often.
+func (w *watch) acceptCheckpoints(ctx context.Context, from origin, messages []*munimentv1.WatchRecordsResponse) error {
+	ctx, cancel := context.WithTimeout(ctx, w.client.timeout)
+	defer cancel()
+	var offers []offer
+	for _, message := range messages {
+		if message.Proof == nil {
+			continue
+		}
+		checkpoint, err := w.client.verifyCheckpoint(ctx, from, message.Proof.Checkpoint)
+		if err != nil {
+			return err
+		}
+		offers = append(offers, offer{checkpoint, from})
+	}
+	return w.client.accept(ctx, offers...)
 }
 
 func (w *watch) deliver(ctx context.Context, from origin, message *munimentv1.WatchRecordsResponse) error {

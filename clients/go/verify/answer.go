@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	munimentv1 "muniment.example/muniment/gen/muniment/v1"
+	"muniment.example/muniment/internal/canonical"
 	"muniment.example/muniment/internal/suite"
 )
 
@@ -43,8 +44,11 @@ type AnswerVerifier struct {
 
 // QuestionDigest returns the digest by which statements name a question.
 func (t *Trust) QuestionDigest(question *munimentv1.Question) (Hash, error) {
-	// A question has no oneof, so Go encodes it in canonical form.
+	// A question has no oneof, so Go encodes it in canonical form. Protobuf does not promise that.
 	data, err := proto.Marshal(question)
+	if err == nil {
+		err = canonical.Check(data, question.ProtoReflect().Descriptor())
+	}
 	if err != nil {
 		return Hash{}, at(StepFormat, malformed("the question cannot be encoded: %v", err))
 	}

@@ -156,3 +156,11 @@ func TestEachConditionOfAQuestionIsChecked(t *testing.T) {
 		t.Error("a confidential record matches a subject tag")
 	}
 }
+
+func TestAQuestionThatIsNotEncodedCanonicallyHasNoDigest(t *testing.T) {
+	question := new(munimentv1.Question)
+	question.ProtoReflect().SetUnknown([]byte{1 << 3, 0}) // The encoder keeps this default value.
+	if digest, err := answerCases(t)[0].trust.QuestionDigest(question); err == nil {
+		t.Errorf("got %v", digest)
+	}
+}

@@ -20,16 +20,25 @@ var (
 )
 
 // Unmarshal decodes data, which must be in canonical form.
+func Unmarshal(data []byte, message proto.Message) error {
+	err := Check(data, message.ProtoReflect().Descriptor())
+	if err == nil && proto.Unmarshal(data, message) != nil {
+		return ErrNotCanonical
+	}
+	return err
+}
+
+// Check returns an error unless data is a message of this schema in canonical form.
 //
 // It inspects the wire format, because encoding the message again would not give the canonical bytes: Go
 // writes a oneof after all other fields, and keeps unknown fields.
-func Unmarshal(data []byte, message proto.Message) error {
+func Check(data []byte, schema protoreflect.MessageDescriptor) error {
 	var found faults
-	found.message(data, message.ProtoReflect().Descriptor())
+	found.message(data, schema)
 	if found.unknown && !found.broken {
 		return ErrLaterSchema
 	}
-	if found.broken || found.irregular || proto.Unmarshal(data, message) != nil {
+	if found.broken || found.irregular {
 		return ErrNotCanonical
 	}
 	return nil

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -40,55 +42,58 @@ type Conn struct {
 
 // Invoke makes a unary call to a method of the ledger's service.
 func (c *Conn) Invoke(ctx context.Context, method string, request, response protobuf.Message) error {
-	reply := reply{message: response}
-	if err := c.channel.Invoke(ctx, service+method, request, &reply); err != nil {
-		return err
-	}
-	return reply.err
+	codec := newCodec()
+	return codec.explain(c.channel.Invoke(ctx, service+method, request, response, grpc.ForceCodecV2(codec)))
 }
 
 // Stream starts a streaming call to a method of the ledger's service. Cancel ctx to release it.
 func (c *Conn) Stream(ctx context.Context, method string) (Stream, error) {
-	stream, err := c.channel.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, service+method)
-	return Stream{stream}, err
+	codec := newCodec()
+	description := &grpc.StreamDesc{StreamName: method, ClientStreams: true, ServerStreams: true}
+	stream, err := c.channel.NewStream(ctx, description, service+method, grpc.ForceCodecV2(codec))
+	return Stream{stream, codec}, err
 }
 
 // A Stream is a streaming call.
-type Stream struct{ grpc.ClientStream }
+type Stream struct {
+	grpc.ClientStream
+	codec *codec
+}
 
 // Receive reads the next response.
-func (s Stream) Receive(response protobuf.Message) error {
-	reply := reply{message: response}
-	if err := s.RecvMsg(&reply); err != nil {
-		return err
-	}
-	return reply.err
-}
+func (s Stream) Receive(response protobuf.Message) error { return s.codec.explain(s.RecvMsg(response)) }
 
 func (c *Conn) isReady() bool { return c.channel.GetState() == connectivity.Ready }
 
-// A reply receives a response. It carries a decoding error past gRPC, which would report it like a broken
-// connection.
-type reply struct {
-	message protobuf.Message
-	err     error
+// A codec serves one call. It remembers a decoding error, which gRPC reports like a broken connection.
+type codec struct {
+	encoding.CodecV2
+	err error
 }
 
-type replyCodec struct{ encoding.CodecV2 }
+func newCodec() *codec { return &codec{CodecV2: encoding.GetCodecV2(proto.Name)} }
 
-func (c replyCodec) Unmarshal(data mem.BufferSlice, target any) error {
-	reply := target.(*reply)
-	if err := c.CodecV2.Unmarshal(data, reply.message); err != nil {
-		reply.err = fmt.Errorf("%w: %v", ErrUndecodable, err)
+func (c *codec) Unmarshal(data mem.BufferSlice, target any) error {
+	c.err = c.CodecV2.Unmarshal(data, target)
+	return c.err
+}
+
+// explain returns the decoding error, if there was one, in place of gRPC's error.
+func (c *codec) explain(err error) error {
+	if c.err != nil {
+		return fmt.Errorf("%w: %v", ErrUndecodable, c.err)
 	}
-	return nil
+	return err
 }
 
 // openChannel runs gRPC on a connection, and waits until the member has accepted it. The channel closes with
 // the connection: after a GOAWAY, that is when its last call has ended.
-func openChannel(ctx context.Context, conn *secureConn, onClose func(*grpc.ClientConn)) (*grpc.ClientConn, error) {
+func (p *Pool) openChannel(ctx context.Context, address string, conn *secureConn) (*grpc.ClientConn, error) {
 	var used atomic.Bool
-	channel, err := grpc.NewClient("passthrough:///member.invalid",
+	// The target only tells interceptors the endpoint. Members ignore the authority.
+	target := url.URL{Scheme: "passthrough", Path: "/" + address}
+	channel, err := grpc.NewClient(target.String(), append(slices.Clip(p.Hooks),
+		grpc.WithAuthority("member.invalid"),
 		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) {
 			if used.Swap(true) {
 				return nil, net.ErrClosed
@@ -100,16 +105,13 @@ func openChannel(ctx context.Context, conn *secureConn, onClose func(*grpc.Clien
 			Time: keepaliveInterval, Timeout: keepaliveInterval, PermitWithoutStream: true,
 		}),
 		grpc.WithIdleTimeout(0),
-		grpc.WithDefaultCallOptions(
-			grpc.MaxCallRecvMsgSize(maxResponseBytes),
-			grpc.ForceCodecV2(replyCodec{encoding.GetCodecV2(proto.Name)}),
-		),
-	)
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxResponseBytes)),
+	)...)
 	if err != nil {
 		conn.Conn.Close()
 		return nil, err
 	}
-	conn.onClose = func() { go onClose(channel) }
+	conn.onClose = func() { go p.release(channel) }
 	channel.Connect()
 	for state := channel.GetState(); state != connectivity.Ready; state = channel.GetState() {
 		if state == connectivity.Shutdown || !channel.WaitForStateChange(ctx, state) {

@@ -1,30 +1,26 @@
 package transport
 
 import (
-	"bytes"
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"sync"
 )
 
-// Files names the PEM files of a client's TLS identity.
-type Files struct {
-	Certificate, Key string
-	Authorities      []Authority
-}
+// A CertificateSource returns the client's current certificate chain and key.
+type CertificateSource func() (tls.Certificate, error)
 
-// An Authority is the CA of one trust domain. An empty domain stands for that of the client's certificate.
-type Authority struct {
-	TrustDomain, CA string
-}
+// An AuthoritySource returns the current CAs of each trust domain. An empty domain stands for that of the
+// client's certificate.
+type AuthoritySource func() (map[string]*x509.CertPool, error)
 
-// An Identity holds a client's certificate and the CAs that it accepts, as last read from their files.
+// An Identity holds a client's certificate and the CAs that it accepts, as last read from their sources.
 type Identity struct {
-	files Files
+	certificateSource CertificateSource
+	authoritySource   AuthoritySource
 
 	mu          sync.Mutex
 	certificate *tls.Certificate
@@ -32,16 +28,16 @@ type Identity struct {
 	roots       map[string]*x509.CertPool
 }
 
-// LoadIdentity reads the files.
-func LoadIdentity(files Files) (*Identity, error) {
-	identity := &Identity{files: files}
+// LoadIdentity reads the sources.
+func LoadIdentity(certificate CertificateSource, authorities AuthoritySource) (*Identity, error) {
+	identity := &Identity{certificateSource: certificate, authoritySource: authorities}
 	if err := identity.reload(); err != nil {
 		return nil, err
 	}
 	return identity, nil
 }
 
-// reload reads the files again. A key pair or a set of CAs that cannot be used, as in the middle of a
+// reload reads the sources again. A key pair or a set of CAs that cannot be used, as in the middle of a
 // rotation, leaves the previous one in place.
 func (i *Identity) reload() error {
 	i.mu.Lock()
@@ -50,65 +46,61 @@ func (i *Identity) reload() error {
 }
 
 func (i *Identity) readPair() error {
-	pair, err := loadPair(i.files.Certificate, i.files.Key)
+	pair, err := i.certificateSource()
 	if err != nil {
-		return fmt.Errorf("certificate %s with key %s: %w", i.files.Certificate, i.files.Key, err)
+		return err
 	}
-	domain, _, err := spiffeID(pair.Leaf)
+	if len(pair.Certificate) == 0 || pair.PrivateKey == nil {
+		return errors.New("the client's certificate or its key is empty: supply both")
+	}
+	var domain string
+	if pair.Leaf, err = x509.ParseCertificate(pair.Certificate[0]); err == nil {
+		domain, _, err = spiffeID(pair.Leaf)
+	}
 	if err != nil {
-		return fmt.Errorf("certificate %s: %w", i.files.Certificate, err)
+		return fmt.Errorf("the client's certificate: %w", err)
 	}
 	i.certificate, i.domain = &pair, domain
 	return nil
 }
 
-func loadPair(certificateFile, keyFile string) (tls.Certificate, error) {
-	certificate, certificateErr := readPEM(certificateFile)
-	key, keyErr := readPEM(keyFile)
-	if err := errors.Join(certificateErr, keyErr); err != nil {
-		return tls.Certificate{}, err
-	}
-	return tls.X509KeyPair(certificate, key)
-}
-
-// readPEM drops byte order marks, which would hide the section after them.
-func readPEM(file string) ([]byte, error) {
-	text, err := os.ReadFile(file)
-	return bytes.ReplaceAll(text, []byte("\ufeff"), nil), err
-}
-
 func (i *Identity) readAuthorities() error {
+	given, err := i.authoritySource()
+	if err != nil {
+		return err
+	}
+	if len(given) == 0 {
+		return errors.New("there is no authority: supply the CA of at least one member's bureau")
+	}
 	roots := map[string]*x509.CertPool{}
-	for _, authority := range i.files.Authorities {
-		domain := authority.TrustDomain
-		if domain == "" {
-			domain = i.domain
+	for domain, pool := range given {
+		switch domain = cmp.Or(domain, i.domain); {
+		case pool == nil:
+			return fmt.Errorf("the authority of trust domain %q is nil: supply its CA", domain)
+		case roots[domain] != nil:
+			return errTwoAuthorities(domain)
 		}
-		if roots[domain] != nil {
-			return fmt.Errorf("trust domain %q has two authorities: put its certificates in one file", domain)
-		}
-		pem, err := readPEM(authority.CA)
-		if err != nil {
-			return fmt.Errorf("CA: %w", err)
-		}
-		roots[domain] = x509.NewCertPool()
-		if !roots[domain].AppendCertsFromPEM(pem) {
-			return fmt.Errorf("CA %s has no certificate in PEM form", authority.CA)
-		}
+		roots[domain] = pool.Clone()
 	}
 	i.roots = roots
 	return nil
 }
 
+func errTwoAuthorities(domain string) error {
+	return fmt.Errorf("trust domain %q has two authorities: put its certificates in one", domain)
+}
+
 // config returns the TLS configuration of one connection. The handshake sets *own to whether the member
 // belongs to the client's bureau.
-func (i *Identity) config(own *bool) *tls.Config {
+func (i *Identity) config(host string, own *bool) *tls.Config {
 	i.mu.Lock()
 	certificate, ownDomain, roots := i.certificate, i.domain, i.roots
 	i.mu.Unlock()
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		NextProtos: []string{"h2"},
+		// For proxies that route by name. crypto/tls sends none for an IP address.
+		ServerName: host,
 		// Certificates would be sent only if the server names their issuer.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return certificate, nil

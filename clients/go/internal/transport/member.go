@@ -12,7 +12,7 @@ import (
 const (
 	// connectTimeout bounds a connection with its handshakes, and a probe.
 	connectTimeout = 5 * time.Second
-	probeInterval  = time.Second
+	probeInterval  = 2 * time.Second
 )
 
 // A Member is one endpoint, with its connection and what is known about it.
@@ -23,6 +23,7 @@ type Member struct {
 	mu        sync.Mutex
 	attempt   *attempt // The latest.
 	status    Status
+	failures  uint64 // Counts the calls of Avoid.
 	probing   bool
 	nextProbe time.Time
 }
@@ -32,8 +33,8 @@ type Status struct {
 	// Own and Foreign tell whether the member belongs to the client's bureau. Both are false until it has
 	// shown its certificate.
 	Own, Foreign bool
-	// Failing reports that the latest call to it failed.
-	Failing bool
+	// Avoided reports that a call to it failed, and that no probe has succeeded since.
+	Avoided bool
 }
 
 // An attempt is one dial, shared by all calls that wait for it.
@@ -84,48 +85,46 @@ func (m *Member) dial(a *attempt) {
 	}
 }
 
-// Status returns what is known about the member. For a failing member, it also starts a probe in the
+// Status returns what is known about the member. For an avoided member, it also starts a probe in the
 // background when one is due, so that no call has to wait to find out whether the member is back.
 func (m *Member) Status() Status {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.status.Failing && !m.probing && time.Now().After(m.nextProbe) {
+	if m.status.Avoided && !m.probing && time.Now().After(m.nextProbe) {
 		m.probing = true
-		go m.probe()
+		go m.probe(m.failures)
 	}
 	return m.status
 }
 
-// Report records the outcome of a call: nil if the member served it, or else why it did not.
-func (m *Member) Report(failure error) {
+// Avoid records why the member did not serve a call. Only a probe ends that: a response may have been under
+// way when the member died, and a member without a quorum still serves some reads.
+func (m *Member) Avoid(failure error) {
 	m.mu.Lock()
-	changed := m.status.Failing != (failure != nil)
-	m.status.Failing = failure != nil
-	if failure != nil && changed {
-		m.nextProbe = time.Now().Add(probeInterval)
+	isNew := !m.status.Avoided
+	if m.failures++; isNew {
+		m.status.Avoided, m.nextProbe = true, time.Now().Add(probeInterval)
 	}
 	m.mu.Unlock()
-	switch {
-	case !changed || m.pool.ctx.Err() != nil:
-	case failure != nil:
-		m.pool.log.Warn("a member is unavailable", "endpoint", m.Address, "error", failure)
-	default:
-		m.pool.log.Info("a member is available again", "endpoint", m.Address)
+	if isNew && m.pool.ctx.Err() == nil {
+		m.pool.Log.Warn("a member is unavailable", "endpoint", m.Address, "error", failure)
 	}
 }
 
-// probe makes a linearizable read, which succeeds only if the member reaches a quorum.
-func (m *Member) probe() {
+// probe makes a linearizable read, which succeeds only if the member reaches a quorum. It proves nothing if
+// the count of failures has changed meanwhile.
+func (m *Member) probe(failures uint64) {
 	ctx, cancel := context.WithTimeout(m.pool.ctx, connectTimeout)
 	defer cancel()
 	conn, err := m.Connect(ctx)
 	if err == nil {
 		err = conn.Invoke(ctx, "GetStatistics", &munimentv1.GetStatisticsRequest{}, &munimentv1.GetStatisticsResponse{})
 	}
-	if err == nil {
-		m.Report(nil)
-	}
 	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.probing, m.nextProbe = false, time.Now().Add(probeInterval)
+	isBack := err == nil && m.failures == failures
+	m.status.Avoided, m.probing, m.nextProbe = !isBack, false, time.Now().Add(probeInterval)
+	m.mu.Unlock()
+	if isBack {
+		m.pool.Log.Info("a member is available again", "endpoint", m.Address)
+	}
 }

@@ -20,14 +20,21 @@ var ErrClosed = errors.New("the client is closed")
 // A DialFunc opens a network connection, as [net.Dialer.DialContext] does.
 type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
+// Options says how a pool connects.
+type Options struct {
+	Identity *Identity
+	Dial     DialFunc
+	Log      *slog.Logger
+	// Hooks adds the caller's interceptors and stats handlers to each channel.
+	Hooks []grpc.DialOption
+}
+
 // A Pool holds the members that the caller named. It never dials another address.
 type Pool struct {
 	// Members is in the caller's order.
 	Members []*Member
 
-	identity *Identity
-	dial     DialFunc
-	log      *slog.Logger
+	Options
 	// ctx ends when the pool is closed.
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -38,8 +45,8 @@ type Pool struct {
 }
 
 // NewPool returns a pool that has not connected yet.
-func NewPool(addresses []string, identity *Identity, dial DialFunc, log *slog.Logger) *Pool {
-	pool := &Pool{identity: identity, dial: dial, log: log, channels: map[*grpc.ClientConn]bool{}}
+func NewPool(addresses []string, options Options) *Pool {
+	pool := &Pool{Options: options, channels: map[*grpc.ClientConn]bool{}}
 	pool.ctx, pool.cancel = context.WithCancel(context.Background())
 	for _, address := range addresses {
 		pool.Members = append(pool.Members, &Member{Address: address, pool: pool})
@@ -62,22 +69,23 @@ func (p *Pool) Close() {
 	}
 }
 
-// connect dials an address, resolving its host name anew, with the certificate that is in the files now.
+// connect dials an address, resolving its host name anew, with the current certificate.
 // It reports whether the member is the client's own even if that member refuses the connection.
 func (p *Pool) connect(ctx context.Context, address string) (channel *grpc.ClientConn, own bool, err error) {
-	raw, err := p.dial(ctx, "tcp", address)
+	raw, err := p.Dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, false, err
 	}
-	if err := p.identity.reload(); err != nil {
-		p.log.Warn("cannot reload the TLS files; using their previous content", "error", err)
+	if err := p.Identity.reload(); err != nil {
+		p.Log.Warn("cannot reload the TLS credentials; using the previous ones", "error", err)
 	}
-	secure := tls.Client(raw, p.identity.config(&own))
+	host, _, _ := net.SplitHostPort(address)
+	secure := tls.Client(raw, p.Identity.config(host, &own))
 	if err := secure.HandshakeContext(ctx); err != nil {
 		raw.Close()
 		return nil, false, fmt.Errorf("TLS handshake: %w", err)
 	}
-	if channel, err = openChannel(ctx, newSecureConn(secure), p.release); err != nil {
+	if channel, err = p.openChannel(ctx, address, newSecureConn(secure)); err != nil {
 		return nil, own, err
 	}
 	p.mu.Lock()
