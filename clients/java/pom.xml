@@ -19,7 +19,13 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <!--
+      frgaal is a javac that compiles Java 17's syntax for Java 11, and allows only Java 11's API.
+      It adds true records and sealed types below META-INF/versions, for Java 17 and later.
+    -->
+    <maven.compiler.compilerId>frgaal</maven.compiler.compilerId>
+    <maven.compiler.source>17</maven.compiler.source>
+    <maven.compiler.target>11</maven.compiler.target>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- A copy in the local repository could hide a newer build of the same version. -->
@@ -33,6 +39,8 @@
     <jna.version>5.18.1</jna.version>
     <junit.version>5.14.4</junit.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <!-- Messages run only on a protobuf-java that is at least as new as their generator. -->
+    <protobuf.generator.version>3.25.9</protobuf.generator.version>
     <slf4j.version>2.0.17</slf4j.version>
   </properties>
 
@@ -108,6 +116,13 @@
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.4.2</version>
+          <configuration>
+            <archive>
+              <manifestEntries>
+                <Multi-Release>true</Multi-Release>
+              </manifestEntries>
+            </archive>
+          </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
@@ -127,6 +142,22 @@
               <arg>-proc:none</arg>
             </compilerArgs>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-testCompile</id>
+              <configuration>
+                <compilerId>javac</compilerId>
+                <release>17</release>
+              </configuration>
+            </execution>
+          </executions>
+          <dependencies>
+            <dependency>
+              <groupId>org.frgaal</groupId>
+              <artifactId>compiler-maven-plugin</artifactId>
+              <version>25.0.0</version>
+            </dependency>
+          </dependencies>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
@@ -142,7 +173,7 @@
           <version>0.6.1</version>
           <configuration>
             <protocArtifact>
-              com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}
+              com.google.protobuf:protoc:${protobuf.generator.version}:exe:${os.detected.classifier}
             </protocArtifact>
             <protoSourceRoot>${project.basedir}/../../../proto</protoSourceRoot>
             <includes>
@@ -165,6 +196,9 @@
           <name>dist</name>
         </property>
       </activation>
+      <modules>
+        <module>shaded</module>
+      </modules>
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <altDeploymentRepository>dist::file://${dist}</altDeploymentRepository>

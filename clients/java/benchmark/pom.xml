@@ -12,6 +12,8 @@
   <description>Measures throughput and verification time. Not published.</description>
 
   <properties>
+    <maven.compiler.compilerId>javac</maven.compiler.compilerId>
+    <maven.compiler.release>17</maven.compiler.release>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 

@@ -11,10 +11,16 @@
   <artifactId>muniment-proto</artifactId>
   <description>The messages generated from the schema, package muniment.v1. No gRPC.</description>
 
+  <properties>
+    <maven.compiler.compilerId>javac</maven.compiler.compilerId>
+    <maven.compiler.release>11</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
+      <version>${protobuf.generator.version}</version>
     </dependency>
     <dependency>
       <groupId>com.google.api.grpc</groupId>

@@ -1,5 +1,7 @@
 package muniment.client;
 
+import static java.util.stream.Collectors.toUnmodifiableList;
+
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.BadRequest;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The ledger refused the call. Nothing was written, except as {@link Reason#REQUEST_ID_REUSED}
@@ -25,7 +28,10 @@ public final class RefusedException extends MunimentException {
 
   private final Reason reason;
   private final TreeMap<String, String> metadata;
-  private final Violation[] violations;
+
+  /** Pairs of a subject and a description, because a violation is not serializable on Java 11. */
+  private final String[][] violations;
+
   private final Duration retryDelay;
 
   /**
@@ -34,7 +40,7 @@ public final class RefusedException extends MunimentException {
    * @param subject the field's path, or what else the violation is about
    * @param description what is wrong
    */
-  public record Violation(String subject, String description) implements java.io.Serializable {}
+  public record Violation(String subject, String description) implements SerializableRecord {}
 
   private RefusedException(
       String message,
@@ -45,7 +51,10 @@ public final class RefusedException extends MunimentException {
     super(message, null);
     this.reason = reason;
     this.metadata = new TreeMap<>(metadata);
-    this.violations = violations.toArray(Violation[]::new);
+    this.violations =
+        violations.stream()
+            .map(each -> new String[] {each.subject(), each.description()})
+            .toArray(String[][]::new);
     this.retryDelay = delay;
   }
 
@@ -110,7 +119,9 @@ public final class RefusedException extends MunimentException {
 
   /** Returns up to eight violations, such as the fields that are invalid. */
   public List<Violation> violations() {
-    return List.of(violations);
+    return Stream.of(violations)
+        .map(pair -> new Violation(pair[0], pair[1]))
+        .collect(toUnmodifiableList());
   }
 
   Duration retryDelay() {
