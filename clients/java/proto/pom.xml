@@ -39,6 +39,12 @@
             <goals>
               <goal>compile</goal>
             </goals>
+            <configuration>
+              <!-- The plugin would keep the output of another version of protoc. -->
+              <outputDirectory>
+                ${project.build.directory}/generated-sources/protoc-${protobuf.generator.version}
+              </outputDirectory>
+            </configuration>
           </execution>
         </executions>
       </plugin>
