@@ -2,7 +2,6 @@ package muniment.client;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import muniment.verifier.Admission;
 import org.bouncycastle.crypto.params.Ed25519PrivateKeyParameters;
@@ -17,17 +16,16 @@ final class AdmissionKey {
     this.key = key;
   }
 
-  static AdmissionKey read(Path file) {
+  static AdmissionKey of(Pem pem) {
     try {
-      if (PrivateKeyFactory.createKey(Pem.privateKeyInfo(file))
+      if (PrivateKeyFactory.createKey(pem.privateKeyInfo())
           instanceof Ed25519PrivateKeyParameters key) {
         return new AdmissionKey(key);
       }
     } catch (IOException | IllegalArgumentException e) {
-      throw new ConfigurationException(file + " has an invalid key", e);
+      throw new ConfigurationException(pem.source() + " has an invalid key", e);
     }
-    throw new ConfigurationException(
-        file, "the admission key is not Ed25519: create one with `muniment key bind`");
+    throw pem.invalid("the admission key is not Ed25519: create one with `muniment key bind`");
   }
 
   ByteString sign(Admission admission, Instant now) {

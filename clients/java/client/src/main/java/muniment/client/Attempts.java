@@ -2,6 +2,8 @@ package muniment.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -21,13 +23,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The retry policy of one call: which member is next, how long to pause, and when to give up. A
- * round tries each eligible member once. Used by one thread.
+ * round tries each eligible member once: the own bureau's nodes, then unknown endpoints, then other
+ * bureaus' nodes, and avoided ones last. Used by one thread.
  */
 final class Attempts {
   private static final Logger LOG = LoggerFactory.getLogger(Attempts.class);
   private static final long PAUSE_MIN_MS = 50;
   private static final long PAUSE_MAX_MS = 1000;
   private static final long TRY_MIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long FIRST_TRY_MIN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The codes that a lost response has. */
   private static final Set<Status.Code> LOST =
@@ -48,8 +52,14 @@ final class Attempts {
   private List<Member> untried;
   private long pauseMs = PAUSE_MIN_MS;
   private long askedPauseMs;
-  private boolean reachedInRound;
+  private boolean isFirstTry = true;
+
+  /** Whether every endpoint of this round has refused the certificate. */
+  private boolean isShutOut = true;
+
+  /** Null once a connection was accepted. */
   private CertificateRefusedException certificateRefused;
+
   private RefusedException signatureRefused;
   private MunimentException last;
   private boolean mayHaveWritten;
@@ -63,7 +73,7 @@ final class Attempts {
     this.call = method.getBareMethodName();
     this.deadline = deadline;
     this.isWrite = isWrite;
-    untried = cluster.members(!isWrite);
+    untried = cluster.members();
   }
 
   static Attempts ofRead(Cluster cluster, MethodDescriptor<?, ?> method, Deadline deadline) {
@@ -126,22 +136,43 @@ final class Attempts {
   }
 
   <Q, T> T send(Connection connection, MethodDescriptor<Q, T> method, Q request) {
-    CallOptions options = CallOptions.DEFAULT.withDeadline(tryDeadline());
-    return ClientCalls.blockingUnaryCall(connection.channel(), method, options, request);
+    return ClientCalls.blockingUnaryCall(connection.calls(), method, options(connection), request);
   }
 
-  /** Gives a try half of the remaining time, so that one hanging member cannot use all of it. */
-  Deadline tryDeadline() {
-    long nanos = Math.max(Deadlines.nanosLeft(deadline) / 2, TRY_MIN_NANOS);
+  <Q, T> ClientCall<Q, T> newCall(Connection connection, MethodDescriptor<Q, T> method) {
+    return connection.calls().newCall(method, options(connection));
+  }
+
+  private CallOptions options(Connection connection) {
+    return CallOptions.DEFAULT.withDeadline(tryDeadline(connection.member()));
+  }
+
+  /**
+   * Gives a try half of the remaining time, so that one hanging member cannot use all of it. The
+   * first try gets less if another member can take over, because a member that is cut off waits for
+   * a quorum as long as it may.
+   */
+  Deadline tryDeadline(Member member) {
+    long left = Deadlines.nanosLeft(deadline);
+    long nanos = left / 2;
+    if (untried.stream()
+        .noneMatch(each -> each != member && isEligible(each) && !each.isAvoided())) {
+      nanos = Math.max(nanos, TRY_MIN_NANOS);
+    } else if (isFirstTry) {
+      nanos = Math.min(nanos, Math.max(left / 6, FIRST_TRY_MIN_NANOS));
+    }
     return deadline.minimum(Deadline.after(nanos, TimeUnit.NANOSECONDS));
+  }
+
+  /** Returns whether a stream that is open at this member should move to another one. */
+  boolean prefersAnother(Member member) {
+    return untried.stream().anyMatch(each -> isEligible(each) && rank(each) < rank(member));
   }
 
   /** Returns the connection for the next try, or throws the call's error. */
   Connection next() {
     try {
-      while (!deadline.isExpired()
-          && !cluster.isClosed()
-          && !Thread.currentThread().isInterrupted()) {
+      while (!deadline.isExpired() && abandonment().isEmpty()) {
         Optional<Member> member =
             untried.stream().filter(this::isEligible).min(Comparator.comparing(this::rank));
         if (member.isEmpty()) {
@@ -159,15 +190,31 @@ final class Attempts {
     if (signatureRefused != null) {
       throw signatureRefused;
     }
-    String why = cluster.isClosed() ? "the client was closed" : "the deadline passed";
-    String end = Thread.currentThread().isInterrupted() ? "the thread was interrupted" : why;
+    if (certificateRefused != null && abandonment().isEmpty()) {
+      throw certificateRefused;
+    }
+    String end = abandonment().orElse("the deadline passed");
     throw new UnavailableException(
         call + ": " + end + (last == null ? "" : "; last error: " + last.getMessage()), last);
+  }
+
+  /** Returns why the caller no longer waits. A try that fails then says nothing of the member. */
+  private Optional<String> abandonment() {
+    if (Thread.currentThread().isInterrupted()) {
+      return Optional.of("the thread was interrupted");
+    } else if (Context.current().isCancelled()) {
+      return Optional.of("the caller's gRPC context was cancelled");
+    }
+    return cluster.isClosed() ? Optional.of("the client was closed") : Optional.empty();
   }
 
   /** Notes a failed try. Throws the call's error if another try cannot help. */
   void failed(Connection connection, StatusRuntimeException e) {
     LOG.debug("{} failed at {}: {}", call, connection.endpoint(), e.getMessage());
+    // A stream may have been opened before this round began.
+    untried.remove(connection.member());
+    isFirstTry = false;
+    isShutOut = false;
     for (Throwable cause = e; cause != null; cause = cause.getCause()) {
       if (cause instanceof InvalidProtocolBufferException broken) {
         throw new VerificationException(connection.endpoint(), broken);
@@ -183,8 +230,8 @@ final class Attempts {
     if (!LOST.contains(e.getStatus().getCode())) {
       throw last;
     }
-    if (!Thread.currentThread().isInterrupted()) {
-      connection.member().lost(connection);
+    if (abandonment().isEmpty()) {
+      connection.member().lost(connection, last);
     }
   }
 
@@ -209,10 +256,12 @@ final class Attempts {
       canSign = false;
     } else if (reason.retry == Reason.Retry.NO) {
       throw refusal;
+    } else if (reason.isAboutQuorum()) {
+      askedPauseMs = refusal.retryDelay().toMillis();
+      connection.member().avoid(refusal);
     } else if (reason.retry == Reason.Retry.LATER) {
       askedPauseMs = refusal.retryDelay().toMillis();
-      // A member without a quorum may be the only one that is cut off.
-      if (reason != Reason.NO_QUORUM && refuted == null) {
+      if (refuted == null) {
         untried.clear();
       }
     }
@@ -221,12 +270,13 @@ final class Attempts {
   private Optional<Connection> connect(Member member) throws InterruptedException {
     int expected = rank(member);
     try {
-      Connection connection = member.connect(tryDeadline());
+      Connection connection = member.connect(tryDeadline(member));
       if (rank(member) > expected || !isEligible(member)) {
         // It turned out to be another bureau's member. The own one comes first.
         return Optional.empty();
       }
-      reachedInRound = true;
+      isShutOut = false;
+      certificateRefused = null;
       untried.remove(member);
       return Optional.of(connection);
     } catch (CertificateRefusedException e) {
@@ -234,6 +284,7 @@ final class Attempts {
       last = e;
     } catch (UnavailableException e) {
       LOG.debug("{} cannot connect: {}", call, e.getMessage());
+      isShutOut = false;
       // The deadline cuts the last try short, and that says less than the error before it.
       last = last != null && deadline.isExpired() ? last : e;
     }
@@ -256,15 +307,14 @@ final class Attempts {
   }
 
   private int rank(Member member) {
-    return (member.isFailing() ? Member.Bureau.values().length : 0)
-        + (isWrite ? member.bureau().ordinal() : 0);
+    return (member.isAvoided() ? Member.Bureau.values().length : 0) + member.bureau().ordinal();
   }
 
   private void startRound() throws InterruptedException {
     if (refuted != null) {
       throw refuted;
     }
-    if (certificateRefused != null && !reachedInRound) {
+    if (certificateRefused != null && isShutOut) {
       throw certificateRefused;
     }
     long jittered = ThreadLocalRandom.current().nextLong(pauseMs / 2, pauseMs + 1);
@@ -272,8 +322,7 @@ final class Attempts {
     TimeUnit.NANOSECONDS.sleep(Math.min(nanos, Deadlines.nanosLeft(deadline)));
     pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS);
     askedPauseMs = 0;
-    reachedInRound = false;
-    certificateRefused = null;
-    untried = cluster.members(!isWrite);
+    isShutOut = true;
+    untried = cluster.members();
   }
 }

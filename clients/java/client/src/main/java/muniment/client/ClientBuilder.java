@@ -2,6 +2,7 @@ package muniment.client;
 
 import static java.util.stream.Collectors.toUnmodifiableList;
 
+import io.grpc.ClientInterceptor;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -29,7 +30,6 @@ import muniment.verifier.TrustFile;
  */
 public final class ClientBuilder {
   private static final int ASYNC_THREADS = 64;
-  private static final int RECEIPT_THREADS = 8;
 
   private List<String> endpoints = List.of();
   private Supplier<Identity> identity;
@@ -37,10 +37,11 @@ public final class ClientBuilder {
   private Supplier<TrustFile> trust;
   private int bureau;
   private Path stateDirectory;
-  private Path admissionKey;
+  private Supplier<Pem> admissionKey;
   private Supplier<byte[]> streamKey = () -> null;
   private Duration deadline = Duration.ofSeconds(30);
   private Executor executor;
+  private List<ClientInterceptor> interceptors = List.of();
 
   ClientBuilder() {}
 
@@ -94,11 +95,33 @@ public final class ClientBuilder {
   }
 
   /**
+   * Takes the client's certificate chain and unencrypted key from one PEM text. Each new connection
+   * asks the supplier again. While it throws or returns something unusable, the last good identity
+   * stays in use.
+   */
+  public ClientBuilder identityPem(Supplier<String> certificatesAndKey) {
+    Objects.requireNonNull(certificatesAndKey);
+    identity = () -> Identity.of(Pem.from("the text for identityPem", certificatesAndKey));
+    return this;
+  }
+
+  /**
    * Trusts the CA in a PEM file for the nodes of one trust domain. Each new connection reads the
    * file again.
    */
   public ClientBuilder authority(String trustDomain, Path ca) {
-    authorities.put(trustDomain, () -> Pem.certificates(ca));
+    authorities.put(trustDomain, () -> Pem.read(ca).certificates());
+    return this;
+  }
+
+  /**
+   * Trusts the CA in a PEM text for the nodes of one trust domain. The supplier is asked as in
+   * {@link #identityPem}.
+   */
+  public ClientBuilder authorityPem(String trustDomain, Supplier<String> ca) {
+    Objects.requireNonNull(ca);
+    String source = "the text for authorityPem of " + trustDomain;
+    authorities.put(trustDomain, () -> Pem.from(source, ca).certificates());
     return this;
   }
 
@@ -144,7 +167,18 @@ public final class ClientBuilder {
    * members.
    */
   public ClientBuilder admissionKey(Path file) {
-    admissionKey = Objects.requireNonNull(file);
+    Objects.requireNonNull(file);
+    admissionKey = () -> Pem.read(file);
+    return this;
+  }
+
+  /**
+   * As {@link #admissionKey}, from a PEM text. The supplier is asked for each signature, so it must
+   * be quick. While it throws or returns something unusable, the last good key stays in use.
+   */
+  public ClientBuilder admissionKeyPem(Supplier<String> key) {
+    Objects.requireNonNull(key);
+    admissionKey = () -> Pem.from("the text for admissionKeyPem", key);
     return this;
   }
 
@@ -180,9 +214,20 @@ public final class ClientBuilder {
   }
 
   /**
+   * Sets gRPC interceptors, for example for tracing or metrics. They see each try of each call, and
+   * the probes of avoided members. As on a gRPC channel, the last one runs first. They may run on a
+   * network thread, and must not block.
+   */
+  public ClientBuilder interceptors(ClientInterceptor... interceptors) {
+    this.interceptors = List.of(interceptors);
+    return this;
+  }
+
+  /**
    * Reads the files and returns the client. It connects at the first call.
    *
-   * @throws ConfigurationException if a setting is missing or a file cannot be used
+   * @throws ConfigurationException if a setting is missing, a credential cannot be used, or the
+   *     state directory cannot be written
    */
   public MunimentClient build() {
     requireSetting(!endpoints.isEmpty(), "endpoints");
@@ -190,20 +235,26 @@ public final class ClientBuilder {
     requireSetting(!authorities.isEmpty(), "authority");
     requireSetting(trust != null, "trustFile");
     TrustFile trusted = trust.get();
-    Path keyFile = admissionKey;
+    Supplier<Pem> keyText = admissionKey;
     Reloading<AdmissionKey> key =
-        keyFile == null ? null : new Reloading<>(() -> AdmissionKey.read(keyFile));
-    Cluster cluster = new Cluster(endpoints, new Dialer(identity, authorities), trusted);
+        keyText == null ? null : new Reloading<>(() -> AdmissionKey.of(keyText.get()));
+    Cluster cluster =
+        new Cluster(endpoints, new Dialer(identity, authorities, interceptors), trusted);
     KnownEpochs epochs = new KnownEpochs(cluster, trusted);
     Pin pin = new Pin(cluster, epochs, stateDirectory);
     Reads reads = new Reads(cluster, epochs, pin);
-    Receipts receipts = new Receipts(reads, pool("muniment-receipts", RECEIPT_THREADS));
+    Receipts receipts = new Receipts(cluster, reads, pin);
     Writes writes =
         new Writes(
             cluster, trusted, reads, receipts, new Encoder(trusted, bureau, streamKey.get()), key);
     Executor async = executor != null ? executor : pool("muniment-async", ASYNC_THREADS);
     return new MunimentClient(
         new Session(epochs, cluster, pin, reads, receipts, writes, async), deadline);
+  }
+
+  /** Returns the bureau's number, or 0 if it is not set. */
+  int bureau() {
+    return bureau;
   }
 
   private ClientBuilder load(Path file, String name) {
@@ -274,12 +325,7 @@ public final class ClientBuilder {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(threads, threads, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
     pool.allowCoreThreadTimeOut(true);
-    pool.setThreadFactory(
-        task -> {
-          Thread thread = new Thread(task, name);
-          thread.setDaemon(true);
-          return thread;
-        });
+    pool.setThreadFactory(task -> Threads.daemon(name, task));
     return pool;
   }
 }

@@ -5,9 +5,7 @@ import static java.util.stream.Collectors.toUnmodifiableList;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import muniment.v1.Header.ResponseHeader;
 import muniment.verifier.TrustFile;
@@ -15,7 +13,6 @@ import muniment.verifier.TrustFile;
 /** The members that the caller named. No other address is ever dialled. Thread-safe. */
 final class Cluster {
   private final List<Member> members;
-  private final AtomicInteger turn = new AtomicInteger();
   private final TrustFile trust;
   private volatile boolean closed;
 
@@ -57,23 +54,14 @@ final class Cluster {
     }
   }
 
-  /** Returns the members to try. Reads start at each in turn, and writes at the first. */
-  List<Member> members(boolean rotate) {
-    members.forEach(Member::probe);
-    List<Member> order = new ArrayList<>(members);
-    if (rotate) {
-      Collections.rotate(order, -Math.floorMod(turn.getAndIncrement(), order.size()));
-    }
-    return order;
+  /** Returns the members in the order of their endpoints, and probes those that are avoided. */
+  List<Member> members() {
+    members.forEach(Member::probeIfDue);
+    return new ArrayList<>(members);
   }
 
   boolean isFirst(Member member) {
     return member == members.get(0);
-  }
-
-  boolean isOwnMemberUp() {
-    return members(false).stream()
-        .anyMatch(member -> member.bureau() == Member.Bureau.OWN && !member.isFailing());
   }
 
   boolean mayHaveOwnMember() {

@@ -1,12 +1,13 @@
 package muniment.client;
 
+import io.grpc.Channel;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,24 +16,27 @@ import muniment.v1.LedgerServiceGrpc;
 import muniment.v1.Proof.GetCheckpointRequest;
 
 /**
- * One connection to a member. Calls are sent only after the member has accepted it, so a failure to
- * connect is known to have written nothing.
+ * One connection to one address of a member. Calls are sent only after the member has accepted it,
+ * so a failure to connect is known to have written nothing.
  */
 final class Connection {
-  private static final Duration DIAL_MAX = Duration.ofSeconds(5);
   private static final Pattern CERTIFICATE_ALERT =
       Pattern.compile(
           "Received fatal alert: (\\w*certificate\\w*|unknown_ca|access_denied|decrypt_error)");
 
   private final Member member;
   private final ManagedChannel channel;
+  private final Channel calls;
   private final BooleanSupplier ownBureau;
-  private final Deadline dialDeadline = Deadlines.after(DIAL_MAX);
-  private volatile boolean wasReady;
 
-  Connection(Member member, ManagedChannel channel, BooleanSupplier ownBureau) {
+  Connection(
+      Member member,
+      ManagedChannel channel,
+      List<ClientInterceptor> interceptors,
+      BooleanSupplier ownBureau) {
     this.member = member;
     this.channel = channel;
+    this.calls = ClientInterceptors.intercept(channel, interceptors);
     this.ownBureau = ownBureau;
   }
 
@@ -48,59 +52,39 @@ final class Connection {
     return channel;
   }
 
+  /** Returns the channel behind the application's interceptors. */
+  Channel calls() {
+    return calls;
+  }
+
   /** Returns whether the server is a node of the client's own bureau. */
   boolean isOwn() {
     return ownBureau.getAsBoolean();
   }
 
   boolean isReady() {
-    return state() == ConnectivityState.READY;
-  }
-
-  /** Returns whether the connection is ready, or its first handshake still has time. */
-  boolean isUsable() {
-    return switch (state()) {
-      case READY -> true;
-      case IDLE, CONNECTING -> !wasReady && !dialDeadline.isExpired();
-      default -> false;
-    };
+    return channel.getState(false) == ConnectivityState.READY;
   }
 
   /**
-   * Waits for the member's first HTTP/2 frame. In TLS 1.3, a refusal of the certificate arrives
-   * instead.
+   * Starts to connect, and runs the action when that has failed or the member's first HTTP/2 frame
+   * is here. In TLS 1.3, a refusal of the certificate arrives instead of that frame.
    */
-  void awaitReady(Deadline limit) throws InterruptedException {
-    Deadline deadline = limit.minimum(dialDeadline);
-    for (ConnectivityState state = state(); state != ConnectivityState.READY; state = state()) {
-      if (state == ConnectivityState.TRANSIENT_FAILURE) {
-        throw failure(deadline);
-      }
-      if (state == ConnectivityState.SHUTDOWN || (wasReady && !isReady())) {
-        throw new UnavailableException(endpoint() + " closed the connection", null);
-      }
-      CountDownLatch changed = new CountDownLatch(1);
-      channel.notifyWhenStateChanged(state, changed::countDown);
-      if (!changed.await(Deadlines.nanosLeft(deadline), TimeUnit.NANOSECONDS)) {
-        throw new UnavailableException(endpoint() + " did not accept a connection in time", null);
-      }
-    }
-  }
-
-  private ConnectivityState state() {
-    ConnectivityState state = channel.getState(false);
-    if (state == ConnectivityState.READY) {
-      wasReady = true;
-    }
-    return state;
+  void open(Runnable action) {
+    channel.notifyWhenStateChanged(
+        ConnectivityState.IDLE,
+        () -> channel.notifyWhenStateChanged(ConnectivityState.CONNECTING, action));
+    channel.getState(true);
   }
 
   /** Returns why connecting failed. gRPC reveals that only as the status of a call. */
-  private MunimentException failure(Deadline deadline) {
+  MunimentException failure(Deadline deadline) {
     try {
-      LedgerServiceGrpc.newBlockingStub(channel)
-          .withDeadline(deadline)
-          .getCheckpoint(GetCheckpointRequest.getDefaultInstance());
+      if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+        LedgerServiceGrpc.newBlockingStub(channel)
+            .withDeadline(deadline)
+            .getCheckpoint(GetCheckpointRequest.getDefaultInstance());
+      }
       return new UnavailableException(endpoint() + " closed the connection", null);
     } catch (StatusRuntimeException e) {
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {

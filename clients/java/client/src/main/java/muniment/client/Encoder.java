@@ -57,6 +57,7 @@ final class Encoder {
                 + bytes.size()
                 + " bytes, and the limit is 64 KiB: store digests instead of content");
       }
+      CanonicalForm.require(bytes);
       requireUnchangedText(record, bytes);
       int at = prepared.size() * BLIND_BYTES;
       ByteString blind =

@@ -39,7 +39,13 @@ final class Identity extends X509ExtendedKeyManager {
 
   static Identity read(Path certificate, Path key) {
     return new Identity(
-        Pem.certificates(certificate), Pem.privateKey(key), certificate + " and " + key);
+        Pem.read(certificate).certificates(),
+        Pem.read(key).privateKey(),
+        certificate + " and " + key);
+  }
+
+  static Identity of(Pem pem) {
+    return new Identity(pem.certificates(), pem.privateKey(), pem.source());
   }
 
   static Identity read(KeyStore store, String alias, char[] password) {

@@ -18,10 +18,10 @@ import javax.net.ssl.X509TrustManager;
  * issued it. Host names are ignored, and no bureau's CA can vouch for another bureau's nodes.
  */
 final class NodeTrust extends X509ExtendedTrustManager {
-  private final Map<String, Reloading<List<X509Certificate>>> authorities;
+  private final Map<String, List<X509Certificate>> authorities;
   private volatile String peerDomain;
 
-  NodeTrust(Map<String, Reloading<List<X509Certificate>>> authorities) {
+  NodeTrust(Map<String, List<X509Certificate>> authorities) {
     this.authorities = authorities;
   }
 
@@ -38,7 +38,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
       throw new CertificateException(
           "the server's certificate has the role " + id.role() + ", not node");
     }
-    Reloading<List<X509Certificate>> roots = authorities.get(id.trustDomain());
+    List<X509Certificate> roots = authorities.get(id.trustDomain());
     if (roots == null) {
       throw new CertificateException(
           "no CA is configured for the server's trust domain " + id.trustDomain());
@@ -46,7 +46,7 @@ final class NodeTrust extends X509ExtendedTrustManager {
     try {
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
-      for (X509Certificate root : roots.get()) {
+      for (X509Certificate root : roots) {
         store.setCertificateEntry("ca" + store.size(), root);
       }
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");

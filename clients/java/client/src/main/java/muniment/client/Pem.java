@@ -8,6 +8,8 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
@@ -17,61 +19,84 @@ import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 
-/** Reads certificates and private keys (PKCS #8, SEC1, PKCS #1) from PEM files. */
+/** A PEM text with certificates and private keys (PKCS #8, SEC1, PKCS #1). */
 final class Pem {
-  private Pem() {}
+  /** What errors call the text. */
+  private final String source;
 
-  static List<X509Certificate> certificates(Path file) {
+  private final List<Object> objects = new ArrayList<>();
+
+  private Pem(String source, String text) {
+    this.source = source;
+    try (PEMParser parser = new PEMParser(new StringReader(text))) {
+      for (Object object = parser.readObject(); object != null; object = parser.readObject()) {
+        objects.add(object);
+      }
+    } catch (IOException | IllegalArgumentException | IllegalStateException e) {
+      throw new ConfigurationException(source + " is not valid PEM", e);
+    }
+  }
+
+  static Pem read(Path file) {
+    return new Pem(file.toString(), TextFiles.read(file));
+  }
+
+  /** Asks the application for the text. */
+  static Pem from(String source, Supplier<String> supplier) {
+    String text;
+    try {
+      text = Objects.requireNonNull(supplier.get(), "the supplier returned null");
+    } catch (RuntimeException e) {
+      throw new ConfigurationException("cannot get " + source, e);
+    }
+    // The parser skips a line that is indented or has a byte order mark.
+    return new Pem(source, text.replace("\ufeff", "").replaceAll("(?m)^[ \t]+", ""));
+  }
+
+  String source() {
+    return source;
+  }
+
+  List<X509Certificate> certificates() {
     List<X509Certificate> found = new ArrayList<>();
-    for (Object object : objects(file)) {
+    for (Object object : objects) {
       if (object instanceof X509CertificateHolder holder) {
         try {
           found.add(new JcaX509CertificateConverter().getCertificate(holder));
         } catch (CertificateException e) {
-          throw new ConfigurationException(file + " has an invalid certificate", e);
+          throw new ConfigurationException(source + " has an invalid certificate", e);
         }
       }
     }
     if (found.isEmpty()) {
-      throw new ConfigurationException(
-          file, "no certificate found: expected -----BEGIN CERTIFICATE-----");
+      throw invalid("no certificate found: expected -----BEGIN CERTIFICATE-----");
     }
     return List.copyOf(found);
   }
 
-  static PrivateKey privateKey(Path file) {
+  PrivateKey privateKey() {
     try {
-      return new JcaPEMKeyConverter().getPrivateKey(privateKeyInfo(file));
+      return new JcaPEMKeyConverter().getPrivateKey(privateKeyInfo());
     } catch (IOException e) {
-      throw new ConfigurationException(file + " has an unsupported key", e);
+      throw new ConfigurationException(source + " has an unsupported key", e);
     }
   }
 
-  static PrivateKeyInfo privateKeyInfo(Path file) {
-    for (Object object : objects(file)) {
+  PrivateKeyInfo privateKeyInfo() {
+    for (Object object : objects) {
       if (object instanceof PrivateKeyInfo key) {
         return key;
       } else if (object instanceof PEMKeyPair pair) {
         return pair.getPrivateKeyInfo();
       } else if (object instanceof PEMEncryptedKeyPair
           || object instanceof PKCS8EncryptedPrivateKeyInfo) {
-        throw new ConfigurationException(
-            file, "the key is encrypted: decrypt it, or use a KeyStore");
+        throw invalid("the key is encrypted: decrypt it, or use a KeyStore");
       }
     }
-    throw new ConfigurationException(
-        file, "no private key found: expected -----BEGIN PRIVATE KEY-----");
+    throw invalid("no private key found: expected -----BEGIN PRIVATE KEY-----");
   }
 
-  private static List<Object> objects(Path file) {
-    try (PEMParser parser = new PEMParser(new StringReader(TextFiles.read(file)))) {
-      List<Object> objects = new ArrayList<>();
-      for (Object object = parser.readObject(); object != null; object = parser.readObject()) {
-        objects.add(object);
-      }
-      return objects;
-    } catch (IOException | IllegalArgumentException | IllegalStateException e) {
-      throw new ConfigurationException(file + " is not valid PEM", e);
-    }
+  ConfigurationException invalid(String problem) {
+    return new ConfigurationException(source + ": " + problem);
   }
 }

@@ -1,11 +1,21 @@
 package muniment.client;
 
+import static java.util.function.Predicate.not;
+
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -18,6 +28,9 @@ import muniment.verifier.InvalidEvidenceException;
 
 /**
  * The newest verified checkpoint. Every other checkpoint must be consistent with it. Thread-safe.
+ *
+ * <p>The thread that gets the lock handles the checkpoints of all waiting threads: it proves them
+ * side by side against the largest, and writes the file once.
  */
 final class Pin {
   private static final int KNOWN_MAX = 64;
@@ -28,7 +41,9 @@ final class Pin {
   /** Null without a state directory. */
   private final PinFile file;
 
-  /** Held while a new checkpoint is compared with the newest one. */
+  private final Queue<Offer> waiting = new ConcurrentLinkedQueue<>();
+
+  /** Held while new checkpoints are compared with the newest one. */
   private final ReentrantLock lock = new ReentrantLock();
 
   /** Recent checkpoints that are verified and consistent. */
@@ -38,6 +53,18 @@ final class Pin {
   private final Checkpoint inherited;
 
   private volatile Checkpoint newest;
+
+  /** The checkpoints of one caller, each with the endpoint that sent it. */
+  private static final class Offer {
+    final Map<Checkpoint, String> checkpoints;
+
+    /** Guarded by the lock. */
+    boolean isAccepted;
+
+    Offer(Map<Checkpoint, String> checkpoints) {
+      this.checkpoints = checkpoints;
+    }
+  }
 
   Pin(Cluster cluster, KnownEpochs epochs, Path stateDirectory) {
     this.cluster = cluster;
@@ -74,7 +101,7 @@ final class Pin {
       if (known.stream().noneMatch(each -> each.note().equals(note))) {
         epochs.reach(offered, deadline);
         epochs.trust().verify(offered);
-        acceptVerified(endpoint, offered, deadline);
+        acceptVerified(Map.of(offered, endpoint), deadline);
       }
       return offered;
     } catch (InvalidEvidenceException e) {
@@ -82,35 +109,58 @@ final class Pin {
     }
   }
 
-  /** As {@link #accept}, for a checkpoint whose signatures are verified. */
-  void acceptVerified(String endpoint, Checkpoint offered, Deadline deadline) {
-    if (known.contains(offered)) {
+  /** As {@link #accept}, for checkpoints whose signatures are verified, each with its endpoint. */
+  void acceptVerified(Map<Checkpoint, String> offered, Deadline deadline) {
+    if (known.containsAll(offered.keySet())) {
       return;
     }
     newest(deadline); // An inherited pin comes first.
-    lock(deadline);
+    Offer offer = new Offer(Map.copyOf(offered));
+    waiting.add(offer);
     try {
-      merge(endpoint, offered, deadline);
-      while (file != null) {
-        Checkpoint stored = file.read(deadline);
-        if (stored != null) {
-          merge(endpoint, stored, deadline);
+      lock(deadline);
+      try {
+        if (!offer.isAccepted) {
+          acceptWaiting(deadline);
         }
-        if (newest.equals(stored) || file.replace(stored, newest)) {
-          break;
-        }
-      }
-      if (!known.contains(offered) && known.add(offered) && known.size() > KNOWN_MAX) {
-        known.remove();
+      } finally {
+        lock.unlock();
       }
     } finally {
-      lock.unlock();
+      waiting.remove(offer);
+    }
+  }
+
+  private void acceptWaiting(Deadline deadline) {
+    List<Offer> offers = new ArrayList<>(waiting);
+    offers.removeIf(offer -> offer.isAccepted);
+    Map<Checkpoint, String> offered = new HashMap<>();
+    offers.forEach(offer -> offered.putAll(offer.checkpoints));
+    merge(offered, deadline);
+    while (file != null) {
+      Checkpoint stored = file.read(deadline);
+      if (stored != null) {
+        merge(Map.of(stored, "the ledger"), deadline);
+      }
+      if (newest.equals(stored) || file.replace(stored, newest, deadline)) {
+        break;
+      }
+    }
+    offers.forEach(offer -> offer.isAccepted = true);
+    offered.keySet().stream()
+        .sorted(Comparator.comparingLong(Checkpoint::size))
+        .forEach(this::remember);
+  }
+
+  private void remember(Checkpoint checkpoint) {
+    if (!known.contains(checkpoint) && known.add(checkpoint) && known.size() > KNOWN_MAX) {
+      known.remove();
     }
   }
 
   /** Throws if the ledger no longer has as many leaves as the pin. */
   void checkNotRolledBack(Deadline deadline) {
-    newest(deadline).ifPresent(pinned -> proveConsistent(pinned, pinned, deadline));
+    newest(deadline).ifPresent(pinned -> proveConsistent(List.of(pinned), pinned, deadline));
   }
 
   /** Reads about a cosigned size. A ledger that does not reach that size was rolled back. */
@@ -118,11 +168,14 @@ final class Pin {
     try {
       return read.get();
     } catch (RefusedException e) {
-      if (e.reason() == Reason.RESUME_POINT_UNAVAILABLE) {
-        throw rolledBack("the ledger", checkpoint, e.getMessage());
-      }
-      throw e;
+      throw aboutCosigned(checkpoint, e);
     }
+  }
+
+  private static MunimentException aboutCosigned(Checkpoint checkpoint, RefusedException refusal) {
+    return refusal.reason() == Reason.RESUME_POINT_UNAVAILABLE
+        ? rolledBack("the ledger", checkpoint, refusal.getMessage())
+        : refusal;
   }
 
   static VerificationException rolledBack(String endpoint, Checkpoint verified, String found) {
@@ -131,37 +184,44 @@ final class Pin {
         "the ledger was rolled back: a verified checkpoint has " + verified + ", but " + found);
   }
 
-  private void merge(String endpoint, Checkpoint offered, Deadline deadline) {
-    if (newest == null) {
-      newest = offered;
-    } else if (offered.size() == newest.size()) {
-      if (!offered.root().equals(newest.root())) {
-        throw forked(endpoint, newest, offered);
-      }
-    } else if (offered.size() > newest.size()) {
-      proveConsistent(newest, offered, deadline);
-      newest = offered;
-    } else if (!known.contains(offered)) {
-      proveConsistent(offered, newest, deadline);
+  /** Checkpoints are consistent with each other if each is a prefix of the largest. */
+  private void merge(Map<Checkpoint, String> offered, Deadline deadline) {
+    Set<Checkpoint> all = new LinkedHashSet<>();
+    if (newest != null) {
+      all.add(newest);
     }
+    offered.keySet().stream().filter(not(known::contains)).forEach(all::add);
+    Checkpoint largest = Collections.max(all, Comparator.comparingLong(Checkpoint::size));
+    List<Checkpoint> smaller = new ArrayList<>();
+    for (Checkpoint each : all) {
+      if (each.size() < largest.size()) {
+        smaller.add(each);
+      } else if (!each.root().equals(largest.root())) {
+        throw forked(offered.getOrDefault(each, "the ledger"), largest, each);
+      }
+    }
+    proveConsistent(smaller, largest, deadline);
+    newest = largest;
   }
 
-  private void proveConsistent(Checkpoint older, Checkpoint newer, Deadline deadline) {
-    if (older.size() == 0) {
-      return;
-    }
-    var request =
-        GetConsistencyProofRequest.newBuilder()
-            .setFromSize(older.size())
-            .setToSize(newer.size())
-            .build();
+  private void proveConsistent(List<Checkpoint> smaller, Checkpoint newer, Deadline deadline) {
+    List<Checkpoint> older = new ArrayList<>(smaller);
+    older.removeIf(each -> each.size() == 0);
+    var request = GetConsistencyProofRequest.newBuilder().setToSize(newer.size());
+    List<GetConsistencyProofRequest> requests = new ArrayList<>();
+    older.forEach(each -> requests.add(request.setFromSize(each.size()).build()));
     var method = LedgerServiceGrpc.getGetConsistencyProofMethod();
-    var response =
-        readCosigned(
-            newer,
-            () -> cluster.read(method, request, GetConsistencyProofResponse::getHeader, deadline));
-    if (!older.isPrefixOf(newer, response.message().getPathList())) {
-      throw forked(response.endpoint(), older, newer);
+    try {
+      new Pipeline<>(cluster, method, requests, GetConsistencyProofResponse::getHeader)
+          .run(
+              deadline,
+              (response, i) -> {
+                if (!older.get(i).isPrefixOf(newer, response.message().getPathList())) {
+                  throw forked(response.endpoint(), older.get(i), newer);
+                }
+              });
+    } catch (RefusedException e) {
+      throw aboutCosigned(newer, e);
     }
   }
 

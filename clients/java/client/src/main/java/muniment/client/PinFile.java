@@ -2,6 +2,7 @@ package muniment.client;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -16,9 +17,6 @@ import org.bouncycastle.util.encoders.Hex;
 
 /** The last verified checkpoint on disk, in the same file as the Rust client's. */
 final class PinFile {
-  /** File locks belong to the process, so clients in one JVM take turns. */
-  private static final Object PROCESS_LOCK = new Object();
-
   private final Path file;
   private final Path lockFile;
   private final KnownEpochs epochs;
@@ -31,6 +29,22 @@ final class PinFile {
     this.file = directory.toAbsolutePath().resolve(ledger + ".checkpoint");
     this.lockFile = file.resolveSibling(ledger + ".lock");
     this.epochs = epochs;
+    requireWritable();
+  }
+
+  /** Fails now, because the first checkpoint arrives only after a record is written. */
+  private void requireWritable() {
+    try {
+      Files.createDirectories(file.getParent());
+      Files.delete(createDraft());
+      Closeable lock = StateLock.tryTake(lockFile);
+      if (lock != null) {
+        lock.close();
+      }
+    } catch (IOException e) {
+      throw new ConfigurationException(
+          "the state directory " + file.getParent() + " must be writable", e);
+    }
   }
 
   /** Returns the stored checkpoint, not verified, or null if there is none. */
@@ -80,27 +94,28 @@ final class PinFile {
    * Replaces the checkpoint, unless another process changed it. A crash leaves the old or the new
    * file.
    */
-  boolean replace(Checkpoint expected, Checkpoint next) {
-    synchronized (PROCESS_LOCK) {
-      try {
-        Files.createDirectories(file.getParent());
-        try (FileChannel lock =
-            FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-          lock.lock();
-          if (!Objects.equals(parse(), expected)) {
-            return false;
-          }
-          write(next);
-          return true;
+  boolean replace(Checkpoint expected, Checkpoint next, Deadline deadline) {
+    try {
+      Files.createDirectories(file.getParent());
+      Closeable lock = StateLock.take(lockFile, deadline);
+      try (lock) {
+        if (!Objects.equals(parse(), expected)) {
+          return false;
         }
-      } catch (IOException e) {
-        throw new ConfigurationException("cannot write " + file, e);
+        write(next);
+        return true;
       }
+    } catch (IOException e) {
+      throw new ConfigurationException("cannot write " + file, e);
     }
   }
 
+  private Path createDraft() throws IOException {
+    return Files.createTempFile(file.getParent(), ".checkpoint", null);
+  }
+
   private void write(Checkpoint next) throws IOException {
-    Path draft = Files.createTempFile(file.getParent(), ".checkpoint", null);
+    Path draft = createDraft();
     try {
       Files.write(
           draft, next.note().toByteArray(), StandardOpenOption.WRITE, StandardOpenOption.SYNC);

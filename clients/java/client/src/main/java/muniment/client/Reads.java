@@ -7,6 +7,7 @@ import io.grpc.Deadline;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import muniment.v1.Check.CheckAccessRequest;
@@ -92,9 +93,12 @@ final class Reads {
     var request = GetReceiptRequest.newBuilder().setLeafIndex(leaf).build();
     var method = LedgerServiceGrpc.getGetReceiptMethod();
     var response = cluster.read(method, request, GetReceiptResponse::getHeader, deadline);
-    return verify(response.endpoint(), leaf, response.message().getReceipt(), deadline);
+    Receipt receipt = verify(response.endpoint(), leaf, response.message().getReceipt(), deadline);
+    pin.acceptVerified(Map.of(receipt.checkpoint(), response.endpoint()), deadline);
+    return receipt;
   }
 
+  /** Verifies a receipt. The caller must still pass its checkpoint to the pin. */
   Receipt verify(String endpoint, long leaf, ByteString text, Deadline deadline) {
     try {
       TrustFile known = epochs.trust();
@@ -108,7 +112,6 @@ final class Reads {
         throw new VerificationException(
             endpoint, "the receipt is of leaf " + receipt.leaf().index() + ", not " + leaf);
       }
-      pin.acceptVerified(endpoint, receipt.checkpoint(), deadline);
       return receipt;
     } catch (InvalidEvidenceException e) {
       throw new VerificationException(endpoint, e);

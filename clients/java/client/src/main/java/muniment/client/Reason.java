@@ -100,6 +100,14 @@ public enum Reason {
         .orElse(UNKNOWN);
   }
 
+  /** Returns whether the member may be cut off from a majority that the client can reach. */
+  boolean isAboutQuorum() {
+    return switch (this) {
+      case NO_QUORUM, NOT_LEADER, OUTCOME_UNKNOWN, MEMBER_NOT_CAUGHT_UP -> true;
+      default -> false;
+    };
+  }
+
   /** Returns whether a new request id, based on the ledger's time, is the remedy. */
   boolean isAboutTime() {
     return this == EXPIRED || this == CLIENT_CLOCK;
@@ -112,12 +120,12 @@ public enum Reason {
   boolean isAboutRecord() {
     return switch (this) {
       case RECORD_TOO_LARGE,
-              PERSONAL_DATA,
-              NOT_CANONICAL,
-              LEDGER_ID_MISMATCH,
-              INVALID_RECORD,
-              INVALID_IDENTIFIER,
-              DECISION_REFUSED ->
+          PERSONAL_DATA,
+          NOT_CANONICAL,
+          LEDGER_ID_MISMATCH,
+          INVALID_RECORD,
+          INVALID_IDENTIFIER,
+          DECISION_REFUSED ->
           true;
       default -> false;
     };

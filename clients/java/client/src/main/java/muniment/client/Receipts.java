@@ -1,51 +1,54 @@
 package muniment.client;
 
+import static java.util.function.Predicate.not;
+import static java.util.stream.Collectors.toUnmodifiableList;
+
+import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import muniment.client.Submission.Slot;
+import muniment.v1.LedgerServiceGrpc;
+import muniment.v1.Proof.GetReceiptRequest;
+import muniment.v1.Proof.GetReceiptResponse;
+import muniment.verifier.Checkpoint;
 import muniment.verifier.Leaf;
 import muniment.verifier.Receipt;
 
 /**
- * Turns settled records into results: fetches each receipt, and checks that it is of that very
- * write.
+ * Turns settled records into results: fetches their receipts side by side, checks that each is of
+ * that very write, and passes their checkpoints to the pin together.
  */
 final class Receipts {
+  private final Cluster cluster;
   private final Reads reads;
+  private final Pin pin;
 
-  /** Bounds the number of concurrent {@code GetReceipt} calls. */
-  private final Executor pool;
-
-  Receipts(Reads reads, Executor pool) {
+  Receipts(Cluster cluster, Reads reads, Pin pin) {
+    this.cluster = cluster;
     this.reads = reads;
-    this.pool = pool;
+    this.pin = pin;
   }
 
   /** Returns every record's result, or throws if one of them failed. */
   List<Submitted> results(List<Slot> slots, Confirmation confirmation, Deadline deadline) {
-    List<Supplier<Submitted>> pending = start(slots, confirmation, deadline);
+    List<Supplier<Submitted>> pending = prove(slots, confirmation, deadline);
     List<Submitted> results = new ArrayList<>(slots.size());
     SortedMap<Integer, MunimentException> failed = new TreeMap<>();
     for (Supplier<Submitted> result : pending) {
       try {
         results.add(result.get());
       } catch (MunimentException e) {
-        if (slots.size() == 1 || e instanceof VerificationException) {
+        if (slots.size() == 1) {
           throw e;
         }
         failed.put(results.size(), e);
@@ -62,75 +65,124 @@ final class Receipts {
     throw new PartialBatchException(written, failed);
   }
 
-  /** Starts fetching receipts. Each supplier waits for one record's result, or throws its error. */
-  List<Supplier<Submitted>> start(List<Slot> slots, Confirmation confirmation, Deadline deadline) {
-    List<Supplier<Submitted>> pending = new ArrayList<>(slots.size());
+  /**
+   * Returns a supplier for each record, which returns its result or throws its error.
+   *
+   * @throws VerificationException if any receipt or checkpoint is invalid
+   */
+  List<Supplier<Submitted>> prove(List<Slot> slots, Confirmation confirmation, Deadline deadline) {
+    Proofs proofs = new Proofs(deadline);
+    if (confirmation == Confirmation.RECEIPT) {
+      proofs.collect(
+          slots.stream().filter(slot -> slot.error == null).collect(toUnmodifiableList()));
+    }
+    List<Supplier<Submitted>> results = new ArrayList<>(slots.size());
     for (Slot slot : slots) {
-      if (slot.error != null) {
-        pending.add(
-            () -> {
+      results.add(
+          () -> {
+            if (slot.error != null) {
               throw slot.error;
-            });
-      } else if (confirmation == Confirmation.COMMIT) {
-        pending.add(() -> slot.acknowledged);
-      } else if (slots.size() == 1) {
-        pending.add(() -> prove(slot, deadline));
-      } else {
-        FutureTask<Submitted> task = new FutureTask<>(() -> prove(slot, deadline));
-        pool.execute(task);
-        pending.add(() -> await(task, slot, deadline));
-      }
+            }
+            return confirmation == Confirmation.COMMIT ? slot.acknowledged : proofs.resultOf(slot);
+          });
     }
-    return pending;
+    return results;
   }
 
-  private Submitted prove(Slot slot, Deadline deadline) {
-    Submitted claimed = slot.acknowledged;
-    String endpoint = Objects.requireNonNullElse(slot.endpoint, "the ledger");
-    Receipt receipt;
-    try {
-      receipt =
-          slot.receipt.isEmpty()
-              ? reads.receipt(claimed.leaf(), deadline)
-              : reads.verify(endpoint, claimed.leaf(), slot.receipt, deadline);
-    } catch (VerificationException e) {
-      throw e;
-    } catch (MunimentException e) {
-      if (e instanceof RefusedException refusal && refusal.reason() == Reason.NOT_FOUND) {
+  /** The receipts of one group of records. */
+  private final class Proofs {
+    private final Deadline deadline;
+    private final Map<Slot, Receipt> receipts = new HashMap<>();
+
+    /** The receipts' checkpoints, each with an endpoint that sent it. */
+    private final Map<Checkpoint, String> checkpoints = new HashMap<>();
+
+    /** Why some receipts are missing. */
+    private MunimentException failure;
+
+    Proofs(Deadline deadline) {
+      this.deadline = deadline;
+    }
+
+    void collect(List<Slot> slots) {
+      succeeds(() -> fetch(slots));
+      if (!succeeds(() -> pin.acceptVerified(checkpoints, deadline))) {
+        receipts.clear();
+      }
+    }
+
+    Submitted resultOf(Slot slot) {
+      Submitted claimed = slot.acknowledged;
+      Receipt receipt = receipts.get(slot);
+      if (receipt == null) {
+        throw new ReceiptUnavailableException(claimed.leaf(), failure);
+      }
+      return new Submitted(
+          claimed.leaf(),
+          claimed.acceptedAt(),
+          claimed.verdict(),
+          claimed.duplicate(),
+          Optional.of(receipt));
+    }
+
+    private boolean succeeds(Runnable step) {
+      try {
+        step.run();
+        return true;
+      } catch (VerificationException e) {
+        throw e;
+      } catch (MunimentException e) {
+        failure = Objects.requireNonNullElse(failure, e);
+        return false;
+      }
+    }
+
+    private void fetch(List<Slot> slots) {
+      List<Slot> missing = new ArrayList<>();
+      List<GetReceiptRequest> requests = new ArrayList<>();
+      for (Slot slot : slots) {
+        if (slot.receipt.isEmpty()) {
+          missing.add(slot);
+          requests.add(
+              GetReceiptRequest.newBuilder().setLeafIndex(slot.acknowledged.leaf()).build());
+        } else {
+          add(slot, slot.endpoint, slot.receipt);
+        }
+      }
+      var method = LedgerServiceGrpc.getGetReceiptMethod();
+      try {
+        new Pipeline<>(cluster, method, requests, GetReceiptResponse::getHeader)
+            .run(
+                deadline,
+                (sent, i) -> add(missing.get(i), sent.endpoint(), sent.message().getReceipt()));
+      } catch (RefusedException e) {
+        if (e.reason() != Reason.NOT_FOUND) {
+          throw e;
+        }
+        Slot slot = missing.stream().filter(not(receipts::containsKey)).findFirst().orElseThrow();
         throw new VerificationException(
-            endpoint, "the acknowledged leaf " + claimed.leaf() + " does not exist");
+            acknowledger(slot),
+            "the acknowledged leaf " + slot.acknowledged.leaf() + " does not exist");
       }
-      throw new ReceiptUnavailableException(claimed.leaf(), e);
     }
-    Leaf leaf = receipt.leaf();
-    if (!leaf.recordDigest().equals(slot.record.digest())
-        || !leaf.verdict().equals(claimed.verdict())
-        || !leaf.acceptedAt().equals(claimed.acceptedAt())) {
-      throw new VerificationException(
-          endpoint,
-          "the receipt of leaf " + leaf.index() + " is of another record, verdict or time");
-    }
-    return new Submitted(
-        leaf.index(), leaf.acceptedAt(), leaf.verdict(), claimed.duplicate(), Optional.of(receipt));
-  }
 
-  private static Submitted await(Future<Submitted> task, Slot slot, Deadline deadline) {
-    try {
-      return task.get(Deadlines.nanosLeft(deadline), TimeUnit.NANOSECONDS);
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof RuntimeException cause
-          ? cause
-          : new CompletionException(e.getCause());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw unavailable(slot, "the thread was interrupted");
-    } catch (TimeoutException e) {
-      throw unavailable(slot, "the deadline passed");
+    private void add(Slot slot, String endpoint, ByteString text) {
+      Submitted claimed = slot.acknowledged;
+      Receipt receipt = reads.verify(endpoint, claimed.leaf(), text, deadline);
+      Leaf leaf = receipt.leaf();
+      if (!leaf.recordDigest().equals(slot.record.digest())
+          || !leaf.verdict().equals(claimed.verdict())
+          || !leaf.acceptedAt().equals(claimed.acceptedAt())) {
+        throw new VerificationException(
+            acknowledger(slot),
+            "the receipt of leaf " + leaf.index() + " is of another record, verdict or time");
+      }
+      receipts.put(slot, receipt);
+      checkpoints.put(receipt.checkpoint(), endpoint);
     }
   }
 
-  private static ReceiptUnavailableException unavailable(Slot slot, String why) {
-    return new ReceiptUnavailableException(
-        slot.acknowledged.leaf(), new UnavailableException(why, null));
+  private static String acknowledger(Slot slot) {
+    return Objects.requireNonNullElse(slot.endpoint, "the ledger");
   }
 }

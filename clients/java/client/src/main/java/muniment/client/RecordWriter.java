@@ -30,8 +30,7 @@ public final class RecordWriter implements AutoCloseable {
   RecordWriter(Session session, Confirmation confirmation, Duration timeout) {
     writes = session.writes();
     sender = new StreamSender(session, window, confirmation, timeout);
-    thread = new Thread(sender, "muniment-writer");
-    thread.setDaemon(true);
+    thread = Threads.daemon("muniment-writer", sender);
     thread.start();
   }
 

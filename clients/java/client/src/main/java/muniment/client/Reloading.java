@@ -5,7 +5,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A credential that is read again for each use. While its files are unusable, the last good value
+ * A credential that is read again for each use. While its source is unusable, the last good value
  * stays.
  */
 final class Reloading<T> {

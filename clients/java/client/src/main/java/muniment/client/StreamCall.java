@@ -8,10 +8,12 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
-/** A streaming call whose responses one thread polls. At most two responses are buffered. */
+/** A streaming call whose responses one thread polls. */
 final class StreamCall<Q, T> {
   private final Connection connection;
   private final ClientCall<Q, T> call;
@@ -19,11 +21,12 @@ final class StreamCall<Q, T> {
   private StatusRuntimeException end;
   private boolean woken;
 
-  StreamCall(Connection connection, MethodDescriptor<Q, T> method) {
+  /** Starts a call that buffers at most so many responses. */
+  StreamCall(Connection connection, MethodDescriptor<Q, T> method, int buffered) {
     this.connection = connection;
-    call = connection.channel().newCall(method, CallOptions.DEFAULT);
+    call = connection.calls().newCall(method, CallOptions.DEFAULT);
     call.start(new Listener(), new Metadata());
-    call.request(2);
+    call.request(buffered);
   }
 
   Connection connection() {
@@ -40,19 +43,20 @@ final class StreamCall<Q, T> {
   }
 
   /**
-   * Returns the next response, or null at the deadline or after {@link #wake}.
+   * Waits for a response, and returns up to {@code max} of those that are here. Returns none at the
+   * deadline or after {@link #wake}.
    *
    * @throws StatusRuntimeException once the call has ended and every response was taken
    */
-  T poll(Deadline deadline) throws InterruptedException {
-    T response = take(deadline);
-    if (response != null) {
-      call.request(1);
+  List<T> poll(Deadline deadline, int max) throws InterruptedException {
+    List<T> taken = take(deadline, max);
+    if (!taken.isEmpty()) {
+      call.request(taken.size());
     }
-    return response;
+    return taken;
   }
 
-  private synchronized T take(Deadline deadline) throws InterruptedException {
+  private synchronized List<T> take(Deadline deadline, int max) throws InterruptedException {
     while (responses.isEmpty() && end == null && !woken && !deadline.isExpired()) {
       TimeUnit.NANOSECONDS.timedWait(this, Deadlines.nanosLeft(deadline));
     }
@@ -60,7 +64,11 @@ final class StreamCall<Q, T> {
     if (responses.isEmpty() && end != null) {
       throw end;
     }
-    return responses.poll();
+    List<T> taken = new ArrayList<>();
+    while (taken.size() < max && !responses.isEmpty()) {
+      taken.add(responses.remove());
+    }
+    return taken;
   }
 
   /** Makes the current or the next poll return. Any thread may call it. */

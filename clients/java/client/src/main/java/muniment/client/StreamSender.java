@@ -15,16 +15,21 @@ import muniment.client.Submission.Slot;
 import muniment.client.Window.Item;
 import muniment.v1.LedgerServiceGrpc;
 import muniment.v1.Submit.Level;
+import muniment.v1.Submit.SubmitResult;
 import muniment.v1.Submit.SubmitStreamRequest;
 import muniment.v1.Submit.SubmitStreamResponse;
 
 /**
  * The thread of a {@link RecordWriter}: sends its window over as many {@code SubmitStream} calls as
  * it takes.
+ *
+ * <p>Each step sends all new records, and then proves all results that have arrived as one group.
+ * The further away the member is, the larger the groups become.
  */
 final class StreamSender implements Runnable {
   private static final int MESSAGE_RECORDS_MAX = 256;
   private static final int MESSAGE_BYTES_MAX = 256 << 10;
+  private static final int RESPONSES_MAX = 256;
   private static final MethodDescriptor<SubmitStreamRequest, SubmitStreamResponse> METHOD =
       LedgerServiceGrpc.getSubmitStreamMethod();
 
@@ -83,26 +88,28 @@ final class StreamSender implements Runnable {
   private void step() throws InterruptedException {
     if (attempts == null) {
       attempts = writes.attempts(METHOD, Deadlines.after(timeout));
-      responseDue = attempts.tryDeadline();
+      if (call != null) {
+        responseDue = attempts.tryDeadline(call.connection().member());
+      }
     }
-    // A signed call drains when the own member is back.
-    boolean drains = call != null && signed && session.cluster().isOwnMemberUp() && position > 0;
+    // A call drains when its member is avoided, or the own member is back.
+    boolean drains = position > 0 && attempts.prefersAnother(call.connection().member());
     if (call != null && inFlight == 0 && (drains || call.hasEnded())) {
       disconnect();
     }
     if (call == null) {
       Connection connection = attempts.next();
       signed = attempts.signsFor(connection);
-      responseDue = attempts.tryDeadline();
-      call = new StreamCall<>(connection, METHOD);
+      responseDue = attempts.tryDeadline(connection.member());
+      call = new StreamCall<>(connection, METHOD, RESPONSES_MAX);
     }
     if (!drains || inFlight == 0) {
       send(window.after(inFlight));
     }
     try {
-      SubmitStreamResponse response = call.poll(responseDue);
-      if (response != null) {
-        accept(response);
+      List<SubmitStreamResponse> responses = call.poll(responseDue, RESPONSES_MAX);
+      if (!responses.isEmpty()) {
+        accept(responses);
       } else if (responseDue.isExpired()) {
         throw Status.DEADLINE_EXCEEDED.withDescription("no response in time").asRuntimeException();
       }
@@ -152,19 +159,22 @@ final class StreamSender implements Runnable {
     call.send(request.build());
   }
 
-  private void accept(SubmitStreamResponse response) {
+  private void accept(List<SubmitStreamResponse> responses) {
     String endpoint = call.connection().endpoint();
-    session.cluster().checkHeader(endpoint, response.getHeader());
-    int count = response.getResultsCount();
-    if (response.getPosition() != position || count > inFlight) {
-      throw new VerificationException(
-          endpoint, "the results do not continue at position " + position);
+    List<Item> sent = window.first(inFlight);
+    int count = 0;
+    for (SubmitStreamResponse response : responses) {
+      session.cluster().checkHeader(endpoint, response.getHeader());
+      if (response.getPosition() != position + count
+          || response.getResultsCount() > inFlight - count) {
+        throw new VerificationException(
+            endpoint, "the results do not continue at position " + (position + count));
+      }
+      for (SubmitResult result : response.getResultsList()) {
+        writes.settle(sent.get(count++).slot(), endpoint, result);
+      }
     }
-    List<Item> items = window.first(count);
-    for (int i = 0; i < count; i++) {
-      writes.settle(items.get(i).slot(), endpoint, response.getResults(i));
-    }
-    deliver(items);
+    deliver(sent.subList(0, count));
     position += count;
     inFlight -= count;
   }
@@ -179,12 +189,10 @@ final class StreamSender implements Runnable {
     }
     List<Slot> slots = items.stream().map(Item::slot).collect(toUnmodifiableList());
     Iterator<Supplier<Submitted>> results =
-        session.receipts().start(slots, confirmation, Deadlines.after(timeout)).iterator();
+        session.receipts().prove(slots, confirmation, Deadlines.after(timeout)).iterator();
     for (Item item : items) {
       try {
         item.result().complete(results.next().get());
-      } catch (VerificationException e) {
-        throw e;
       } catch (MunimentException e) {
         window.fail(item, e);
       }

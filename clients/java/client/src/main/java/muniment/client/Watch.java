@@ -117,10 +117,10 @@ public final class Watch implements AutoCloseable {
       return;
     }
     try {
-      WatchRecordsResponse message = current.poll(until.minimum(silence));
-      if (message != null) {
+      List<WatchRecordsResponse> messages = current.poll(until.minimum(silence), 1);
+      if (!messages.isEmpty()) {
         attempts = null;
-        accept(current.connection().endpoint(), message);
+        accept(current.connection().endpoint(), messages.get(0));
         silence = Deadlines.after(SILENCE_MAX);
       } else if (silence.isExpired()) {
         throw Status.DEADLINE_EXCEEDED.withDescription("the member is silent").asRuntimeException();
@@ -169,10 +169,10 @@ public final class Watch implements AutoCloseable {
       }
     }
     Connection connection = attempts().next();
-    silence = attempts.tryDeadline().minimum(Deadlines.after(SILENCE_MAX));
+    silence = attempts.tryDeadline(connection.member()).minimum(Deadlines.after(SILENCE_MAX));
     synchronized (this) {
       if (!closed) {
-        call = new StreamCall<>(connection, METHOD);
+        call = new StreamCall<>(connection, METHOD, 2);
         call.sendLast(
             WatchRecordsRequest.newBuilder().setFromLeaf(next).setFilter(query.filter).build());
       }

@@ -173,6 +173,16 @@ final class EncoderTest {
     assertTrue(refused.getMessage().contains("surrogate"), refused.getMessage());
   }
 
+  @Test
+  void theEncodersOutputIsChecked() throws Exception {
+    Encoder encoder = new Encoder(trust(Suite.BLAKE3), 1, null);
+    Body later = new GeneratedBody(Annotated.parseFrom(ByteString.fromHex("f8ff0301")));
+    RefusedException refused =
+        assertThrows(
+            RefusedException.class, () -> encoder.prepare(List.of(LedgerRecord.of(later))));
+    assertEquals(Reason.NOT_CANONICAL, refused.reason());
+  }
+
   private static LedgerRecord note(String text) {
     return LedgerRecord.builder(new GeneratedBody(Annotated.newBuilder().setNote(text).build()))
         .build();

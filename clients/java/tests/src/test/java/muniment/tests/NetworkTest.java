@@ -1,15 +1,20 @@
 package muniment.tests;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static muniment.tests.Support.PATIENCE;
 import static muniment.tests.Support.access;
 import static muniment.tests.Support.accesses;
 import static muniment.tests.Support.assertWrittenOnce;
 import static muniment.tests.Support.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.file.Files;
+import java.io.DataInputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +35,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Connections that are idle, silent or moved. These tests mostly wait. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -137,10 +144,48 @@ final class NetworkTest {
   }
 
   @Test
+  void aSecondAddressIsTriedWhileTheFirstIsSilent() throws Exception {
+    Hosts.set("twice.test", "127.0.0.1", "127.0.0.2");
+    try (Relay first = new Relay(ledger.address("hefei"));
+        Relay second = new Relay("127.0.0.2", first.port(), ledger.address("hefei"));
+        MunimentClient client =
+            ledger.client("hefei").endpoints(List.of("twice.test:" + first.port())).build()) {
+      first.silent = true;
+      assertTrue(client.submit(access()).isProven());
+      assertTrue(first.connections.get() > 0 && second.connections.get() > 0);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "muniment, muniment",
+    "hefei.test, hefei.test",
+    "root.test., root.test",
+    "127.0.0.1,"
+  })
+  void theServerNameIsTheEndpointsHost(String host, String name) throws Exception {
+    Hosts.set(host, "127.0.0.1");
+    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+        MunimentClient client =
+            ledger.client("hefei").endpoints(List.of(host + ":" + server.getLocalPort())).build()) {
+      server.setSoTimeout((int) PATIENCE.toMillis());
+      client.getAsync(0);
+      try (Socket socket = server.accept()) {
+        DataInputStream input = new DataInputStream(socket.getInputStream());
+        input.skipNBytes(3);
+        String hello = new String(input.readNBytes(input.readUnsignedShort()), ISO_8859_1);
+        if (name == null) {
+          assertFalse(hello.contains(host));
+        } else {
+          assertTrue(hello.contains("\0\0" + (char) name.length() + name));
+        }
+      }
+    }
+  }
+
+  @Test
   void aHostNameIsResolvedAgainAfterAFailure() throws Exception {
-    Path hosts =
-        Files.writeString(
-            Path.of(System.getProperty("jdk.net.hosts.file")), "127.0.0.1 member.test\n");
+    Hosts.set("member.test", "127.0.0.1");
     Relay before = new Relay(ledger.address("hefei"));
     try (Relay after = new Relay("127.0.0.2", before.port(), ledger.address("hefei"));
         MunimentClient client =
@@ -148,7 +193,7 @@ final class NetworkTest {
       try (before) {
         client.submit(access());
         assertEquals(0, after.connections.get());
-        Files.writeString(hosts, "127.0.0.2 member.test\n");
+        Hosts.set("member.test", "127.0.0.2");
       }
       assertTrue(client.submit(access()).isProven());
       assertTrue(after.connections.get() > 0);

@@ -4,22 +4,72 @@ import static muniment.tests.Support.PATIENCE;
 import static muniment.tests.Support.access;
 import static muniment.tests.Support.accesses;
 import static muniment.tests.Support.assertMentions;
+import static muniment.tests.Support.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import muniment.client.ConfigurationException;
 import muniment.client.MunimentClient;
 import muniment.client.Query;
+import muniment.client.UnavailableException;
 import muniment.client.VerificationException;
 import muniment.verifier.TrustFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A ledger that contradicts the last verified checkpoint. */
+/** The state directory, and a ledger that contradicts the checkpoint in it. */
 final class PinTest {
+  @Test
+  void thePinWaitsForTheLockThatGoAndRustTake(@TempDir Path directory) throws Exception {
+    try (Ledger ledger = Ledger.ofOne(directory.resolve("ledger"));
+        MunimentClient client = ledger.client("hefei").stateDirectory(directory).build()) {
+      Path pin = directory.resolve(nameOf(ledger) + ".checkpoint");
+      String lock = directory.resolve(nameOf(ledger) + ".lock").toString();
+      Process holder = Ledger.command("flock", lock, "-c", "echo locked; cat").start();
+      try {
+        assertEquals("locked", holder.inputReader().readLine());
+        MunimentClient brief = client.withDeadline(Duration.ofSeconds(1));
+        await(
+            "the wait for the lock",
+            () ->
+                assertThrows(UnavailableException.class, () -> brief.receipt(0))
+                    .getMessage()
+                    .contains(lock));
+        assertFalse(Files.exists(pin));
+      } finally {
+        holder.getOutputStream().close();
+      }
+      assertEquals(client.receipt(0).checkpoint().note().toStringUtf8(), Files.readString(pin));
+      Ledger.run("flock", "--timeout", "120", lock, "true");
+    }
+  }
+
+  /** Permissions do not stop root, so these directories are unwritable in other ways. */
+  @Test
+  void anUnwritableStateDirectoryIsRefusedAtOnce(@TempDir Path directory) throws Exception {
+    try (Ledger ledger = new Ledger(directory.resolve("ledger"), 1)) {
+      Path unmounted = Files.createSymbolicLink(directory.resolve("link"), Path.of("missing"));
+      Files.createDirectory(directory.resolve(nameOf(ledger) + ".lock"));
+      for (Path state : List.of(unmounted, directory)) {
+        assertMentions(
+            state + " must be writable",
+            assertThrows(
+                ConfigurationException.class, ledger.client("hefei").stateDirectory(state)::build));
+      }
+    }
+  }
+
+  private static String nameOf(Ledger ledger) throws Exception {
+    return HexFormat.of()
+        .formatHex(TrustFile.read(ledger.file("trust.json")).ledgerId().toByteArray());
+  }
+
   @Test
   void aRollbackAndAForkAreDetectedByALaterProcess(@TempDir Path directory) throws Exception {
     try (Ledger ledger = new Ledger(directory.resolve("ledger"), 1)) {
@@ -30,10 +80,7 @@ final class PinTest {
       try (MunimentClient client = ledger.client("hefei").build()) {
         client.submitBatch(accesses(20));
       }
-      String name =
-          HexFormat.of()
-              .formatHex(TrustFile.read(ledger.file("trust.json")).ledgerId().toByteArray());
-      Path pin = ledger.file("state/hefei/" + name + ".checkpoint");
+      Path pin = ledger.file("state/hefei/" + nameOf(ledger) + ".checkpoint");
       String pinned = Files.readString(pin);
 
       ledger.kill("hefei");

@@ -39,6 +39,9 @@ final class Proxy implements AutoCloseable {
   /** Ends the next call of a method with this error, without forwarding it. */
   final Map<String, StatusRuntimeException> refusals = new ConcurrentHashMap<>();
 
+  /** If set, ends every new call with this error. */
+  volatile StatusRuntimeException refusesAll;
+
   /** Ends a call whose response was dropped. If null, the call hangs. */
   volatile Status afterDrop;
 
@@ -86,9 +89,14 @@ final class Proxy implements AutoCloseable {
   private ServerCall.Listener<byte[]> forward(ServerCall<byte[], byte[]> front, Metadata headers) {
     String method = front.getMethodDescriptor().getBareMethodName();
     calls.add(method);
-    StatusRuntimeException refusal = refusals.remove(method);
+    StatusRuntimeException refusal = refusesAll;
+    if (refusal == null) {
+      refusal = refusals.remove(method);
+    }
     if (refusal != null) {
-      front.close(refusal.getStatus(), refusal.getTrailers());
+      Metadata trailers = new Metadata();
+      trailers.merge(refusal.getTrailers());
+      front.close(refusal.getStatus(), trailers);
       return new ServerCall.Listener<>() {};
     }
     ClientCall<byte[], byte[]> back =

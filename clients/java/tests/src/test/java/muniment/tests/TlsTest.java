@@ -18,12 +18,15 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import muniment.client.CertificateRefusedException;
 import muniment.client.ClientBuilder;
 import muniment.client.ConfigurationException;
 import muniment.client.MunimentClient;
 import muniment.client.Query;
 import muniment.client.UnavailableException;
+import muniment.verifier.TrustFile;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.util.io.pem.PemObject;
@@ -141,6 +144,42 @@ final class TlsTest {
       assertMentions(
           "does not match", assertThrows(ConfigurationException.class, () -> with(files).build()));
     }
+  }
+
+  @Test
+  void credentialsFromMemoryAreRenewedAndOutlastAFailingSource() throws Exception {
+    AtomicReference<Supplier<String>> identity = new AtomicReference<>(pem(DAY.negated()));
+    String ca = "\ufeff" + Files.readString(ledger.file("hefei/ca.pem")).indent(2);
+    try (Relay relay = new Relay(ledger.address("hefei"));
+        MunimentClient client =
+            MunimentClient.builder()
+                .endpoints(List.of(relay.address()))
+                .identityPem(() -> identity.get().get())
+                .authorityPem("hefei.dev.anhui.example", () -> ca)
+                .trustFile(TrustFile.parse(Files.readAllBytes(ledger.file("trust.json"))))
+                .bureau(1)
+                .deadline(PATIENCE)
+                .build()) {
+      assertThrows(CertificateRefusedException.class, () -> client.submit(access()));
+      identity.set(pem(DAY));
+      assertTrue(client.submit(access()).isProven());
+
+      identity.set(
+          () -> {
+            throw new IllegalStateException("the vault is sealed");
+          });
+      relay.cut();
+      assertTrue(client.submit(access()).isProven());
+    }
+    ClientBuilder keyless = ledger.client("hefei").identityPem(() -> ca);
+    assertMentions(
+        "identityPem: no private key", assertThrows(ConfigurationException.class, keyless::build));
+  }
+
+  private static Supplier<String> pem(Duration validity) throws Exception {
+    Mint.Issued issued = hefei.issue(directory, "client/test", "EC", validity);
+    String text = Files.readString(issued.certificate()) + Files.readString(issued.key());
+    return () -> text;
   }
 
   @Test

@@ -1,0 +1,124 @@
+package muniment.client;
+
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+import muniment.v1.Header.ResponseHeader;
+
+/**
+ * Reads of one method that run side by side, so that they share their round trips. They also share
+ * one {@link Attempts}: after a failure, all that have no response go to the next member together.
+ * Used by one thread.
+ */
+final class Pipeline<Q, T> {
+  private static final int IN_FLIGHT_MAX = 256;
+
+  private final Cluster cluster;
+  private final MethodDescriptor<Q, T> method;
+  private final List<Q> requests;
+  private final Function<T, ResponseHeader> header;
+
+  /** The indexes of the requests that are neither answered nor in flight. */
+  private final Queue<Integer> unsent = new PriorityQueue<>();
+
+  Pipeline(
+      Cluster cluster,
+      MethodDescriptor<Q, T> method,
+      List<Q> requests,
+      Function<T, ResponseHeader> header) {
+    this.cluster = cluster;
+    this.method = method;
+    this.requests = requests;
+    this.header = header;
+    IntStream.range(0, requests.size()).forEach(unsent::add);
+  }
+
+  /**
+   * Passes each response to the action once, with its request's index. If a member's refusal is
+   * thrown, it is of the first request without a response.
+   */
+  void run(Deadline deadline, ObjIntConsumer<Cluster.Response<T>> action) {
+    if (!unsent.isEmpty()) {
+      Attempts attempts = Attempts.ofRead(cluster, method, deadline);
+      attempts.run(connection -> runAt(connection, attempts, action));
+    }
+  }
+
+  private Void runAt(
+      Connection connection, Attempts attempts, ObjIntConsumer<Cluster.Response<T>> action) {
+    Queue<Call> inFlight = new ArrayDeque<>();
+    StatusRuntimeException failure = null;
+    do {
+      while (failure == null && inFlight.size() < IN_FLIGHT_MAX && !unsent.isEmpty()) {
+        Call call = new Call(unsent.remove());
+        ClientCalls.asyncUnaryCall(
+            attempts.newCall(connection, method), requests.get(call.index), call);
+        inFlight.add(call);
+      }
+      Call call = inFlight.remove();
+      try {
+        T message = call.await();
+        cluster.checkHeader(connection.endpoint(), header.apply(message));
+        action.accept(new Cluster.Response<>(connection.endpoint(), message), call.index);
+      } catch (StatusRuntimeException e) {
+        unsent.add(call.index);
+        failure = failure == null ? e : failure;
+      }
+    } while (!inFlight.isEmpty() || (failure == null && !unsent.isEmpty()));
+    if (failure != null) {
+      throw failure;
+    }
+    return null;
+  }
+
+  private final class Call implements StreamObserver<T> {
+    private final int index;
+    private final CompletableFuture<T> response = new CompletableFuture<>();
+
+    Call(int index) {
+      this.index = index;
+    }
+
+    /** Waits until the call ends, which it does at its deadline at the latest. */
+    T await() {
+      try {
+        return response.get();
+      } catch (ExecutionException e) {
+        throw Status.fromThrowable(e.getCause())
+            .asRuntimeException(Status.trailersFromThrowable(e.getCause()));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw Status.CANCELLED.withCause(e).asRuntimeException();
+      }
+    }
+
+    @Override
+    public void onNext(T message) {
+      response.complete(message);
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      response.completeExceptionally(error);
+    }
+
+    @Override
+    public void onCompleted() {
+      if (!response.isDone()) {
+        onError(Status.INTERNAL.withDescription("the response is missing").asRuntimeException());
+      }
+    }
+  }
+}
