@@ -1,0 +1,193 @@
+//! Calls the Rust client's public API, with its default settings, for the scenarios in `tests/clients`.
+//! `driver.py` there describes the commands that it reads and the lines that it prints.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::{self, Write as _};
+use std::path::PathBuf;
+use std::pin::pin;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use muniment_client::{Authority, Class, Client, Error, IdentityFiles, Options, StreamOptions, Submitted};
+use muniment_core::v1::record::Body;
+use muniment_core::{BureauNumber, LeafIndex, Reason, UnixMillis, v1};
+use muniment_proto::header::Freshness;
+use muniment_proto::record_filter::RecordName;
+use muniment_proto::submission::Level;
+use serde::Deserialize;
+use tokio::time::{Instant, sleep_until};
+
+/// The part of a contexts file that the runner writes. Its paths are absolute.
+#[derive(Deserialize)]
+struct Contexts {
+    contexts: BTreeMap<String, Context>,
+}
+
+#[derive(Deserialize)]
+struct Context {
+    bureau: u32,
+    endpoints: Vec<String>,
+    certificate: PathBuf,
+    key: PathBuf,
+    authorities: Vec<Ca>,
+    trust: PathBuf,
+    state: PathBuf,
+    admission_key: Option<PathBuf>,
+}
+
+#[derive(Deserialize)]
+struct Ca {
+    ca: PathBuf,
+    trust_domain: Option<String>,
+}
+
+#[derive(Clone)]
+struct Command {
+    client: Client,
+    tag: String,
+    number: u32,
+    rate: u32,
+}
+
+fn main() -> Result<()> {
+    let runtime = tokio::runtime::Runtime::new()?;
+    let _entered = runtime.enter();
+    let mut clients = BTreeMap::new();
+    for line in io::stdin().lines() {
+        let line = line?;
+        let [tag, contexts, verb, number, rate] = line.split(' ').collect::<Vec<_>>()[..] else {
+            bail!("not a command: {line}");
+        };
+        let client = clients.remove(contexts).map_or_else(|| open(contexts), Ok)?;
+        if verb != "close" {
+            clients.insert(contexts.to_owned(), client.clone());
+        }
+        let command = Command { client, tag: tag.to_owned(), number: number.parse()?, rate: rate.parse()? };
+        let verb = verb.to_owned();
+        runtime.spawn(async move { command.print(&ending(Box::pin(command.run(&verb)).await)) });
+    }
+    Ok(())
+}
+
+fn open(file: &str) -> Result<Client> {
+    let mut file: Contexts = toml::from_str(&fs::read_to_string(file)?)?;
+    let (_, context) = file.contexts.pop_first().context("the file has no context")?;
+    let identity = IdentityFiles { certificate: context.certificate, key: context.key };
+    let authorities =
+        context.authorities.into_iter().map(|Ca { ca, trust_domain }| Authority { trust_domain, ca });
+    let options = Options {
+        bureau: Some(BureauNumber(context.bureau)),
+        state_dir: Some(context.state),
+        ..Options::new(context.endpoints, identity, authorities.collect(), context.trust)
+    };
+    Ok(match context.admission_key {
+        Some(key) => Client::with_admission_key(&options, &key)?,
+        None => Client::new(&options)?,
+    })
+}
+
+impl Command {
+    async fn run(&self, verb: &str) -> Result<()> {
+        let (client, leaf) = (&self.client, LeafIndex(self.number.into()));
+        match verb {
+            "single" => self.submit(self.access(0)).await,
+            "revoke" => {
+                let authorisation = Some(v1::Leaf { index: leaf.0 });
+                let body =
+                    v1::AuthorisationRevoked { authorisation, effective_ms: now().0, ..Default::default() };
+                self.submit(record_of(Body::AuthorisationRevoked(body))).await
+            }
+            "batch" => self.batch().await,
+            "stream" | "numbered" => self.stream(verb == "numbered").await,
+            "read" => {
+                let record = client.get(RecordName::Leaf(leaf), Freshness::default()).await?;
+                self.print(&format!("leaf {}", record.leaf.0))
+            }
+            "close" => Ok(()),
+            _ => bail!("unknown verb {verb}"),
+        }
+    }
+
+    async fn submit(&self, record: v1::Record) -> Result<()> {
+        self.report(&self.client.submit(&self.client.prepare(record)?, Level::Cosigned).await?)
+    }
+
+    async fn stream(&self, is_numbered: bool) -> Result<()> {
+        let (command, start) = (self.clone(), Instant::now());
+        let records = stream::iter(0..self.number).then(move |index| {
+            let command = command.clone();
+            async move {
+                let due = Duration::from_secs(index.into()).checked_div(command.rate);
+                if let Some(due) = due.filter(|due| *due > start.elapsed()) {
+                    sleep_until(start + due).await;
+                }
+                let position = v1::Stream { id: command.tag.clone(), sequence: index.into() };
+                let record = v1::Record { stream: is_numbered.then_some(position), ..command.access(index) };
+                command.client.prepare(record).expect("the record is valid")
+            }
+        });
+        let mut answers = pin!(self.client.submit_stream_with_receipts(records, StreamOptions::default()));
+        while let Some(answered) = answers.try_next().await? {
+            self.report(&answered.result?)?;
+        }
+        Ok(())
+    }
+
+    /// A batch's results come without receipts.
+    async fn batch(&self) -> Result<()> {
+        let batch = self.client.prepare_batch((0..self.number).map(|index| self.access(index)))?;
+        for result in self.client.submit_batch(&batch, Level::Cosigned).await? {
+            let submitted = result?;
+            let leaf = submitted.place.context("a result has no leaf")?.leaf;
+            self.report(&Submitted { receipt: Some(self.client.receipt(leaf).await?), ..submitted })?;
+        }
+        Ok(())
+    }
+
+    fn report(&self, submitted: &Submitted) -> Result<()> {
+        ensure!(submitted.receipt.is_some(), "a result has no receipt");
+        self.print(&format!("leaf {}", submitted.place.context("a result has no leaf")?.leaf.0))
+    }
+
+    fn access(&self, index: u32) -> v1::Record {
+        record_of(Body::AccessExecuted(v1::AccessExecuted {
+            side: v1::Side::Provider.into(),
+            exchange: format!("{}-{index}", self.tag),
+            provider: "org:provider".to_owned(),
+            consumer: "org:consumer".to_owned(),
+            data_set: "dataset:scenarios".to_owned(),
+            ..Default::default()
+        }))
+    }
+
+    fn print(&self, text: &str) -> Result<()> {
+        Ok(writeln!(io::stdout(), "{} {text}", self.tag)?)
+    }
+}
+
+fn record_of(body: Body) -> v1::Record {
+    v1::Record {
+        actor: Some(v1::Actor { system: "system:driver".to_owned(), ..Default::default() }),
+        occurred_at: Some(v1::Time::at(now())),
+        body: Some(body),
+        ..Default::default()
+    }
+}
+
+fn now() -> UnixMillis {
+    UnixMillis(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() * 1_000)
+}
+
+fn ending(result: Result<()>) -> String {
+    let Err(error) = result else { return "ok".to_owned() };
+    let class = match error.downcast_ref::<Error>() {
+        Some(error) if error.reason() == Some(Reason::OutcomeUnknown) => "unknown".to_owned(),
+        Some(Error::CertificateRefused { .. }) => "certificate".to_owned(),
+        Some(error) if error.class() == Class::Unavailable => "unavailable".to_owned(),
+        Some(Error::Refused(refusal)) => refusal.report.reason.to_string(),
+        _ => "other".to_owned(),
+    };
+    format!("{class} {:?}", error.to_string())
+}

@@ -1,0 +1,206 @@
+"""A ledger of three member processes, and clients whose links to them can fail."""
+
+import collections
+import contextlib
+import itertools
+import json
+import re
+import signal
+import socket
+import threading
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from cluster import BUREAUS, Cluster, run
+from driver import Call, Driver
+from relay import Relay
+
+_CLIENTS = itertools.count()
+# The libraries probe an avoided member with this method, in the background.
+_PROBE = "GetStatistics"
+
+
+class Ledger(Cluster):
+    """A new ledger in `home`. The clients belong to the bureau `own`."""
+
+    def __init__(self, home: Path, programs: Path, settings: Sequence[str] = ()) -> None:
+        home.mkdir(parents=True)
+        run([programs / "munimentd", "dev", "--files-only", "--data", "ledger"], cwd=home)
+        self._reserved: list[socket.socket] = []
+        super().__init__(home, programs)
+        self.settings = list(settings)
+        self.own = BUREAUS[0]
+        self.clients: list[Client] = []
+        self._links: dict[tuple[str, ...], Relay] = {}
+        self._counting = threading.Lock()
+
+    @property
+    def others(self) -> list[str]:
+        return [bureau for bureau in BUREAUS if bureau != self.own]
+
+    def free_address(self) -> str:
+        """A port that nothing else gets until `close`. A listener that sets SO_REUSEADDR can use it all the same."""
+        holder = socket.socket()
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind(("127.0.0.1", 0))
+        self._reserved.append(holder)
+        return f"127.0.0.1:{holder.getsockname()[1]}"
+
+    def reserve(self, name: str, *ports: str) -> dict[str, str]:
+        if name not in self.addresses:
+            self.addresses[name] = {port: self.free_address() for port in ports}
+        return self.addresses[name]
+
+    def start(self, bureau: str, programs: Path | None = None, settings: Sequence[str] = ()) -> None:
+        links = [f"{self.node(to)}={relay.address}" for (by, to), relay in self._links.items() if by == bureau]
+        peers = [f"peer.addresses={','.join(links)}"] if links else []
+        super().start(bureau, programs, [*self.settings, *peers, *settings])
+
+    def open(self, *settings: str) -> None:
+        """Starts the members, and binds a key for the own bureau's clients."""
+        self.settings += settings
+        self.start_all()
+        self._bind_key()
+
+    def open_with_links(self, is_leader: bool) -> None:
+        """As `open`, with relays between the members. The own bureau is the leader's, or a follower's."""
+        for by, to in itertools.permutations(BUREAUS, 2):
+            self._links[by, to] = Relay(self.free_address(), self.addresses[to]["peer"])
+        self.start_all()
+        self.own = next(bureau for bureau in BUREAUS if (self.metric(bureau, "muniment_leads") == 1) == is_leader)
+        self._bind_key()
+
+    def _bind_key(self) -> None:
+        certificate = f"ledger/{self.own}/client.pem"
+        self.muniment(f"{self.own}-admin", "key", "bind", "--certificate", certificate, "--out", "admission.key")
+
+    def cut_off(self) -> None:
+        """Drops the own member's peer traffic, and leaves its client port open."""
+        for ends, relay in self._links.items():
+            if self.own in ends:
+                relay.silence()
+
+    def heal(self) -> None:
+        for relay in self._links.values():
+            relay.restore()
+
+    def kill(self, *bureaus: str) -> None:
+        for bureau in bureaus:
+            self.stop(bureau, signal.SIGKILL)
+
+    def kill_own(self) -> None:
+        self.kill(self.own)
+
+    def start_killed(self) -> None:
+        for bureau in set(BUREAUS) - set(self.members):
+            self.start(bureau)
+        self.wait_ready()
+
+    def close(self) -> None:
+        try:
+            for client in self.clients:
+                client.close()
+        finally:
+            self.kill_all()
+            for relay in self._links.values():
+                relay.close()
+            for holder in self._reserved:
+                holder.close()
+
+    def metric(self, bureau: str, name: str) -> float:
+        """The sum of a metric's series."""
+        return sum(map(float, re.findall(rf"^{name}\b\S* (\S+)$", self.http(bureau, "/metrics"), re.MULTILINE)))
+
+    @contextlib.contextmanager
+    def counting(self) -> Iterator[collections.Counter[str]]:
+        """Counts the calls that each member answers during the block, except probes. One block runs at a time."""
+        with self._counting:
+            before, calls = self._answered(), collections.Counter[str]()
+            yield calls
+            calls.update(self._answered() - before)
+
+    def _answered(self) -> collections.Counter[str]:
+        calls = collections.Counter[str]()
+        for bureau in self.members:
+            for line in self.http(bureau, "/metrics").splitlines():
+                if line.startswith("grpc_server_handled_total") and "LedgerService" in line and _PROBE not in line:
+                    calls[bureau] += int(line.split()[-1])
+        return calls
+
+    def written(self) -> dict[str, list[int]]:
+        """The leaves of each exchange ID, as the command line lists them."""
+        leaves = collections.defaultdict(list)
+        for row in self.records(self.own, "--kind", "access_executed"):
+            leaves[row["record"]["access_executed"]["exchange"]].append(row["leaf"])
+        return leaves
+
+    def check(self, library: str) -> None:
+        """Each result names its record's only leaf, no record is there twice, and no error hides a write."""
+        calls = [call for client in self.clients if client.driver.library == library for call in client.calls]
+        written = self.written()
+        for call in calls:
+            for index in range(call.records):
+                leaves = written[f"{call.tag}-{index}"]
+                found = f"record {index} of a {call.verb} that ended as {call.ending} is at the leaves {leaves}"
+                if index < len(call.leaves):
+                    assert leaves == [call.leaves[index]], f"{found}, not at {call.leaves[index]}"
+                else:
+                    assert len(leaves) <= (1 if call.ending == "unknown" else 0), found
+            assert call.leaves == sorted(call.leaves), f"the records of a {call.verb} are out of order"
+
+
+class Client:
+    """One client in a driver. It reaches each member through its own relay, unless `endpoints` are given."""
+
+    def __init__(
+        self,
+        ledger: Ledger,
+        driver: Driver,
+        *,
+        has_key: bool = True,
+        is_own_last: bool = False,
+        delay_s: float = 0,
+        identity: Path | None = None,
+        endpoints: Sequence[str] = (),
+    ) -> None:
+        self.driver = driver
+        self.calls: list[Call] = []
+        order = [*ledger.others, ledger.own] if is_own_last else [ledger.own, *ledger.others]
+        self.relays = {
+            bureau: Relay(ledger.free_address(), ledger.addresses[bureau]["client"], delay_s)
+            for bureau in order
+            if not endpoints
+        }
+        name, files = f"{driver.library}-{next(_CLIENTS)}", ledger.home / "ledger"
+        identity = identity or files / ledger.own
+        context = {
+            "bureau": int(ledger.node(ledger.own)),
+            "endpoints": endpoints or [relay.address for relay in self.relays.values()],
+            "certificate": identity / "client.pem",
+            "key": identity / "client.key",
+            "trust": files / "trust.json",
+            "state": ledger.home / name,
+        } | ({"admission_key": ledger.home / "admission.key"} if has_key else {})
+        lines = ['current = "client"', "[contexts.client]"]
+        lines += [f"{key} = {json.dumps(value, default=str)}" for key, value in context.items()]
+        for bureau in BUREAUS:
+            lines += ["[[contexts.client.authorities]]", f"ca = {json.dumps(str(files / bureau / 'ca.pem'))}"]
+            lines += [f'trust_domain = "{bureau}.dev.anhui.example"']
+        self._contexts = ledger.home / f"{name}.toml"
+        self._contexts.write_text("\n".join(lines) + "\n")
+        ledger.clients.append(self)
+
+    def start(self, verb: str, number: int = 3, rate: int = 0) -> Call:
+        """Starts a call. By default, a batch or a stream has three records, and a read is of leaf 3."""
+        self.calls.append(self.driver.start(self._contexts, verb, number, rate))
+        return self.calls[-1]
+
+    def do(self, verb: str, number: int = 3, rate: int = 0) -> Call:
+        """A call that must succeed."""
+        return self.start(verb, number, rate).expect("ok")
+
+    def close(self) -> None:
+        for relay in self.relays.values():
+            relay.close()
+        with contextlib.suppress(BrokenPipeError):
+            self.start("close")

@@ -1,0 +1,65 @@
+//! The scenarios and measurements in `tests/clients`, which drive the Rust, Go and Java libraries alike.
+
+use std::os::unix::fs::symlink;
+use std::path::Path;
+use std::process::Command;
+
+use crate::clients::Language;
+use crate::part::{self, Outcome};
+use crate::{files, tools};
+
+const RUST_DRIVER: &str = "client_driver";
+
+/// Plays every scenario. It builds in `clients/java`, so it must not run beside the part `java`.
+pub(crate) fn test(root: &Path) -> Outcome {
+    play(root)
+        .map_or_else(|error| Outcome::broken(&error), |mut play| part::own_test(&mut play, "scenarios: "))
+}
+
+/// The command that plays scenarios, with the programs of the tests.
+///
+/// # Errors
+/// Says what could not be installed or built.
+pub(crate) fn play(root: &Path) -> Result<Command, String> {
+    haproxy()?;
+    script(root, "play.py", &tools::tests()?)
+}
+
+/// The command that measures streams at a distance and failover, with release programs.
+///
+/// # Errors
+/// Says what could not be installed or built.
+pub(crate) fn measure(root: &Path) -> Result<Command, String> {
+    script(root, "measure.py", &tools::release_build(&["--bins", &format!("--example={RUST_DRIVER}")])?)
+}
+
+/// Installs HAProxy if it is missing.
+///
+/// # Errors
+/// Says what to install when it can't be done here.
+pub(crate) fn haproxy() -> Result<(), String> {
+    tools::debian_packages(&[("/usr/sbin/haproxy", "haproxy")], "HAProxy")
+}
+
+/// Builds the Go and Java drivers, and returns the command of a script. The Rust driver is among the `programs`.
+fn script(root: &Path, name: &str, programs: &Path) -> Result<Command, String> {
+    let (drivers, java) = (root.join("target/drivers"), Language::Java.library(root));
+    files::empty_dir(&drivers)?;
+    let mut go = Command::new("go");
+    go.args(["build", "-o"]).arg(drivers.join("go")).arg("./internal/driver");
+    part::succeed(go.current_dir(Language::Go.library(root)))?;
+    tools::java()?;
+    let mut maven = tools::maven();
+    maven.args(["--quiet", "-DskipTests", "--projects=benchmark", "--also-make", "package"]);
+    part::succeed(maven.current_dir(&java))?;
+    for (built, link) in [
+        (programs.join("examples").join(RUST_DRIVER), "rust"),
+        (java.join("benchmark/target/benchmark.jar"), "java.jar"),
+    ] {
+        symlink(built, drivers.join(link)).map_err(files::at(&drivers))?;
+    }
+    let mut python = Command::new("python3");
+    python.arg("-B").arg(root.join("tests/clients").join(name)).env("PYTHONPATH", root.join("tests/compat"));
+    python.arg("--programs").arg(programs).arg("--drivers").arg(drivers);
+    Ok(python)
+}
