@@ -147,6 +147,11 @@ impl Caller {
         order
     }
 
+    /// How much of the time left one attempt gets. A write that another member can take moves on sooner.
+    pub(crate) fn share(&self, purpose: Purpose, left: Duration) -> Duration {
+        left / if matches!(purpose, Purpose::Signed(_)) && self.members.len() > 1 { 3 } else { 2 }
+    }
+
     /// The purpose of a read that repeats one which a member answered badly.
     pub(crate) fn after(&self, member: &Arc<Member>) -> Purpose {
         self.members.iter().position(|it| Arc::ptr_eq(it, member)).map_or(Purpose::Read, Purpose::ReadAfter)
@@ -194,7 +199,7 @@ impl Caller {
                     break 'rounds;
                 }
                 // The rest is kept for another try: a member that hangs must not use it all up.
-                let limit = if attempt < attempts { left / 2 } else { left };
+                let limit = if attempt < attempts { self.share(purpose, left) } else { left };
                 tried.tries += 1;
                 let fault = match self.once(&member, request.clone(), limit, &send).await {
                     Ok(answer) => return Ok(Answered { answer, member }),

@@ -16,7 +16,8 @@ const RECEIPTS_AHEAD: usize = 512;
 
 impl Client {
     /// As [`Self::submit_stream`] at [`Level::Cosigned`], and each written record has its verified receipt. Receipts
-    /// are fetched side by side, so the distance to the member does not limit the rate.
+    /// are fetched side by side, so the distance to the member does not limit the rate. Give records a stream position:
+    /// a member commits each record without one on its own.
     ///
     /// A record whose receipt is not available within the deadline is answered without one: ask [`Self::receipt`]
     /// later. A receipt that does not verify ends the stream, and later records may be in the ledger by then.

@@ -236,6 +236,11 @@ impl Run {
         if self.options.skip_refused && !is_unknown { Ok(None) } else { Err(End::Done) }
     }
 
+    /// How long a member may stay silent.
+    fn patience(&self) -> Duration {
+        self.client.caller().share(self.purpose, self.client.caller().deadline)
+    }
+
     /// The error of a stream that could not go on.
     fn unknown(&self) -> Error {
         let last = self.last.clone();
@@ -285,7 +290,7 @@ impl Run {
 
     async fn open(&mut self, member: &Arc<Member>) -> Result<Session, Fault> {
         let caller = self.client.caller();
-        let limit = caller.deadline / 2;
+        let limit = self.patience();
         let channel = member.channel(&caller.dialler, limit).await.map_err(Fault::Dial)?;
         let (messages, requests) = mpsc::channel(8);
         let answers = timeout(limit, ledger(channel).submit_stream(requests)).await;
@@ -346,7 +351,7 @@ impl Run {
             admission: self.client.admission(session.member.bureau(), submissions),
         };
         let Some(messages) = &mut session.messages else { return Ok(()) };
-        let sent = timeout(self.client.caller().deadline / 2, messages.send(message)).await;
+        let sent = timeout(self.patience(), messages.send(message)).await;
         if matches!(sent, Ok(Ok(()))) {
             return Ok(());
         }
@@ -366,7 +371,7 @@ impl Run {
             if self.exhausted && self.unanswered.is_empty() {
                 return End::Done;
             }
-            let idle = self.progress + self.client.caller().deadline / 2;
+            let idle = self.progress + self.patience();
             let has_room = self.unanswered.len() < UNANSWERED_MAX && self.bytes < UNANSWERED_BYTES_MAX;
             let done = tokio::select! {
                 received = session.answers.message() => self.received(session, received).await,
