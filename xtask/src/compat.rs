@@ -7,7 +7,7 @@ use std::process::Command;
 
 use crate::clients::Language;
 use crate::part::{self, Outcome};
-use crate::{dist, example, files, format_8001, release, tools};
+use crate::{applications, dist, example, files, format_8001, release, tools};
 
 /// The Python package that reads released manifests, and its module.
 const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
@@ -28,7 +28,8 @@ pub(crate) fn libraries(root: &Path) -> Outcome {
             "--quiet",
             "--projects=junit",
             "--also-make",
-            "compile",
+            "-Dmaven.test.skip",
+            "package",
             "-Dmdep.outputFile=target/classpath",
         ]);
         maven.arg("org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath");
@@ -51,7 +52,7 @@ pub(crate) fn archive(root: &Path) -> Outcome {
                 .map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED)
         });
         let contents = python(root, &["test_package.Archive"], "MUNIMENT_ARCHIVE", Ok(archive));
-        Ok(examples.into_iter().fold(contents, Outcome::and))
+        Ok(examples.into_iter().fold(contents, Outcome::and).and(applications::usual(root, unpacked.path())?))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
@@ -92,7 +93,7 @@ fn python(root: &Path, modules: &[&str], variable: &str, path: Result<PathBuf, S
 }
 
 /// Runs test modules with `programs` as the current programs, and with more paths in their environment.
-fn unittest(
+pub(crate) fn unittest(
     root: &Path,
     interpreter: impl AsRef<OsStr>,
     modules: &[&str],

@@ -73,7 +73,7 @@ pub(crate) fn pack(programs: &Path, out: &Path) -> Result<PathBuf, String> {
     Ok(archive)
 }
 
-/// Puts a client library and its example into `staged`, at their paths in the archive. Go's library is its source,
+/// Puts a client library and its examples into `staged`, at their paths in the archive. Go's library is its source,
 /// and Java's is a Maven repository.
 ///
 /// # Errors
@@ -84,11 +84,12 @@ pub(crate) fn stage_library(language: Language, staged: &Path) -> Result<(), Str
         Language::Go => copy_tracked(&["clients/go"], staged),
         Language::Java => {
             tools::java()?;
+            copy_tracked(&["examples/spring-boot"], staged)?;
             // Built from a copy, because the library's tests may be using the checkout's build directories.
             let sources = files::Scratch::new("java")?;
-            copy_tracked(&["clients/java", "proto"], sources.path())?;
+            copy_tracked(&["LICENSE", "clients/java", "proto"], sources.path())?;
             let mut maven = tools::maven();
-            maven.args(["--quiet", "deploy", "--projects", "junit", "--also-make"]);
+            maven.args(["--quiet", "deploy", "--projects", "junit,shaded", "--also-make"]);
             maven.arg(format!("-Ddist={}", language.library(staged).join("repository").display()));
             // Stdout is for the archive's path.
             part::succeed(maven.current_dir(language.library(sources.path())).stdout(std::io::stderr()))

@@ -5,6 +5,7 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line speaks on its streams")]
 
 mod advisories;
+mod applications;
 mod bench;
 mod client_bench;
 mod clients;

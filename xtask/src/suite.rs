@@ -11,7 +11,8 @@ use std::time::{Duration, Instant};
 
 use crate::part::Outcome;
 use crate::{
-    advisories, clients, compat, explorer, files, kubernetes, lints, rust, tools, verifier, version,
+    advisories, applications, clients, compat, explorer, files, kubernetes, lints, rust, tools, verifier,
+    version,
 };
 
 /// A part that can be run by its name.
@@ -69,6 +70,7 @@ const PARTS: &[Part] = &[
     part("upgrade", compat::upgrade, "a rolling upgrade from the last release under load"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("package", compat::package, "the demo from the release archive and after cargo install"),
+    part("spring", applications::others, "the Java libraries under more versions of Spring Boot and gRPC"),
     part("advisories", advisories::check, "known vulnerabilities of dependencies; needs the internet"),
 ];
 
@@ -197,7 +199,7 @@ mod tests {
     #[test]
     fn a_full_run_has_every_part_once_but_those_on_demand() {
         let mut named: Vec<&str> =
-            full_run().chain(["soak", "upgrade", "format-8001", "package", "advisories"]).collect();
+            full_run().chain(["soak", "upgrade", "format-8001", "package", "spring", "advisories"]).collect();
         let mut parts: Vec<&str> = PARTS.iter().map(|part| part.name).collect();
         named.sort_unstable();
         parts.sort_unstable();

@@ -14,9 +14,11 @@ pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 const PLACES: [&str; 5] = ["README.md", "clients", "deploy", "docs", "examples"];
 
 /// What precedes a copy: in Maven's files, in Go's, and in an overlay.
-const ANCHORS: [&str; 5] = [
+const ANCHORS: [&str; 7] = [
     "<artifactId>muniment-parent</artifactId>",
     "<artifactId>muniment-client</artifactId>",
+    "<artifactId>muniment-client-shaded</artifactId>",
+    "<artifactId>muniment-junit</artifactId>",
     "muniment.example/muniment v",
     "muniment.example/muniment@v",
     "newTag:",

@@ -1,0 +1,53 @@
+//! The packaged Java libraries in Spring Boot applications. The tests are in `tests/compat`.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::clients::Language;
+use crate::part::{self, Outcome};
+use crate::{compat, dist, files, tools};
+
+/// The jars' contents, the example as it is shipped, and the oldest combinations.
+///
+/// # Errors
+/// If the tests cannot be started.
+pub(crate) fn usual(root: &Path, unpacked_archive: &Path) -> Result<Outcome, String> {
+    let mut paths = vec![("MUNIMENT_PACKAGE", unpacked_archive.to_path_buf())];
+    let runtime = if let Some(java) = java_11(root)? {
+        paths.push(("MUNIMENT_JAVA_11", java));
+        Outcome::default()
+    } else {
+        Outcome::skipped(&"running on Java 11, which needs micromamba; the installed Java runs instead")
+    };
+    let tests = ["test_applications.Jars", "test_applications.Usual"];
+    Ok(runtime.and(compat::unittest(root, "python3", &tests, &tools::tests()?, &paths)))
+}
+
+/// The other combinations.
+pub(crate) fn others(root: &Path) -> Outcome {
+    let check = || {
+        let package = files::Scratch::new("package")?;
+        dist::stage_library(Language::Java, package.path())?;
+        let paths = [("MUNIMENT_PACKAGE", package.path().to_path_buf())];
+        Ok(compat::unittest(root, "python3", &["test_applications.Others"], &tools::tests()?, &paths))
+    };
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
+}
+
+/// conda-forge's Java 11, installed once into `target/java-11`. `None` without micromamba.
+fn java_11(root: &Path) -> Result<Option<PathBuf>, String> {
+    let prefix = root.join("target/java-11");
+    let java = prefix.join("bin/java");
+    if !java.exists() {
+        if Command::new("micromamba").arg("--version").output().is_err() {
+            return Ok(None);
+        }
+        files::remove_dir(&prefix)?;
+        let mut micromamba = Command::new("micromamba");
+        // Its dependencies are for fonts, sound and windows, apart from zlib.
+        micromamba.args(["create", "--quiet", "--yes", "--no-deps", "--override-channels"]);
+        micromamba.args(["--channel", "conda-forge", "--prefix"]).arg(&prefix);
+        part::succeed(micromamba.args(["openjdk=11", "libzlib"]))?;
+    }
+    Ok(Some(java))
+}
