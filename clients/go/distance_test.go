@@ -126,7 +126,7 @@ func TestAStreamProvesAllWaitingResultsInOneRound(t *testing.T) {
 	var receipts sync.Map
 	release, acknowledged := make(chan struct{}), make(chan uint64, 2*count)
 	config, other := configOf(t, sharedDir(t), "hefei"), sharedClient(t)
-	config.State = t.TempDir()
+	config.Endpoints, config.State = config.Endpoints[:1], t.TempDir()
 	client := connect(t, config, proofs.option(), hold("GetReceipt", &held, release), oldReceipts(&receipts),
 		onResponse(func(message any) {
 			for _, result := range message.(*munimentv1.SubmitStreamResponse).Results {

@@ -75,11 +75,15 @@ func TestAMemberWithoutAQuorumIsAvoidedUntilAProbeSucceeds(t *testing.T) {
 			var client *muniment.Client
 			for method, call := range calls(leaf) {
 				client = connect(t, config)
-				check(t, call(t.Context(), client))
-				before := p.count(method)
-				if check(t, call(t.Context(), client)); before == 0 || p.count(method) != before {
-					t.Errorf("%s: the member got %d calls, and then %d", method, before, p.count(method))
+				if check(t, call(t.Context(), client)); p.count(method) == 0 {
+					t.Errorf("%s did not try the own member", method)
 				}
+				// During an election, the other member is avoided too.
+				eventually(t, method+" to avoid the own member", func() bool {
+					before := p.count(method)
+					check(t, call(t.Context(), client))
+					return p.count(method) == before
+				})
 			}
 			forEachWriter(t, func(t *testing.T, _ string, write writer) {
 				records := accesses(3)
