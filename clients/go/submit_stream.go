@@ -20,6 +20,8 @@ const (
 // ahead of the results, by a bounded number of records. After a failure it reconnects and resends what is
 // unanswered, as long as there is progress within the client's timeout.
 //
+// For a high rate, give facts a Stream and a Sequence. The own member commits other records one at a time.
+//
 // It reads records on another goroutine, which ends when records next yields or returns.
 //
 // An error takes the place of the next record's result, and comes with that record's [Result.Position], Stream

@@ -20,9 +20,11 @@ mod format_8001;
 mod image;
 mod kubernetes;
 mod lints;
+mod outbox;
 mod part;
 mod release;
 mod rust;
+mod scenarios;
 mod suite;
 mod third_party;
 mod tools;
@@ -40,8 +42,10 @@ const USAGE: &str = "usage: cargo xtask <command>
   dev [OPTIONS]    build and run `munimentd dev`, a local ledger of three bureaus (try --help)
   test [PART...]   install what the checks need, and run them all or the parts named (try --help)
   example go|java  build a library's example outside the checkout, and run it against a new ledger
+  scenarios ...    play some retry scenarios against the client libraries (try --help)
   bench            compare Muniment with etcd, with release programs, and draw docs/etcd.svg (needs Go)
   bench-clients    compare the Rust, Go and Java libraries, with release programs
+  bench-links ...  measure the libraries at a distance and in a failover, with release programs (try --help)
   bench-explorer   measure the explorer's first view of a ledger with a million records
   dist             build an archive with the programs, client libraries, man pages, mappings and manifests
   image [--debug]  build the container image, with release or unoptimised programs
@@ -64,8 +68,10 @@ fn main() -> ExitCode {
         ["test", ref parts @ ..] => suite::run(parts),
         ["example", "go"] => example::run(Language::Go).map(|()| ExitCode::SUCCESS),
         ["example", "java"] => example::run(Language::Java).map(|()| ExitCode::SUCCESS),
+        ["scenarios", ref options @ ..] => run(scenarios::play(&tools::root()), options),
         ["bench"] => bench::run().map(|()| ExitCode::SUCCESS),
         ["bench-clients"] => client_bench::run().map(|()| ExitCode::SUCCESS),
+        ["bench-links", ref options @ ..] => run(scenarios::measure(&tools::root()), options),
         ["bench-explorer"] => explorer::bench(&tools::root()).map(|()| ExitCode::SUCCESS),
         ["explorer"] => explorer::rebuild(&tools::root()).map(|()| ExitCode::SUCCESS),
         ["dist"] => print(dist::build()),

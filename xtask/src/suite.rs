@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use crate::part::Outcome;
 use crate::{
-    advisories, applications, clients, compat, explorer, files, kubernetes, lints, rust, tools, verifier,
-    version,
+    advisories, applications, clients, compat, explorer, files, kubernetes, lints, outbox, rust, scenarios,
+    tools, verifier, version,
 };
 
 /// A part that can be run by its name.
@@ -50,6 +50,8 @@ const PARTS: &[Part] = &[
     part("c2sp", verifier::c2sp, "checkpoints and proofs under Go's transparency log libraries"),
     part("go", clients::go, "the Go library against real members"),
     part("java", clients::java, "the Java library against real members, and javac -Xlint"),
+    part("scenarios", scenarios::test, "the retry policy's scenarios against all three libraries"),
+    part("outbox", outbox::test, "the Go and Java outboxes against PostgreSQL and real members"),
     part("compat-clients", compat::libraries, "releases' Go and Java programs with the current libraries"),
     part(
         "web-sources",
@@ -87,6 +89,7 @@ const STAGES: &[&[Lane]] = &[
     ],
     &[(0, &["rust-alone"]), (19, &["doctests", "lints", "web"])],
     &[(0, &["go", "archive"]), (0, &["java", "compat-clients"])],
+    &[(0, &["scenarios", "outbox"])],
 ];
 
 fn full_run() -> impl Iterator<Item = &'static str> {

@@ -81,7 +81,8 @@ pub(crate) fn go_tool(root: &Path, package: &str, version: &str) -> Result<PathB
 pub(crate) fn install_all(root: &Path) -> Outcome {
     // Parts that need these fail or say SKIPPED by themselves.
     let basics = debian_packages(&[("faketime", "faketime"), ("strip", "binutils")], "faketime and binutils");
-    for installed in [basics, java(), crate::explorer::chromium()] {
+    let (haproxy, postgres) = (crate::scenarios::haproxy(), crate::outbox::postgres().map(drop));
+    for installed in [basics, java(), crate::explorer::chromium(), haproxy, postgres] {
         installed.unwrap_or_else(|error| println!("{error}"));
     }
     let packages = [&PYTHON_TOOLS.map(|(_, package)| package)[..], &[third_party::CYCLONEDX.0]].concat();

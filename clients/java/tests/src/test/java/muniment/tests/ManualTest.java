@@ -18,6 +18,7 @@ final class ManualTest {
   private static final String CONTEXT =
       """
       import static org.junit.jupiter.api.Assertions.*;
+      import java.nio.charset.*;
       import java.nio.file.*;
       import java.util.*;
       import muniment.client.*;
@@ -28,12 +29,10 @@ final class ManualTest {
       import org.junit.jupiter.api.extension.RegisterExtension;
 
       class Manual {
-        record Row(Body body, long sequence, java.time.Instant time) {}
-        interface Outbox { List<Row> unsent(); void markSent(Row row, long leaf); }
         MunimentClient client;
         LedgerRecord pending;
-        Outbox outbox;
         long grantLeaf;
+        Map<String, String> secrets;
       """;
 
   @Test

@@ -1,0 +1,79 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.URI;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import javax.sql.DataSource;
+import muniment.client.ClientBuilder;
+import muniment.client.MunimentClient;
+import muniment.client.Outbox;
+import muniment.client.OutboxRelay;
+import muniment.client.records.LedgerRecord;
+import muniment.v1.RecordOuterClass;
+
+/** A service or a relay for the outbox's tests, as main.go describes. "schema" prints the SQL. */
+final class Driver {
+  private Driver() {}
+
+  public static void main(String[] arguments) throws IOException, SQLException {
+    if (arguments[0].equals("schema")) {
+      System.out.print(Outbox.schema());
+      return;
+    }
+    URI url = URI.create(arguments[1]);
+    try (HikariDataSource dataSource = new HikariDataSource()) {
+      dataSource.setJdbcUrl(
+          "jdbc:postgresql://" + url.getAuthority() + url.getPath() + "?" + url.getQuery());
+      dataSource.setAutoCommit(false);
+      dataSource.setMinimumIdle(0);
+      if (arguments[0].equals("service")) {
+        serve(dataSource);
+      } else {
+        relay(dataSource, Path.of(arguments[2]), arguments[3]);
+      }
+    }
+  }
+
+  private static void relay(DataSource dataSource, Path contextsFile, String name)
+      throws IOException {
+    ClientBuilder builder = MunimentClient.builder().context(contextsFile, name);
+    OutboxRelay relay = OutboxRelay.start(dataSource, builder);
+    System.out.println("ready");
+    System.in.readAllBytes();
+    relay.close();
+  }
+
+  private static void serve(DataSource dataSource) throws IOException, SQLException {
+    Map<String, Connection> open = new HashMap<>();
+    BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    System.out.println("ready");
+    for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+      String[] words = line.split(" ");
+      if (!open.containsKey(words[0])) {
+        open.put(words[0], dataSource.getConnection());
+      }
+      Connection connection = open.get(words[0]);
+      switch (words[1]) {
+        case "commit" -> connection.commit();
+        case "rollback" -> connection.rollback();
+        default -> {
+          byte[] bytes = Base64.getDecoder().decode(words[1]);
+          LedgerRecord record = LedgerRecord.fromMessage(RecordOuterClass.Record.parseFrom(bytes));
+          long rowId = Outbox.add(connection, record);
+          System.out.println(rowId);
+          continue;
+        }
+      }
+      open.remove(words[0]).close();
+      System.out.println(words[1]);
+    }
+  }
+}
