@@ -190,9 +190,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
         ("tolerance", lies(members)),
         (
             "existed",
-            format!(
-                "[{from}, {to}]: from acceptance (leader's clock) to the latest time of cosigning{clocks}"
-            ),
+            format!("[{from}, {to}]: from acceptance (leader's clock) to the time of cosigning{clocks}"),
         ),
     ];
     lines.extend(reservation(proven).map(|text| ("effect", text)));
