@@ -9,7 +9,7 @@ use prost_types::field_descriptor_proto::{Label, Type};
 use prost_types::{DescriptorProto, FieldDescriptorProto};
 use protox::prost::Message as _;
 
-/// What is hashed, signed and stored. The services' messages are muniment-proto's.
+/// The messages that are hashed, signed and stored. The services' messages are in muniment-proto.
 const FILES: [&str; 3] =
     ["muniment/v1/record.proto", "muniment/v1/evidence.proto", "muniment/v1/answer.proto"];
 
@@ -20,28 +20,30 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     let descriptors = protox::compile(FILES, [root])?;
     let messages: Vec<_> = descriptors.file.iter().flat_map(|file| &file.message_type).collect();
-    // Which fields each message has, and which message a field holds: `src/schema.rs` tells a later schema by it.
+    // A table of each message's fields and nested messages, with which `src/schema.rs` detects a later
+    // schema.
     let mut table = String::from("static MESSAGES: &[&[(u64, Option<usize>)]] = &[\n");
-    let mut places = String::new();
-    for (place, message) in messages.iter().enumerate() {
+    let mut impls = String::new();
+    for (index, message) in messages.iter().enumerate() {
         let fields = message.field.iter().map(|field| {
-            let held = field.type_name().trim_start_matches(".muniment.v1.");
-            let held = messages.iter().position(|message| message.name() == held);
-            format!("({}, {held:?})", field.number())
+            let nested = field.type_name().trim_start_matches(".muniment.v1.");
+            let nested = messages.iter().position(|message| message.name() == nested);
+            format!("({}, {nested:?})", field.number())
         });
         writeln!(table, "    &[{}],", fields.collect::<Vec<_>>().join(", "))?;
         let (name, read) = (message.name(), reader(message));
-        writeln!(places, "impl Schema for crate::v1::{name} {{\nconst PLACE: usize = {place};\n{read}\n}}")?;
+        writeln!(impls, "impl Schema for crate::v1::{name} {{\nconst PLACE: usize = {index};\n{read}\n}}")?;
     }
     let out = PathBuf::from(std::env::var_os("OUT_DIR").ok_or("cargo sets OUT_DIR")?);
-    std::fs::write(out.join("schema.rs"), table + "];\n" + &places)?;
+    std::fs::write(out.join("schema.rs"), table + "];\n" + &impls)?;
     // For the test that numbers never change.
     std::fs::write(out.join("descriptors.bin"), descriptors.encode_to_vec())?;
     prost_build::Config::new().compile_fds(descriptors)?;
     Ok(())
 }
 
-/// The source of `Schema::read`: see `src/canonical/fields.rs`. Like prost's encoder, it puts a `oneof` at its lowest number.
+/// The source of `Schema::read`: see `src/canonical/fields.rs`. Like prost's encoder, it puts a `oneof` at
+/// its lowest number.
 fn reader(message: &DescriptorProto) -> String {
     let mut fields: Vec<&FieldDescriptorProto> = message.field.iter().collect();
     fields.sort_by_key(|field| field.number());

@@ -1,12 +1,13 @@
 //! Finds the commit that a program is built from. `muniment` uses this script too.
 //!
-//! Sets `MUNIMENT_BUILD_COMMIT`, which is empty if the commit is unknown, and `MUNIMENT_BUILD_VERSION` for `--version`.
+//! Sets `MUNIMENT_BUILD_COMMIT`, which is empty if the commit is unknown, and `MUNIMENT_BUILD_VERSION` for
+//! `--version`.
 
 use std::env;
 use std::path::Path;
 use std::process::Command;
 
-/// Hexadecimal digits of a commit that are kept.
+/// The number of hexadecimal digits kept of a commit hash.
 const DIGITS: usize = 12;
 
 fn main() {

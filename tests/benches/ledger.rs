@@ -1,12 +1,14 @@
-//! What one member does with committed entries, all in: decoding, canonical check, digests, terms, signature,
-//! deduplication, rules, stubs, tree, evidence files, sync points. `cargo bench -p muniment-tests --features jemalloc --bench ledger`:
-//! released nodes allocate with jemalloc.
+//! Measures everything that one member does with committed entries: decoding, canonical check, digests, index
+//! terms, signature, deduplication, rules, stubs, tree, evidence files and recovery points. Run it with
+//! `cargo bench -p muniment-tests --features jemalloc --bench ledger`, because released nodes use jemalloc.
 //!
-//! One million 512-byte access records under an authorisation, in batches of 256, on real files below `target/`. CPU is
-//! that of the applying thread, freeing what a batch took included; files are synced on another, as in a node. Making
-//! the batches is not counted. Then one node of such a ledger is stopped and started again, and one of three members after
-//! a million records that it missed. `-- sha256` measures one suite alone, `-- sha256 10000000` lets the node have so many
-//! records (8 GB of disk for 10^7), and `-- away` measures one of the parts alone: `member`, `restart`, `away`, `log`.
+//! It applies one million 512-byte access records under an authorisation, in batches of 256, on real files
+//! below `target/`. The CPU time is that of the applying thread, and includes freeing each batch, but not
+//! building it. Files are synced on another thread, as in a node. It then measures the restart of one node,
+//! and the catch-up of one of three members that missed a million records.
+//!
+//! `-- sha256` measures only one suite. `-- sha256 10000000` also sets the node's number of records (8 GB of
+//! disk for 10^7). `-- away` measures only one of the parts `member`, `restart`, `away` and `log`.
 
 #![expect(clippy::print_stdout, reason = "a benchmark's result is what it prints")]
 #![expect(clippy::cast_precision_loss, reason = "printed figures are not exact to the last digit")]
@@ -24,7 +26,7 @@ use muniment_core::{BureauNumber, LeafIndex, LogIndex, NodeId, RaftTerm, Stub, S
 use muniment_ledger::{EntryPosition, Ledger, verify_batch};
 use muniment_store::disk::Disk;
 use muniment_store::ledger::{
-    self, AppendBatch, AppendLeaf, BackgroundSync, SyncPointJob, SyncPointMeta, WorldDump, Writer,
+    self, AppendBatch, AppendLeaf, BackgroundSync, RecoveryPointJob, RecoveryPointMeta, StateDump, Writer,
 };
 use muniment_store::{FileDisk, Identity, StorageError};
 
@@ -46,27 +48,27 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 const BATCHES: u64 = 3_907;
 const BATCH: u64 = 256;
 const RECORD_BYTES: usize = 512;
-/// Record bytes between sync points, as in a node.
-const SYNC_POINT_BYTES: u64 = 64 * 1024 * 1024;
+/// Record bytes between recovery points, as in a node.
+const RECOVERY_POINT_BYTES: u64 = 64 * 1024 * 1024;
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
 /// Work that a node does off its apply thread.
 enum Sync {
     Background(BackgroundSync),
-    Point(Box<SyncPointJob>),
+    RecoveryPoint(Box<RecoveryPointJob>),
 }
 
 /// CPU time of the applying thread by stage.
 #[derive(Clone, Copy, Default)]
 struct Stages {
-    /// Decoding, canonical check, digests, terms, signatures.
+    /// Decoding, canonical check, digests, index terms, signatures.
     verify: Duration,
     /// Deduplication, rules, state, stubs.
     apply: Duration,
     /// Tree and files.
     store: Duration,
-    /// Freeing what the batch took.
+    /// Freeing the batch's memory.
     release: Duration,
 }
 
@@ -94,7 +96,7 @@ struct Member {
 }
 
 impl Member {
-    /// Verifies, applies and stores one entry; answers the CPU time that it took this thread.
+    /// Verifies, applies and stores one entry. Returns this thread's CPU time for each stage.
     fn apply(&mut self, batch: bytes::Bytes) -> Outcome<Stages> {
         let start = thread_cpu_time()?;
         self.log_index += 1;
@@ -134,19 +136,19 @@ impl Member {
         })
     }
 
-    /// Sends a sync point to the syncing thread, with a world dump if wanted.
-    fn sync_point(&mut self, with_dump: bool) -> Outcome<()> {
+    /// Sends a recovery point to the syncing thread, optionally with a state dump.
+    fn recovery_point(&mut self, with_dump: bool) -> Outcome<()> {
         let position = ledger::EntryPosition { log_index: LogIndex(self.log_index), raft_term: RaftTerm(1) };
-        let (world, ledger_id) = (self.ledger.view(), self.ledger.ledger_id());
+        let (state, ledger_id) = (self.ledger.view(), self.ledger.ledger_id());
         let dump = with_dump
-            .then(|| Box::new(move |out: &mut dyn FnMut(&[u8])| world.dump(&ledger_id, out)) as WorldDump);
-        let meta = SyncPointMeta { position, membership: Vec::new() };
-        let job = self.writer.prepare_sync_point(meta, dump)?;
-        Ok(self.syncs.send(Sync::Point(Box::new(job)))?)
+            .then(|| Box::new(move |out: &mut dyn FnMut(&[u8])| state.dump(&ledger_id, out)) as StateDump);
+        let meta = RecoveryPointMeta { position, membership: Vec::new() };
+        let job = self.writer.prepare_recovery_point(meta, dump)?;
+        Ok(self.syncs.send(Sync::RecoveryPoint(Box::new(job)))?)
     }
 }
 
-/// What is measured, each alone if it is named.
+/// The parts of the benchmark. Naming some on the command line runs only those.
 const PARTS: [&str; 4] = ["member", "restart", "away", "log"];
 
 fn main() -> Outcome<()> {
@@ -210,12 +212,12 @@ fn measure(suite: Suite, dir: &Path) -> Outcome<()> {
         let stub = Stub::decode(&opened.view.stub(LeafIndex(2 + number * BATCH))?)?;
         clean += u64::from(stub.verdict == Verdict::NONE);
         since_sync += BATCH * RECORD_BYTES as u64;
-        if since_sync >= SYNC_POINT_BYTES {
+        if since_sync >= RECOVERY_POINT_BYTES {
             since_sync = 0;
-            member.sync_point(false)?;
+            member.recovery_point(false)?;
         }
     }
-    member.sync_point(true)?;
+    member.recovery_point(true)?;
     let Member { ledger, writer, syncs, .. } = member;
     drop(syncs);
     syncer.join().map_err(|_| "the syncing thread panicked")??;
@@ -241,17 +243,17 @@ fn measure(suite: Suite, dir: &Path) -> Outcome<()> {
     drop((ledger, writer, opened.view, opened.checkpoints));
     let start = Instant::now();
     let opened = ledger::open(disk, dir, &identity)?;
-    let dumped = opened.world.ok_or("the sync point has a world dump")?;
-    let restored = Ledger::restore(&scene.founding, &dumped.world)?;
+    let dumped = opened.state.ok_or("the sync point has a world dump")?;
+    let restored = Ledger::restore(&scene.founding, &dumped.state)?;
     let took = start.elapsed().as_secs_f64();
-    println!("{suite}: open files and world of {} leaves: {took:.2} s", restored.world().head().size);
+    println!("{suite}: open files and world of {} leaves: {took:.2} s", restored.state().head().size);
     Ok(())
 }
 
 fn run_syncs(due: &Receiver<Sync>) -> Result<(), StorageError> {
     due.iter().try_for_each(|sync| match sync {
         Sync::Background(job) => job.run(),
-        Sync::Point(job) => job.run().map(drop),
+        Sync::RecoveryPoint(job) => job.run().map(drop),
     })
 }
 

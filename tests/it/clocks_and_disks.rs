@@ -1,5 +1,5 @@
-//! Members whose clock is wrong, or whose disk is full or slow: they step back, and nobody else pays. Real nodes on real
-//! files and threads.
+//! Tests that a member with a wrong clock, or a full or slow disk, steps down without harming the others.
+//! Uses real nodes, files and threads.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -44,7 +44,7 @@ impl Environment for Machine {
     }
 }
 
-/// A real disk that says that it has as much room as it is told, flushes when it is let, and reads the Raft log when it is let.
+/// A real disk whose reported free space a test can set, and whose flushes and Raft log reads it can block.
 #[derive(Clone, Debug)]
 struct TestDisk {
     available: Arc<AtomicU64>,
@@ -52,11 +52,11 @@ struct TestDisk {
     log_reads: Arc<LogReads>,
 }
 
-/// Reads of the Raft log.
+/// Controls the blocking of Raft log reads.
 #[derive(Debug, Default)]
 struct LogReads {
     are_held: AtomicBool,
-    /// Whether one has been held.
+    /// Whether any read has been blocked.
     any_held: AtomicBool,
 }
 
@@ -168,7 +168,7 @@ impl Disk for TestDisk {
 }
 
 /// Three members, each on a machine and a disk of its own; member 1 leads.
-struct Three {
+struct ThreeNodes {
     founding: Founding,
     machines: BTreeMap<u64, Machine>,
     disks: BTreeMap<u64, TestDisk>,
@@ -179,9 +179,9 @@ struct Three {
     root: TempDir,
 }
 
-impl Three {
+impl ThreeNodes {
     /// `ahead_ms`: how far member 1's clock is ahead from the start.
-    async fn begin(ahead_ms: i64) -> Self {
+    async fn bootstrap(ahead_ms: i64) -> Self {
         let root = tempfile::tempdir().expect("a temporary directory");
         let network = MemoryNetwork::<Machine>::new(Arc::new(PerfectLinks));
         let founding = founding(SUITE, 3);
@@ -243,7 +243,7 @@ impl Three {
         until("another leads", || self.leader().is_some_and(|leader| leader != NodeId(1))).await;
     }
 
-    /// Submits a record at a member, its request id made by a right clock, or by one that goes with the ledger's.
+    /// Submits a record at a member. The request ID's time is the real time plus `clients_ahead_ms`.
     async fn try_submit(&self, id: u64) -> Result<SubmissionOutcome, SubmitError> {
         self.try_submit_many(id, 1).await
     }
@@ -258,7 +258,7 @@ impl Three {
             .await
     }
 
-    /// As [`Three::try_submit`], until it is written.
+    /// As [`ThreeNodes::try_submit`], until it is written.
     async fn submit(&self, id: u64) -> SubmissionOutcome {
         let deadline = Instant::now() + Duration::from_secs(30);
         loop {
@@ -276,12 +276,13 @@ impl Three {
         }
     }
 
-    /// Every member has applied as much as any, and the ledger's time is the time that it is.
-    async fn at_the_right_time(&self, outcome: &SubmissionOutcome) {
+    /// Waits until every member has applied the submission, and asserts that the ledger's time is close to
+    /// the real time.
+    async fn assert_applied_on_time(&self, outcome: &SubmissionOutcome) {
         for node in self.nodes.values() {
             until("all apply it", || node.status().size >= outcome.size).await;
             node.wait_running().await.expect("it runs");
-            let accepted_at = node.view().expect("it runs").world.head().accepted_at;
+            let accepted_at = node.view().expect("it runs").state.head().accepted_at;
             let off = accepted_at.0.abs_diff(SystemEnvironment.now().0);
             assert!(off < 60_000, "the ledger's time is {off} ms off");
         }
@@ -289,37 +290,38 @@ impl Three {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_whose_clock_jumps_ten_years_ahead_hands_over_and_moves_no_ledger_time() {
-    let three = Three::begin(0).await;
+async fn a_leader_whose_clock_jumps_ahead_steps_down_without_moving_the_ledger_time() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     three.submit(1).await;
     three.machines[&1].ahead_ms.store(TEN_YEARS_MS, Ordering::SeqCst);
-    // It knows at once: the others' clocks are kept beside one that does not jump.
+    // It notices at once, because it tracks the others' clocks against a monotonic one.
     let early = three.try_submit(1).await.expect_err("its time is in nobody's entry");
     assert!(matches!(early, SubmitError::NotWritten(Refusal::ClockUnsynced { .. })), "{early}");
     three.led_by_another().await;
     let status = three.nodes[&1].status();
     assert!(status.clock_unsynced && status.clock_ahead_ms.is_some_and(|ahead| ahead > TEN_YEARS_MS / 2));
     assert!(status.has_alarm(AlarmCode::ClockUnsynced), "{:?}", status.alarms);
-    let told = status.hindrance().expect("it leads no more");
-    assert!(told.contains("ahead of the members' median"), "{told}");
+    let hindrance = status.hindrance().expect("it leads no more");
+    assert!(hindrance.contains("ahead of the members' median"), "{hindrance}");
     let outcome = three.submit(2).await;
-    three.at_the_right_time(&outcome).await;
-    // It goes on as a follower, and takes its own bureau's records to who leads.
+    three.assert_applied_on_time(&outcome).await;
+    // It continues as a follower, and forwards its own bureau's records to the leader.
     let outcome = three.submit(1).await;
-    three.at_the_right_time(&outcome).await;
+    three.assert_applied_on_time(&outcome).await;
     three.machines[&1].ahead_ms.store(0, Ordering::SeqCst);
     until("its clock is believed again", || !three.nodes[&1].status().clock_unsynced).await;
     three.led_by_1().await;
     let outcome = three.submit(1).await;
-    three.at_the_right_time(&outcome).await;
+    three.assert_applied_on_time(&outcome).await;
 }
 
-/// All followed one wrong time server. Its hour is in the ledger for good, and nothing was written until the hour had come.
+/// All members followed one wrong time server. The wrong time stays in the ledger, but writes must not have
+/// to wait for the real time to reach it.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_ledger_goes_on_whose_clocks_were_all_an_hour_ahead() {
-    let mut three = Three::begin(0).await;
-    let set = |three: &Three, ahead_ms| {
+async fn a_ledger_accepts_writes_after_all_clocks_were_an_hour_ahead() {
+    let mut three = ThreeNodes::bootstrap(0).await;
+    let set = |three: &ThreeNodes, ahead_ms| {
         three.machines.values().for_each(|machine| machine.ahead_ms.store(ahead_ms, Ordering::SeqCst));
     };
     set(&three, 3_600_000);
@@ -331,11 +333,11 @@ async fn a_ledger_goes_on_whose_clocks_were_all_an_hour_ahead() {
         let outcome = three.submit(id).await;
         assert_eq!(outcome.accepted_at, early.accepted_at, "the ledger's time stands still");
     }
-    // And nobody was told.
+    // An alarm must report that the ledger's time is ahead.
     until("it is told", || {
         let status = three.nodes[&2].status();
         let is_raised = status.has_alarm(AlarmCode::LedgerAhead);
-        is_raised && status.hindrance().is_some_and(|told| told.contains("clocks were ahead"))
+        is_raised && status.hindrance().is_some_and(|hindrance| hindrance.contains("clocks were ahead"))
     })
     .await;
     for id in 1..=3 {
@@ -349,11 +351,12 @@ async fn a_ledger_goes_on_whose_clocks_were_all_an_hour_ahead() {
     }
 }
 
-/// Whoever had the entry led, for its log was the longest, and the others refused the entry until the hour had come.
+/// The member with the entry is elected, because its log is the longest, and the others refuse the entry.
+/// That must not block the ledger for an hour.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_entry_of_a_wrong_time_that_one_member_has_holds_the_ledger_up_for_a_moment_only() {
-    let mut three = Three::begin(0).await;
-    let set = |three: &Three, ahead_ms| {
+async fn an_uncommitted_entry_from_the_future_blocks_the_ledger_only_briefly() {
+    let mut three = ThreeNodes::bootstrap(0).await;
+    let set = |three: &ThreeNodes, ahead_ms| {
         three.machines.values().for_each(|machine| machine.ahead_ms.store(ahead_ms, Ordering::SeqCst));
         three.clients_ahead_ms.store(ahead_ms.unsigned_abs(), Ordering::SeqCst);
     };
@@ -361,7 +364,7 @@ async fn an_entry_of_a_wrong_time_that_one_member_has_holds_the_ledger_up_for_a_
     three.submit(1).await;
     set(&three, 3_600_000);
     until("its clock is like the others'", || !three.nodes[&1].status().clock_unsynced).await;
-    // The others take nothing in from now on, which member 1 does not know yet.
+    // The others accept no entries from now on, which member 1 does not know yet.
     for id in [2, 3] {
         three.disks[&id].available.store(0, Ordering::SeqCst);
     }
@@ -377,29 +380,29 @@ async fn an_entry_of_a_wrong_time_that_one_member_has_holds_the_ledger_up_for_a_
     until("member 1 leads", || three.leader() == Some(NodeId(1))).await;
     three.start(3).await;
     let outcome = three.submit(2).await;
-    three.at_the_right_time(&outcome).await;
+    three.assert_applied_on_time(&outcome).await;
 }
 
-/// What it signed ten years ahead would be refused today, and count in ten years.
+/// An admission signed with a time ten years ahead would be refused today, and be valid in ten years.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_whose_clock_jumps_signs_with_the_others_time() {
-    let three = Three::begin(0).await;
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     three.submit(2).await;
     three.machines[&2].ahead_ms.store(TEN_YEARS_MS, Ordering::SeqCst);
     let outcome = three.try_submit(2).await.expect("the first try counts");
-    three.at_the_right_time(&outcome).await;
+    three.assert_applied_on_time(&outcome).await;
 }
 
-/// A leader could date records back: nobody can refuse that, since an entry that waited for a majority is old, too, but the
-/// others say so.
+/// A leader could backdate records. Followers cannot refuse old entries, because an entry that waited for a
+/// majority is old too, so they raise an alarm.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_entry_that_is_stamped_behind_a_followers_clock_is_taken_and_raises_an_alarm() {
-    let three = Three::begin(0).await;
+async fn an_entry_stamped_behind_a_followers_clock_is_accepted_and_raises_an_alarm() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     three.machines[&3].ahead_ms.store(60_000, Ordering::SeqCst);
     let outcome = three.submit(1).await;
-    three.at_the_right_time(&outcome).await;
+    three.assert_applied_on_time(&outcome).await;
     let alarm = "node 1 are timestamped more than 10000 ms";
     let raised = |id: u64| {
         three.nodes[&id].status().alarm_texts(AlarmCode::LeaderClockBehind).any(|text| text.contains(alarm))
@@ -410,39 +413,40 @@ async fn an_entry_that_is_stamped_behind_a_followers_clock_is_taken_and_raises_a
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_founder_whose_clock_is_ten_years_ahead_from_the_start_does_not_lead_for_long() {
-    let three = Three::begin(TEN_YEARS_MS).await;
+    let three = ThreeNodes::bootstrap(TEN_YEARS_MS).await;
     three.led_by_another().await;
     let outcome = three.submit(3).await;
-    three.at_the_right_time(&outcome).await;
+    three.assert_applied_on_time(&outcome).await;
     assert!(three.nodes[&1].status().clock_unsynced);
 }
 
-/// Of two clocks nobody knows which is right, and nobody is there to lead instead. An empty entry moved the ledger's time, too.
+/// With only two clocks, neither member knows which is right, and no other member can lead. Even an empty
+/// entry must not move the ledger's time.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_clock_is_off_moves_no_ledger_time_by_empty_entries() {
-    let three = Three::begin(0).await;
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     three.submit(1).await;
     three.nodes[&3].shutdown().await;
-    // Until its clock counts no more.
+    // Wait until member 3's last clock reading has expired.
     tokio::time::sleep(Duration::from_secs(11)).await;
     three.machines[&1].ahead_ms.store(8_000, Ordering::SeqCst);
     until("it knows that its clock is off", || three.nodes[&1].status().clock_unsynced).await;
-    // It may hand over to the other once, which is as much at a loss.
-    while three.nodes[&1].derive_point().await.is_err() {
+    // It may transfer leadership once, but the other member cannot tell the right time either.
+    while three.nodes[&1].request_snapshot().await.is_err() {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     tokio::time::sleep(Duration::from_secs(2)).await;
-    let accepted_at = three.nodes[&2].view().expect("it runs").world.head().accepted_at;
+    let accepted_at = three.nodes[&2].view().expect("it runs").state.head().accepted_at;
     assert!(accepted_at <= SystemEnvironment.now(), "the ledger's time is ahead");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_full_disk_of_the_leader_is_told_before_anything_is_written_and_ends_nothing() {
-    let three = Three::begin(0).await;
+async fn a_leader_with_a_full_disk_refuses_writes_and_keeps_running() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     three.submit(1).await;
-    // The others have too little to lead in its place.
+    // The others have too little space to lead instead.
     for (id, available) in [(1, RESERVE - 1), (2, 2 * RESERVE), (3, 2 * RESERVE)] {
         three.disks[&id].available.store(available, Ordering::SeqCst);
     }
@@ -468,12 +472,12 @@ async fn a_full_disk_of_the_leader_is_told_before_anything_is_written_and_ends_n
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_with_a_full_disk_makes_way_for_the_member_with_the_most_room_that_is_there() {
-    let three = Three::begin(0).await;
+async fn a_full_leader_transfers_leadership_to_the_running_member_with_the_most_space() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     three.disks[&3].available.store(10 * RESERVE, Ordering::SeqCst);
     three.submit(1).await;
-    // The one with the most room is gone, and what it said of its room is still known.
+    // Stop the member with the most space. The leader still has its last report of that space.
     three.nodes[&2].shutdown().await;
     three.disks[&1].available.store(RESERVE - 1, Ordering::SeqCst);
     until("member 3 leads", || three.nodes[&3].status().leader == Some(NodeId(3))).await;
@@ -481,12 +485,13 @@ async fn a_leader_with_a_full_disk_makes_way_for_the_member_with_the_most_room_t
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_full_disk_of_a_follower_refuses_entries_before_raft_sees_them_and_catches_up_with_room() {
-    let three = Three::begin(0).await;
+async fn a_full_follower_refuses_entries_and_catches_up_when_it_has_space() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     let before = three.submit(1).await;
     until("member 3 has it", || three.nodes[&3].status().size >= before.size).await;
-    // What the others could have committed without it is taken in down to half of the reserve.
+    // A follower accepts entries that the others could commit without it, until only half of its reserve is
+    // left.
     three.disks[&3].available.store(RESERVE / 2, Ordering::SeqCst);
     let before = three.submit(1).await;
     until("member 3 has that, too", || three.nodes[&3].status().size >= before.size).await;
@@ -497,26 +502,26 @@ async fn a_full_disk_of_a_follower_refuses_entries_before_raft_sees_them_and_cat
     let status = three.nodes[&3].status();
     assert_eq!(status.size, before.size, "nothing is taken in");
     assert_eq!(status.leader, Some(NodeId(1)), "heartbeats go on");
-    // A majority confirms the read: that it is not answered is this disk's fault.
+    // A majority confirms the read, so the error must blame this member, not the quorum.
     let read = three.nodes[&3].read_index().await.map(|view| view.size);
-    assert!(matches!(read, Err(ReadError::StandsStill(_))), "{read:?}");
-    // No other member signs for its bureau, and the ledger has room.
+    assert!(matches!(read, Err(ReadError::Stalled(_))), "{read:?}");
+    // No other member can sign for its bureau, and the ledger has space, so it must still accept submissions.
     let outcome = three.try_submit(3).await.expect("it needs no room to sign and to forward");
     until("it says so", || three.nodes[&3].status().has_alarm(AlarmCode::StorageFull)).await;
     three.disks[&3].available.store(u64::MAX, Ordering::SeqCst);
-    three.at_the_right_time(&outcome).await;
+    three.assert_applied_on_time(&outcome).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_whose_followers_are_at_their_reserve_refuses_submissions_and_leaves_none_without_an_outcome()
- {
-    let three = Three::begin(0).await;
+async fn a_leader_with_full_followers_refuses_new_submissions_and_completes_accepted_ones() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     let before = three.submit(1).await;
     for id in [2, 3] {
         three.disks[&id].available.store(RESERVE, Ordering::SeqCst);
     }
-    // Until their next answers it can't know; what it takes in meanwhile comes to its end.
+    // The leader learns of it only from their next responses. Submissions that it accepts meanwhile must
+    // complete.
     let mut refused = None;
     for _ in 0..200 {
         refused = three.try_submit(1).await.err();
@@ -534,13 +539,13 @@ async fn a_leader_whose_followers_are_at_their_reserve_refuses_submissions_and_l
     three.disks[&2].available.store(u64::MAX, Ordering::SeqCst);
     let outcome = three.submit(1).await;
     assert!(outcome.size > before.size);
-    three.at_the_right_time(&outcome).await;
+    three.assert_applied_on_time(&outcome).await;
 }
 
-/// The room that a member had when it went away is of no use to anybody.
+/// The free space that a stopped member last reported must not count.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_whose_one_follower_is_full_and_the_other_down_refuses_before_anything_is_written() {
-    let three = Three::begin(0).await;
+async fn a_leader_with_one_full_and_one_stopped_follower_refuses_writes() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     let before = three.submit(1).await;
     three.disks[&2].available.store(RESERVE - 1, Ordering::SeqCst);
@@ -559,11 +564,12 @@ async fn a_leader_whose_one_follower_is_full_and_the_other_down_refuses_before_a
     assert!(three.submit(1).await.size > before.size);
 }
 
-/// Without the blank entry of its term on a majority nobody would know what is committed. A leader with room that has not
-/// heard yet how the others stand takes a submission meanwhile: it waits for room elsewhere.
+/// Reads need the new leader's blank entry on a majority, or no member knows what is committed. A leader that
+/// has space and has not yet heard from the others accepts a submission meanwhile, which then waits for space
+/// on a follower.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_leader_whose_followers_have_no_room_answers_reads_and_so_do_they() {
-    let three = Three::begin(0).await;
+async fn all_members_serve_reads_under_a_new_leader_whose_followers_are_full() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     let before = three.submit(1).await;
     for node in three.nodes.values() {
@@ -584,12 +590,12 @@ async fn a_new_leader_whose_followers_have_no_room_answers_reads_and_so_do_they(
         disk.available.store(u64::MAX, Ordering::SeqCst);
     }
     let outcome = three.submit(3).await;
-    three.at_the_right_time(&outcome).await;
+    three.assert_applied_on_time(&outcome).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_leader_whose_disk_does_not_flush_hands_over_and_ends_if_it_never_does() {
-    let three = Three::begin(0).await;
+async fn a_leader_whose_flush_hangs_transfers_leadership_and_later_fails() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     three.submit(1).await;
     three.disks[&1].is_stuck.store(true, Ordering::SeqCst);
@@ -605,10 +611,11 @@ async fn a_leader_whose_disk_does_not_flush_hands_over_and_ends_if_it_never_does
     three.submit(3).await;
 }
 
-/// Disks that share their storage are slow together. Nobody campaigned then for 30 s after each slow flush.
+/// Disks that share storage are slow together. A recent slow flush must not stop all members from campaigning
+/// for 30 s.
 #[tokio::test(flavor = "multi_thread")]
 async fn members_that_all_had_a_slow_flush_elect_one_of_them_when_their_leader_is_gone() {
-    let three = Three::begin(0).await;
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     three.submit(1).await;
     let stick = |is_stuck| [2, 3].map(|id| three.disks[&id].is_stuck.store(is_stuck, Ordering::SeqCst));
@@ -622,10 +629,11 @@ async fn members_that_all_had_a_slow_flush_elect_one_of_them_when_their_leader_i
     tokio::time::timeout(Duration::from_secs(20), three.submit(2)).await.expect("the two are a majority");
 }
 
-/// A process that is stopped, or a machine that is moved, sees its clock jump. All tasks of the members run on this test's one thread.
+/// A stopped process or a migrated machine sees its clock jump. All of the members' tasks run on this test's
+/// one thread, so blocking it pauses them.
 #[tokio::test]
-async fn a_pause_of_the_process_is_not_taken_for_a_flush_that_does_not_end() {
-    let three = Three::begin(0).await;
+async fn a_process_pause_is_not_mistaken_for_a_hung_flush() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     three.submit(1).await;
     let is_stuck = &three.disks[&3].is_stuck;
@@ -639,19 +647,19 @@ async fn a_pause_of_the_process_is_not_taken_for_a_flush_that_does_not_end() {
     three.submit(3).await;
 }
 
-/// A dump that took the last room on a disk ended its member.
+/// A state dump that used up the disk's last free space would stop its member.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_world_dump_that_would_take_the_reserve_is_left_out_until_there_is_room() {
-    let three = Three::begin(0).await;
+async fn a_state_dump_that_would_use_the_reserve_is_skipped_until_there_is_space() {
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
-    let (node, world) = (&three.nodes[&3], three.root.path().join("node-3/ledger/world"));
+    let (node, state) = (&three.nodes[&3], three.root.path().join("node-3/ledger/world"));
     let newest_after = async |records: u64| {
         let size = three.try_submit_many(1, records).await.expect("the others have room").size;
         until("member 3 has them", || node.status().size >= size).await;
-        node.trigger_sync_point().await.expect("it runs");
-        assert_eq!(node.status().sync_point_size, size);
-        let dumps = FileDisk.list(&world).expect("listed").into_iter().map(|dump| dump.name);
-        world.join(dumps.max().expect("there is one"))
+        node.trigger_recovery_point().await.expect("it runs");
+        assert_eq!(node.status().recovery_point_size, size);
+        let dumps = FileDisk.list(&state).expect("listed").into_iter().map(|dump| dump.name);
+        state.join(dumps.max().expect("there is one"))
     };
     let mut last = newest_after(2_000).await;
     while last.metadata().expect("it is there").len() <= RESERVE / 2 {
@@ -665,18 +673,19 @@ async fn a_world_dump_that_would_take_the_reserve_is_left_out_until_there_is_roo
     assert!(newest_after(1).await > last);
 }
 
-/// One thread for all that openraft does, as in a member's process.
+/// All of openraft's tasks share one thread here, as in a member's process.
 #[tokio::test]
 async fn a_leader_that_waits_for_its_disk_to_read_old_entries_goes_on_with_new_ones() {
-    let three = Three::begin(0).await;
+    let three = ThreeNodes::bootstrap(0).await;
     three.led_by_1().await;
     let before = three.submit(1).await;
     until("member 3 has it", || three.nodes[&3].status().size >= before.size).await;
-    // It takes no entries until it has room again: by then the first that it lacks are no longer in the leader's memory.
+    // Member 3 accepts no entries until it has space again. By then, the first ones that it lacks are no
+    // longer in the leader's memory.
     three.disks[&3].available.store(0, Ordering::SeqCst);
     while three.nodes[&1].status().size.0 < 80_000 {
         if three.try_submit_many(1, 2_000).await.is_err() {
-            // The bureau is over its rate.
+            // The bureau exceeded its rate limit.
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }

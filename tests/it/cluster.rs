@@ -51,7 +51,8 @@ async fn what_is_cosigned_survives_a_restart_of_every_node_and_verifies_offline(
             assert_eq!(view.size.0, 15);
             let after = node.receipt(LeafIndex(7)).await.expect("the proof holds");
             assert_eq!(verify(&after.text, &trust).outcome, Verified::Verified);
-            // The paths lead to the newest checkpoint that this node holds, which need not be the other nodes'.
+            // The paths lead to the newest checkpoint that this node holds, which need not be the other
+            // nodes'.
             assert_eq!(
                 (after.receipt.leaf.stub, &after.receipt.leaf.content),
                 (receipt.receipt.leaf.stub, &receipt.receipt.leaf.content)
@@ -63,8 +64,8 @@ async fn what_is_cosigned_survives_a_restart_of_every_node_and_verifies_offline(
     }
 }
 
-/// A path through an admission is put together from what is kept of it and what is read again: it must be right at every
-/// position, wherever the groups end and whichever records became no leaf.
+/// An admission's inclusion path is built from stored group roots and from records that are read again. It
+/// must be right at every position, wherever the groups end and whichever records did not become leaves.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_leaf_of_an_admission_of_any_size_has_a_receipt_that_verifies() {
     for suite in [Suite::Blake3, Suite::Sha256] {
@@ -78,8 +79,8 @@ async fn every_leaf_of_an_admission_of_any_size_has_a_receipt_that_verifies() {
         let single = |serial| submission(&ledger_id, 1, serial, 1, now, Wait::Committed);
         let (mut serial, mut leaves) = (1, Vec::new());
         for count in [1, 31, 32, 33, 64, 100] {
-            // Two admissions. The second has the submissions of the first once more, each beside a new one: what is known
-            // becomes no leaf again.
+            // Make two admissions. The second repeats the first's submissions, each beside a new one, so half
+            // of its records are duplicates and do not become leaves.
             let first: Vec<Submission> = (serial..serial + count).map(single).collect();
             let with_new = |(known, new): (&Submission, u64)| [known.clone(), single(new)];
             let second = first.iter().zip(serial + count..).flat_map(with_new).collect();
@@ -103,10 +104,10 @@ async fn every_leaf_of_an_admission_of_any_size_has_a_receipt_that_verifies() {
     }
 }
 
-/// A retry is marked for sealing like any entry, and adds no leaf: there is nothing to sign, and nothing may wait for it. A ledger
-/// that had a retry and then a quiet while took in nothing more once, on any member.
+/// A retry's entry is sealed like any other, but adds no leaf, so there is nothing to sign. If members waited
+/// for that signature, a retry followed by an idle period would stop all writes.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_retry_before_a_quiet_while_does_not_stop_the_ledger() {
+async fn a_retry_before_an_idle_period_does_not_stop_the_ledger() {
     let root = tempfile::tempdir().expect("a temporary directory");
     let mut options = ClusterOptions::new(Suite::Blake3, 3);
     options.limits.seal_lag_max = Duration::from_secs(1);
@@ -133,7 +134,7 @@ async fn a_retry_before_a_quiet_while_does_not_stop_the_ledger() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lone_survivor_with_a_backlog_reports_the_lost_quorum() {
-    let mut scene = Scene::begin(|options| options.limits.waiting_bytes_max = 0).await;
+    let mut scene = Scene::bootstrap(|options| options.limits.waiting_bytes_max = 0).await;
     scene.submit(1, 1).await;
     scene.stop(2).await;
     scene.stop(3).await;

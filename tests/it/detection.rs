@@ -1,5 +1,5 @@
-//! Detection, scored: what the generator injected is what the rules flag, no more and no less, and the real X-Road records
-//! get the verdicts that their reading demands. One ledger state machine, no network, no disk.
+//! Tests that the rules flag exactly the violations that the generator injected, and that real X-Road records
+//! get the expected verdicts. Uses one state machine, without network or disk.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -117,7 +117,7 @@ fn outcomes_of(part: &muniment_ledger::PartOutcome) -> &[Outcome] {
 }
 
 #[test]
-fn every_injected_violation_is_flagged_and_nothing_is_flagged_in_vain() {
+fn every_injected_violation_is_flagged_and_nothing_else() {
     for seed in 0..5 {
         let mut driver = Driver::new();
         let traffic = Traffic::new(Options::small(seed, driver.founding.ledger_id(), 3, NOW));

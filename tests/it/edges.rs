@@ -1,4 +1,4 @@
-//! The edges between our crates are those of `docs/internals/architecture.md`.
+//! Tests that the dependencies between our crates match `docs/internals/architecture.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -24,7 +24,7 @@ fn documented() -> Edges {
     .collect()
 }
 
-/// What Cargo knows: normal and build dependencies on members of the workspace.
+/// The normal and build dependencies on workspace members, from `cargo metadata`.
 fn actual() -> Edges {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)

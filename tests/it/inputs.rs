@@ -1,4 +1,5 @@
-//! Finds the public data sets and their synthetic counterparts. Other crates' tests include this file by path.
+//! Finds the public data sets and their synthetic counterparts. Other crates' tests include this file by
+//! path.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -16,7 +17,8 @@ pub(crate) fn synthetic(name: &str) -> PathBuf {
     checkout().join("tests/synthetic").join(name)
 }
 
-/// A file or folder of the public data. Reports a skip if the variable is unset and the default place lacks it.
+/// A file or folder of the public data. Reports a skip if the variable is unset and the default place lacks
+/// it.
 ///
 /// # Panics
 /// If the variable is set and its directory lacks it.

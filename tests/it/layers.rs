@@ -1,8 +1,8 @@
-//! Inside a crate no module imports upwards. The order is that of the table in the crate's `OVERVIEW.md`: a module uses what
-//! stands in its own row or below, and nowhere do modules use each other in a ring.
+//! Tests that no module imports from a higher layer of its crate. The table in the crate's `OVERVIEW.md`
+//! gives the order: a module may use its own row or those below, and there may be no cycles.
 //!
-//! Looked at are all paths that begin with `crate::` or `super::`. A method that an upper module adds to a type of a lower one
-//! has no such path where it is called, and is not seen.
+//! The test examines all paths that begin with `crate::` or `super::`. It misses calls to a method that a
+//! higher module adds to a lower module's type, because they have no such path.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -18,8 +18,8 @@ type Name = Vec<String>;
 struct Source {
     /// Each module's text, without comments.
     modules: BTreeMap<Name, String>,
-    /// What `lib.rs` and each `mod.rs` show of the modules that they list, and where it is.
-    shown: BTreeMap<Name, Name>,
+    /// The re-exports of `lib.rs` and each `mod.rs`, with the paths that they refer to.
+    exports: BTreeMap<Name, Name>,
 }
 
 impl Source {
@@ -48,7 +48,7 @@ impl Source {
         }
     }
 
-    /// `lib.rs` and `mod.rs` list modules and show what is in them; they hold no code of their own.
+    /// Reads the re-exports of a `lib.rs` or `mod.rs`, which may contain only `mod` and `use` items.
     fn read_list(&mut self, path: &Path, code: &str, name: &Name) {
         for line in code.split(';').map(str::trim).filter(|line| !line.is_empty()) {
             let words = line.trim_start_matches("pub(crate) ").trim_start_matches("pub ");
@@ -62,7 +62,7 @@ impl Source {
             };
             for shown in paths(tree) {
                 let item = shown.last().expect("a path has a last part").clone();
-                self.shown.insert([name.as_slice(), &[item]].concat(), [name.as_slice(), &shown].concat());
+                self.exports.insert([name.as_slice(), &[item]].concat(), [name.as_slice(), &shown].concat());
             }
         }
     }
@@ -73,7 +73,7 @@ impl Source {
         if let Some((start, _)) = starts().find(|(start, _)| self.modules.contains_key(*start)) {
             return Some(start.to_vec());
         }
-        let (shown, rest) = starts().find_map(|(start, rest)| Some((self.shown.get(start)?, rest)))?;
+        let (shown, rest) = starts().find_map(|(start, rest)| Some((self.exports.get(start)?, rest)))?;
         self.module_of(&[shown, rest].concat())
     }
 
@@ -83,7 +83,7 @@ impl Source {
         let from_root =
             code.match_indices("crate::").flat_map(|(at, start)| paths(&code[at + start.len()..]));
         let parent = &module[..module.len() - 1];
-        // In a test inside the file this may be the file itself: then it names no module.
+        // In an inline test module, `super` is the file itself, so the path matches no module.
         let from_parent =
             code.match_indices("super::").flat_map(|(at, start)| paths(&code[at + start.len()..]));
         let from_parent = from_parent.map(|path| [parent, &path].concat());
@@ -152,7 +152,7 @@ fn no_module_imports_upwards() {
             let upwards: Vec<_> = used.iter().filter(|used| rows[&used[0]] < rows[&module[0]]).collect();
             assert!(upwards.is_empty(), "{name}: {module:?} imports upwards: {upwards:?}");
         }
-        // Whoever uses none of the others, or is used by none, is in no ring.
+        // A module that uses no other, or that no other uses, is not part of a cycle.
         let is_free = |uses: &BTreeMap<&Name, BTreeSet<Name>>, module: &Name| {
             uses[module].is_empty() || !uses.values().any(|used| used.contains(module))
         };

@@ -1,4 +1,5 @@
-//! Whole clusters under calm load, in virtual time: what must be quick, and what must not stop them.
+//! Tests whole clusters under load in virtual time: their latency, and their tolerance of a stalled follower
+//! and a panicking rule.
 
 #![expect(clippy::print_stdout, reason = "the figures are what these tests are run for")]
 
@@ -8,7 +9,7 @@ use std::time::Duration;
 use harness::swarm::load::{Load, Measured, p99};
 use harness::swarm::setup::Setup;
 use muniment_core::{Flag, RulesVersion, Stub};
-use muniment_ledger::World;
+use muniment_ledger::LedgerState;
 use muniment_ledger::judge::{Candidate, Judgement, Rules};
 use muniment_ledger::rules::V1;
 
@@ -62,7 +63,7 @@ impl PanicsAtEveryFifth {
         leaf % 5 == 3
     }
 
-    fn look_at(leaf: u64) {
+    fn panic_if_due(leaf: u64) {
         assert!(!Self::panics_at(leaf), "a rule that fails for every fifth leaf");
     }
 }
@@ -72,9 +73,9 @@ impl Rules for PanicsAtEveryFifth {
         muniment_core::RulesVersion::NEWEST
     }
 
-    fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {
-        Self::look_at(candidate.leaf.0);
-        V1.judge(world, candidate)
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
+        Self::panic_if_due(candidate.leaf.0);
+        V1.judge(state, candidate)
     }
 }
 

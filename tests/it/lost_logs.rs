@@ -1,4 +1,5 @@
-//! Members that lost their Raft log, its newest part or the whole disk, with entries in it that they had acknowledged.
+//! Tests members that lost acknowledged entries, with the end of their Raft log, the whole log or the whole
+//! disk.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,17 +12,18 @@ use muniment_raft::{AlarmCode, NodeState, Wait};
 use muniment_store::FileDisk;
 use muniment_store::raft_log::{self, Options};
 
-use crate::derived_points::{derive, findings};
+use crate::certified_snapshots::{certify, findings};
 use crate::scene::{Scene, until};
 
-/// The newest segment of a stopped member's log, and the middle of what is in it: what lies behind was allocated ahead, or is of an earlier life.
+/// The newest segment of a stopped member's log, and the middle of its frames. The rest of the file is
+/// preallocated or recycled.
 fn newest_segment(dir: &Path) -> (PathBuf, usize) {
     let opened = raft_log::open(Arc::new(FileDisk), &dir.join("raft"), Options::default());
     let (_, _, found) = opened.expect("it is whole");
     (found.tail, usize::try_from(found.tail_offset / 2).expect("a small file"))
 }
 
-/// What becomes of a stopped member's log.
+/// A description of a loss, and a function that inflicts it on a stopped member's directory.
 type Loss = (&'static str, fn(&Path));
 
 const LOSSES: [Loss; 5] = [
@@ -45,19 +47,21 @@ const LOSSES: [Loss; 5] = [
 fn small_segments(options: &mut ClusterOptions) {
     options.limits.log_segment_bytes = 256 * 1024;
     options.limits.log_keep_bytes = 0;
-    options.timings.world_dump = Duration::from_secs(1);
+    options.timings.state_dump = Duration::from_secs(1);
     options.timings.derive_again = Duration::from_secs(3);
 }
 
-/// Stops a member as the server does, with a sync point: only by that a log shows that more was in it.
+/// Stops a member with a recovery point, as the server does, and inflicts a loss. Only the recovery point
+/// shows that the log was longer.
 async fn stop_and_lose(scene: &mut Scene, id: u64, lose: fn(&Path)) {
-    scene.cluster.node(id).trigger_sync_point().await.expect("it runs");
+    scene.cluster.node(id).trigger_recovery_point().await.expect("it runs");
     scene.stop(id).await;
     lose(&scene.dir(id));
 }
 
-/// Takes the last frames out of a stopped member's log. With nothing behind them a start can't tell that from writes that a power cut ended.
-fn lose_last_moments(dir: &Path) {
+/// Erases the last frames of a stopped member's log. With nothing after them, a start cannot distinguish this
+/// from writes that a power cut interrupted.
+fn lose_last_frames(dir: &Path) {
     let opened = raft_log::open(Arc::new(FileDisk), &dir.join("raft"), Options::default());
     let (_, _, found) = opened.expect("it is whole");
     let mut bytes = fs::read(&found.tail).expect("it is there");
@@ -66,16 +70,16 @@ fn lose_last_moments(dir: &Path) {
     fs::write(found.tail, bytes).expect("written");
 }
 
-/// Waits until a member works on whole files.
-async fn sound(scene: &Scene, id: u64, what: &str) {
+/// Waits until a member runs and reports no damage.
+async fn wait_recovered(scene: &Scene, id: u64, what: &str) {
     let node = scene.cluster.node(id);
     until(what, || node.status().state == NodeState::Running && node.status().damaged.is_empty()).await;
 }
 
-/// Its alarms called a file damaged that was not there, and its log said that evidence files were repaired.
+/// The alarms must report a lost log, not a damaged file or repaired evidence.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_without_its_raft_directory_says_that_the_log_was_lost_and_when_it_is_back() {
-    let mut scene = Scene::begin(|_| {}).await;
+async fn a_member_without_its_raft_directory_reports_the_log_as_lost_and_then_as_restored() {
+    let mut scene = Scene::bootstrap(|_| {}).await;
     scene.submit(3, 5).await;
     stop_and_lose(&mut scene, 3, |dir| fs::remove_dir_all(dir.join("raft")).expect("removed")).await;
     scene.start(3).await;
@@ -100,21 +104,21 @@ async fn a_member_without_its_raft_directory_says_that_the_log_was_lost_and_when
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_lost_its_log_or_the_end_of_it_comes_back_with_all_of_its_evidence() {
-    let mut scene = Scene::begin(small_segments).await;
+async fn a_member_that_lost_all_or_part_of_its_log_rejoins_with_all_its_evidence() {
+    let mut scene = Scene::bootstrap(small_segments).await;
     for round in 0..2 {
         for (lost, lose) in LOSSES {
             for _ in 0..3 {
                 scene.submit(1, 300).await;
             }
             let leader = scene.cluster.node(1).status().leader.expect("there is one").0;
-            // Whoever leads, and whoever follows.
+            // Test both the leader and a follower.
             for id in [leader, leader % 3 + 1] {
                 let size = scene.submit(id, 5).await;
                 let records = fs::read(scene.dir(id).join("ledger/stubs/0000")).expect("it is there");
                 stop_and_lose(&mut scene, id, lose).await;
                 scene.start(id).await;
-                sound(&scene, id, lost).await;
+                wait_recovered(&scene, id, lost).await;
                 assert!(scene.cluster.node(id).status().size >= size);
                 let alarms = scene.cluster.node(id).status().alarms;
                 assert!(
@@ -122,7 +126,7 @@ async fn a_member_that_lost_its_log_or_the_end_of_it_comes_back_with_all_of_its_
                         || alarm.text.contains("the leader will resend its entries")),
                     "{lost}, member {id}: {alarms:?}"
                 );
-                // Nobody but the two is there: it signs and votes.
+                // With the other member stopped, a write succeeds only if this one votes and signs.
                 let other = id % 3 + 1;
                 scene.submit(id, 1).await;
                 scene.stop(other).await;
@@ -138,8 +142,8 @@ async fn a_member_that_lost_its_log_or_the_end_of_it_comes_back_with_all_of_its_
             }
         }
         if round == 0 {
-            // From now on the logs begin behind a derived point.
-            derive(&scene).await;
+            // From now on, the logs begin after a certified snapshot.
+            certify(&scene).await;
             until("the logs are purged", || {
                 scene.cluster.running().iter().all(|node| node.status().purged_index.is_some())
             })
@@ -148,11 +152,12 @@ async fn a_member_that_lost_its_log_or_the_end_of_it_comes_back_with_all_of_its_
     }
 }
 
-/// Member 3 acknowledges what member 2 never gets. With 3's vote 2 would be elected, and what 1 and 3 had committed would be undone.
+/// Member 3 acknowledges what member 2 never gets. With 3's vote 2 would be elected, and what 1 and 3 had
+/// committed would be undone.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_that_lost_its_log_elects_nobody_who_may_lack_what_it_acknowledged() {
     for (lost, lose) in LOSSES {
-        let mut scene = Scene::begin(|_| {}).await;
+        let mut scene = Scene::bootstrap(|_| {}).await;
         scene.submit(1, 20).await;
         scene.make_leader(1).await;
         scene.stop(2).await;
@@ -163,39 +168,40 @@ async fn a_member_that_lost_its_log_elects_nobody_who_may_lack_what_it_acknowled
         scene.start(2).await;
         scene.start(3).await;
         tokio::time::sleep(Duration::from_secs(4)).await;
-        // Member 1 is the last that they heard of.
+        // Member 1 is the last leader that they heard of.
         let leader = scene.cluster.node(2).status().leader;
         assert!(leader.is_none_or(|leader| leader.0 == 1), "{lost}: {leader:?} leads");
         scene.start(1).await;
         let size: TreeSize = scene.submit(2, 1).await;
         assert!(size > outcome.size, "{lost}: all that was committed is there");
-        sound(&scene, 3, lost).await;
+        wait_recovered(&scene, 3, lost).await;
     }
 }
 
-/// Behind the newest sync point nothing on the disk says that there was more. The others do, and they shut the member out for good.
+/// After the newest recovery point, nothing on the disk shows that the log was longer. The other members
+/// detect the loss, and must not exclude the member permanently.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_lost_the_last_moments_of_its_log_comes_back_when_all_others_are_there() {
-    let mut scene = Scene::begin(|_| {}).await;
+async fn a_member_that_lost_its_last_log_frames_rejoins_when_all_others_are_up() {
+    let mut scene = Scene::bootstrap(|_| {}).await;
     for round in 0..3 {
         scene.submit(1, 20).await;
         let leader = scene.cluster.node(1).status().leader.expect("there is one").0;
         let id = leader % 3 + 1;
         let other = id % 3 + 1;
-        scene.cluster.node(id).trigger_sync_point().await.expect("it runs");
+        scene.cluster.node(id).trigger_recovery_point().await.expect("it runs");
         for _ in 0..5 {
             scene.submit(id, 5).await;
         }
         let size = scene.cluster.node(id).status().size;
         scene.stop(id).await;
         scene.stop(other).await;
-        lose_last_moments(&scene.dir(id));
+        lose_last_frames(&scene.dir(id));
         scene.start(id).await;
         until("it is told", || matches!(scene.state(id), NodeState::RolledBack(_))).await;
         scene.start(other).await;
-        sound(&scene, id, "the last moments").await;
+        wait_recovered(&scene, id, "the last moments").await;
         assert!(scene.cluster.node(id).status().size >= size, "round {round}");
-        // Nobody but the two is there: it signs and votes.
+        // With the other member stopped, a write succeeds only if this one votes and signs.
         scene.stop(other).await;
         scene.submit(id, 5).await;
         scene.start(other).await;
@@ -210,7 +216,7 @@ async fn a_member_that_lost_the_last_moments_of_its_log_comes_back_when_all_othe
 /// A stale `VOTE` would let the member vote twice in a Raft term after its next loss.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_vote_file_exists_only_during_a_loss() {
-    let mut scene = Scene::begin(|_| {}).await;
+    let mut scene = Scene::bootstrap(|_| {}).await;
     scene.submit(3, 5).await;
     let dir = scene.dir(3);
     let is_there = || ["VOTE", "VOTE.copy"].iter().any(|name| dir.join(name).exists());
@@ -221,7 +227,7 @@ async fn the_vote_file_exists_only_during_a_loss() {
     until("it waits for member 2", || matches!(scene.state(3), NodeState::RolledBack(_))).await;
     assert!(is_there());
     scene.start(2).await;
-    sound(&scene, 3, "it rejoins").await;
+    wait_recovered(&scene, 3, "it rejoins").await;
     for _ in 0..300 {
         scene.submit(3, 1).await;
         if !is_there() {

@@ -1,4 +1,4 @@
-//! A member one of whose workers is gone, in virtual time.
+//! Tests a member that has lost one of its workers, in virtual time.
 
 use std::time::Duration;
 
@@ -12,13 +12,13 @@ use muniment_core::{LogIndex, NodeId};
 use muniment_raft::{NodeState, Status, Wait};
 
 const SEED: u64 = 1;
-/// In which a cluster without load does all that it has to.
-const QUIET: Duration = Duration::from_secs(2);
-/// Entries that wait for apply. It verifies the first itself, and the two verify workers get the others in turn: behind
-/// one that is lost there is one that could be applied.
+/// Long enough for an idle cluster to finish all pending work.
+const SETTLE_TIME: Duration = Duration::from_secs(2);
+/// The number of entries that wait for the apply worker. It verifies the first itself, and the two verify
+/// workers take the others in turn. So a lost entry is followed by one that could be applied.
 const ENTRIES: u64 = 6;
 
-/// Has one entry committed.
+/// Commits one entry.
 async fn write(cluster: &SimCluster, leader: NodeId, serial: u64) {
     let ledger_id = cluster.bureaus.founding.ledger_id();
     let (number, at) = (cluster.bureaus.bureau_of(leader).0, cluster.machine(leader).wall_clock());
@@ -26,33 +26,34 @@ async fn write(cluster: &SimCluster, leader: NodeId, serial: u64) {
     cluster.handle(leader).expect("it is on").submit_local(one).await.expect("it is written");
 }
 
-/// What a follower without one of its verify workers says while entries wait for its apply worker, and when that has gone on.
+/// Ends one of a follower's verify workers. Returns its status while entries wait for the stalled apply
+/// worker, and after that has resumed.
 async fn apply_without_a_verify_worker() -> (Status, Status) {
     let cluster = SimCluster::new(Setup::honest(3), &Random::new(SEED));
-    assert!(cluster.begin().await, "the ledger begins");
-    sleep(QUIET).await;
+    assert!(cluster.bootstrap().await, "the ledger begins");
+    sleep(SETTLE_TIME).await;
     let (leader, _) = cluster.leaders()[0];
     let follower = cluster.nodes().into_iter().find(|node| *node != leader).expect("there are three");
     let (machine, node) = (cluster.machine(follower), cluster.handle(follower).expect("it is on"));
     write(&cluster, leader, 0).await;
-    sleep(QUIET).await;
+    sleep(SETTLE_TIME).await;
     machine.lose_verify_worker();
     machine.stall_apply(true);
     for serial in 1..=ENTRIES {
         write(&cluster, leader, serial).await;
     }
-    sleep(QUIET).await;
+    sleep(SETTLE_TIME).await;
     let waiting = node.status();
     machine.stall_apply(false);
-    sleep(QUIET).await;
+    sleep(SETTLE_TIME).await;
     let after = node.status();
     cluster.stop().await;
     (waiting, after)
 }
 
-/// A member that passed over the entry would go on with another tree than the others.
+/// A member that skipped the entry would continue with a different tree from the others.
 #[test]
-fn a_member_whose_verify_worker_is_gone_fails_at_that_entry_and_applies_none_after_it() {
+fn a_member_that_lost_a_verify_worker_fails_at_that_entry_and_applies_no_more() {
     let ended = bounded(SEED, apply_without_a_verify_worker);
     assert_eq!(ended.panics, Vec::<String>::new());
     let (waiting, after) = ended.result.expect("the run ends");

@@ -1,5 +1,7 @@
-//! The one integration binary: what crosses crates, and the project itself.
+//! The integration test binary: tests that span crates, and checks of the repository itself.
 
+#[cfg(test)]
+mod certified_snapshots;
 #[cfg(test)]
 mod clocks_and_disks;
 #[cfg(test)]
@@ -7,10 +9,10 @@ mod cluster;
 #[cfg(test)]
 mod crash;
 #[cfg(test)]
-mod derived_points;
-#[cfg(test)]
 mod detection;
 mod edges;
+#[cfg(test)]
+mod faulty_members;
 #[cfg(test)]
 mod inputs;
 #[cfg(test)]
@@ -18,15 +20,15 @@ mod install_crash;
 #[cfg(test)]
 mod layers;
 #[cfg(test)]
-mod links;
-#[cfg(test)]
 mod load;
 #[cfg(test)]
 mod lost_logs;
 #[cfg(test)]
 mod lost_workers;
 #[cfg(test)]
-mod misfits;
+mod markdown_links;
+#[cfg(test)]
+mod openraft_suite;
 #[cfg(test)]
 mod repairs;
 #[cfg(test)]
@@ -35,8 +37,6 @@ mod resumed_fetches;
 mod rollbacks;
 #[cfg(test)]
 mod scene;
-#[cfg(test)]
-mod suite;
 #[cfg(test)]
 mod swarm;
 #[cfg(test)]

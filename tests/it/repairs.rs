@@ -1,5 +1,5 @@
-//! Members whose disk is damaged: they say so, sign nothing, serve nothing that is damaged, and are repaired from a peer.
-//! Real nodes on real files.
+//! Tests that a member with damaged files reports it, signs nothing, serves no damaged data, and is repaired
+//! from a peer. Uses real nodes and files.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -23,30 +23,31 @@ use muniment_store::StorageError;
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{check_leaves, fsck};
 
-use crate::scene::{PATIENCE, Scene, until};
+use crate::scene::{Scene, TIMEOUT, until};
 
-/// First byte of a question for a range of a file (`muniment-raft`, peer messages).
+/// First byte of a request for a file range (`muniment-raft`, peer messages).
 const FILE_RANGE: u8 = 13;
 
-/// What happens to the ranges that a node asks for.
+/// Counts and intercepts a node's requests for file ranges.
 #[derive(Clone, Default)]
 struct Tap {
-    /// 0 they come as they are, 1 they don't come, 2 each has a wrong byte.
+    /// `OPEN` delivers the ranges unchanged, `CLOSED` fails the requests, and `CORRUPTING` changes one byte
+    /// of each.
     state: Arc<AtomicU8>,
-    asked: Arc<AtomicU64>,
+    requests: Arc<AtomicU64>,
 }
 
 const OPEN: u8 = 0;
 const CLOSED: u8 = 1;
-const DIRTY: u8 = 2;
+const CORRUPTING: u8 = 2;
 
 impl Tap {
     fn turn(&self, state: u8) {
         self.state.store(state, Ordering::SeqCst);
     }
 
-    fn asked(&self) -> u64 {
-        self.asked.load(Ordering::SeqCst)
+    fn requests(&self) -> u64 {
+        self.requests.load(Ordering::SeqCst)
     }
 }
 
@@ -58,17 +59,17 @@ struct Tapped {
 impl Transport for Tapped {
     fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
         let asks_for_range = request.first() == Some(&FILE_RANGE);
-        let (answer, tap) = (self.inner.call(to, lane, request), self.tap.clone());
+        let (response, tap) = (self.inner.call(to, lane, request), self.tap.clone());
         async move {
             if !asks_for_range {
-                return answer.await;
+                return response.await;
             }
-            tap.asked.fetch_add(1, Ordering::SeqCst);
+            tap.requests.fetch_add(1, Ordering::SeqCst);
             match tap.state.load(Ordering::SeqCst) {
-                OPEN => answer.await,
+                OPEN => response.await,
                 CLOSED => Err(Unreachable { to, reason: "the tap is closed".to_owned() }),
                 _ => {
-                    let mut bytes = answer.await?.to_vec();
+                    let mut bytes = response.await?.to_vec();
                     let middle = bytes.len() / 2;
                     bytes[middle] ^= 1;
                     Ok(bytes.into())
@@ -87,20 +88,20 @@ impl Transport for Tapped {
     }
 }
 
-/// Three members; what member 2 asks others for goes through the tap. Files are looked over every `scrub`.
-async fn begin(scrub: Duration) -> (Scene, Tap) {
-    begin_with(scrub, |_| {}).await
+/// Starts three members with the scrub interval `scrub`. Member 2's requests go through the tap.
+async fn bootstrap(scrub: Duration) -> (Scene, Tap) {
+    bootstrap_with(scrub, |_| {}).await
 }
 
-async fn begin_with(scrub: Duration, change: impl FnOnce(&mut ClusterOptions)) -> (Scene, Tap) {
+async fn bootstrap_with(scrub: Duration, change: impl FnOnce(&mut ClusterOptions)) -> (Scene, Tap) {
     let tap = Tap::default();
-    let handed = tap.clone();
+    let shared = tap.clone();
     let scene =
-        Scene::begin(move |options| {
+        Scene::bootstrap(move |options| {
             change(options);
             options.timings.scrub = scrub;
             options.transport = Arc::new(move |id, inner| {
-                if id == NodeId(2) { Arc::new(Tapped { inner, tap: handed.clone() }) } else { inner }
+                if id == NodeId(2) { Arc::new(Tapped { inner, tap: shared.clone() }) } else { inner }
             });
         })
         .await;
@@ -109,14 +110,15 @@ async fn begin_with(scrub: Duration, change: impl FnOnce(&mut ClusterOptions)) -
 
 const NEVER: Duration = Duration::from_secs(1_000_000);
 
-/// Records on all members, and a sync point with a world dump on member 2: replay starts behind all of them.
+/// Writes records, and then a recovery point with a state dump on member 2, so that its replay starts after
+/// them.
 async fn filled(scene: &mut Scene) -> TreeSize {
     for _ in 0..4 {
         scene.submit(1, 50).await;
     }
     let size = scene.submit(3, 5).await;
     until("member 2 has them", || scene.cluster.node(2).status().size >= size).await;
-    scene.cluster.node(2).trigger_sync_point().await.expect("it runs");
+    scene.cluster.node(2).trigger_recovery_point().await.expect("it runs");
     size
 }
 
@@ -124,7 +126,7 @@ fn file(scene: &Scene, id: u64, name: &str) -> PathBuf {
     scene.dir(id).join("ledger").join(name)
 }
 
-/// The one segment of records that the made-up records go to.
+/// The name of the one segment that holds the synthetic records.
 fn records(scene: &Scene, id: u64) -> String {
     let classes = fs::read_dir(file(scene, id, "records")).expect("it is there");
     let names = classes.map(|entry| entry.expect("it is readable").file_name().into_string().expect("ASCII"));
@@ -146,12 +148,13 @@ fn findings(dir: &Path) -> Vec<String> {
     report.findings.iter().map(ToString::to_string).collect()
 }
 
-/// It serves and signs again: what it holds is what the others hold, and its signature counts.
+/// Checks that member 2 serves and signs again, has the same data as the others, and has kept the damaged
+/// file.
 async fn recovered(scene: &mut Scene, name: &str, damaged: &[u8]) {
     recovered_from(scene, name, name, damaged).await;
 }
 
-/// The same where the damage in the file `name` showed in the file `found`.
+/// As `recovered`, for damage in the file `name` that was detected in the file `found`.
 async fn recovered_from(scene: &mut Scene, found: &str, name: &str, damaged: &[u8]) {
     until("member 2 is repaired", || {
         let status = scene.cluster.node(2).status();
@@ -159,10 +162,10 @@ async fn recovered_from(scene: &mut Scene, found: &str, name: &str, damaged: &[u
     })
     .await;
     let alarms = scene.cluster.node(2).status().alarms;
-    let is_told = |code| alarms.iter().any(|alarm| alarm.code == code);
+    let has_alarm = |code| alarms.iter().any(|alarm| alarm.code == code);
     assert_eq!(
-        is_told(AlarmCode::FullCheckStarted),
-        is_told(AlarmCode::NoValidCopy),
+        has_alarm(AlarmCode::FullCheckStarted),
+        has_alarm(AlarmCode::NoValidCopy),
         "the copies of damaged files are enough, if they hold: {alarms:?}"
     );
     let size = scene.submit(2, 3).await;
@@ -182,12 +185,13 @@ async fn recovered_from(scene: &mut Scene, found: &str, name: &str, damaged: &[u
     }
 }
 
-/// Stops member 2, has its file damaged, and starts it with nobody to repair it from: what it says and does then.
+/// Stops member 2, damages a file, and restarts it with repairs blocked. Checks that it reports the damage
+/// and signs nothing.
 async fn damage_while_stopped(
     name: Option<&str>,
     damage: impl FnOnce(&Path),
 ) -> (Scene, Tap, String, Vec<u8>) {
-    let (mut scene, tap) = begin(NEVER).await;
+    let (mut scene, tap) = bootstrap(NEVER).await;
     filled(&mut scene).await;
     scene.stop(2).await;
     let name = name.map_or_else(|| records(&scene, 2), str::to_owned);
@@ -200,19 +204,19 @@ async fn damage_while_stopped(
     until("it says so", || !node.status().damaged.is_empty()).await;
     let status = node.status();
     assert!(status.damaged.iter().any(|finding| finding.file == name), "{name}: {:?}", status.damaged);
-    // q is met by the others, again and again, and member 2 signs none of it.
-    let asked = tap.asked();
+    // The others reach q several times, and member 2 signs none of those checkpoints.
+    let requests = tap.requests();
     for _ in 0..3 {
         scene.submit(1, 3).await;
     }
     let status = node.status();
     assert!(!status.signs && status.signed_size == TreeSize(0), "{name}: signed {}", status.signed_size);
     until("an alarm", || node.status().alarms.iter().any(|alarm| alarm.text.contains(&name))).await;
-    until("it asks peers", || tap.asked() > asked).await;
+    until("it asks peers", || tap.requests() > requests).await;
     let status = scene.cluster.node(2).status();
     assert!(!status.signs && status.signed_size == TreeSize(0), "{name}: signed {}", status.signed_size);
     assert!(!matches!(status.state, NodeState::Halted(_) | NodeState::Failed(_)), "{}", status.state);
-    // What was under way when the damage was found may still have been written behind it.
+    // Writes that were in progress when the damage was found may have extended the file.
     assert!(fs::read(&path).expect("it is there").starts_with(&damaged), "nothing is changed yet");
     (scene, tap, name, damaged)
 }
@@ -222,7 +226,7 @@ async fn a_member_with_a_damaged_newest_tree_file_signs_nothing_until_it_is_repa
     let (mut scene, tap, name, damaged) =
         damage_while_stopped(Some("tree/00/0000"), |path| flip(path, 7 * 32)).await;
     let node = scene.cluster.node(2);
-    // What is damaged is not served; it is not even known to be readable before the node has recovered.
+    // Damaged data is not served. Until the node has recovered, it may refuse all reads.
     match node.view() {
         Ok(view) => {
             let error = view.files.stub(LeafIndex(7)).expect_err("it is damaged");
@@ -235,7 +239,7 @@ async fn a_member_with_a_damaged_newest_tree_file_signs_nothing_until_it_is_repa
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_whose_file_is_cut_short_starts_all_the_same_and_answers_no_read_before_it_is_repaired() {
+async fn a_member_with_a_truncated_file_starts_but_serves_no_read_until_repaired() {
     let (mut scene, tap, name, damaged) = damage_while_stopped(Some("stubs/0000"), |path| {
         let bytes = fs::read(path).expect("it is there");
         fs::write(path, &bytes[..bytes.len() - 9]).expect("it can be written");
@@ -250,9 +254,9 @@ async fn a_member_whose_file_is_cut_short_starts_all_the_same_and_answers_no_rea
     recovered(&mut scene, &name, &damaged).await;
 }
 
-/// Opening names the first file that is cut, and a copy of that one says nothing of the other.
+/// Opening reports only the first truncated file, so the second is found after the first is repaired.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_with_two_files_cut_short_has_one_repaired_after_the_other() {
+async fn a_member_with_two_truncated_files_repairs_one_after_the_other() {
     let other = "tree/04/0000";
     let (mut scene, tap, name, damaged) = damage_while_stopped(Some("tree/02/0000"), |path| {
         let other = path.ancestors().nth(3).expect("below the ledger").join(other);
@@ -270,7 +274,7 @@ async fn a_member_with_two_files_cut_short_has_one_repaired_after_the_other() {
 #[tokio::test(flavor = "multi_thread")]
 async fn wrong_bytes_of_peers_are_never_put_in_place_of_damaged_ones() {
     let (mut scene, tap, name, damaged) = damage_while_stopped(None, |path| flip(path, 3_000)).await;
-    tap.turn(DIRTY);
+    tap.turn(CORRUPTING);
     let node = scene.cluster.node(2);
     until("the peers' bytes are refused", || node.status().has_alarm(AlarmCode::NoValidCopy)).await;
     assert!(fs::read(file(&scene, 2, &name)).expect("it is there").starts_with(&damaged));
@@ -281,7 +285,7 @@ async fn wrong_bytes_of_peers_are_never_put_in_place_of_damaged_ones() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_record_that_rots_under_a_running_member_is_found_by_its_reader_and_not_served() {
-    let (mut scene, tap) = begin(NEVER).await;
+    let (mut scene, tap) = bootstrap(NEVER).await;
     filled(&mut scene).await;
     let node = scene.cluster.node(2);
     until("member 2 signs", || node.status().signs).await;
@@ -311,8 +315,8 @@ async fn a_record_that_rots_under_a_running_member_is_found_by_its_reader_and_no
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hash_of_the_tree_that_rots_under_a_running_leader_is_found_by_the_scrub_and_it_hands_over() {
-    let (mut scene, tap) = begin(Duration::from_millis(300)).await;
+async fn a_leader_steps_down_when_the_scrub_finds_a_damaged_tree_hash() {
+    let (mut scene, tap) = bootstrap(Duration::from_millis(300)).await;
     filled(&mut scene).await;
     let node = scene.cluster.node(2);
     scene.make_leader(2).await;
@@ -325,7 +329,8 @@ async fn a_hash_of_the_tree_that_rots_under_a_running_leader_is_found_by_the_scr
     let name = "tree/01/0000";
     flip(&file(&scene, 2, name), 3 * 32);
     let damaged = fs::read(file(&scene, 2, name)).expect("it is there");
-    // The scrub may just have passed that file. It then finds the mismatch at the parent, and waits for the repair.
+    // The scrub may just have passed that file. It then finds the mismatch at the parent, and waits for the
+    // repair.
     let places = [(name, 3 * 32), ("tree/02/0000", 32)];
     until("it says so", || node.status().damaged.iter().any(|it| places.contains(&(&it.file, it.offset))))
         .await;
@@ -345,7 +350,7 @@ async fn a_hash_of_the_tree_that_rots_under_a_running_leader_is_found_by_the_scr
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_damaged_hash_of_the_tree_never_becomes_a_root_to_sign() {
-    let (mut scene, _) = begin(NEVER).await;
+    let (mut scene, _) = bootstrap(NEVER).await;
     let size = filled(&mut scene).await;
     let node = scene.cluster.node(2);
     let files = node.view().expect("it runs").files.clone();
@@ -362,13 +367,13 @@ async fn a_damaged_hash_of_the_tree_never_becomes_a_root_to_sign() {
     assert_eq!(OwnState.body(&context, TreeSize(128), &files).expect("it is sound"), sound);
 }
 
-/// Applying waits for the repair, and the start waited for applying: such a member never came back. One that ran on with its
-/// repair still to do acknowledged nothing any more after a while.
+/// Applying waits for the repair, so neither the start nor the acknowledgement of entries may wait for
+/// applying.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_damaged_member_far_behind_starts_acknowledges_entries_and_works_them_off_when_it_is_repaired() {
-    const HANDED_OVER: u64 = 20_000;
+async fn a_damaged_member_acknowledges_entries_and_applies_them_after_its_repair() {
+    const APPLY_QUEUE_BYTES: u64 = 20_000;
     let (mut scene, tap) =
-        begin_with(NEVER, |options| options.limits.handed_over_bytes_max = HANDED_OVER).await;
+        bootstrap_with(NEVER, |options| options.limits.queued_bytes_max = APPLY_QUEUE_BYTES).await;
     filled(&mut scene).await;
     let name = "stubs/0000";
     let path = file(&scene, 2, name);
@@ -378,7 +383,7 @@ async fn a_damaged_member_far_behind_starts_acknowledges_entries_and_works_them_
     fs::write(&path, &damaged).expect("it can be written");
     tap.turn(CLOSED);
     for start in ["first", "second"] {
-        tokio::time::timeout(PATIENCE, scene.start(2)).await.unwrap_or_else(|_| panic!("the {start} start"));
+        tokio::time::timeout(TIMEOUT, scene.start(2)).await.unwrap_or_else(|_| panic!("the {start} start"));
         for _ in 0..20 {
             scene.try_submit(1, 50, Wait::Committed).await.expect("the others go on");
         }
@@ -395,7 +400,8 @@ async fn a_damaged_member_far_behind_starts_acknowledges_entries_and_works_them_
     recovered(&mut scene, name, &damaged).await;
 }
 
-/// Each handed out no range with its own damaged byte, and together they had none for any: the ledger was down for good.
+/// If no member served a range that contains its own damaged byte, none could get a copy, and the ledger
+/// would be down permanently.
 #[tokio::test(flavor = "multi_thread")]
 async fn members_that_are_all_damaged_close_together_repair_each_other() {
     let neighbours = |path: &Path, id: usize| flip(path, 3_000 + 150 * id);
@@ -406,12 +412,12 @@ async fn members_that_are_all_damaged_close_together_repair_each_other() {
         fs::write(path, bytes).expect("it can be written");
     };
     for damage in [&neighbours as &(dyn Fn(&Path, usize) + Sync), &sectors] {
-        let (mut scene, _) = begin(NEVER).await;
+        let (mut scene, _) = bootstrap(NEVER).await;
         let size = filled(&mut scene).await;
         let name = records(&scene, 1);
         for id in 1..=3 {
             until("it has all", || scene.cluster.node(id).status().size >= size).await;
-            scene.cluster.node(id).trigger_sync_point().await.expect("it runs");
+            scene.cluster.node(id).trigger_recovery_point().await.expect("it runs");
         }
         for id in 1..=3 {
             scene.stop(id).await;

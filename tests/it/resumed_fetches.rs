@@ -1,5 +1,5 @@
-//! Members that are stopped while they fetch files from others: they go on where they were, and every byte crosses the network
-//! once. Real nodes on real files.
+//! Tests that a member that is stopped while it fetches files resumes, so that every byte crosses the network
+//! once. Uses real nodes and files.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,43 +18,43 @@ use muniment_core::reader::{Reader, ShapeError};
 use muniment_raft::{Lane, Transport, Unreachable};
 use tokio::time::{sleep, timeout};
 
-use crate::derived_points::derive;
-use crate::scene::{Scene, patient, until};
+use crate::certified_snapshots::certify;
+use crate::scene::{Scene, slow_elections, until};
 
-/// First byte of a question for a range of a file (`muniment-raft`, peer messages).
+/// First byte of a request for a file range (`muniment-raft`, peer messages).
 const FILE_RANGE: u8 = 13;
 
-/// How long a point is kept for a member that no longer asks for it.
+/// How long a snapshot is kept for a member after its last request.
 const LEASE: Duration = Duration::from_secs(60);
 
-/// Ranges of files by name and offset, with how often and how many bytes of each were answered.
+/// File ranges by name and offset, with the number of times and the total bytes that each was served.
 type Ranges = BTreeMap<(String, u64), (u64, u64)>;
 
-/// What a node fetches, counted; as many ranges are answered as are allowed.
+/// Counts the ranges that a node fetches, and limits their number.
 #[derive(Clone, Default)]
 struct Meter {
     allowed: Arc<AtomicU64>,
     refused: Arc<AtomicU64>,
     /// Seconds that each range takes.
     slow_s: Arc<AtomicU64>,
-    /// The node id of a member that takes questions for ranges and never answers them.
+    /// The node ID of a member that never responds to range requests.
     frozen: Arc<AtomicU64>,
-    asked_in_vain: Arc<AtomicU64>,
+    ignored: Arc<AtomicU64>,
     /// Whether the tree's hashes come with a wrong byte.
-    spoils_tree: Arc<AtomicBool>,
-    answered: Arc<Mutex<Ranges>>,
+    corrupts_tree: Arc<AtomicBool>,
+    served: Arc<Mutex<Ranges>>,
 }
 
 impl Meter {
-    fn answered(&self) -> Ranges {
-        self.answered.lock().expect("nobody panicked").clone()
+    fn served(&self) -> Ranges {
+        self.served.lock().expect("nobody panicked").clone()
     }
 
     fn bytes(&self) -> u64 {
-        self.answered().values().map(|(_, bytes)| bytes).sum()
+        self.served().values().map(|(_, bytes)| bytes).sum()
     }
 
-    /// Whether one more may be answered.
+    /// Uses up one allowed range. Returns false if none is left.
     fn allows(&self) -> bool {
         let one_less = |allowed: u64| allowed.checked_sub(1);
         self.allowed.fetch_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok()
@@ -74,12 +74,12 @@ fn range(request: &[u8]) -> Result<(String, u64), ShapeError> {
 
 impl Transport for Metered {
     fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
-        let (answer, meter) = (self.inner.call(to, lane, request.clone()), self.meter.clone());
+        let (response, meter) = (self.inner.call(to, lane, request.clone()), self.meter.clone());
         if request.first() != Some(&FILE_RANGE) {
-            return answer;
+            return response;
         }
         if meter.frozen.load(Ordering::SeqCst) == to.0 {
-            meter.asked_in_vain.fetch_add(1, Ordering::SeqCst);
+            meter.ignored.fetch_add(1, Ordering::SeqCst);
             return std::future::pending().boxed();
         }
         async move {
@@ -88,16 +88,16 @@ impl Transport for Metered {
                 return Err(Unreachable { to, reason: "enough for now".to_owned() });
             }
             sleep(Duration::from_secs(meter.slow_s.load(Ordering::SeqCst))).await;
-            let mut bytes = answer.await?.to_vec();
+            let mut bytes = response.await?.to_vec();
             let range = range(&request).expect("a question for a range");
-            if range.0.starts_with("tree/03") && meter.spoils_tree.load(Ordering::SeqCst) {
+            if range.0.starts_with("tree/03") && meter.corrupts_tree.load(Ordering::SeqCst) {
                 bytes[0] ^= 1;
             }
-            let mut answered = meter.answered.lock().expect("nobody panicked");
-            let (times, sum) = answered.entry(range).or_default();
+            let mut served = meter.served.lock().expect("nobody panicked");
+            let (times, sum) = served.entry(range).or_default();
             *times += 1;
             *sum += bytes.len() as u64;
-            drop(answered);
+            drop(served);
             Ok(bytes.into())
         }
         .boxed()
@@ -113,12 +113,12 @@ impl Transport for Metered {
 }
 
 /// Three members; what member 3 fetches is metered.
-async fn begin(change: impl FnOnce(&mut ClusterOptions)) -> (Scene, Meter) {
+async fn bootstrap(change: impl FnOnce(&mut ClusterOptions)) -> (Scene, Meter) {
     let meter = Meter::default();
-    let handed = meter.clone();
-    let scene = Scene::begin(move |options| {
+    let shared = meter.clone();
+    let scene = Scene::bootstrap(move |options| {
         options.transport = Arc::new(move |id, inner| {
-            let meter = handed.clone();
+            let meter = shared.clone();
             if id == NodeId(3) { Arc::new(Metered { inner, meter }) } else { inner }
         });
         change(options);
@@ -127,7 +127,7 @@ async fn begin(change: impl FnOnce(&mut ClusterOptions)) -> (Scene, Meter) {
     (scene, meter)
 }
 
-/// Bytes of all evidence files and world dumps below a directory.
+/// Bytes of all evidence files and state dumps below a directory.
 fn bytes_below(dir: &Path) -> u64 {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return 0,
@@ -148,13 +148,13 @@ fn bytes_below(dir: &Path) -> u64 {
     bytes.sum()
 }
 
-/// Stops member 3 when it has been answered `ranges` ranges, all of which lie in `dir`; then it is allowed the rest.
+/// Lets member 3 fetch `ranges` ranges into `dir`, stops it, and lifts the limit.
 async fn interrupt(scene: &mut Scene, meter: &Meter, ranges: u64, dir: &str) -> Ranges {
     meter.allowed.store(ranges, Ordering::SeqCst);
     scene.start(3).await;
     let dir = scene.dir(3).join(dir);
     until("it has fetched a part, and is refused more", || {
-        let has_all = meter.answered().len() as u64 >= ranges && bytes_below(&dir) == meter.bytes();
+        let has_all = meter.served().len() as u64 >= ranges && bytes_below(&dir) == meter.bytes();
         has_all && meter.refused.load(Ordering::SeqCst) > 0
     })
     .await;
@@ -168,30 +168,31 @@ async fn interrupt(scene: &mut Scene, meter: &Meter, ranges: u64, dir: &str) -> 
     })
     .await;
     scene.stop(3).await;
-    let before = meter.answered();
+    let before = meter.served();
     assert_eq!(before.len() as u64, ranges, "{before:?}");
     assert_eq!(bytes_below(&dir), meter.bytes(), "what was fetched is kept");
     meter.allowed.store(u64::MAX, Ordering::SeqCst);
     before
 }
 
-/// No range was answered twice: what was there before the restart was not fetched again.
-fn once(meter: &Meter, before: &Ranges) {
-    let after = meter.answered();
+/// Asserts that no range was served twice, even across the restart.
+fn assert_fetched_once(meter: &Meter, before: &Ranges) {
+    let after = meter.served();
     let again: u64 =
         after.values().filter(|(times, _)| *times > 1).map(|(times, bytes)| bytes - bytes / times).sum();
     assert_eq!(again, 0, "bytes were fetched again: {after:?}");
     assert!(after.len() > before.len(), "it did fetch the rest");
 }
 
-/// Three members, of which the third is stopped and needs files to come back. The first one leads throughout: only it keeps its point for the third.
+/// Three members, of which member 3 is stopped and needs a snapshot. Member 1 leads throughout, because only
+/// it keeps its snapshot for member 3.
 async fn left_behind() -> (Scene, Meter) {
-    let (mut scene, meter) = begin(|options| {
+    let (mut scene, meter) = bootstrap(|options| {
         options.limits.log_segment_bytes = 256 * 1024;
         options.limits.log_keep_bytes = 0;
-        // The log goes when there are two dumps to begin with.
-        options.timings.world_dump = Duration::from_secs(1);
-        patient(&mut options.timings);
+        // The log is purged only once there are two state dumps to start from.
+        options.timings.state_dump = Duration::from_secs(1);
+        slow_elections(&mut options.timings);
     })
     .await;
     scene.submit(3, 20).await;
@@ -209,7 +210,7 @@ async fn left_behind() -> (Scene, Meter) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_point_is_kept_for_as_long_as_a_member_fetches_it() {
+async fn a_snapshot_is_kept_while_a_member_fetches_it() {
     let (mut scene, meter) = left_behind().await;
     meter.allowed.store(u64::MAX, Ordering::SeqCst);
     meter.slow_s.store(4, Ordering::SeqCst);
@@ -218,28 +219,28 @@ async fn a_point_is_kept_for_as_long_as_a_member_fetches_it() {
     until("it fetches", || node.status().catching_up.is_some()).await;
     let offered = leader.status().offered_size;
     let size = scene.submit(2, 5).await;
-    leader.derive_point().await.expect("the leader is asked");
+    leader.request_snapshot().await.expect("the leader is asked");
     sleep(LEASE + Duration::from_secs(5)).await;
     assert!(leader.status().derived_size >= size && node.status().catching_up.is_some(), "a void run");
     assert_eq!(leader.status().offered_size, offered);
     meter.slow_s.store(0, Ordering::SeqCst);
     until("it has caught up", || node.status().size >= size).await;
-    once(&meter, &Ranges::new());
+    assert_fetched_once(&meter, &Ranges::new());
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_hands_out_no_files_any_more_is_waited_for_once() {
+async fn an_unresponsive_source_is_waited_for_only_once() {
     let (mut scene, meter) = left_behind().await;
     let size = scene.submit(2, 5).await;
     meter.allowed.store(u64::MAX, Ordering::SeqCst);
     meter.frozen.store(1, Ordering::SeqCst);
     scene.start(3).await;
     until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
-    assert_eq!(meter.asked_in_vain.load(Ordering::SeqCst), 1);
+    assert_eq!(meter.ignored.load(Ordering::SeqCst), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_gets_no_files_says_why_until_they_come() {
+async fn a_member_reports_why_its_fetch_fails_until_it_succeeds() {
     let (mut scene, meter) = left_behind().await;
     scene.start(3).await;
     let node = scene.cluster.node(3);
@@ -263,18 +264,19 @@ async fn a_member_that_gets_no_files_says_why_until_they_come() {
     .await;
 }
 
-/// A check that ends in a finding stays in the status until the next attempt, which is long enough to look at it.
+/// A check that finds damage stays in the status until the next attempt, which is long enough for the test to
+/// see it.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_says_how_many_of_the_fetched_leaves_it_has_checked() {
+async fn a_member_reports_how_many_fetched_leaves_it_has_checked() {
     let (mut scene, meter) = left_behind().await;
     meter.allowed.store(u64::MAX, Ordering::SeqCst);
-    meter.spoils_tree.store(true, Ordering::SeqCst);
+    meter.corrupts_tree.store(true, Ordering::SeqCst);
     scene.start(3).await;
     let node = scene.cluster.node(3);
     until("it has checked some", || {
         let status = node.status();
         status.catching_up.is_some_and(|progress| {
-            let is_beyond_own = progress.leaves == progress.size.0 - status.sync_point_size.0;
+            let is_beyond_own = progress.leaves == progress.size.0 - status.recovery_point_size.0;
             is_beyond_own && progress.checked_leaves > 0 && progress.left.is_some()
         })
     })
@@ -282,32 +284,33 @@ async fn a_member_says_how_many_of_the_fetched_leaves_it_has_checked() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_stopped_while_it_catches_up_by_files_goes_on_where_it_was() {
+async fn an_interrupted_snapshot_fetch_resumes() {
     let (mut scene, meter) = left_behind().await;
     let size = scene.submit(2, 5).await;
     let before = interrupt(&mut scene, &meter, 9, "ledger.incoming").await;
-    // Another point is made meanwhile: the one that is being fetched stays, and is still offered.
+    // Certify another snapshot meanwhile. The one that is being fetched must still be offered.
     scene.derive_leaf().await;
     scene.start(3).await;
     let node = scene.cluster.node(3);
     until("it has caught up", || node.status().size >= size).await;
-    once(&meter, &before);
+    assert_fetched_once(&meter, &before);
     assert!(!scene.dir(3).join("ledger.incoming").exists());
-    let several = meter.answered().keys().filter(|(_, offset)| *offset > 0).count();
-    assert!(several > 0, "a file has more than one range: {:?}", meter.answered());
+    let several = meter.served().keys().filter(|(_, offset)| *offset > 0).count();
+    assert!(several > 0, "a file has more than one range: {:?}", meter.served());
     let size = scene.submit(3, 7).await;
     until("it signs", || node.status().signed_size >= size).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_stopped_while_it_repairs_goes_on_where_it_was() {
-    let (mut scene, meter) = begin(|options| options.timings.scrub = Duration::from_secs(1_000_000)).await;
+async fn an_interrupted_repair_resumes() {
+    let (mut scene, meter) =
+        bootstrap(|options| options.timings.scrub = Duration::from_secs(1_000_000)).await;
     for _ in 0..4 {
         scene.submit(1, 50).await;
     }
     let size = scene.submit(3, 5).await;
     until("member 3 has them", || scene.cluster.node(3).status().size >= size).await;
-    scene.cluster.node(3).trigger_sync_point().await.expect("it runs");
+    scene.cluster.node(3).trigger_recovery_point().await.expect("it runs");
     scene.stop(3).await;
     for name in ["stubs/0000", "tree/03/0000"] {
         let path = scene.dir(3).join("ledger").join(name);
@@ -323,15 +326,16 @@ async fn a_member_stopped_while_it_repairs_goes_on_where_it_was() {
         status.damaged.is_empty() && status.signs && status.repairing.is_none()
     })
     .await;
-    once(&meter, &before);
+    assert_fetched_once(&meter, &before);
     let size = scene.submit(3, 2).await;
     until("it signs", || node.status().signed_size >= size).await;
-    // It has not asked for a point: none is kept for it, which would keep the others' logs, too.
+    // A repair requests no snapshot, so none may be kept for this member. That would also stop the others
+    // from purging their logs.
     scene.stop(3).await;
-    let two_points = async {
-        derive(&scene).await;
+    let two_snapshots = async {
+        certify(&scene).await;
         sleep(LEASE / 6).await;
-        derive(&scene).await;
+        certify(&scene).await;
     };
-    timeout(LEASE / 2, two_points).await.expect("newer points are offered");
+    timeout(LEASE / 2, two_snapshots).await.expect("newer points are offered");
 }

@@ -1,5 +1,6 @@
-//! Members whose disk was rolled back or wiped: they are told by those who saw what they promised, say so, and neither vote
-//! nor sign until all others are there and send the rest; honest members pass. Real nodes on real files.
+//! Tests members whose disk was rolled back or wiped. Peers that saw their votes, acknowledged entries or
+//! signatures detect it. The member then reports it, and neither votes nor signs until all others are up and
+//! have sent what it lacks. Honest members pass the check. Uses real nodes and files.
 
 use std::fs;
 use std::path::Path;
@@ -16,10 +17,10 @@ use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
 use muniment_store::raft_log::{self, Frame, Intent, LogReader, LogWriter};
 
-use crate::derived_points::findings;
-use crate::scene::{Scene, forget, patient, until};
+use crate::certified_snapshots::findings;
+use crate::scene::{Scene, remove_with_copy, slow_elections, until};
 
-/// Replaces what lies at `to` by a copy of `from`.
+/// Replaces the directory `to` with a copy of `from`.
 pub(crate) fn copy(from: &Path, to: &Path) {
     fs::remove_dir_all(to).ok();
     fs::create_dir_all(to).expect("it can be made");
@@ -42,11 +43,11 @@ pub(crate) fn log(scene: &Scene, id: u64) -> (LogWriter, LogReader) {
     (writer, reader)
 }
 
-async fn begin() -> Scene {
-    Scene::begin(|_| {}).await
+async fn bootstrap() -> Scene {
+    Scene::bootstrap(|_| {}).await
 }
 
-/// The status of a member once it has found its disk to be rolled back, and why.
+/// Waits until a member has detected its rollback. Returns its status and the reason.
 async fn refused(scene: &Scene, id: u64) -> (Status, String) {
     until("its disk is refused", || matches!(scene.state(id), NodeState::RolledBack(_))).await;
     let status = scene.cluster.node(id).status();
@@ -61,7 +62,8 @@ async fn refused(scene: &Scene, id: u64) -> (Status, String) {
     (status, text)
 }
 
-/// A refused member takes part in nothing while one other member of three, `up`, is there: nothing is written.
+/// Checks that a rolled-back member takes no part while only one other member, `up`, is running, so that
+/// nothing is written.
 async fn takes_no_part(scene: &mut Scene, id: u64, up: u64) {
     let before = scene.cluster.node(id).status();
     let error = scene.try_submit(id, 1, Wait::Committed).await.expect_err("it takes nothing in");
@@ -74,8 +76,9 @@ async fn takes_no_part(scene: &mut Scene, id: u64, up: u64) {
     assert_ne!(after.leader, Some(NodeId(id)), "it campaigned");
 }
 
-/// A refused member comes back as soon as the third one, `away`, is there, too: it has all that the others have, and makes a majority with either.
-async fn comes_back(scene: &mut Scene, id: u64, away: u64) {
+/// Starts the third member, `away`, and checks that the rolled-back one rejoins: it has all the data, and
+/// forms a majority with either peer.
+async fn rejoins(scene: &mut Scene, id: u64, away: u64) {
     scene.start(away).await;
     until("it gets what it lacks", || scene.state(id) == NodeState::Running).await;
     let size = scene.submit(away, 3).await;
@@ -92,11 +95,12 @@ async fn comes_back(scene: &mut Scene, id: u64, away: u64) {
     scene.cluster.node(id).wait_running().await.expect("it forgot nothing since");
 }
 
-/// Members that have written something, of which member 3 has a copy put aside; then they write more, which it signs.
-async fn gone_on(scene: &mut Scene) -> std::path::PathBuf {
+/// Writes records, copies member 3's directory, and writes more, which member 3 signs. Returns the stale
+/// copy.
+async fn make_stale_copy(scene: &mut Scene) -> std::path::PathBuf {
     let size = scene.submit(1, 20).await;
     until("member 3 has it", || scene.cluster.node(3).status().size == size).await;
-    scene.cluster.node(3).trigger_sync_point().await.expect("it runs");
+    scene.cluster.node(3).trigger_recovery_point().await.expect("it runs");
     scene.stop(3).await;
     let aside = scene.dir(3).with_extension("aside");
     copy(&scene.dir(3), &aside);
@@ -108,9 +112,9 @@ async fn gone_on(scene: &mut Scene) -> std::path::PathBuf {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_old_copy_of_the_directory_is_refused_until_all_others_are_there_or_the_newest_one_is_put_back() {
-    let mut scene = begin().await;
-    let aside = gone_on(&mut scene).await;
+async fn a_stale_directory_is_refused_until_all_others_are_up_or_the_newest_is_restored() {
+    let mut scene = bootstrap().await;
+    let aside = make_stale_copy(&mut scene).await;
     scene.stop(3).await;
     scene.stop(2).await;
     let newest = scene.dir(3).with_extension("newest");
@@ -131,40 +135,40 @@ async fn an_old_copy_of_the_directory_is_refused_until_all_others_are_there_or_t
     copy(&aside, &scene.dir(3));
     scene.start(3).await;
     refused(&scene, 3).await;
-    comes_back(&mut scene, 3, 2).await;
+    rejoins(&mut scene, 3, 2).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_empty_directory_under_an_old_id_begins_no_ledger_and_is_filled_when_all_others_are_there() {
-    let mut scene = begin().await;
+async fn a_wiped_member_cannot_bootstrap_and_rejoins_when_all_others_are_up() {
+    let mut scene = bootstrap().await;
     scene.submit(1, 20).await;
     for (id, up) in [(3, 1), (1, 3)] {
         scene.stop(2).await;
-        // Only with this member's signature is the record cosigned, so `up` has seen a promise of it.
+        // The record needs this member's signature to be cosigned, so `up` is certain to have seen one.
         scene.submit(up, 1).await;
         scene.stop(id).await;
         fs::remove_dir_all(scene.dir(id)).expect("it is wiped");
         scene.start(id).await;
-        // Whoever made the directory anew may have asked for a first start, too.
+        // The operator who recreated the directory may also have requested a bootstrap.
         let error = scene.cluster.node(id).initialize().await.expect_err("the ledger was begun before");
         assert!(error.to_string().contains("DISK_ROLLED_BACK"), "{error}");
         let (status, text) = refused(&scene, id).await;
         assert_eq!(status.last_log_index, None, "{text}");
         takes_no_part(&mut scene, id, up).await;
-        comes_back(&mut scene, id, 2).await;
+        rejoins(&mut scene, id, 2).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_wiped_member_that_nobody_was_promised_anything_by_begins_no_second_ledger() {
-    let mut scene = begin().await;
+async fn a_wiped_member_that_no_peer_remembers_cannot_bootstrap_a_second_ledger() {
+    let mut scene = bootstrap().await;
     scene.submit(1, 20).await;
     for id in [1, 2, 3] {
         scene.stop(id).await;
-        forget(&scene.dir(id), "PROMISES");
+        remove_with_copy(&scene.dir(id), "PROMISES");
     }
     fs::remove_dir_all(scene.dir(3)).expect("it is wiped");
-    // Member 2 never led, and remembers nothing that member 3 told it.
+    // Member 2 never led, and has no record of member 3's durable state.
     scene.start(2).await;
     scene.start(3).await;
     let error = scene.cluster.node(3).initialize().await.expect_err("the ledger was begun before");
@@ -172,10 +176,11 @@ async fn a_wiped_member_that_nobody_was_promised_anything_by_begins_no_second_le
     assert_eq!(scene.cluster.node(3).status().last_log_index, None);
 }
 
-/// Two founders lost their disks while the third could not be reached, and wrote other records under the same ledger's name.
+/// Two founders lose their disks while the third is unreachable. They must not write other records under the
+/// same origin.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_majority_of_new_disks_begins_no_second_ledger() {
-    let mut scene = begin().await;
+async fn a_majority_of_new_disks_cannot_bootstrap_a_second_ledger() {
+    let mut scene = bootstrap().await;
     scene.submit(1, 20).await;
     for id in [1, 2, 3] {
         scene.stop(id).await;
@@ -200,9 +205,9 @@ async fn a_majority_of_new_disks_begins_no_second_ledger() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_vote_alone_that_was_rolled_back_is_refused_until_all_others_are_there() {
-    let mut scene = begin().await;
+    let mut scene = bootstrap().await;
     scene.submit(1, 5).await;
-    // An election just over, or one that begins: one look tells term and leader of the same moment.
+    // An election may be starting or ending, so take the Raft term and the leader from the same status.
     let mut followed = None;
     until("member 3 follows a leader", || {
         let status = scene.cluster.node(3).status();
@@ -224,7 +229,7 @@ async fn a_vote_alone_that_was_rolled_back_is_refused_until_all_others_are_there
     {
         let (mut writer, reader) = log(&scene, 3);
         let vote = reader.vote().expect("it voted");
-        // Term, node id, and whether a quorum voted so.
+        // A vote is the Raft term, the node ID, and whether a quorum granted it. Replace only the Raft term.
         let old = [&first.0.to_be_bytes()[..], &vote[8..]].concat();
         writer.write_group(&[Frame::Vote(&old)]).expect("there is room");
         writer.sync().expect("the disk is well");
@@ -234,13 +239,13 @@ async fn a_vote_alone_that_was_rolled_back_is_refused_until_all_others_are_there
     let (_, text) = refused(&scene, 3).await;
     assert!(text.contains(&format!("its disk has no term after {first}")), "{text}");
     takes_no_part(&mut scene, 3, other).await;
-    comes_back(&mut scene, 3, leader).await;
+    rejoins(&mut scene, 3, leader).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_honest_member_is_confirmed_as_soon_as_all_have_answered() {
-    let mut patience = Duration::ZERO;
-    let mut scene = Scene::begin(|options| patience = patient(&mut options.timings)).await;
+async fn an_honest_member_is_confirmed_as_soon_as_all_have_responded() {
+    let mut timeout = Duration::ZERO;
+    let mut scene = Scene::bootstrap(|options| timeout = slow_elections(&mut options.timings)).await;
     let leader = {
         until("one leads", || scene.cluster.node(1).status().leader.is_some()).await;
         scene.cluster.node(1).status().leader.expect("one leads").0
@@ -251,14 +256,14 @@ async fn an_honest_member_is_confirmed_as_soon_as_all_have_answered() {
         let stopped = Instant::now();
         scene.start(id).await;
         until("it runs", || scene.state(id) == NodeState::Running).await;
-        assert!(stopped.elapsed() < patience, "{:?} of {patience:?}", stopped.elapsed());
+        assert!(stopped.elapsed() < timeout, "{:?} of {timeout:?}", stopped.elapsed());
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_whose_members_all_restart_goes_on_with_the_one_that_has_an_old_disk() {
-    let mut scene = begin().await;
-    let aside = gone_on(&mut scene).await;
+    let mut scene = bootstrap().await;
+    let aside = make_stale_copy(&mut scene).await;
     for honest in [true, false] {
         for id in 1..=3 {
             scene.stop(id).await;
@@ -266,7 +271,7 @@ async fn a_ledger_whose_members_all_restart_goes_on_with_the_one_that_has_an_old
         if !honest {
             copy(&aside, &scene.dir(3));
         }
-        // Nobody runs yet: all ask each other.
+        // All members are stopped, so each must check its durable state with peers that are also starting.
         for id in 1..=3 {
             scene.start(id).await;
         }
@@ -276,15 +281,15 @@ async fn a_ledger_whose_members_all_restart_goes_on_with_the_one_that_has_an_old
         let size = scene.submit(2, 5).await;
         until("member 3 signs", || scene.cluster.node(3).status().signed_size >= size).await;
         let alarms = scene.cluster.node(3).status().alarms;
-        let has_forgotten = alarms.iter().any(|alarm| alarm.text.contains("disk has lost durable state"));
-        assert_eq!(has_forgotten, !honest, "{alarms:?}");
+        let has_lost_state = alarms.iter().any(|alarm| alarm.text.contains("disk has lost durable state"));
+        assert_eq!(has_lost_state, !honest, "{alarms:?}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn with_one_member_away_an_honest_one_goes_on_and_an_old_disk_is_refused_by_the_other() {
-    let mut scene = begin().await;
-    let aside = gone_on(&mut scene).await;
+    let mut scene = bootstrap().await;
+    let aside = make_stale_copy(&mut scene).await;
     until("one leads", || scene.cluster.node(3).status().leader.is_some()).await;
     let leader = scene.cluster.node(3).status().leader.expect("one leads").0;
     let (witness, away) = if leader == 2 { (2, 1) } else { (1, 2) };
@@ -299,12 +304,12 @@ async fn with_one_member_away_an_honest_one_goes_on_and_an_old_disk_is_refused_b
     refused(&scene, 3).await;
     let error = scene.try_submit(witness, 1, Wait::Committed).await.expect_err("it is one of three");
     assert!(matches!(error.reason(), Reason::OutcomeUnknown | Reason::NoQuorum), "{error}");
-    comes_back(&mut scene, 3, away).await;
+    rejoins(&mut scene, 3, away).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn with_a_majority_away_a_member_waits_for_answers_and_takes_part_when_they_come() {
-    let mut scene = begin().await;
+async fn a_member_takes_part_only_once_a_majority_has_responded() {
+    let mut scene = bootstrap().await;
     scene.submit(1, 5).await;
     for id in 1..=2 {
         scene.stop(id).await;
@@ -313,7 +318,7 @@ async fn with_a_majority_away_a_member_waits_for_answers_and_takes_part_when_the
     let term = log(&scene, 3).1.vote();
     scene.start(3).await;
     let started = Instant::now();
-    // Beyond its patience, and any time-out after which it would campaign.
+    // Wait past its timeout for silent peers, and past any election timeout.
     until("its patience ends", || started.elapsed() > Timings::lan().election_max * 5).await;
     let status = scene.cluster.node(3).status();
     assert!(!status.confirmed && !status.signs && status.state == NodeState::Recovering, "{status:?}");
@@ -325,16 +330,16 @@ async fn with_a_majority_away_a_member_waits_for_answers_and_takes_part_when_the
     scene.submit(2, 5).await;
 }
 
-/// First bytes of a question for a vote, and of one whether it would be given (`muniment-raft`, peer messages).
+/// First bytes of a vote request and a pre-vote request (`muniment-raft`, peer messages).
 const VOTES: [u8; 2] = [2, 3];
 
-/// A member that asks for no vote while it is told so.
-struct Modest {
+/// Blocks a member's vote and pre-vote requests while `is_on` is set.
+struct NoCampaign {
     inner: Arc<dyn Transport>,
     is_on: Arc<AtomicBool>,
 }
 
-impl Transport for Modest {
+impl Transport for NoCampaign {
     fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
         let asks = request.first().is_some_and(|kind| VOTES.contains(kind));
         if asks && self.is_on.load(Ordering::SeqCst) {
@@ -352,16 +357,16 @@ impl Transport for Modest {
     }
 }
 
-/// Member 1 leads and wrote what member 3 acknowledged and member 2 never saw; member 3's disk forgot it, and nobody remembers
-/// that it had it.
+/// Member 1 leads and writes entries that member 3 acknowledges and member 2 never sees. Member 3's disk then
+/// loses them, and no peer remembers its acknowledgement.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_was_committed_is_not_undone_by_a_member_that_forgot_it_unnoticed() {
-    let is_modest = Arc::new(AtomicBool::new(false));
-    let handed = Arc::clone(&is_modest);
-    let mut scene = Scene::begin(|options| {
+async fn an_undetected_rollback_does_not_undo_committed_entries() {
+    let blocks_campaigns = Arc::new(AtomicBool::new(false));
+    let shared = Arc::clone(&blocks_campaigns);
+    let mut scene = Scene::bootstrap(|options| {
         options.transport = Arc::new(move |id, inner| {
-            let is_on = Arc::clone(&handed);
-            if id == NodeId(1) { Arc::new(Modest { inner, is_on }) } else { inner }
+            let is_on = Arc::clone(&shared);
+            if id == NodeId(1) { Arc::new(NoCampaign { inner, is_on }) } else { inner }
         });
     })
     .await;
@@ -377,10 +382,11 @@ async fn what_was_committed_is_not_undone_by_a_member_that_forgot_it_unnoticed()
     scene.submit(1, 1).await;
     scene.stop(3).await;
     scene.stop(1).await;
-    forget(&scene.dir(1), "PROMISES");
+    remove_with_copy(&scene.dir(1), "PROMISES");
     copy(&aside, &scene.dir(3));
-    // It asks member 1, which says what is committed, leads no more, and goes before member 2 comes.
-    is_modest.store(true, Ordering::SeqCst);
+    // Member 3 learns the commit index from member 1, which cannot become leader and stops before member 2
+    // starts.
+    blocks_campaigns.store(true, Ordering::SeqCst);
     scene.start(1).await;
     scene.start(3).await;
     until("it is confirmed", || scene.cluster.node(3).status().confirmed).await;
@@ -398,7 +404,7 @@ async fn what_was_committed_is_not_undone_by_a_member_that_forgot_it_unnoticed()
             "{leader:?} leads without what was committed"
         );
     }
-    is_modest.store(false, Ordering::SeqCst);
+    blocks_campaigns.store(false, Ordering::SeqCst);
     scene.start(1).await;
     let size = scene.submit(1, 1).await;
     assert!(size > outcome.size, "{size} leaves, {} were committed", outcome.size);
@@ -406,7 +412,7 @@ async fn what_was_committed_is_not_undone_by_a_member_that_forgot_it_unnoticed()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_of_one_member_asks_nobody_and_halts_when_its_log_ends_below_what_it_signed() {
-    let mut scene = Scene::begin(|options| options.nodes = 1).await;
+    let mut scene = Scene::bootstrap(|options| options.nodes = 1).await;
     let size = scene.submit(1, 20).await;
     scene.stop(1).await;
     scene.start(1).await;
@@ -424,11 +430,11 @@ async fn a_ledger_of_one_member_asks_nobody_and_halts_when_its_log_ends_below_wh
     assert!(text.contains("signed a tree of 27 leaves") && text.contains("have only 20"), "{text}");
 }
 
-/// What is known to be committed is written with whatever is written next, perhaps before the entries themselves. A member that was
-/// killed in between did not start any more.
+/// The commit index is written with the next group, perhaps before the entries that it covers. A member that
+/// is killed in between must still start.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_starts_that_knew_more_to_be_committed_than_its_log_holds() {
-    let mut scene = begin().await;
+    let mut scene = bootstrap().await;
     let size = scene.submit(1, 20).await;
     until("member 3 has it", || scene.cluster.node(3).status().size == size).await;
     scene.stop(3).await;
@@ -447,10 +453,11 @@ async fn a_member_starts_that_knew_more_to_be_committed_than_its_log_holds() {
     until("member 3 signs", || scene.cluster.node(3).status().signed_size >= size).await;
 }
 
-/// A member that was told that it forgot something was started again where nobody could tell it: it voted, and acknowledged records were lost.
+/// A rolled-back member restarts when no peer that knows of the rollback is up. If it voted then,
+/// acknowledged records would be lost.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_was_told_that_it_forgot_something_knows_it_after_another_start() {
-    let mut scene = begin().await;
+async fn a_detected_rollback_is_remembered_after_a_restart() {
+    let mut scene = bootstrap().await;
     scene.submit(1, 5).await;
     scene.stop(3).await;
     let aside = scene.dir(3).with_extension("aside");
@@ -472,14 +479,15 @@ async fn a_member_that_was_told_that_it_forgot_something_knows_it_after_another_
     tokio::time::sleep(Timings::lan().election_max * 5).await;
     let leader = scene.cluster.node(2).status().leader;
     assert!(leader.is_none_or(|leader| leader == NodeId(1)), "{leader:?} leads without what was committed");
-    comes_back(&mut scene, 3, 1).await;
+    rejoins(&mut scene, 3, 1).await;
     assert!(scene.cluster.node(3).status().size > outcome.size);
 }
 
-/// With an older copy of its disk, and nobody there who knows better, a member votes a second time. Whoever comes with what was committed before keeps it.
+/// If no running peer can detect its rollback, a member with a stale disk votes a second time. The member
+/// that returns with the earlier committed entries must keep them.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_with_committed_records_that_the_others_forgot_keeps_them_and_says_so() {
-    let mut scene = begin().await;
+async fn a_member_keeps_committed_records_that_the_others_lost_and_raises_an_alarm() {
+    let mut scene = bootstrap().await;
     scene.submit(1, 5).await;
     scene.stop(3).await;
     let aside = scene.dir(3).with_extension("aside");

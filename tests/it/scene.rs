@@ -1,4 +1,4 @@
-//! Three real members (or as many as a test wants) in one process, on real files and threads, the first of which begins the ledger.
+//! A bootstrapped cluster of real members, three by default, in one process and on real files and threads.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,8 +14,8 @@ use muniment_raft::{
 use muniment_store::FileDisk;
 use tempfile::TempDir;
 
-/// How long anything may take.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+/// The timeout of every wait.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The members and their directories.
 pub(crate) struct Scene {
@@ -26,8 +26,8 @@ pub(crate) struct Scene {
 }
 
 impl Scene {
-    /// Members that differ from honest ones as a test wants them to.
-    pub(crate) async fn begin(change: impl FnOnce(&mut ClusterOptions)) -> Self {
+    /// Starts the members with the options that `change` sets, and bootstraps the ledger at member 1.
+    pub(crate) async fn bootstrap(change: impl FnOnce(&mut ClusterOptions)) -> Self {
         let mut options = ClusterOptions::new(Suite::Blake3, 3);
         change(&mut options);
         let nodes = u64::from(options.nodes);
@@ -54,7 +54,8 @@ impl Scene {
         self.cluster.start(NodeId(id), Arc::new(FileDisk), dir).await.expect("the node starts");
     }
 
-    /// Makes no sync point: the member starts again at its last one, and applies the rest only when a leader says that it is committed.
+    /// Stops a member without a recovery point. It restarts from its last one, and applies the rest only when
+    /// a leader reports it as committed.
     pub(crate) async fn stop(&mut self, id: u64) {
         self.cluster.remove(NodeId(id)).expect("it runs").shutdown().await;
     }
@@ -63,26 +64,28 @@ impl Scene {
         self.cluster.node(id).status().state
     }
 
-    /// Makes a member the leader of all that run.
+    /// Makes a member the leader of all running members.
     pub(crate) async fn make_leader(&self, id: u64) {
         make_leader(&self.cluster.running(), id).await;
     }
 
-    /// Has values derived now, and waits until the first member that runs has their leaf. Answers the size that they are of.
+    /// Requests a certified snapshot, and waits until the first running member has its derived leaf. Returns
+    /// the snapshot's size.
     pub(crate) async fn derive_leaf(&self) -> TreeSize {
         let node = &self.cluster.running()[0];
         let before = node.status().derived_size;
-        let deadline = Instant::now() + PATIENCE;
-        // A new leader does not know what the last one was asked, so it is asked again.
-        let mut asked_in = None;
+        let deadline = Instant::now() + TIMEOUT;
+        // A new leader does not know of requests to the previous one, so repeat the request in each Raft
+        // term.
+        let mut requested_in = None;
         loop {
             let status = node.status();
             if status.derived_size > before {
                 return status.derived_size;
             }
-            assert!(Instant::now() < deadline, "no derived leaf within {PATIENCE:?}");
-            if asked_in != Some(status.raft_term) && node.derive_point().await.is_ok() {
-                asked_in = Some(status.raft_term);
+            assert!(Instant::now() < deadline, "no derived leaf within {TIMEOUT:?}");
+            if requested_in != Some(status.raft_term) && node.request_snapshot().await.is_ok() {
+                requested_in = Some(status.raft_term);
             }
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
@@ -113,11 +116,12 @@ impl Scene {
     }
 }
 
-/// Makes one of `nodes` the leader of all of them. To hand over is a hint, which comes to nothing while that member lacks an entry: so it is repeated.
+/// Makes one of `nodes` the leader of all of them. A leadership transfer is only a hint, and fails while the
+/// target lacks an entry, so it is repeated.
 pub(crate) async fn make_leader<R: Environment>(nodes: &[Handle<R>], id: u64) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !nodes.iter().all(|node| node.status().leader == Some(NodeId(id))) {
-        assert!(Instant::now() < deadline, "member {id} does not lead within {PATIENCE:?}");
+        assert!(Instant::now() < deadline, "member {id} does not lead within {TIMEOUT:?}");
         for node in nodes {
             let status = node.status();
             if status.leader == Some(status.node_id) && status.node_id != NodeId(id) {
@@ -128,25 +132,26 @@ pub(crate) async fn make_leader<R: Environment>(nodes: &[Handle<R>], id: u64) {
     }
 }
 
-/// Election time-outs that no busy machine reaches: member 1 goes on leading. Answers how long a member that starts would wait for a silent one.
-pub(crate) fn patient(timings: &mut Timings) -> Duration {
+/// Sets election timeouts that even a busy machine does not reach, so that member 1 stays leader. Returns how
+/// long a starting member would wait for a silent one.
+pub(crate) fn slow_elections(timings: &mut Timings) -> Duration {
     timings.election_min = Duration::from_secs(14);
     timings.election_max = Duration::from_secs(15);
     timings.election_max * 2
 }
 
 /// Removes a file of a member's directory, and its copy.
-pub(crate) fn forget(dir: &Path, name: &str) {
+pub(crate) fn remove_with_copy(dir: &Path, name: &str) {
     for name in [name.to_owned(), format!("{name}.copy")] {
         fs::remove_file(dir.join(name)).expect("the member wrote it");
     }
 }
 
-/// Waits until something holds.
+/// Waits until a condition is true.
 pub(crate) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !holds() {
-        assert!(Instant::now() < deadline, "{what}: not within {PATIENCE:?}");
+        assert!(Instant::now() < deadline, "{what}: not within {TIMEOUT:?}");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }

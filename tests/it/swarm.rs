@@ -1,4 +1,4 @@
-//! A swarm of faulty runs of whole clusters in virtual time, and the proof that its checker finds what reviews miss.
+//! Simulates whole clusters with faults, for many seeds, and tests that the checker finds planted bugs.
 
 #![expect(clippy::print_stdout, reason = "the figures are what these tests are run for")]
 
@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::process::Command;
 
-use harness::swarm::governor::Change;
+use harness::swarm::administrators::Change;
 use harness::swarm::landed::FaultKind;
 use harness::swarm::planted::Bug;
-use harness::swarm::run::{Harm, Run, Scenario};
+use harness::swarm::run::{FaultPlan, Run, Scenario};
 use harness::swarm::setup::Setup;
 use harness::swarm::violation::Violation;
 
@@ -18,13 +18,15 @@ const TRACED: u64 = 8;
 /// Set in the process that only prints its traces' digests.
 const IS_OTHER: &str = "MUNIMENT_IS_OTHER_PROCESS";
 
-/// Found by long sweeps: a member without room took a part of what the leader sent, and got the rest only with the next write (349); one that had lost its log
-/// lost power when it had others' files, and no log behind them yet, and waited in its start for ever (71).
+/// Seeds that found bugs with purged logs. 349: a full member accepted part of what the leader sent, and got
+/// the rest only with the next write. 71: a member that had lost its log lost power after installing a
+/// snapshot, with no log after it yet, and hung at startup.
 const FOUND: [u64; 2] = [71, 349];
 
-/// The same of the swarm whose logs are kept. 318: a slow link was counted as healed while it still carried a whole log. 1133: a member that
-/// had lost its log signed a smaller size than before, when all had lost power and nobody remembered the larger one. 1529: a world dump
-/// took the last room on a full disk, and ended the member.
+/// Seeds that found bugs with logs kept. 318: a slow link counted as healed while it was still sending a
+/// whole log. 1133: a member that had lost its log signed a smaller size than before, after all had lost
+/// power and no peer remembered the larger one. 1529: a state dump used the last space on a disk, and stopped
+/// the member.
 const FOUND_WITH_LOGS: [u64; 3] = [318, 1133, 1529];
 
 /// Seeds of a sweep.
@@ -34,11 +36,11 @@ const FEW_SEEDS: u64 = 12;
 /// Seeds of the sweep with changes of the members.
 const SEEDS_WITH_CHANGES: u64 = 36;
 
-/// Of so many seeds one may be void.
+/// One in this many seeds may be void, meaning that its run tested nothing.
 const SEEDS_PER_VOID: usize = 25;
 
-/// The seeds to run: `MUNIMENT_SEED=n` runs one alone and tells all that happened, `MUNIMENT_SEEDS=n` that many,
-/// from `MUNIMENT_FIRST_SEED` or 0.
+/// The seeds to run. `MUNIMENT_SEED=n` runs one seed and prints all its events. `MUNIMENT_SEEDS=n` runs that
+/// many, starting at `MUNIMENT_FIRST_SEED` or 0.
 fn seeds() -> Range<u64> {
     seeds_or(SEEDS)
 }
@@ -58,22 +60,22 @@ fn run(seed: u64, plant: impl FnOnce(Setup) -> Setup) -> Run {
     Scenario::swarm(plant(Setup::honest(voters(seed)))).run(seed)
 }
 
-/// Prints what was broken; of a seed that is run alone, all that happened.
-fn tell(run: &Run) {
+/// Prints the violations, and every event if only one seed is run.
+fn report(run: &Run) {
     run.violations.iter().for_each(|violation| println!("{violation}"));
     if seeds().count() == 1 {
         run.history.events.iter().for_each(|(at, event)| println!("{at:?} {event:?}"));
     }
 }
 
-/// What landed in the seeds of a sweep.
+/// Counts the faults that took effect in a sweep.
 #[derive(Default)]
 struct Landings {
-    /// Seeds that count as runs.
+    /// The number of seeds that were not void.
     runs: usize,
-    /// Seeds that don't.
+    /// The void seeds.
     void: Vec<u64>,
-    /// In how many runs each kind of fault landed.
+    /// The number of runs in which each kind of fault took effect.
     kinds: BTreeMap<FaultKind, usize>,
 }
 
@@ -87,24 +89,24 @@ impl Landings {
         run.landed.iter().for_each(|kind| *self.kinds.entry(*kind).or_default() += 1);
     }
 
-    fn tell(&self) {
+    fn report(&self) {
         println!("runs in which each kind of fault landed: {:?}", self.kinds);
         println!("{} runs, {} void seeds: {:?}", self.runs, self.void.len(), self.void);
     }
 
     /// A seed that is run alone may be void.
-    fn insist_on_few_void(&self) {
+    fn assert_few_void(&self) {
         let allowed = (self.runs + self.void.len()).div_ceil(SEEDS_PER_VOID);
         assert!(self.void.len() <= allowed, "more than {allowed} seeds are void: {:?}", self.void);
     }
 
-    fn insist_on_every_kind(&self) {
+    fn assert_every_kind(&self) {
         let missing: Vec<_> = FaultKind::ALL.iter().filter(|kind| !self.kinds.contains_key(kind)).collect();
         assert!(missing.is_empty(), "in {} runs these faults never landed: {missing:?}", self.runs);
     }
 }
 
-/// Whether so many seeds are run that what is rare must happen in one of them.
+/// Whether enough seeds are run that rare events must occur in one of them.
 fn are_many() -> bool {
     seeds().end - seeds().start >= SEEDS
 }
@@ -116,7 +118,7 @@ fn a_swarm_of_faulty_runs_breaks_no_invariant() {
     let (mut reads, mut receipts, mut landings) = (0, 0, Landings::default());
     for seed in seeds.clone().chain(FOUND_WITH_LOGS.into_iter().filter(|_| seeds.start == 0)) {
         let run = run(seed, |setup| setup);
-        tell(&run);
+        report(&run);
         let is_idle = run.violations.is_empty() && run.history.acknowledged_count() == 0;
         assert!(!is_idle, "seed {seed}: nothing was acknowledged");
         landings.add(seed, &run);
@@ -130,35 +132,35 @@ fn a_swarm_of_faulty_runs_breaks_no_invariant() {
     println!("{faults} faults armed, {lost} messages lost");
     println!("{acknowledged} acknowledgements, {reads} linearizable reads, {receipts} receipts");
     println!("{} seeds, {violations} violations", seeds.end - seeds.start);
-    landings.tell();
+    landings.report();
     assert_eq!(violations, 0);
-    landings.insist_on_few_void();
+    landings.assert_few_void();
     if are_many() {
-        landings.insist_on_every_kind();
+        landings.assert_every_kind();
     }
 }
 
-/// Crashes, partitions and wrong clocks while files are fetched, checked and put in place.
+/// Injects crashes, partitions and wrong clocks while snapshots are fetched, checked and installed.
 #[test]
-fn members_that_catch_up_by_files_in_a_swarm_break_no_invariant() {
+fn snapshot_installs_in_a_swarm_break_no_invariant() {
     let (mut violations, mut caught_up, mut landings) = (0, 0, Landings::default());
     let is_sweep = seeds().start == 0;
     for seed in seeds_or(FEW_SEEDS).chain(FOUND.into_iter().filter(|_| is_sweep)) {
         let run = run(seed, |_| Setup::purging(voters(seed)));
-        tell(&run);
+        report(&run);
         violations += run.violations.len();
         landings.add(seed, &run);
         caught_up += run.history.catch_up_count();
     }
     println!("caught up by files {caught_up} times, {violations} violations");
-    landings.tell();
+    landings.report();
     assert_eq!(violations, 0);
-    landings.insist_on_few_void();
+    landings.assert_few_void();
     assert!(caught_up > 0 || !is_sweep, "no member caught up by files: the runs are void");
 }
 
-/// Bureaus join, leave and replace their nodes under the same faults. With every other seed, logs are purged, so
-/// that new nodes catch up by files.
+/// Bureaus join, leave and replace their nodes under the same faults. With every other seed, logs are purged,
+/// so that new nodes install a snapshot.
 #[test]
 fn changes_of_the_members_in_a_swarm_break_no_invariant() {
     let (mut broken, mut changes, mut landings) = (Vec::new(), BTreeMap::new(), Landings::default());
@@ -166,29 +168,29 @@ fn changes_of_the_members_in_a_swarm_break_no_invariant() {
     for seed in seeds.clone() {
         let setup = if seed % 2 == 0 { Setup::honest } else { Setup::purging };
         let swarm = Scenario::swarm(setup(3 + u32::try_from(seed % 3).expect("a small number")));
-        let run = Scenario { harm: Harm::NemesisAndGovernor, ..swarm }.run(seed);
-        tell(&run);
+        let run = Scenario { faults: FaultPlan::NemesisAndChanges, ..swarm }.run(seed);
+        report(&run);
         broken.extend(run.violations.first().map(|_| seed));
         landings.add(seed, &run);
         run.history.changes().for_each(|change| *changes.entry(change).or_insert(0) += 1);
     }
     println!("changes that were completed: {changes:?}");
-    landings.tell();
+    landings.report();
     assert_eq!(broken, [0; 0], "seeds with violations");
-    landings.insist_on_few_void();
+    landings.assert_few_void();
     if seeds.end - seeds.start >= SEEDS_WITH_CHANGES {
         assert!(changes.keys().eq(&Change::ALL), "some kind of change never happened");
     }
 }
 
-/// Those that come back may need files, and nobody is there to spare.
+/// The rejoining members may need a snapshot, and the majority has no member to spare.
 #[test]
 fn a_bare_majority_goes_on_with_members_that_were_away() {
     let (mut violations, mut caught_up) = (0, 0);
     for seed in seeds_or(FEW_SEEDS) {
         let swarm = Scenario::swarm(Setup::purging(voters(seed)));
-        let run = Scenario { harm: Harm::LeaveBareMajority, ..swarm }.run(seed);
-        tell(&run);
+        let run = Scenario { faults: FaultPlan::LeaveBareMajority, ..swarm }.run(seed);
+        report(&run);
         violations += run.violations.len();
         caught_up += run.history.catch_up_count();
     }
@@ -209,13 +211,13 @@ fn equal_seeds_give_equal_traces_in_two_processes_and_others_do_not() {
     let distinct: BTreeSet<_> = digests.iter().collect();
     assert_eq!(distinct.len(), digests.len(), "other seeds give other traces");
     let name = "swarm::equal_seeds_give_equal_traces_in_two_processes_and_others_do_not";
-    // Whatever a process draws for itself, as hash maps and addresses do, is drawn anew there.
+    // Another process has other hash map seeds and addresses, which must not affect a trace.
     let binary = std::env::current_exe().expect("a test knows its binary");
     let mut other = Command::new(binary);
     let other = other.args(["--exact", name, "--nocapture"]).env(IS_OTHER, "1").output();
     let other = other.expect("the binary runs");
-    let said = String::from_utf8_lossy(&other.stdout);
-    assert!(said.contains(&line), "{line}\nin the other process:\n{said}");
+    let stdout = String::from_utf8_lossy(&other.stdout);
+    assert!(stdout.contains(&line), "{line}\nin the other process:\n{stdout}");
     println!("{TRACED} of {TRACED} traces are equal in two processes");
 }
 
@@ -228,7 +230,8 @@ fn each_planted_bug_breaks_what_it_must_break_within_fifty_seeds() {
     for bug in Bug::ALL {
         let seen = (0..SEEDS).find_map(|seed| {
             let run = bug.scenario(bug.plant(Setup::honest(voters(seed)))).run(seed);
-            // A panic may be anything, and so may a directory that no longer opens: what follows proves nothing.
+            // Ignore runs with a panic or a directory that does not open: their other violations may have any
+            // cause.
             let opens = |violation: &Violation| !violation.seen.contains("it does not start");
             let is_clean = run.panics.is_empty() && run.violations.iter().all(opens);
             run.violations.into_iter().find(|violation| is_clean && bug.is_seen_in(violation))

@@ -1,4 +1,5 @@
-//! Checkpoint notes of real nodes on real files are thinned while these run, with ages of seconds instead of hours.
+//! Tests the thinning of checkpoint notes on running nodes with real files, with ages of seconds instead of
+//! hours.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -26,11 +27,11 @@ type Notes = BTreeMap<TreeSize, u64>;
 /// Notes by node.
 type Made = BTreeMap<u64, Notes>;
 
-async fn begin() -> Scene {
-    Scene::begin(|options: &mut ClusterOptions| {
+async fn bootstrap() -> Scene {
+    Scene::bootstrap(|options: &mut ClusterOptions| {
         options.timings.checkpoints = AGES;
-        options.timings.sync_point = Duration::from_millis(300);
-        options.timings.world_dump = Duration::from_secs(2);
+        options.timings.recovery_point = Duration::from_millis(300);
+        options.timings.state_dump = Duration::from_secs(2);
         options.limits.log_segment_bytes = 256 * 1024;
         options.limits.log_keep_bytes = 0;
     })
@@ -43,7 +44,7 @@ fn time_s(checkpoint: &Checkpoint) -> u64 {
     times[(times.len() - 1) / 2]
 }
 
-/// Submits for a while, a few records at a time, and notes what nodes have cosigned.
+/// Submits a few records at a time for a while, and adds the nodes' cosigned checkpoints to `made`.
 async fn load(scene: &mut Scene, time: Duration, ids: &[u64], made: &mut Made) -> TreeSize {
     let end = Instant::now() + time;
     loop {
@@ -76,13 +77,14 @@ fn check_sound(dir: &Path) -> Report {
     report
 }
 
-/// Segments of the notes made last: of three seconds and what was not yet due.
+/// The number of segments of recent notes: those of the last three seconds, and those not yet due for
+/// thinning.
 fn segments(dir: &Path) -> usize {
     let names = fs::read_dir(dir.join("ledger/checkpoints")).expect("it is there");
     names.filter(|name| name.as_ref().is_ok_and(|name| name.path().is_file())).count()
 }
 
-/// Holds the notes of a stopped node against the rule.
+/// Checks the notes of a stopped node against the thinning rule.
 fn check_kept(scene: &Scene, id: u64, made: &Notes) -> Notes {
     let dir = scene.dir(id);
     let identity = Identity::load(&FileDisk, &dir).expect("it is readable").expect("it has one");
@@ -114,22 +116,23 @@ fn check_kept(scene: &Scene, id: u64, made: &Notes) -> Notes {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn notes_are_thinned_in_a_running_node_and_receipts_restart_and_catch_up_go_on() {
-    let (mut scene, mut made) = (begin().await, Made::new());
+    let (mut scene, mut made) = (bootstrap().await, Made::new());
     let size = load(&mut scene, Duration::from_secs(6), &[1, 3], &mut made).await;
     for id in 1..=3 {
         assert!(!scene.dir(id).join("ledger/checkpoints/00000000").exists(), "node {id} thins");
     }
     check_receipts(&scene, size).await;
-    // A member that is away while values are derived and the log goes: it comes back by files, and keeps its notes.
+    // A member is offline while a snapshot is certified and the log is purged. It installs the snapshot, and
+    // keeps its notes.
     scene.stop(3).await;
     check_sound(&scene.dir(3));
     let last_known = scene.cluster.node(1).status().last_log_index;
     load(&mut scene, Duration::from_secs(3), &[1], &mut made).await;
-    // More than a segment of the log, so that it can go.
+    // Write more than a log segment, so that one can be purged.
     for _ in 0..8 {
         scene.submit(1, 300).await;
     }
-    let derived = scene.derive_leaf().await;
+    let snapshot_size = scene.derive_leaf().await;
     for node in scene.cluster.running() {
         until("the log is purged", || node.status().purged_index > last_known).await;
     }
@@ -137,7 +140,7 @@ async fn notes_are_thinned_in_a_running_node_and_receipts_restart_and_catch_up_g
     scene.start(3).await;
     let node = scene.cluster.node(3);
     until("it has caught up", || node.status().size >= size).await;
-    assert_eq!(node.status().offered_size, Some(derived), "by files, not by the log");
+    assert_eq!(node.status().offered_size, Some(snapshot_size), "by files, not by the log");
     let size = load(&mut scene, Duration::from_secs(8), &[1, 3], &mut made).await;
     check_receipts(&scene, size).await;
     for id in 1..=3 {
@@ -149,7 +152,7 @@ async fn notes_are_thinned_in_a_running_node_and_receipts_restart_and_catch_up_g
         assert!(kept < seen, "node {id} keeps {kept} notes, {seen} were seen");
     }
     let kept = check_kept(&scene, 1, &made[&1]);
-    let at_or_above = |notes: &Notes| notes.range(derived..).next().map(|(size, _)| *size);
+    let at_or_above = |notes: &Notes| notes.range(snapshot_size..).next().map(|(size, _)| *size);
     assert!(at_or_above(&kept) <= at_or_above(&made[&1]), "the derived point's note is kept");
     check_kept(&scene, 3, &made[&3]);
     for id in 1..=3 {

@@ -1,6 +1,7 @@
 //! Reads a member's data directory without keys, peers or a network.
 //!
-//! This file is added to `muniment-raft` of commit 30fe4a2, because it needs that crate's private replay code.
+//! This file is added to `muniment-raft` of commit 30fe4a2, because it needs that crate's private replay
+//! code.
 
 use std::error::Error;
 use std::path::Path;
@@ -38,7 +39,8 @@ pub struct OfflineLedger {
 }
 
 impl OfflineLedger {
-    /// Opens `path` and applies what a crash left in the Raft log alone. This changes the directory: pass a copy.
+    /// Opens `path` and applies what a crash left in the Raft log alone. This changes the directory: pass a
+    /// copy.
     pub fn open(path: &Path, identity: &Identity, founding: &Founding) -> Result<Self, Failure> {
         let dir = DataDir::open(Arc::new(FileDisk), path, identity)?;
         let (_writer, log, _) = raft_log::open(dir.disk(), &dir.raft_dir(), raft_log::Options::default())?;

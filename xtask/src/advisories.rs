@@ -7,7 +7,7 @@ use crate::clients::Language;
 use crate::part::{self, Outcome};
 use crate::tools;
 
-/// Checks Rust, Go, npm and Java, each also if another fails.
+/// Checks Rust, Go, npm and Java, even if one of them fails.
 pub(crate) fn check(root: &Path) -> Outcome {
     let mut npm = Command::new("npm");
     npm.args(["audit", "--package-lock-only", "--omit=dev"]).current_dir(root.join("explorer"));
@@ -18,7 +18,7 @@ pub(crate) fn check(root: &Path) -> Outcome {
 
 fn rust(root: &Path) -> Result<Outcome, String> {
     let mut deny = tools::like_cargo(tools::python_tool(root, "cargo-deny")?);
-    // sled brings crates that are no longer maintained. That alone is no vulnerability.
+    // sled depends on unmaintained crates. That alone is not a vulnerability.
     let options = ["--locked", "--all-features", "check", "--warn=unmaintained", "advisories"];
     Ok(part::check(deny.args(options)))
 }

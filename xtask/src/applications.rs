@@ -7,7 +7,8 @@ use crate::clients::Language;
 use crate::part::{self, Outcome};
 use crate::{compat, dist, files, tools};
 
-/// The jars' contents, the example as it is shipped, and the oldest combinations.
+/// Tests the jars' contents, the example as it is shipped, and the oldest combinations of Spring Boot and
+/// gRPC.
 ///
 /// # Errors
 /// If the tests cannot be started.
@@ -23,7 +24,7 @@ pub(crate) fn usual(root: &Path, unpacked_archive: &Path) -> Result<Outcome, Str
     Ok(runtime.and(compat::unittest(root, "python3", &tests, &tools::tests()?, &paths)))
 }
 
-/// The other combinations.
+/// Tests the other combinations of Spring Boot and gRPC.
 pub(crate) fn others(root: &Path) -> Outcome {
     let check = || {
         let package = files::Scratch::new("package")?;

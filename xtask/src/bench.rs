@@ -1,4 +1,5 @@
-//! `cargo xtask bench`: Muniment and etcd under the same loads, in turns, so that a drifting machine affects both.
+//! `cargo xtask bench`: Muniment and etcd under the same loads, in turns, so that a drifting machine affects
+//! both.
 
 mod plot;
 mod spread;
@@ -34,7 +35,7 @@ const LOADS: [Load; 3] = [
     Load { title: "Median latency, 1 caller", name: "single-1", etcd: ["1", "1"], figure: MEDIAN },
 ];
 
-/// What one load gave in each round: Muniment's figure, and etcd's.
+/// The results of one load in each round: Muniment's figure, and etcd's.
 type Pairs = Vec<[f64; 2]>;
 
 /// Builds both systems, measures, prints a table and draws the plot.
@@ -107,7 +108,7 @@ impl Bench {
         )
     }
 
-    /// The same of a new etcd cluster.
+    /// The JSON report of a run on a new etcd cluster.
     fn etcd(&self, load: &Load) -> Result<String, String> {
         let (data, mut driver) = (self.dir.join("data"), Command::new(self.dir.join("etcdload")));
         files::empty_dir(&data)?;

@@ -14,7 +14,7 @@ const UNLIMITED: [&str; 2] = ["rate.records_per_second=1000000000", "rate.bytes_
 /// The JVM otherwise sizes its heap by the machine's memory, and keeps whatever it has once touched.
 const JAVA_HEAP: &str = "-Xmx256m";
 
-/// The lines that a benchmark program printed in each round, by their first word.
+/// The numbers that a benchmark program printed in each round, keyed by the name that starts each line.
 type Figures = BTreeMap<String, Vec<Vec<u64>>>;
 
 /// Builds and runs the three programs, and prints a table.
@@ -74,9 +74,9 @@ pub(crate) fn run() -> Result<(), String> {
 
 /// What one program prints after writing to a new ledger, and after verifying a receipt.
 fn measure(root: &Path, program: &[OsString], munimentd: &Path, ledger: &Path) -> Result<String, String> {
-    let command = |verb: &str| {
+    let command = |subcommand: &str| {
         let mut command = Command::new(&program[0]);
-        command.args(&program[1..]).arg(verb);
+        command.args(&program[1..]).arg(subcommand);
         command
     };
     let members = Members::start(munimentd, ledger)?;
@@ -107,7 +107,7 @@ impl Members {
         part::succeed(Command::new(munimentd).args(["dev", "--files-only", "--data"]).arg(dir))?;
         let mut members = Self(Vec::new());
         for bureau in ["hefei", "bozhou", "wuhu"] {
-            let mut serve = dev_ledger::ending_with_us(munimentd);
+            let mut serve = dev_ledger::exiting_with_parent(munimentd);
             serve.args(["serve", "--config"]).arg(dir.join(bureau).join("munimentd.toml"));
             serve.args(UNLIMITED.iter().flat_map(|setting| ["--set", setting])).stderr(Stdio::null());
             members.0.push(serve.spawn().map_err(files::at(munimentd))?);

@@ -8,12 +8,12 @@ use std::process::Command;
 use crate::part::{self, Outcome};
 use crate::{files, tools};
 
-/// Where Go's programs go. By the slash at its end `go build` makes the directory.
+/// The directory of the Go tools. The trailing slash makes `go build` create it.
 const GO_TOOLS: &str = "target/go/bin/";
 /// Where Go's code is committed.
 const GO_CODE: &str = "clients/go/gen";
 
-/// Whether the committed Go code is what the schema gives.
+/// Checks that the committed Go code matches the schema.
 pub(crate) fn check_go(root: &Path) -> Outcome {
     let compared = generate(root).and_then(|fresh| {
         let (fresh, committed) = (files(&fresh)?, files(&root.join(GO_CODE))?);

@@ -1,4 +1,5 @@
-//! The parts that hold the current build to earlier releases. Their tests are in `tests/compat`.
+//! The parts that test the current build's compatibility with earlier releases. Their tests are in
+//! `tests/compat`.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -19,7 +20,8 @@ pub(crate) fn released(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// Go and Java programs of every release. It builds in `clients/java`, so it must not run beside the part `java`.
+/// Go and Java programs of every release. It builds in `clients/java`, so it must not run beside the part
+/// `java`.
 pub(crate) fn libraries(root: &Path) -> Outcome {
     let check = || {
         tools::java()?;
@@ -79,7 +81,7 @@ pub(crate) fn format_8001(root: &Path) -> Outcome {
     python(root, &["test_export_8001"], "MUNIMENT_RELEASED", programs)
 }
 
-/// Both ways to install.
+/// Tests installing from the release archive and with `cargo install`.
 pub(crate) fn package(root: &Path) -> Outcome {
     python(root, &["test_package"], "MUNIMENT_ARCHIVE", dist::build())
 }
@@ -112,7 +114,7 @@ fn releases(root: &Path) -> Result<Vec<PathBuf>, String> {
     entries.map(|entry| entry.map(|entry| entry.path()).map_err(files::at(&releases))).collect()
 }
 
-/// The schema's style, and that it breaks no release's.
+/// Lints the schema, and checks that it is compatible with every release's.
 pub(crate) fn proto(root: &Path) -> Outcome {
     let check = || {
         let buf = tools::python_tool(root, "buf")?;

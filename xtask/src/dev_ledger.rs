@@ -1,4 +1,4 @@
-//! A ledger for tests in other languages: `munimentd dev` as a process of ours.
+//! A ledger for tests in other languages: `munimentd dev` as a child process.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -7,9 +7,9 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-/// A ledger of two members and more is up within this.
+/// The time allowed for the ledger to start.
 const START_MAX: Duration = Duration::from_secs(60);
-/// A node promises to stop within 25 seconds.
+/// The time allowed for stopping. A node stops within 25 seconds.
 const STOP_MAX: Duration = Duration::from_secs(30);
 
 /// A running ledger. Dropping it ends the process, by its id, and removes its files.
@@ -27,7 +27,7 @@ impl DevLedger {
         if dir.exists() {
             fs::remove_dir_all(&dir).map_err(|error| format!("{}: {error}", dir.display()))?;
         }
-        let mut child = ending_with_us(munimentd)
+        let mut child = exiting_with_parent(munimentd)
             .args(["dev", "--suite", suite, "--data"])
             .arg(&dir)
             .stdout(Stdio::piped())
@@ -54,7 +54,7 @@ impl DevLedger {
         &self.dir
     }
 
-    /// Asks the process to stop, and ends it when it does not.
+    /// Sends SIGTERM, and kills the process if it does not exit in time.
     fn stop(&mut self) -> std::io::Result<()> {
         if self.child.try_wait()?.is_some() {
             return Ok(());
@@ -86,9 +86,9 @@ impl Drop for DevLedger {
     }
 }
 
-/// A program that the kernel tells to stop when we are killed, and nothing of ours runs any more: by setpriv, where there
-/// is one, which gives way to the program under the same id.
-pub(crate) fn ending_with_us(program: &Path) -> Command {
+/// A command whose process gets SIGTERM when this one dies, even without running destructors. It uses
+/// `setpriv` if that is installed, which executes the program under the same process ID.
+pub(crate) fn exiting_with_parent(program: &Path) -> Command {
     let mut setpriv = Command::new("setpriv");
     let probe = setpriv.args(["--pdeathsig", "TERM"]).arg("true").status();
     if !probe.is_ok_and(|status| status.success()) {
@@ -105,7 +105,7 @@ fn lines_of(child: &mut Child) -> Receiver<String> {
     if let Some(output) = child.stdout.take() {
         std::thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
-                // Nobody listens any more once the ledger is up.
+                // The receiver is dropped once the ledger is up.
                 drop(sender.send(line));
             }
         });

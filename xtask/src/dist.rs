@@ -73,8 +73,8 @@ pub(crate) fn pack(programs: &Path, out: &Path) -> Result<PathBuf, String> {
     Ok(archive)
 }
 
-/// Puts a client library and its examples into `staged`, at their paths in the archive. Go's library is its source,
-/// and Java's is a Maven repository.
+/// Puts a client library and its examples into `staged`, at their paths in the archive. Go's library is its
+/// source, and Java's is a Maven repository.
 ///
 /// # Errors
 /// Says which step failed.
@@ -97,7 +97,8 @@ pub(crate) fn stage_library(language: Language, staged: &Path) -> Result<(), Str
     }
 }
 
-/// Copies the tracked files below some paths. An operator's overlay in deploy/ may have untracked keys beside it.
+/// Copies the tracked files below some paths. An operator's overlay in deploy/ may have untracked keys beside
+/// it.
 fn copy_tracked(paths: &[&str], to: &Path) -> Result<(), String> {
     let root = tools::root();
     let tracked = part::output(Command::new("git").args(["ls-files", "-z"]).args(paths).current_dir(&root))?;

@@ -11,13 +11,13 @@ use crate::{files, tools, verifier};
 /// The built files. They are committed, so that building Muniment needs no Node.
 pub(crate) const ASSETS: &str = "crates/muniment/assets";
 
-/// Builds the embedded files anew.
+/// Rebuilds the embedded files.
 pub(crate) fn rebuild(root: &Path) -> Result<(), String> {
     prepare(root)?;
     part::succeed(&mut npm(root, &["run", "build"]))
 }
 
-/// Prettier, tsc and ESLint find nothing, and the embedded files are what the sources give.
+/// Runs Prettier, tsc and ESLint, and checks that the embedded files match their sources.
 pub(crate) fn sources(root: &Path) -> Outcome {
     let check = || {
         prepare(root)?;

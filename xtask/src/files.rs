@@ -25,7 +25,7 @@ impl Drop for Scratch {
     }
 }
 
-/// Puts the path before an error.
+/// Prefixes an error with the path.
 pub(crate) fn at(path: &Path) -> impl Fn(io::Error) -> String {
     move |error| format!("{}: {error}", path.display())
 }

@@ -7,7 +7,7 @@ use std::process::Command;
 use crate::version::VERSION;
 use crate::{dist, files, part, third_party, tools};
 
-/// The image's name. A registry's comes before it when it is pushed.
+/// The image's name. Pushing it adds a registry prefix.
 const TAG: &str = concat!("localhost/muniment:", env!("CARGO_PKG_VERSION"));
 
 /// Where the time zones are, on this machine and in the image.
@@ -18,13 +18,14 @@ const ZONES: &str = "/usr/share/zoneinfo";
 pub(crate) enum Build {
     /// For operators.
     Release,
-    /// Quickly, for tests of what is around them.
+    /// Unoptimised, to test the image and the manifests quickly.
     Debug,
 }
 
-/// Builds the programs and their image; answers the archive, which `docker load`, `podman load` and `ctr images import` read.
+/// Builds the programs and their image. Returns the archive, which `docker load`, `podman load` and
+/// `ctr images import` read.
 ///
-/// Times and owners of files are left out, so that the same programs make the same image.
+/// File times and owners are omitted, so that the same programs give the same image.
 ///
 /// # Errors
 /// Says which step failed.
@@ -39,7 +40,7 @@ pub(crate) fn build(build: Build) -> Result<PathBuf, String> {
     stage(&programs, &context.join("root"))?;
     let store = |command: &str| {
         let mut buildah = Command::new("buildah");
-        // A store of its own: nothing of the machine's is read or changed.
+        // Use a separate store, so that the machine's own is neither read nor changed.
         buildah.arg("--root").arg(work.join("store")).arg("--runroot").arg(work.join("run"));
         buildah.args(["--storage-driver", "vfs", command]);
         buildah
@@ -52,7 +53,7 @@ pub(crate) fn build(build: Build) -> Result<PathBuf, String> {
     image.args(["--quiet", "--isolation", "chroot", "--timestamp", "0", "--tag", TAG, "--file"]);
     part::succeed(image.arg(file).arg(&context))?;
     let archive = work.join("muniment.tar");
-    // It adds to an archive that is there.
+    // buildah would add to an existing archive.
     if archive.exists() {
         fs::remove_file(&archive).map_err(|error| format!("{}: {error}", archive.display()))?;
     }
@@ -67,7 +68,7 @@ fn commit(programs: &Path) -> Result<String, String> {
     Ok(version.split(['(', ')']).nth(1).unwrap_or_default().to_owned())
 }
 
-/// Puts together what the image holds.
+/// Collects the image's files in `root`.
 fn stage(programs: &Path, root: &Path) -> Result<(), String> {
     files::remove_dir(root)?;
     let mut system_files = vec![stage_zones(root)?];

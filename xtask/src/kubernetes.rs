@@ -1,5 +1,5 @@
-//! What operators apply: on a real Kubernetes and under a real systemd, both in namespaces of their own
-//! on this machine.
+//! Tests the deployment files on a real Kubernetes and under a real systemd, each in its own namespaces on
+//! this machine.
 
 use std::fs;
 use std::path::Path;
@@ -9,17 +9,17 @@ use crate::image::{self, Build};
 use crate::part::{self, Outcome};
 use crate::tools;
 
-/// How `can-run.sh` ends where the lab can't run.
-const CANNOT: i32 = 3;
+/// The exit code of `can-run.sh` if the lab cannot run on this machine.
+const CANNOT_RUN: i32 = 3;
 
 /// Where the lab lives. Its programs stay there for the next run.
 const LAB: &str = "target/kubernetes";
 
-/// Why the lab does not run here, as the part's outcome; none if it does.
+/// The part's outcome if the lab cannot run here, or `None` if it can.
 fn obstacle(tests: &Path) -> Option<Outcome> {
     match Command::new(tests.join("lab/can-run.sh")).output() {
         Ok(output) if output.status.success() => None,
-        Ok(output) if output.status.code() == Some(CANNOT) => {
+        Ok(output) if output.status.code() == Some(CANNOT_RUN) => {
             Some(Outcome::skipped(&String::from_utf8_lossy(&output.stdout).trim_end()))
         }
         Ok(output) => Some(Outcome::broken(&String::from_utf8_lossy(&output.stderr))),
@@ -35,7 +35,7 @@ pub(crate) fn prepare(root: &Path) -> Outcome {
     obstacle(&tests).unwrap_or_else(|| prepare("lab/up.sh").and(prepare("manifests.sh")))
 }
 
-/// Runs members by the committed manifests, unit and documents.
+/// Runs members from the committed manifests, systemd unit and guides.
 pub(crate) fn run(root: &Path) -> Outcome {
     let tests = root.join("tests/kubernetes");
     if let Some(outcome) = obstacle(&tests) {

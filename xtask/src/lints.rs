@@ -53,7 +53,7 @@ pub(crate) fn licences(root: &Path) -> Outcome {
     }
 }
 
-/// actionlint, which has shellcheck read the workflows' commands.
+/// Runs actionlint, which also passes the workflows' commands to shellcheck.
 pub(crate) fn workflows(root: &Path) -> Outcome {
     let check = || {
         let mut actionlint =

@@ -14,7 +14,8 @@ const SKIPPED: &str = ", the rest SKIPPED: the reason is above";
 pub(crate) struct Outcome {
     passed: u64,
     failed: u64,
-    /// This machine can't run the part. That is no failure, but it must not look like a pass either.
+    /// Whether this machine could not run some checks. That is not a failure, but it must not look like a
+    /// pass either.
     skipped: bool,
 }
 
@@ -53,7 +54,7 @@ impl Outcome {
         self.failed == 0 && (self.passed > 0 || self.skipped)
     }
 
-    /// Both together.
+    /// Combines two outcomes.
     pub(crate) fn and(self, other: Self) -> Self {
         Self {
             passed: self.passed + other.passed,
@@ -62,7 +63,8 @@ impl Outcome {
         }
     }
 
-    /// A runner that exits non-zero without naming a failed test (it did not compile, say) counts as one failure.
+    /// A runner that exits non-zero without naming a failed test (it did not compile, say) counts as one
+    /// failure.
     pub(crate) fn with_exit(mut self, success: bool) -> Self {
         if !success && self.failed == 0 {
             self.failed = 1;
@@ -87,7 +89,7 @@ pub(crate) fn check(command: &mut Command) -> Outcome {
     }
 }
 
-/// A command without which nothing can be checked.
+/// Runs a command that must succeed.
 ///
 /// # Errors
 /// Says which command did not succeed.
@@ -113,7 +115,8 @@ pub(crate) fn output(command: &mut Command) -> Result<String, String> {
     }
 }
 
-/// nextest or Playwright: counts its JUnit report, and repeats what tests that passed said they SKIPPED.
+/// Runs nextest or Playwright, counts its JUnit report, and repeats the SKIPPED messages of tests that
+/// passed.
 pub(crate) fn junit(command: &mut Command, report: &Path) -> Outcome {
     // A report of an earlier run must not count.
     drop(fs::remove_file(report));
@@ -146,14 +149,14 @@ pub(crate) fn go_test(command: &mut Command) -> Outcome {
     })
 }
 
-/// Maven's surefire: sums the reports that it writes, one a class of tests.
+/// Runs Maven's surefire, and sums its reports, of which there is one for each test class.
 pub(crate) fn surefire(command: &mut Command, reports: &[PathBuf]) -> Outcome {
     // Reports of an earlier run must not count.
     if let Err(error) = reports.iter().try_for_each(|dir| crate::files::remove_dir(dir)) {
         return Outcome::broken(&error);
     }
     let success = check(command).is_green();
-    // Without reports nothing was run: the exit says so.
+    // If there are no reports, no test ran, and the exit status decides.
     let files = reports.iter().flat_map(fs::read_dir).flatten().flatten().map(|entry| entry.path());
     let texts = files.filter(|path| path.extension().is_some_and(|end| end == "xml"));
     let texts = texts.filter_map(|path| fs::read_to_string(path).ok());
@@ -161,7 +164,8 @@ pub(crate) fn surefire(command: &mut Command, reports: &[PathBuf]) -> Outcome {
     sum.with_exit(success)
 }
 
-/// Counts of one report: attributes of the element that begins with `start`. A skipped test is neither passed nor failed.
+/// Counts of one report: attributes of the element that begins with `start`. A skipped test is neither passed
+/// nor failed.
 fn of_report(text: &str, start: &str) -> Outcome {
     let element = text.split_once(start).map_or("", |(_, after)| after);
     let element = element.split('>').next().unwrap_or_default();

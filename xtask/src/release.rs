@@ -55,8 +55,8 @@ impl Source {
         let mut git = Command::new("git");
         git.args(["archive", "--output"]).arg(&archive).arg(&self.commit);
         part::succeed(git.current_dir(tools::root()))?;
-        // -m dates the files now. All commits share one build directory, and cargo would take files with their
-        // commit's date for the unchanged sources of whatever it built last.
+        // `-m` sets the files' times to now. All commits share one build directory, and with their commit's
+        // date cargo would mistake the files for the unchanged sources of its last build.
         part::succeed(Command::new("tar").arg("-xmf").arg(&archive).current_dir(&self.dir))?;
         fs::remove_file(&archive).map_err(files::at(&archive))
     }

@@ -27,12 +27,12 @@ pub(crate) fn alone(root: &Path) -> Outcome {
 
 /// The tests that repeat something, with many repetitions.
 pub(crate) fn soak(root: &Path) -> Outcome {
-    let filter = "group(simulation) | test(comebacks::)";
+    let filter = "group(simulation) | test(rejoin_kills::)";
     run(root, "soak", filter, &[("MUNIMENT_SEEDS", "200"), ("KILLS", "40")])
 }
 
 fn run(root: &Path, profile: &str, filter: &str, variables: &[(&str, &str)]) -> Outcome {
-    // One test gives a caller a wrong clock, and says SKIPPED where it can't.
+    // One test needs faketime to give a caller a wrong clock, and reports SKIPPED without it.
     if let Err(error) = tools::debian_packages(&[("faketime", "faketime")], "faketime") {
         println!("{error}");
     }

@@ -41,7 +41,8 @@ pub(crate) fn haproxy() -> Result<(), String> {
     tools::debian_packages(&[("/usr/sbin/haproxy", "haproxy")], "HAProxy")
 }
 
-/// Builds the Go and Java drivers, and returns the command of a script. The Rust driver is among the `programs`.
+/// Builds the Go and Java drivers, and returns the command of a script. The Rust driver is among the
+/// `programs`.
 fn script(root: &Path, name: &str, programs: &Path) -> Result<Command, String> {
     let (drivers, java) = (root.join("target/drivers"), Language::Java.library(root));
     files::empty_dir(&drivers)?;

@@ -1,8 +1,8 @@
 //! `cargo xtask test`: the parts of the test run, and which of them run side by side.
 //!
-//! Tests of clusters mostly wait for elections and time-outs, while compilers and linters keep a core busy. A full run
-//! therefore has stages, each with lanes that run at the same time. Lanes that only compute get the lowest priority, so
-//! that they cannot starve a test that depends on the clock.
+//! Tests of clusters mostly wait for elections and time-outs, while compilers and linters keep a core busy. A
+//! full run therefore has stages, each with lanes that run at the same time. Lanes that only compute get the
+//! lowest priority, so that they cannot starve a test that depends on the clock.
 
 use std::fs::{self, File};
 use std::path::Path;

@@ -1,5 +1,6 @@
-//! A verifier in Python that was written from `docs/reference/data-format.md` alone, held against ours: on the shared vectors, on receipts of
-//! running ledgers in every suite, and on thousands of changes of these.
+//! Compares our verifier with one in Python that was written from `docs/reference/data-format.md` alone. Both
+//! run on the shared vectors, on receipts of running ledgers in every suite, and on thousands of mutations of
+//! these.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,10 +15,10 @@ const PACKAGES: [(&str, &str); 2] = [("cryptography==46.0.3", "cryptography"), (
 const SUITES: [&str; 3] = ["blake3", "sha256", "sm3"];
 /// Where the cases are written.
 const CASES: &str = "target/verifier";
-/// Changes of each suite's receipts.
-const CHANGES: &str = "3400";
+/// The number of mutations of each suite's receipts.
+const MUTATIONS: &str = "3400";
 
-/// Both verifiers agree on every file.
+/// Checks that both verifiers agree on every file.
 pub(crate) fn run(root: &Path) -> Outcome {
     let compare = || {
         let python = tools::python(root, &PACKAGES)?;
@@ -29,14 +30,15 @@ pub(crate) fn run(root: &Path) -> Outcome {
     compare().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// Our notes, proofs and roots under Go's own libraries for transparency logs.
+/// Checks our notes, proofs and roots with Go's transparency log libraries.
 pub(crate) fn c2sp(root: &Path) -> Outcome {
     part::go_test(
         Command::new("go").args(["test", "-v", "-count=1", "./..."]).current_dir(root.join("tests/c2sp")),
     )
 }
 
-/// The directory with `SUITE.jsonl` for each suite, and `epochs.jsonl`. In a full run, an earlier part has written them.
+/// The directory with `SUITE.jsonl` for each suite, and `epochs.jsonl`. In a full run, an earlier part has
+/// written them.
 pub(crate) fn mutated_receipts(root: &Path) -> Result<PathBuf, String> {
     if std::env::var_os(tools::IS_BUILT).is_none() {
         write_cases(root)?;
@@ -51,23 +53,25 @@ fn write_cases(root: &Path) -> Result<Vec<PathBuf>, String> {
     of_suites.chain([cases_across_epochs(&programs, &dir)]).collect()
 }
 
-/// The same of the demo's receipts from before a bureau joins, after that, and after a founder has left, with the
-/// first trust file. The scene fails unless our verifier accepts all three.
+/// Writes cases from the demo's receipts before a bureau joins, after that, and after a founder has left,
+/// with the first trust file. The demo scene fails unless our verifier accepts all three.
 fn cases_across_epochs(programs: &Path, dir: &Path) -> Result<PathBuf, String> {
     let (demo, mut play) = (dir.join("demo"), Command::new(programs.join("muniment")));
     part::succeed(play.args(["demo", "--scenes", "1,8", "--dir"]).arg(&demo).stdout(Stdio::null()))?;
     let file = |name: &str| demo.join("membership").join(name);
     let receipts = ["before", "joined", "after"].map(|name| file(&format!("receipt-{name}.txt")));
-    write_changes(programs, &file("trust.json"), &receipts, dir.join("epochs.jsonl"))
+    write_mutations(programs, &file("trust.json"), &receipts, dir.join("epochs.jsonl"))
 }
 
-/// Receipts of a ledger of one suite, changes of them, and what our verifier says of each, as a file.
+/// Writes a file of cases for one suite: a ledger's receipts, mutations of them, and our verifier's result
+/// for each.
 fn cases(root: &Path, programs: &Path, dir: &Path, suite: &str) -> Result<PathBuf, String> {
     let ledger = DevLedger::start(&programs.join("munimentd"), dir.join(format!("ledger-{suite}")), suite)?;
     let contexts = ledger.dir().join("contexts.toml");
     let mut receipts = Vec::new();
     for (leaf, record) in records(&root.join("tests/verifier/records"))?.iter().enumerate() {
-        // `3-bozhou-uses.json` is submitted by Bozhou, whose receipt is open, and read by another bureau, for which it is not.
+        // Bozhou submits `3-bozhou-uses.json` and gets an open receipt. Another bureau then gets a withheld
+        // one.
         let name = record.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         let bureau = name.split('-').nth(1).unwrap_or_default();
         let reader = if bureau == "wuhu" { "bozhou" } else { "wuhu" };
@@ -83,10 +87,10 @@ fn cases(root: &Path, programs: &Path, dir: &Path, suite: &str) -> Result<PathBu
         part::succeed(muniment(reader, &["receipt", "get", &leaf.to_string(), "--out"]).arg(&withheld))?;
         receipts.extend([open, withheld]);
     }
-    write_changes(programs, &ledger.dir().join("trust.json"), &receipts, dir.join(format!("{suite}.jsonl")))
+    write_mutations(programs, &ledger.dir().join("trust.json"), &receipts, dir.join(format!("{suite}.jsonl")))
 }
 
-fn write_changes(
+fn write_mutations(
     programs: &Path,
     trust: &Path,
     receipts: &[PathBuf],
@@ -94,7 +98,7 @@ fn write_changes(
 ) -> Result<PathBuf, String> {
     let file = fs::File::create(&path).map_err(|error| format!("{}: {error}", path.display()))?;
     let mut write = Command::new(programs.join("examples/verifier_cases"));
-    write.arg(CHANGES);
+    write.arg(MUTATIONS);
     part::succeed(write.arg(trust).args(receipts).stdout(file))?;
     Ok(path)
 }

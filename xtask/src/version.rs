@@ -70,7 +70,7 @@ fn with_version(text: &str, version: &str) -> String {
     })
 }
 
-/// Replaces the version that a text begins with. A reference such as `${project.version}` is none.
+/// Replaces the version at the start of a text. A reference such as `${project.version}` is left unchanged.
 fn replace_leading(text: &str, version: &str) -> String {
     let value = text.trim_start().trim_start_matches("<version>");
     if !value.starts_with(|first: char| first.is_ascii_digit()) {

@@ -1,4 +1,4 @@
-//! One call: at which member, how often, and until when.
+//! The routing, retries and deadline of one call.
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -18,36 +18,38 @@ use crate::member::{Bureau, Member};
 use crate::options::RetryPolicy;
 use crate::tls::{DialError, Dialler};
 
-/// What a member is given beyond the deadline that it was told, so that its own answer comes first.
+/// How long the client waits beyond the deadline that it sent, so that the member's own response arrives
+/// first.
 const GRACE: Duration = Duration::from_millis(250);
 
-/// Said with a refusal that another member of the same bureau might not have made.
-const ALONE: &str =
+/// Appended to a refusal that another member of the same bureau might not have made.
+const NO_OTHER_SIGNER: &str =
     ". The other endpoints belong to other bureaus and do not accept this client's unsigned writes";
 
-/// Whether a call changes the ledger.
+/// The type of a call, which decides how it is routed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {
-    /// It does not.
+    /// A read.
     Read,
-    /// It does not, and the endpoint at this position gave a bad answer, so the ones after it are asked first.
+    /// A read after the endpoint at this position gave a bad response. The endpoints after it are tried
+    /// first.
     ReadAfter(usize),
-    /// It does not, and only the first endpoint may see it.
+    /// A read that only the first endpoint may see.
     Private,
-    /// It does, under this request id.
+    /// A write with this request ID, which the client's own member must sign.
     Write(RequestId),
-    /// It does, and the client can sign it for a member of another bureau.
+    /// A write that the client can sign itself for a member of another bureau.
     Signed(RequestId),
 }
 
 impl Purpose {
-    /// That of a query. An unproven one promises not to reach other bureaus.
+    /// The purpose of a query. An unproven query must not reach other bureaus.
     pub(crate) const fn of_query(unproven: bool) -> Self {
         if unproven { Self::Private } else { Self::Read }
     }
 
-    /// Updates the routing after a fault at a member. Returns whether the call should go on at the next member,
-    /// although the refusal itself would not say so.
+    /// Updates the routing after a fault at a member. Returns whether to try the next member, even if the
+    /// refusal's reason does not call for that.
     pub(crate) fn reroute(&mut self, member: &Member, fault: &Fault) -> bool {
         let Fault::Refused(report) = fault else { return false };
         match (*self, report.reason) {
@@ -68,19 +70,19 @@ impl Purpose {
     }
 }
 
-/// An answer, and who gave it.
-pub(crate) struct Answered<T> {
-    pub(crate) answer: T,
+/// A response, and the member that sent it.
+pub(crate) struct Reply<T> {
+    pub(crate) response: T,
     pub(crate) member: Arc<Member>,
 }
 
-/// Why one try brought no answer.
+/// Why one attempt failed.
 pub(crate) enum Fault {
     /// Nothing was sent.
     Dial(DialError),
     /// A member refused.
     Refused(ErrorReport),
-    /// No member's word; the request may have arrived.
+    /// A gRPC error without a member's error report. The request may have arrived.
     Bare { code: Code, message: String },
 }
 
@@ -90,20 +92,21 @@ pub(crate) struct Caller {
     pub(crate) dialler: Dialler,
     pub(crate) deadline: Duration,
     pub(crate) retry: RetryPolicy,
-    /// Whose turn it is.
+    /// The round-robin counter for the own bureau's members.
     next: AtomicUsize,
-    /// The address of the leader, where it was named and is one of the members.
+    /// The leader's address, if a response named it and it is a configured endpoint.
     leader: std::sync::Mutex<Option<String>>,
 }
 
-/// What the tries of a call have brought.
+/// The results of a call's attempts so far.
 #[derive(Default)]
-struct Tried {
+struct Attempts {
     tries: u32,
-    /// Whether one of them may have written.
+    /// Whether an attempt may have written.
     is_unknown: bool,
     refused: Option<(String, ErrorReport)>,
-    /// A refusal to sign for another bureau's client: the call's error only where nothing else went wrong.
+    /// A refusal to sign for another bureau's client. It becomes the call's error only if nothing else
+    /// failed.
     foreign: Option<(String, ErrorReport)>,
     others_failed: bool,
     /// A member that refused the caller's certificate, and why.
@@ -122,8 +125,8 @@ impl Caller {
         Self { members, dialler, deadline, retry, next: AtomicUsize::new(0), leader: Default::default() }
     }
 
-    /// Members in the order in which to try them: the own bureau's in turn, unknown ones, the others, and avoided
-    /// ones last. Among equals a write prefers the leader. An unsigned write leaves out those of other bureaus.
+    /// The order in which to try members: the own bureau's in rotation, unknown ones, the others, and avoided
+    /// ones last. Among equals a write prefers the leader. An unsigned write skips members of other bureaus.
     pub(crate) fn order(&self, purpose: Purpose) -> Vec<Arc<Member>> {
         let mut order = self.members.clone();
         match purpose {
@@ -139,7 +142,7 @@ impl Caller {
             let leader = self.leader.lock().unwrap_or_else(std::sync::PoisonError::into_inner).clone();
             order.sort_by_key(|member| (member.bureau(), leader.as_ref() != Some(&member.address)));
         }
-        order.retain(|member| self.is_asked(member, purpose));
+        order.retain(|member| self.is_candidate(member, purpose));
         if order.len() > 1 {
             order.iter().filter(|member| member.is_avoided()).for_each(|member| member.probe(&self.dialler));
         }
@@ -152,17 +155,18 @@ impl Caller {
         left / if matches!(purpose, Purpose::Signed(_)) && self.members.len() > 1 { 3 } else { 2 }
     }
 
-    /// The purpose of a read that repeats one which a member answered badly.
+    /// The purpose for repeating a read after this member gave a bad response.
     pub(crate) fn after(&self, member: &Arc<Member>) -> Purpose {
         self.members.iter().position(|it| Arc::ptr_eq(it, member)).map_or(Purpose::Read, Purpose::ReadAfter)
     }
 
-    /// Whether a member is one of those to try.
-    fn is_asked(&self, member: &Member, purpose: Purpose) -> bool {
+    /// Whether a member may be tried for this purpose.
+    fn is_candidate(&self, member: &Member, purpose: Purpose) -> bool {
         !matches!(purpose, Purpose::Write(_)) || may_sign(member, &self.members)
     }
 
-    /// Follows a leader hint. Only to members that the caller named: an answer makes nobody dial anywhere.
+    /// Follows a leader hint, but only to a configured endpoint: a response must never make the client dial a
+    /// new address.
     pub(crate) fn hint(&self, address: &str) {
         if self.members.iter().any(|member| member.address == address) {
             let mut leader = self.leader.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
@@ -172,14 +176,14 @@ impl Caller {
         }
     }
 
-    /// Calls until there is an answer, a refusal that a retry would not change, or no time left.
+    /// Retries until there is a response or a permanent refusal, or the attempts or the time run out.
     pub(crate) async fn call<R, T, F, Fut>(
         &self,
         name: &'static str,
         mut purpose: Purpose,
         request: R,
         send: F,
-    ) -> Result<Answered<T>, Error>
+    ) -> Result<Reply<T>, Error>
     where
         R: Clone,
         F: Fn(Channel, Request<R>) -> Fut,
@@ -188,37 +192,37 @@ impl Caller {
         let began = Instant::now();
         let end = began + self.deadline;
         let is_unsigned = matches!(purpose, Purpose::Write(_));
-        let mut tried = Tried::default();
+        let mut tried = Attempts::default();
         let (mut attempt, attempts) = (1, self.retry.attempts.max(1));
         'rounds: for round in 0.. {
             let mut pause = self.retry.pause(round);
-            let (mut is_shut_out, mut is_reached) = (true, false);
+            let (mut all_refused, mut is_reached) = (true, false);
             for member in self.order(purpose) {
                 let left = end.saturating_duration_since(Instant::now());
                 if left.is_zero() {
                     break 'rounds;
                 }
-                // The rest is kept for another try: a member that hangs must not use it all up.
+                // Reserve time for another attempt, in case this member hangs.
                 let limit = if attempt < attempts { self.share(purpose, left) } else { left };
                 tried.tries += 1;
                 let fault = match self.once(&member, request.clone(), limit, &send).await {
-                    Ok(answer) => return Ok(Answered { answer, member }),
+                    Ok(response) => return Ok(Reply { response, member }),
                     Err(fault) => fault,
                 };
-                is_shut_out &= matches!(fault, Fault::Dial(DialError::CertificateRefused(_)));
+                all_refused &= matches!(fault, Fault::Dial(DialError::CertificateRefused(_)));
                 is_reached |= !matches!(fault, Fault::Dial(_));
                 let is_rerouted = purpose.reroute(&member, &fault);
-                let goes_on = tried.note(purpose, &member, fault, name, is_rerouted)?;
-                match goes_on {
+                let step = tried.note(purpose, &member, fault, name, is_rerouted)?;
+                match step {
                     Next::Member => {}
-                    Next::Round(asked) => {
-                        pause = pause.max(asked);
+                    Next::Round(retry_after) => {
+                        pause = pause.max(retry_after);
                         break;
                     }
                 }
             }
             let is_foreign = self.members.iter().all(|member| member.bureau() == Bureau::Other);
-            if is_shut_out || (is_foreign && matches!(purpose, Purpose::Write(_))) {
+            if all_refused || (is_foreign && matches!(purpose, Purpose::Write(_))) {
                 break;
             }
             let left = end.saturating_duration_since(Instant::now());
@@ -231,15 +235,15 @@ impl Caller {
         let mut error = tried.into_error(name, purpose, began.elapsed());
         if let Error::Refused(refusal) = &mut error
             && is_unsigned
-            && self.signs_alone(&refusal.endpoint)
+            && self.is_only_signer(&refusal.endpoint)
         {
-            refusal.report.message.push_str(ALONE);
+            refusal.report.message.push_str(NO_OTHER_SIGNER);
         }
         Err(error)
     }
 
     /// Whether a member is the only one of several endpoints that signs for this client.
-    fn signs_alone(&self, endpoint: &str) -> bool {
+    fn is_only_signer(&self, endpoint: &str) -> bool {
         let is_alone = |member: &Arc<Member>| {
             member.bureau() == if member.address == endpoint { Bureau::Own } else { Bureau::Other }
         };
@@ -269,19 +273,19 @@ impl Caller {
         let left = end.saturating_duration_since(Instant::now()).max(Duration::from_millis(1));
         let mut request = Request::new(request);
         request.set_timeout(left);
-        // Known only now that there is a connection. A write is signed or not accordingly.
+        // The member's bureau is known only after connecting. It decides whether the client signs a write.
         request.extensions_mut().insert(member.bureau());
-        let answered = timeout(left + GRACE, send(channel, request)).await;
-        let answered = answered.unwrap_or_else(|_| Err(Status::deadline_exceeded("no response in time")));
-        match answered {
+        let reply = timeout(left + GRACE, send(channel, request)).await;
+        let reply = reply.unwrap_or_else(|_| Err(Status::deadline_exceeded("no response in time")));
+        match reply {
             Ok(response) => {
-                member.answered();
+                member.responded();
                 Ok(response.into_inner())
             }
             Err(status) => {
                 let fault = Fault::of(&status);
                 match &fault {
-                    Fault::Refused(_) => member.answered(),
+                    Fault::Refused(_) => member.responded(),
                     Fault::Dial(_) | Fault::Bare { .. } => member.failed().await,
                 }
                 Err(fault)
@@ -290,35 +294,35 @@ impl Caller {
     }
 }
 
-/// Whether a member may sign for this caller, as far as is known of all of them. One that was not reached yet may be of the own bureau: it is
-/// waited for, and no other bureau's is asked again meanwhile.
+/// Whether to send an unsigned write to a member. A member that was not reached yet may be of the client's
+/// bureau, so the client waits for it and skips other bureaus' members. If all belong to other bureaus, any
+/// may be tried.
 fn may_sign(member: &Member, members: &[Arc<Member>]) -> bool {
     let is_foreign = |member: &Member| member.bureau() == Bureau::Other;
     !is_foreign(member) || members.iter().all(|member| is_foreign(member))
 }
 
-/// Members that refused the caller's certificate, one after another: what stays open for as long as its caller likes has to
-/// know when no retry helps.
+/// The members that refused the client's certificate in consecutive faults. Streams and watches use this to
+/// detect that no retry will help.
 #[derive(Default)]
-pub(crate) struct ShutOut {
-    /// Their addresses.
-    by: BTreeSet<String>,
+pub(crate) struct CertificateRefusals {
+    addresses: BTreeSet<String>,
 }
 
-impl ShutOut {
-    /// Takes note of a fault; whether by now every member that is asked has refused the certificate.
+impl CertificateRefusals {
+    /// Records a fault, and returns whether every candidate member has now refused the certificate.
     pub(crate) fn note(&mut self, caller: &Caller, purpose: Purpose, member: &Member, fault: &Fault) -> bool {
         if !matches!(fault, Fault::Dial(DialError::CertificateRefused(_))) {
-            self.by.clear();
+            self.addresses.clear();
             return false;
         }
-        self.by.insert(member.address.clone());
-        let mut asked = caller.members.iter().filter(|member| caller.is_asked(member, purpose));
-        asked.all(|member| self.by.contains(&member.address))
+        self.addresses.insert(member.address.clone());
+        let mut asked = caller.members.iter().filter(|member| caller.is_candidate(member, purpose));
+        asked.all(|member| self.addresses.contains(&member.address))
     }
 }
 
-/// Where a call goes on after a fault.
+/// How a call continues after a fault.
 enum Next {
     /// At the next member, at once.
     Member,
@@ -326,11 +330,11 @@ enum Next {
     Round(Duration),
 }
 
-impl Tried {
-    /// Takes note of a fault.
+impl Attempts {
+    /// Records a fault.
     ///
     /// # Errors
-    /// The call's error, where trying again changes nothing.
+    /// The call's error, if a retry cannot help.
     fn note(
         &mut self,
         purpose: Purpose,
@@ -354,7 +358,7 @@ impl Tried {
                 }
                 Ok(Next::Member)
             }
-            // Nobody else's node signs for this caller: only the others are asked from now on.
+            // This member does not sign for this client, so try only the others from now on.
             Fault::Refused(report) if is_write && report.reason == Reason::AttributionRequired => {
                 member.learn(Bureau::Other);
                 self.foreign = Some((endpoint.clone(), report));
@@ -363,7 +367,8 @@ impl Tried {
             Fault::Refused(report) => {
                 let retry = if is_rerouted { Retry::Elsewhere } else { retry_of(report.reason) };
                 self.is_unknown |= is_write && written_of(report.reason) == Written::Unknown;
-                // A refusal of these very bytes is the same at each try; any other says nothing about an earlier one.
+                // Invalid bytes are refused at every attempt. Any other refusal does not show that an earlier
+                // attempt wrote nothing.
                 let is_definite =
                     retry == Retry::No && (!self.is_unknown || report.code() == Code::InvalidArgument);
                 if is_definite {
@@ -402,7 +407,7 @@ impl Tried {
     }
 }
 
-/// Whether a code without a member's word is what a lost answer looks like.
+/// Whether a gRPC code without an error report may mean a lost response.
 pub(crate) fn is_lost(code: Code) -> bool {
     matches!(code, Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled | Code::Unknown)
 }
@@ -431,7 +436,8 @@ impl std::fmt::Display for Fault {
 mod tests {
     use super::*;
 
-    /// While the own bureau's member restarted, writes went to another one's, and were refused there until the deadline.
+    /// While the own bureau's member restarts, writes must not go to other members, which would refuse them
+    /// until the deadline.
     #[test]
     fn a_member_that_was_not_reached_yet_is_waited_for() {
         let members = ["own", "other", "third"].map(|address| Arc::new(Member::new(address.to_owned())));

@@ -1,4 +1,4 @@
-//! The client: cheap to clone, one set of connections and one pin for all clones.
+//! The client. It is cheap to clone, and all clones share the connections and the pin.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -7,13 +7,13 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_proto::bounds::ANSWER_BYTES_MAX;
+use muniment_proto::bounds::RESPONSE_BYTES_MAX;
 use muniment_proto::header::Header;
 use muniment_proto::v1::ledger_service_client::LedgerServiceClient;
 use muniment_proto::{FieldError, v1};
 use tonic::transport::Channel;
 
-use crate::call::{Answered, Caller, Purpose};
+use crate::call::{Caller, Purpose, Reply};
 use crate::consistency::Comparisons;
 use crate::error::Error;
 use crate::evidence::EvidenceError;
@@ -24,7 +24,8 @@ use crate::signer::Signer;
 use crate::tls::Dialler;
 use crate::verifier::Verifier;
 
-/// How far a clock may be off before request ids follow the ledger's time instead: well below the window of two minutes.
+/// The clock error above which request IDs use the ledger's time instead. It is well below the window of two
+/// minutes.
 const CLOCK_TOLERANCE_MS: u64 = 30_000;
 
 /// A client of one ledger.
@@ -53,7 +54,7 @@ impl std::fmt::Debug for Client {
 }
 
 impl Client {
-    /// Reads certificate, key, authorities and trust file. Connects to nobody yet.
+    /// Reads certificate, key, authorities and trust file. It does not connect yet.
     ///
     /// # Errors
     /// [`OptionsError`] names the file or the option.
@@ -106,13 +107,13 @@ impl Client {
         self.inner.verifier.trust()
     }
 
-    /// The bureau in whose name records are submitted that name no submitter.
+    /// The default submitter, for records that name none.
     #[must_use]
     pub fn bureau(&self) -> Option<BureauNumber> {
         self.inner.bureau
     }
 
-    /// Where this client keeps what must outlive it.
+    /// The directory for this client's persistent state.
     #[must_use]
     pub fn state_dir(&self) -> Option<&Path> {
         self.inner.state_dir.as_deref()
@@ -121,8 +122,8 @@ impl Client {
     /// The last verified checkpoint of the ledger, from the state directory or this process.
     ///
     /// # Errors
-    /// [`Error::State`] if the pin can't be read or does not verify. A pin of an epoch that the trust file lacks
-    /// verifies only after a call, such as [`Self::checkpoint`], has fetched the handovers.
+    /// [`Error::State`] if the pin can't be read or does not verify. A pin of an epoch that the trust file
+    /// lacks verifies only after a call, such as [`Self::checkpoint`], has fetched the handovers.
     pub fn pinned(&self) -> Result<Option<Checkpoint>, Error> {
         let verify = |checkpoint: &Checkpoint| {
             self.inner.verifier.checkpoint(checkpoint).map_err(|error| error.to_string())
@@ -155,7 +156,7 @@ impl Client {
         UnixMillis(now().0.saturating_add_signed(self.inner.clock_offset_ms.load(Ordering::Relaxed)))
     }
 
-    /// Follows the ledger's time where this machine's is far from it.
+    /// Adopts the ledger's time if this machine's clock is far from it.
     pub(crate) fn follow_clock(&self, ledger_time: UnixMillis) {
         let now = now();
         let offset = if now.0.abs_diff(ledger_time.0) > CLOCK_TOLERANCE_MS {
@@ -166,14 +167,14 @@ impl Client {
         self.inner.clock_offset_ms.store(offset, Ordering::Relaxed);
     }
 
-    /// Checks an answer's header, and follows its hint.
+    /// Checks a response's header, and follows its leader hint.
     pub(crate) fn header(
         &self,
         call: &'static str,
         endpoint: &str,
         header: Option<v1::ResponseHeader>,
     ) -> Result<Header, Error> {
-        let header = Header::try_from(header).map_err(|fault| broken(call, endpoint, fault))?;
+        let header = Header::try_from(header).map_err(|fault| malformed(call, endpoint, fault))?;
         self.verifier().header(&header).map_err(|fault| Error::evidence(call, endpoint, fault))?;
         if let Some(leader) = &header.leader {
             self.caller().hint(&leader.client_address);
@@ -188,7 +189,7 @@ impl Client {
         purpose: Purpose,
         request: R,
         send: F,
-    ) -> Result<Answered<T>, Error>
+    ) -> Result<Reply<T>, Error>
     where
         R: Clone,
         F: Fn(LedgerServiceClient<Channel>, tonic::Request<R>) -> Fut,
@@ -200,15 +201,15 @@ impl Client {
 
 /// The ledger's service on a connection.
 pub(crate) fn ledger(channel: Channel) -> LedgerServiceClient<Channel> {
-    LedgerServiceClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
+    LedgerServiceClient::new(channel).max_decoding_message_size(RESPONSE_BYTES_MAX)
 }
 
-/// An answer that breaks the schema.
-pub(crate) fn broken(call: &'static str, endpoint: &str, fault: FieldError) -> Error {
+/// The error for a response that violates the schema.
+pub(crate) fn malformed(call: &'static str, endpoint: &str, fault: FieldError) -> Error {
     Error::Answer { call, endpoint: endpoint.to_owned(), fault }
 }
 
-/// Evidence that does not hold.
+/// The error for evidence that fails verification.
 pub(crate) fn refuted(call: &'static str, endpoint: &str, fault: EvidenceError) -> Error {
     Error::evidence(call, endpoint, fault)
 }

@@ -1,4 +1,4 @@
-//! What each member says for itself.
+//! Calls that go to every member: status and checkpoints.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,28 +13,29 @@ use tokio::time::Instant;
 
 use crate::call::Fault;
 use crate::client::{Client, ledger, refuted};
-use crate::consistency::Asked;
+use crate::consistency::Source;
 use crate::error::Error;
 use crate::member::Member;
 
-/// The checkpoint that one member shows.
+/// One member's newest checkpoint.
 #[derive(Debug)]
 pub struct MemberCheckpoint {
     /// The member's address.
     pub endpoint: String,
-    /// Its newest cosigned checkpoint: verified, and consistent with the pin and so with every other member's.
+    /// Its newest cosigned checkpoint: verified, and consistent with the pin and so with every other
+    /// member's.
     pub checkpoint: Result<Checkpoint, Error>,
 }
 
 impl Client {
-    /// Asks every member for its status, side by side, each once: what it says is its own word. Needs an administrator's
-    /// certificate.
+    /// Requests every member's status concurrently, without retries. The responses have no proof. Needs an
+    /// administrator's certificate.
     pub async fn status(&self) -> Vec<(String, Result<admin::GetStatusResponse, Error>)> {
         self.statuses(admin::GetStatusRequest { ask_members: false }).await
     }
 
-    /// The same after the members have asked each other, so that what they say of each other holds now. That takes them up to 3 s where
-    /// one does not answer.
+    /// As [`Self::status`], but the members first poll each other, so that their reports on each other are
+    /// current. That takes up to 3 s if one does not respond.
     pub async fn status_now(&self) -> Vec<(String, Result<admin::GetStatusResponse, Error>)> {
         self.statuses(admin::GetStatusRequest { ask_members: true }).await
     }
@@ -56,16 +57,17 @@ impl Client {
     ) -> Result<admin::GetStatusResponse, Error> {
         const CALL: &str = "GetStatus";
         let (caller, began) = (self.caller(), Instant::now());
-        let answered = caller.once(member, request, caller.deadline, |channel, request| async move {
+        let reply = caller.once(member, request, caller.deadline, |channel, request| async move {
             ClusterServiceClient::new(channel).get_status(request).await
         });
-        let answer = answered.await.map_err(|fault| Self::alone(CALL, member, fault, began.elapsed()))?;
-        self.header(CALL, &member.address, answer.header.clone())?;
-        Ok(answer)
+        let response =
+            reply.await.map_err(|fault| Self::member_error(CALL, member, fault, began.elapsed()))?;
+        self.header(CALL, &member.address, response.header.clone())?;
+        Ok(response)
     }
 
-    /// Compares the newest checkpoints of all members with the pin, one after another. The pin goes on to the newest, so that
-    /// members that hold here are consistent with each other.
+    /// Compares each member's newest checkpoint with the pin, one after another. The pin advances to the
+    /// newest, so the members that pass are consistent with each other.
     pub async fn compare_checkpoints(&self) -> Vec<MemberCheckpoint> {
         let mut found = Vec::with_capacity(self.caller().members.len());
         for member in &self.caller().members {
@@ -75,33 +77,34 @@ impl Client {
         found
     }
 
-    /// Asks every endpoint for its newest checkpoint, side by side, and compares each with the pin. The header is
-    /// that node's own word. Unlike [`Self::status`], this needs no administrator's certificate.
+    /// Requests every endpoint's newest checkpoint concurrently, and compares each with the pin. The header
+    /// has no proof. Unlike [`Self::status`], this needs no administrator's certificate.
     pub async fn progress(&self) -> Vec<(String, Result<(Header, Checkpoint), Error>)> {
-        let mut asked = Vec::new();
+        let mut calls = Vec::new();
         for member in &self.caller().members {
-            asked.push(async move { (member.address.clone(), self.checkpoint_of(member).await) });
+            calls.push(async move { (member.address.clone(), self.checkpoint_of(member).await) });
         }
-        join_all(asked).await
+        join_all(calls).await
     }
 
     async fn checkpoint_of(&self, member: &Member) -> Result<(Header, Checkpoint), Error> {
         const CALL: &str = "GetCheckpoint";
         let (caller, began) = (self.caller(), Instant::now());
         let request = v1::GetCheckpointRequest { min_size: 0 };
-        let answered = caller.once(member, request, caller.deadline, |channel, request| async move {
+        let reply = caller.once(member, request, caller.deadline, |channel, request| async move {
             ledger(channel).get_checkpoint(request).await
         });
-        let answer = answered.await.map_err(|fault| Self::alone(CALL, member, fault, began.elapsed()))?;
-        let header = self.header(CALL, &member.address, answer.header)?;
-        let offered = Checkpoint::parse(&answer.checkpoint);
+        let response =
+            reply.await.map_err(|fault| Self::member_error(CALL, member, fault, began.elapsed()))?;
+        let header = self.header(CALL, &member.address, response.header)?;
+        let offered = Checkpoint::parse(&response.checkpoint);
         let offered = offered.map_err(|error| refuted(CALL, &member.address, error.into()))?;
-        self.take(CALL, &member.address, offered.clone(), Asked::Newest).await?;
+        self.accept_checkpoint(CALL, &member.address, offered.clone(), Source::Newest).await?;
         Ok((header, offered))
     }
 
-    /// The error of a call to one member only.
-    pub(crate) fn alone(call: &'static str, member: &Member, fault: Fault, waited: Duration) -> Error {
+    /// Converts the fault of a call to a single member into an error.
+    pub(crate) fn member_error(call: &'static str, member: &Member, fault: Fault, waited: Duration) -> Error {
         let endpoint = member.address.clone();
         match fault {
             Fault::Refused(report) => Error::refused(call, &endpoint, report),

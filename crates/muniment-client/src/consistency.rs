@@ -1,4 +1,4 @@
-//! Proves that the checkpoints a client meets are consistent with its pin, and advances the pin.
+//! Proves that the checkpoints a client receives are consistent with its pin, and advances the pin.
 
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
@@ -9,20 +9,21 @@ use muniment_core::{Reason, TreeSize};
 use muniment_proto::proof::ConsistencyProof;
 use muniment_proto::{metadata, v1};
 
-use crate::call::{Answered, Purpose};
-use crate::client::{Client, broken};
+use crate::call::{Purpose, Reply};
+use crate::client::{Client, malformed};
 use crate::error::{Class, Error};
 use crate::verifier::{forked, rolled_back};
 
-/// The most checkpoints that are proven side by side. The pin remembers twice as many.
-const TOGETHER_MAX: usize = 32;
+/// The maximum number of checkpoints that are proven concurrently. The pin's cache holds twice as many.
+const WAITING_MAX: usize = 32;
 
-/// What a checkpoint came with.
+/// Where a checkpoint came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Asked {
-    /// A receipt: an older one is as good, and those that were met before are not asked about again.
+pub(crate) enum Source {
+    /// A receipt or another proof. It may be older than the pin, and is not proven again if it was proven
+    /// before.
     Receipt,
-    /// The question for the newest: an older one may be all that is left after a rollback.
+    /// A request for the newest checkpoint. One that is older than the pin may mean a rollback.
     Newest,
 }
 
@@ -37,7 +38,7 @@ pub(crate) struct Comparisons {
 impl Comparisons {
     fn wait(&self, offered: &Checkpoint) {
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
-        if waiting.len() < TOGETHER_MAX {
+        if waiting.len() < WAITING_MAX {
             waiting.entry(offered.body.size).or_insert_with(|| offered.clone());
         }
     }
@@ -49,55 +50,57 @@ impl Comparisons {
 }
 
 impl Client {
-    /// Whether this very checkpoint was verified and proven consistent with the pin before.
-    pub(crate) fn has_met(&self, checkpoint: &CheckpointBody) -> bool {
-        self.pins().has_met(checkpoint)
+    /// Whether this exact checkpoint was already verified and proven consistent with the pin.
+    pub(crate) fn is_proven(&self, checkpoint: &CheckpointBody) -> bool {
+        self.pins().is_proven(checkpoint)
     }
 
-    /// Takes in a checkpoint: verifies it, proves it consistent with the pin, and pins it if it is newer. Answers the newest.
-    pub(crate) async fn take(
+    /// Verifies a checkpoint, proves it consistent with the pin, and pins it if it is newer. Returns the
+    /// newest checkpoint.
+    pub(crate) async fn accept_checkpoint(
         &self,
         call: &'static str,
         endpoint: &str,
         offered: Checkpoint,
-        asked: Asked,
+        source: Source,
     ) -> Result<Checkpoint, Error> {
         let pins = self.pins();
         let known = || {
             let newest = pins.newest()?;
             let is_known =
-                newest.body == offered.body || (asked == Asked::Receipt && pins.has_met(&offered.body));
+                newest.body == offered.body || (source == Source::Receipt && pins.is_proven(&offered.body));
             is_known.then_some(newest)
         };
         if let Some(newest) = known() {
             return Ok(newest);
         }
-        if asked == Asked::Receipt {
+        if source == Source::Receipt {
             self.comparisons().wait(&offered);
         }
         let _turn = self.comparisons().turn.lock().await;
-        if asked == Asked::Receipt && known().is_none() {
-            Box::pin(self.take_waiting(call, endpoint)).await?;
+        if source == Source::Receipt && known().is_none() {
+            Box::pin(self.prove_waiting(call, endpoint)).await?;
         }
         if let Some(newest) = known() {
             return Ok(newest);
         }
-        let newest = self.take_in(call, endpoint, &offered).await?;
-        pins.meet(&offered.body);
+        let newest = self.prove_and_pin(call, endpoint, &offered).await?;
+        pins.mark_proven(&offered.body);
         Ok(newest)
     }
 
-    /// Proves all waiting checkpoints in one round trip, and stores the pin once. A checkpoint that fails is left for
-    /// its own task, which repeats the proof and reports the fault.
-    async fn take_waiting(&self, call: &'static str, endpoint: &str) -> Result<(), Error> {
-        let is_open = |it: &Checkpoint| !self.has_met(&it.body) && self.verifier().checkpoint(it).is_ok();
-        let mut older: Vec<Checkpoint> = self.comparisons().take().filter(is_open).collect();
+    /// Proves all waiting checkpoints in one round trip, and stores the pin once. A checkpoint that fails is
+    /// left for its own task, which repeats the proof and reports the fault.
+    async fn prove_waiting(&self, call: &'static str, endpoint: &str) -> Result<(), Error> {
+        let is_unproven =
+            |it: &Checkpoint| !self.is_proven(&it.body) && self.verifier().checkpoint(it).is_ok();
+        let mut older: Vec<Checkpoint> = self.comparisons().take().filter(is_unproven).collect();
         let Some(newest) = older.pop().filter(|_| !older.is_empty()) else { return Ok(()) };
         let proofs = join_all(older.iter().map(|it| self.prove(&newest.body, &it.body, &newest.body)));
-        match join(self.take_in(call, endpoint, &newest), proofs).await {
+        match join(self.prove_and_pin(call, endpoint, &newest), proofs).await {
             (Ok(_), proofs) => {
                 let proven = older.iter().zip(proofs).filter(|(_, proof)| proof.is_ok());
-                proven.map(|(it, _)| it).chain([&newest]).for_each(|it| self.pins().meet(&it.body));
+                proven.map(|(it, _)| it).chain([&newest]).for_each(|it| self.pins().mark_proven(&it.body));
                 Ok(())
             }
             (Err(error), _) if error.class() == Class::Unavailable => Err(error),
@@ -105,15 +108,16 @@ impl Client {
         }
     }
 
-    /// [`Self::take`] of a checkpoint that was not met before, one at a time.
-    async fn take_in(
+    /// The part of [`Self::accept_checkpoint`] for a checkpoint that is not proven yet. Only one task runs it
+    /// at a time.
+    async fn prove_and_pin(
         &self,
         call: &'static str,
         endpoint: &str,
         offered: &Checkpoint,
     ) -> Result<Checkpoint, Error> {
         let fault = |fault| Error::evidence(call, endpoint, fault);
-        self.reach(offered).await?;
+        self.learn_epoch(offered).await?;
         self.verifier().checkpoint(offered).map_err(fault)?;
         let pins = self.pins();
         loop {
@@ -129,12 +133,12 @@ impl Client {
                 if new.root != old.root {
                     return Err(fault(forked(old, new, "both have the same size".to_owned())));
                 }
-                pins.note(&pinned);
+                pins.set_newest(&pinned);
                 return Ok(pinned);
             }
             if new.size < old.size {
                 self.prove(old, new, old).await?;
-                pins.note(&pinned);
+                pins.set_newest(&pinned);
                 return Ok(pinned);
             }
             self.prove(old, old, new).await?;
@@ -144,7 +148,7 @@ impl Client {
         }
     }
 
-    /// Proves that the tree of `newer` begins with that of `older`; one of the two is `pinned`.
+    /// Proves that the tree of `older` is a prefix of that of `newer`; one of the two is `pinned`.
     async fn prove(
         &self,
         pinned: &CheckpointBody,
@@ -156,25 +160,25 @@ impl Client {
             return Ok(());
         }
         let offered = if pinned == newer { older } else { newer };
-        // A proof that does not hold may be one member's fault: another one is asked before it counts as a fork.
+        // An invalid proof may be one member's fault, so try another member before reporting a fork.
         let mut why = String::new();
         let mut endpoint = String::new();
         let mut purpose = Purpose::Read;
         for _ in 0..2 {
             let request = v1::GetConsistencyProofRequest { from_size: older.size.0, to_size: newer.size.0 };
-            let answered = self.call(CALL, purpose, request, |mut ledger, request| async move {
+            let reply = self.call(CALL, purpose, request, |mut ledger, request| async move {
                 ledger.get_consistency_proof(request).await
             });
-            let Answered { answer, member } = match answered.await {
-                Ok(answered) => answered,
-                Err(error) => return Err(self.is_rollback(error, pinned)),
+            let Reply { response, member } = match reply.await {
+                Ok(reply) => reply,
+                Err(error) => return Err(self.map_rollback(error, pinned)),
             };
-            self.header(CALL, &member.address, answer.header.clone())?;
-            let proof =
-                ConsistencyProof::try_from(&answer).map_err(|fault| broken(CALL, &member.address, fault))?;
-            let of_these = proof.from == older.size && proof.to == newer.size;
+            self.header(CALL, &member.address, response.header.clone())?;
+            let proof = ConsistencyProof::try_from(&response)
+                .map_err(|fault| malformed(CALL, &member.address, fault))?;
+            let sizes_match = proof.from == older.size && proof.to == newer.size;
             match self.verifier().consistency(older, newer, &proof.path) {
-                Ok(()) if of_these => return Ok(()),
+                Ok(()) if sizes_match => return Ok(()),
                 Ok(()) => "the proof is for other sizes".clone_into(&mut why),
                 Err(error) => why = error.to_string(),
             }
@@ -184,8 +188,9 @@ impl Client {
         Err(Error::evidence(CALL, &endpoint, forked(pinned, offered, why)))
     }
 
-    /// A size beyond the tree, of which a cosigned checkpoint exists, is a rollback; any other error is itself.
-    pub(crate) fn is_rollback(&self, error: Error, pinned: &CheckpointBody) -> Error {
+    /// If a member reports that a cosigned size is beyond its tree, converts that error to a rollback. Other
+    /// errors are unchanged.
+    pub(crate) fn map_rollback(&self, error: Error, pinned: &CheckpointBody) -> Error {
         match error {
             Error::Refused(refusal) if refusal.report.reason == Reason::ResumePointUnavailable => {
                 let found = refusal.report.number(metadata::TREE_SIZE);
@@ -195,8 +200,8 @@ impl Client {
         }
     }
 
-    /// Asks whether the tree still has as many leaves as the pin says.
-    pub(crate) async fn insist_on_pin(&self) -> Result<(), Error> {
+    /// Checks that the ledger's tree is still at least as large as the pin.
+    pub(crate) async fn check_pin(&self) -> Result<(), Error> {
         match self.pin().await? {
             Some(pinned) => self.prove(&pinned.body, &pinned.body, &pinned.body).await,
             None => Ok(()),

@@ -1,4 +1,4 @@
-//! Why a call failed: by reason, with what, where, and what to do.
+//! The client's errors: what failed, where, and what to do.
 
 use std::time::Duration;
 
@@ -28,80 +28,80 @@ pub struct Refusal {
 /// Why a call failed.
 #[derive(Debug, Error)]
 pub enum Error {
-    /// The options; nothing was sent.
+    /// The options are invalid; nothing was sent.
     #[error(transparent)]
     Options(#[from] OptionsError),
-    /// A record that no ledger would take; nothing was sent.
+    /// The record is invalid; nothing was sent.
     #[error(transparent)]
     Record(#[from] RecordError),
     /// The system gave no random numbers; nothing was sent.
     #[error("cannot generate a random blind or request ID: {0}")]
     Random(getrandom::Error),
-    /// Members refused, the last one with this reason. Whether something was written is the reason's to say.
+    /// Members refused, the last one with this reason. The reason says whether anything was written.
     #[error("{} at {}: {}: {}", .0.call, .0.endpoint, .0.report.reason, .0.report.message)]
     Refused(Box<Refusal>),
-    /// It may or may not have been written, also after retries. Send exactly the same again, later.
+    /// The write may or may not have happened, even after retries. Send exactly the same request again later.
     #[error("{call}: the outcome of the write is unknown after {tries} attempts; last error: {last}")]
     OutcomeUnknown {
         /// The call.
         call: &'static str,
-        /// The request id to send again; that of a stream's first unanswered record.
+        /// The request ID to resend. For a stream, it is that of the first record without a result.
         request_id: RequestId,
-        /// Tries.
+        /// The number of attempts.
         tries: u32,
-        /// What the last one said.
+        /// The last attempt's error.
         last: String,
     },
-    /// No member could be reached, or none answered a read; nothing was written.
+    /// No member could be reached, or none responded to a read; nothing was written.
     #[error("{call}: no member responded within {} ms: {last}", .waited.as_millis())]
     Unreachable {
         /// The call.
         call: &'static str,
         /// How long it was tried.
         waited: Duration,
-        /// What was tried last, member by member.
+        /// The last endpoint that was tried, with its error.
         last: String,
     },
-    /// A member refused this client's certificate, and no other answered; nothing was sent.
+    /// A member refused this client's certificate, and no other responded; nothing was sent.
     #[error("{call} at {endpoint}: the member refused this client's certificate: {why}")]
     CertificateRefused {
         /// The call.
         call: &'static str,
-        /// Who refused it.
+        /// The member that refused it.
         endpoint: String,
-        /// What the member's alert says.
+        /// The reason in the member's TLS alert.
         why: String,
     },
-    /// Something answered that is no member, or is of another build.
+    /// The endpoint is not a member, or runs an incompatible build.
     #[error("{call} at {endpoint}: {code:?}: {message}")]
     Foreign {
         /// The call.
         call: &'static str,
-        /// Where.
+        /// The endpoint.
         endpoint: String,
-        /// The code.
+        /// The gRPC status code.
         code: Code,
-        /// What it said.
+        /// The gRPC status message.
         message: String,
     },
-    /// An answer that breaks the schema.
+    /// A response violates the schema.
     #[error("{call} at {endpoint}: malformed response: {fault}")]
     Answer {
         /// The call.
         call: &'static str,
-        /// Who answered.
+        /// The member that responded.
         endpoint: String,
-        /// What is broken.
+        /// The malformed field.
         fault: FieldError,
     },
-    /// An answer that evidence contradicts.
+    /// A response failed verification.
     #[error("{call} at {endpoint}: {fault}")]
     Evidence {
         /// The call.
         call: &'static str,
-        /// Who answered.
+        /// The member that responded.
         endpoint: String,
-        /// What does not hold.
+        /// The check that failed.
         fault: Box<EvidenceError>,
     },
     /// The pinned checkpoint can't be read or written.
@@ -109,27 +109,27 @@ pub enum Error {
     State(#[from] StateError),
 }
 
-/// What sort of failure it is: the exit code of the command line.
+/// The category of a failure. It determines the command line's exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Class {
     /// Anything without a class of its own.
     Other,
     /// The caller's input is wrong.
     Malformed,
-    /// Evidence does not hold.
+    /// Evidence failed verification.
     Tampered,
-    /// No such thing.
+    /// The requested item does not exist.
     NotFound,
-    /// Nobody answered in time, or nothing can be said.
+    /// No member responded in time, or the result is undecidable.
     Unavailable,
     /// Not allowed.
     NotPermitted,
-    /// The ledger's state, or an earlier write, stands against it.
+    /// It conflicts with the ledger's state or an earlier write.
     Conflict,
 }
 
 impl Error {
-    /// The reason, where a member named one.
+    /// The error reason, if there is one.
     #[must_use]
     pub fn reason(&self) -> Option<Reason> {
         match self {
@@ -140,13 +140,13 @@ impl Error {
         }
     }
 
-    /// The leaf that was written all the same (REQUEST_ID_REUSED).
+    /// The leaf that was written despite the error (REQUEST_ID_REUSED).
     #[must_use]
     pub fn leaf(&self) -> Option<LeafIndex> {
         if let Self::Refused(refusal) = self { refusal.report.leaf() } else { None }
     }
 
-    /// The client's time and the ledger's, where they were too far from each other.
+    /// The client's time and the ledger's, if the error is that they differ too much.
     #[must_use]
     pub fn times(&self) -> Option<[UnixMillis; 2]> {
         let Self::Refused(refusal) = self else { return None };
@@ -203,7 +203,7 @@ impl Error {
         }
     }
 
-    /// No member answered; the last one may have refused the certificate.
+    /// The error when no member responded; the last one may have refused the certificate.
     pub(crate) fn unanswered(call: &'static str, endpoint: &str, fault: Fault, waited: Duration) -> Self {
         let endpoint = endpoint.to_owned();
         match fault {
@@ -236,7 +236,7 @@ fn class_of(code: Code) -> Class {
     }
 }
 
-/// What to do about a reason; docs/reference/errors.md says it at length.
+/// The remedy for a reason, in brief. See docs/reference/errors.md for details.
 #[must_use]
 pub const fn advice(reason: Reason) -> &'static str {
     match reason {

@@ -1,4 +1,4 @@
-//! What evidence can be found to be: an error here means that somebody lied, or that something was damaged.
+//! Verification errors. They mean that a member is dishonest or that data is damaged.
 
 use std::fmt;
 
@@ -30,10 +30,10 @@ impl fmt::Display for Summary {
     }
 }
 
-/// Why an answer is not believed. What was pinned stays pinned.
+/// Why a response failed verification. The pin is unchanged.
 #[derive(Debug, Error)]
 pub enum EvidenceError {
-    /// A receipt that does not hold, or that this trust file can't decide.
+    /// A receipt that is invalid, or undecidable with this trust file.
     #[error("receipt of leaf {leaf}: {} at step {}: {}", .failure.outcome.name(), .failure.step.name(), .failure.reason)]
     Receipt {
         /// The leaf that was asked for.
@@ -41,7 +41,7 @@ pub enum EvidenceError {
         /// What failed.
         failure: Failure,
     },
-    /// A receipt that holds, of something else than was asked for or submitted.
+    /// A valid receipt for another record than the one requested or submitted.
     #[error("receipt of leaf {leaf} is valid but does not match the request: its {what} differs")]
     OtherReceipt {
         /// The leaf that was asked for.
@@ -60,7 +60,7 @@ pub enum EvidenceError {
         /// The trust file's last.
         last: u64,
     },
-    /// A record whose parts do not belong together.
+    /// A record whose parts are inconsistent.
     #[error("leaf {leaf}: {error}")]
     Record {
         /// The leaf.
@@ -71,7 +71,7 @@ pub enum EvidenceError {
     /// A record that is not the one that was asked for.
     #[error("the member returned leaf {leaf}, which does not match the request: {what}")]
     OtherRecord {
-        /// The leaf that was answered.
+        /// The leaf that was returned.
         leaf: LeafIndex,
         /// What differs.
         what: String,
@@ -86,15 +86,15 @@ pub enum EvidenceError {
         /// What is wrong.
         error: ProofError,
     },
-    /// A leaf that is said to be sealed, without a proof of it.
+    /// A leaf that was delivered as sealed, but without a proof.
     #[error("leaf {0} was delivered without a proof of inclusion in a cosigned tree")]
     Unproven(LeafIndex),
-    /// An answer of another ledger.
+    /// A response from another ledger.
     #[error("the member serves ledger {found}, but the trust file is for {expected}")]
     OtherLedger {
-        /// The trust file's.
+        /// The trust file's ledger ID.
         expected: LedgerId,
-        /// The member's.
+        /// The member's ledger ID.
         found: LedgerId,
     },
     /// Leaves that are missing, come twice, or come in the wrong order.
@@ -113,36 +113,37 @@ pub enum EvidenceError {
         /// Where the list had to end.
         until: LeafIndex,
     },
-    /// The ledger has forgotten what it had: its tree is smaller than one that was cosigned.
+    /// The ledger was rolled back: its tree is smaller than a cosigned one.
     #[error(
         "the ledger was rolled back: the pinned checkpoint has {pinned}, but the member offered {offered}"
     )]
     RolledBack {
-        /// What was verified before.
+        /// The checkpoint that was verified before.
         pinned: Summary,
-        /// What the ledger has now.
+        /// A description of the ledger's current tree.
         offered: String,
     },
-    /// Two cosigned checkpoints of which neither begins with the other.
+    /// Two cosigned checkpoints of which neither is a prefix of the other.
     #[error("the ledger forked: the pinned checkpoint has {pinned}, but the member offered {offered}: {why}")]
     Forked {
-        /// What was verified before.
+        /// The checkpoint that was verified before.
         pinned: Summary,
-        /// What the ledger shows now.
+        /// The checkpoint that the member offered.
         offered: Summary,
-        /// What does not hold between them.
+        /// Why they are inconsistent.
         why: String,
     },
 }
 
 impl EvidenceError {
-    /// Whether the member speaks of another ledger than the trust file: the wrong file, and no lie that anybody could gain by.
+    /// Whether the member serves another ledger than the trust file's. This means a wrong trust file: a
+    /// member would gain nothing by such a lie.
     #[must_use]
     pub const fn is_of_another_ledger(&self) -> bool {
         matches!(self, Self::OtherLedger { .. })
     }
 
-    /// Whether it says that nothing can be said, rather than that something is wrong.
+    /// Whether the evidence could not be decided, rather than being invalid.
     #[must_use]
     pub fn is_undecidable(&self) -> bool {
         match self {

@@ -1,4 +1,5 @@
-//! The caller's certificate and key, read again for every connection: a service outlives its certificates.
+//! The client's certificate and key. They are reloaded for every connection, because a service outlives its
+//! certificates.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -12,14 +13,14 @@ use rustls_pki_types::CertificateDer;
 use crate::options::{IdentityFiles, OptionsError};
 use crate::tls::{certificates, fault, trust_domain, uri_of};
 
-/// What is shown to members.
+/// The certificate that the client presents to members.
 #[derive(Debug)]
 pub(crate) struct Identity {
     files: IdentityFiles,
     provider: Arc<CryptoProvider>,
-    /// Trust domain of the caller: stays the same for as long as the client lives.
+    /// The client's trust domain. It never changes during the client's lifetime.
     pub(crate) trust_domain: String,
-    /// Held to look and to replace, never while reading files.
+    /// Locked only to read or replace the value, never while reading files.
     current: Mutex<Arc<CertifiedKey>>,
 }
 
@@ -33,7 +34,8 @@ impl Identity {
         Ok(Arc::new(Self { files, provider, trust_domain, current }))
     }
 
-    /// Takes up what the files say now. What can't be used, half a rotation say, is told, and what was shown before stays.
+    /// Reloads the files. If they are unusable, as in the middle of a rotation, logs a warning and keeps the
+    /// current certificate.
     pub(crate) fn refresh(&self) {
         match self.read_again() {
             Ok(key) => *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(key),
@@ -53,7 +55,7 @@ impl Identity {
     }
 }
 
-/// The pair, and its trust domain.
+/// Reads the certificate chain and key, and returns them with their trust domain.
 fn read(files: &IdentityFiles, provider: &CryptoProvider) -> Result<(CertifiedKey, String), OptionsError> {
     let IdentityFiles { certificate, key: key_file } = files;
     let chain = certificates(certificate)?;
@@ -66,11 +68,11 @@ fn read(files: &IdentityFiles, provider: &CryptoProvider) -> Result<(CertifiedKe
     };
     match chain.iter().position(belongs) {
         Some(0) => {}
-        Some(place) => {
+        Some(position) => {
             let reason = format!(
                 "the key matches certificate number {} in the file: put that certificate first, followed by \
                  its issuers",
-                place + 1
+                position + 1
             );
             return Err(fault(certificate, &reason));
         }

@@ -12,8 +12,8 @@ use muniment_proto::record_filter::PAGE_SIZE_MAX;
 use muniment_proto::stored_record::StoredRecord;
 use muniment_proto::{FieldError, v1};
 
-use crate::call::{Answered, Purpose};
-use crate::client::{Client, broken, refuted};
+use crate::call::{Purpose, Reply};
+use crate::client::{Client, malformed, refuted};
 use crate::error::Error;
 use crate::evidence::EvidenceError;
 use crate::record::LedgerRecord;
@@ -26,25 +26,25 @@ const CALL: &str = "ListRecords";
 pub struct ListOptions {
     /// First leaf.
     pub from: LeafIndex,
-    /// Leaf after the last; none = the tree's size when the first page is answered.
+    /// The leaf after the last; `None` = the tree's size when the first page is served.
     pub until: Option<LeafIndex>,
     /// Which leaves; none = all.
     pub filter: Option<v1::RecordFilter>,
-    /// How fresh the answer must be.
+    /// How fresh the response must be.
     pub freshness: Freshness,
-    /// Records of a page; none = the server's default.
+    /// The number of records in a page; `None` = the server's default.
     pub page_size: Option<u32>,
 }
 
-/// A page as a member answered it.
-type Page = Result<Answered<v1::ListRecordsResponse>, Error>;
+/// A member's unverified response for one page.
+type Page = Result<Reply<v1::ListRecordsResponse>, Error>;
 
-/// Where a list is.
+/// The state of a list in progress.
 struct Pages {
     client: Client,
     request: v1::ListRecordsRequest,
     page: VecDeque<LedgerRecord>,
-    /// The next page, if that was asked for already. Dropping it ends the call.
+    /// The prefetch of the next page, if one is running. Dropping it cancels the call.
     ahead: Option<RemoteHandle<Page>>,
     /// The first leaf that may come next.
     next: LeafIndex,
@@ -54,13 +54,13 @@ struct Pages {
 }
 
 impl Client {
-    /// Records, ascending by leaf, each checked against its stub, and proven under a checkpoint where one covers it; all pages
-    /// reflect one tree size. Nothing is asked for before the first is wanted; from the second page on, the next one is asked for
-    /// ahead. An error ends it.
+    /// Lists records, ascending by leaf. Each is checked against its stub, and proven under a checkpoint if
+    /// one covers it. All pages reflect one tree size. Nothing is requested until the stream is polled; from
+    /// the second page on, the next page is prefetched. An error ends the stream.
     ///
-    /// Without a filter the list is complete: it has every leaf of its range up to that size, which is at least that of the last
-    /// checkpoint that this client verified before (with [`Freshness::StaleOk`] the size is the member's word). With a filter each
-    /// record is proven, and nothing shows that none was left out.
+    /// Without a filter the list is complete: it has every leaf of its range up to that size, which is at
+    /// least that of the last checkpoint that this client verified (with [`Freshness::StaleOk`] the size is
+    /// not checked). With a filter each record is proven, but not that none was left out.
     pub fn list(
         &self,
         options: ListOptions,
@@ -94,7 +94,7 @@ impl Client {
                 if pages.is_last {
                     return Ok(None);
                 }
-                pages.turn().await?;
+                pages.next_page().await?;
             }
         })
     }
@@ -102,35 +102,36 @@ impl Client {
 
 impl Pages {
     /// Gets the next page and checks it.
-    async fn turn(&mut self) -> Result<(), Error> {
+    async fn next_page(&mut self) -> Result<(), Error> {
         let known = if self.pinned.is_none() { self.client.pin().await? } else { None };
-        let Answered { answer, member } = match OptionFuture::from(self.ahead.take()).await {
+        let Reply { response, member } = match OptionFuture::from(self.ahead.take()).await {
             Some(Ok(page)) => page,
-            // What failed when it was asked ahead may have passed by now.
-            Some(Err(_)) | None => self.ask().await?,
+            // Retry a failed prefetch: its fault may be gone by now.
+            Some(Err(_)) | None => self.fetch().await?,
         };
         let is_first = self.pinned.is_none();
-        self.is_last = answer.next_page_token.is_empty();
-        self.request.page_token = answer.next_page_token;
+        self.is_last = response.next_page_token.is_empty();
+        self.request.page_token = response.next_page_token;
         if !self.is_last && !is_first {
-            // Who wants a second page wants more, most likely: the member reads the next one while this one is checked.
-            let (asking, asked) = self.ask().remote_handle();
-            tokio::spawn(asking);
-            self.ahead = Some(asked);
+            // A caller that wants a second page probably wants more, so prefetch the next page while this one
+            // is checked.
+            let (task, handle) = self.fetch().remote_handle();
+            tokio::spawn(task);
+            self.ahead = Some(handle);
         }
         let endpoint = &member.address;
-        self.client.header(CALL, endpoint, answer.header)?;
-        if *self.pinned.get_or_insert(answer.pinned_size) != answer.pinned_size {
+        self.client.header(CALL, endpoint, response.header)?;
+        if *self.pinned.get_or_insert(response.pinned_size) != response.pinned_size {
             let fault = FieldError::invalid("pinned_size", "differs from the previous page");
-            return Err(broken(CALL, endpoint, fault));
+            return Err(malformed(CALL, endpoint, fault));
         }
         if let Some(known) = known {
-            check_size(&self.request, &known.body, answer.pinned_size)
+            check_size(&self.request, &known.body, response.pinned_size)
                 .map_err(|fault| refuted(CALL, endpoint, fault))?;
         }
-        let mut page = Vec::with_capacity(answer.records.len());
-        for stored in answer.records {
-            let stored = StoredRecord::try_from(stored).map_err(|fault| broken(CALL, endpoint, fault))?;
+        let mut page = Vec::with_capacity(response.records.len());
+        for stored in response.records {
+            let stored = StoredRecord::try_from(stored).map_err(|fault| malformed(CALL, endpoint, fault))?;
             let found = stored.leaf;
             let follows = if self.request.filter.is_none() { found == self.next } else { found >= self.next };
             if !follows {
@@ -143,16 +144,16 @@ impl Pages {
         let mut records =
             self.client.verifier().records(page).map_err(|fault| refuted(CALL, endpoint, fault))?;
         if self.is_last {
-            check_end(&self.request, self.next, answer.pinned_size)
+            check_end(&self.request, self.next, response.pinned_size)
                 .map_err(|fault| refuted(CALL, endpoint, fault))?;
         }
-        self.client.prove_page(CALL, endpoint, &mut records, answer.proof).await?;
+        self.client.prove_page(CALL, endpoint, &mut records, response.proof).await?;
         self.page = records.into();
         Ok(())
     }
 
-    /// Asks for the page that the request names.
-    fn ask(&self) -> impl Future<Output = Page> + Send + use<> {
+    /// Fetches the page that the request names.
+    fn fetch(&self) -> impl Future<Output = Page> + Send + use<> {
         let (client, request) = (self.client.clone(), self.request.clone());
         async move {
             client
@@ -164,7 +165,8 @@ impl Pages {
     }
 }
 
-/// A linearizable answer has all that was cosigned before it was asked for. A member's own copy may lag behind.
+/// A linearizable response must cover everything that was cosigned before the request. A stale read may lag
+/// behind.
 fn check_size(
     request: &v1::ListRecordsRequest,
     known: &CheckpointBody,
@@ -174,7 +176,7 @@ fn check_size(
     if is_smaller { Err(rolled_back(known, Some(size))) } else { Ok(()) }
 }
 
-/// The last page of a list of all leaves ends where the range does, or the tree.
+/// The last page of an unfiltered list must end where the range or the tree ends.
 fn check_end(request: &v1::ListRecordsRequest, next: LeafIndex, size: u64) -> Result<(), EvidenceError> {
     let until = if request.until_leaf == 0 { size } else { size.min(request.until_leaf) };
     let is_cut = request.filter.is_none() && next.0 < until;
@@ -187,13 +189,13 @@ mod tests {
 
     use super::*;
 
-    /// A lying member can answer the first records alone, or none, and say that these are all.
+    /// A dishonest member can return only the first records, or none, and claim that the list is complete.
     #[test]
     fn a_list_that_leaves_out_the_last_leaves_is_refuted() {
         let all = v1::ListRecordsRequest::default();
         let some = v1::ListRecordsRequest { until_leaf: 5, ..all.clone() };
         let filtered = v1::ListRecordsRequest { filter: Some(v1::RecordFilter::default()), ..all.clone() };
-        for (request, next, holds) in [
+        for (request, next, is_valid) in [
             (&all, 0, false),
             (&all, 62, false),
             (&all, 63, true),
@@ -202,7 +204,7 @@ mod tests {
             (&filtered, 3, true),
         ] {
             let checked = check_end(request, LeafIndex(next), 63);
-            assert_eq!(checked.is_ok(), holds, "{request:?} up to {next}: {checked:?}");
+            assert_eq!(checked.is_ok(), is_valid, "{request:?} up to {next}: {checked:?}");
         }
     }
 
@@ -218,10 +220,10 @@ mod tests {
         };
         let fresh = v1::ListRecordsRequest::default();
         let stale = v1::ListRecordsRequest { stale_ok: Some(v1::StaleOk::default()), ..fresh.clone() };
-        for (request, size, holds) in
+        for (request, size, is_valid) in
             [(&fresh, 3, false), (&fresh, 63, true), (&fresh, 64, true), (&stale, 3, true)]
         {
-            assert_eq!(check_size(request, &known, size).is_ok(), holds, "{request:?} of {size}");
+            assert_eq!(check_size(request, &known, size).is_ok(), is_valid, "{request:?} of {size}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! One member as its clients see it: an address, a connection made when it is needed, and what was learned of it.
+//! The client's view of one member: its address, a lazily made connection, and its known state.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
@@ -11,21 +11,21 @@ use tonic::transport::{Channel, Endpoint};
 use crate::client::ledger;
 use crate::tls::{DialError, Dialler};
 
-/// How often a silent connection is asked whether it is still there, and how long that may take.
+/// The interval and the timeout of keep-alive pings.
 const KEEP_ALIVE: Duration = Duration::from_secs(10);
 
-/// The least time between two probes of a member, and the longest that one waits.
+/// The minimum time between two probes of a member, and the timeout of a probe.
 const PROBE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Whose node it is, in the order of preference.
+/// The bureau of a member, relative to the client, in order of preference.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub(crate) enum Bureau {
-    /// The caller's own: it signs for the caller's writes.
+    /// The client's own bureau, whose member signs the client's writes.
     Own = 0,
     /// Not known yet.
     Unknown = 1,
-    /// Another's.
+    /// Another bureau.
     Other = 2,
 }
 
@@ -33,10 +33,10 @@ pub(crate) enum Bureau {
 pub(crate) struct Member {
     /// `host:port`.
     pub(crate) address: String,
-    /// Held while dialling, so that one dial serves all that wait; never during a call.
+    /// Locked while dialling, so that one dial serves all waiting calls; never locked during a call.
     channel: Mutex<Option<Channel>>,
     bureau: AtomicU8,
-    /// Whether the last call to it failed for want of an answer.
+    /// Whether the last call to it got no response.
     is_failing: AtomicBool,
     /// Whether it said that it has no majority, and no probe has shown otherwise since.
     lacks_quorum: AtomicBool,
@@ -72,23 +72,25 @@ impl Member {
         self.is_failing.load(Ordering::Relaxed) || self.lacks_quorum.load(Ordering::Relaxed)
     }
 
-    /// Avoids it until a probe succeeds. A member that is cut off from its peers still answers some calls.
+    /// Avoids the member until a probe succeeds. A member that is cut off from its peers still responds to
+    /// some calls.
     pub(crate) fn lost_quorum(&self) {
         self.lacks_quorum.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn answered(&self) {
+    pub(crate) fn responded(&self) {
         self.is_failing.store(false, Ordering::Relaxed);
     }
 
-    /// Notes that it did not answer: its connection is made anew for the next call, so that a dial that fails is known to
-    /// have sent nothing.
+    /// Records that the member did not respond, and drops its connection. The next call dials again, and a
+    /// failed dial is known to have sent nothing.
     pub(crate) async fn failed(&self) {
         self.is_failing.store(true, Ordering::Relaxed);
         *self.channel.lock().await = None;
     }
 
-    /// Finds out in the background whether an avoided member reaches a majority again, so that no call waits for that.
+    /// Finds out in the background whether an avoided member reaches a majority again, so that no call waits
+    /// for that.
     pub(crate) fn probe(self: &Arc<Self>, dialler: &Dialler) {
         if self.is_being_probed.swap(true, Ordering::Relaxed) {
             return;
@@ -102,7 +104,7 @@ impl Member {
             };
             match tokio::time::timeout(PROBE_INTERVAL, linearizable_read).await {
                 Ok(Some(_)) => {
-                    member.answered();
+                    member.responded();
                     member.lacks_quorum.store(false, Ordering::Relaxed);
                 }
                 Ok(None) | Err(_) => member.failed().await,
@@ -111,18 +113,20 @@ impl Member {
         });
     }
 
-    /// The connection, made if there is none: one that the member took, so that a call over it that brings no answer may have
-    /// arrived, and one that was refused has sent none.
+    /// Returns the connection, and dials if there is none. It waits until the member has accepted the
+    /// connection, so an error here means that nothing was sent. A call over it that gets no response may
+    /// have arrived.
     pub(crate) async fn channel(&self, dialler: &Dialler, limit: Duration) -> Result<Channel, DialError> {
         let locked = tokio::time::timeout(limit, self.channel.lock()).await;
-        let mut held = locked.map_err(|_| DialError::TimedOut(limit))?;
-        if let Some(channel) = &*held {
+        let mut slot = locked.map_err(|_| DialError::TimedOut(limit))?;
+        if let Some(channel) = &*slot {
             return Ok(channel.clone());
         }
         let dialled = dialler.dial(&self.address, limit).await?;
         self.learn(if dialled.is_own { Bureau::Own } else { Bureau::Other });
         let mut first = Some(dialled.io);
-        // Handed out once: when this connection breaks, the next call dials here again.
+        // The connector yields the stream only once, so that after a broken connection the next call dials
+        // here again.
         let connector = tower::service_fn(move |_| {
             let io = first.take().ok_or_else(|| std::io::Error::other("the connection is closed"));
             std::future::ready(io)
@@ -132,28 +136,28 @@ impl Member {
             .keep_alive_timeout(KEEP_ALIVE)
             .keep_alive_while_idle(true);
         let channel = endpoint.connect_with_connector(connector).await;
-        let word = tokio::time::timeout(limit, dialled.first_word).await;
-        match (word, channel) {
+        let first_frame = tokio::time::timeout(limit, dialled.first_frame).await;
+        match (first_frame, channel) {
             (Ok(Ok(Err(refused))), _) => Err(refused),
             (_, Err(error)) => Err(DialError::Io(chain_of(&error))),
             (Err(_), _) => Err(DialError::TimedOut(limit)),
             (Ok(Err(_)), _) => Err(DialError::Closed),
-            (Ok(Ok(Ok(()))), Ok(taken)) => {
-                *held = Some(taken.clone());
-                Ok(taken)
+            (Ok(Ok(Ok(()))), Ok(accepted)) => {
+                *slot = Some(accepted.clone());
+                Ok(accepted)
             }
         }
     }
 }
 
-/// An error with what is under it.
+/// Formats an error with its chain of sources.
 fn chain_of(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
-    let mut under = error.source();
-    while let Some(error) = under {
+    let mut cause = error.source();
+    while let Some(error) = cause {
         text.push_str(": ");
         text.push_str(&error.to_string());
-        under = error.source();
+        cause = error.source();
     }
     text
 }

@@ -13,30 +13,30 @@ use muniment_proto::admin::v1::cluster_service_client::ClusterServiceClient;
 use muniment_proto::{FieldError, v1};
 use tokio::time::Instant;
 
-use crate::call::{Answered, Purpose};
-use crate::client::{Client, broken};
+use crate::call::{Purpose, Reply};
+use crate::client::{Client, malformed};
 use crate::error::Error;
 use crate::member::Member;
 
 const CALL: &str = "GetMembers";
 
 impl Client {
-    /// The trust file with the later epochs that this client has verified so far. [`Self::roster`] brings it up to
-    /// date.
+    /// The trust file with the later epochs that this client has verified so far. [`Self::roster`] brings it
+    /// up to date.
     #[must_use]
     pub fn current_trust(&self) -> TrustFile {
         self.verifier().receipts().trust().clone()
     }
 
-    /// The ledger's members over time, verified against the trust file. Its open invitations are one member's word.
+    /// The ledger's members over time, verified against the trust file. Its open invitations have no proof.
     ///
     /// # Errors
     /// [`Error`]; [`Error::Answer`] if no member's proofs are valid.
     pub async fn roster(&self) -> Result<Roster, Error> {
-        let (endpoint, answer) = self.follow(0).await?;
-        let invalid = |what: String| broken(CALL, &endpoint, FieldError::invalid("roster", what));
+        let (endpoint, response) = self.follow(0).await?;
+        let invalid = |what: String| malformed(CALL, &endpoint, FieldError::invalid("roster", what));
         let roster =
-            Roster::decode(&answer.roster).map_err(|error| invalid(format!("is invalid: {error}")))?;
+            Roster::decode(&response.roster).map_err(|error| invalid(format!("is invalid: {error}")))?;
         let trust = self.current_trust();
         let agrees = trust.epochs.iter().all(|known| roster.lists().contains(known));
         if roster.founding().ledger_id() != trust.ledger_id || !agrees {
@@ -45,12 +45,12 @@ impl Client {
         Ok(roster)
     }
 
-    /// How the nodes fare, as each endpoint sees them. Needs an administrator's certificate.
+    /// The state of all nodes, as each endpoint sees it. Needs an administrator's certificate.
     pub async fn list_members(&self) -> Vec<(String, Result<admin::ListMembersResponse, Error>)> {
         const CALL: &str = "ListMembers";
         let ask = async |member: &Member| {
             let (caller, began) = (self.caller(), Instant::now());
-            let answered =
+            let reply =
                 caller.once(
                     member,
                     admin::ListMembersRequest {},
@@ -59,11 +59,12 @@ impl Client {
                         ClusterServiceClient::new(channel).list_members(request).await
                     },
                 );
-            let answer = answered.await.map_err(|fault| Self::alone(CALL, member, fault, began.elapsed()))?;
-            self.header(CALL, &member.address, answer.header.clone()).map(|_| answer)
+            let response =
+                reply.await.map_err(|fault| Self::member_error(CALL, member, fault, began.elapsed()))?;
+            self.header(CALL, &member.address, response.header.clone()).map(|_| response)
         };
-        let named = async |member: &Arc<Member>| (member.address.clone(), ask(member).await);
-        join_all(self.caller().members.iter().map(named)).await
+        let with_address = async |member: &Arc<Member>| (member.address.clone(), ask(member).await);
+        join_all(self.caller().members.iter().map(with_address)).await
     }
 
     /// The invitation for a join request, with the next unused numbers. Nothing is written. Needs an
@@ -74,18 +75,18 @@ impl Client {
     pub async fn draft_invitation(&self, join: &JoinRequest) -> Result<Invitation, Error> {
         const CALL: &str = "DraftInvitation";
         let request = admin::DraftInvitationRequest { join_request: join.to_string().into() };
-        let answered = self.caller().call(CALL, Purpose::Read, request, |channel, request| async move {
+        let reply = self.caller().call(CALL, Purpose::Read, request, |channel, request| async move {
             ClusterServiceClient::new(channel).draft_invitation(request).await
         });
-        let Answered { answer, member } = answered.await?;
-        self.header(CALL, &member.address, answer.header)?;
-        let invitation = Invitation::decode(&answer.invitation).ok().filter(|it| it.request() == join);
+        let Reply { response, member } = reply.await?;
+        self.header(CALL, &member.address, response.header)?;
+        let invitation = Invitation::decode(&response.invitation).ok().filter(|it| it.request() == join);
         let fault = || FieldError::invalid("invitation", "is not an invitation for this join request");
-        invitation.ok_or_else(|| broken(CALL, &member.address, fault()))
+        invitation.ok_or_else(|| malformed(CALL, &member.address, fault()))
     }
 
     /// Learns the epoch of a checkpoint, if it is later than all known ones.
-    pub(crate) async fn reach(&self, checkpoint: &Checkpoint) -> Result<(), Error> {
+    pub(crate) async fn learn_epoch(&self, checkpoint: &Checkpoint) -> Result<(), Error> {
         let epoch = checkpoint.body.members_epoch;
         if self.verifier().latest_epoch() < epoch {
             Box::pin(self.follow(epoch)).await?;
@@ -96,7 +97,7 @@ impl Client {
     /// The pinned checkpoint. An earlier process may have pinned it in an epoch that the trust file lacks.
     pub(crate) async fn pin(&self) -> Result<Option<Checkpoint>, Error> {
         if let Some(unverified) = self.pins().load(|_| Ok(()))? {
-            self.reach(&unverified).await?;
+            self.learn_epoch(&unverified).await?;
             // Another process may pin a later epoch in between.
             return match self.pinned() {
                 Err(_) if self.pins().load(|_| Ok(()))? != Some(unverified) => Box::pin(self.pin()).await,
@@ -106,31 +107,32 @@ impl Client {
         Ok(None)
     }
 
-    /// Fetches and verifies the handovers up to `min_epoch` at least. One member's invalid proof is not believed
-    /// before the others have been asked.
+    /// Fetches and verifies the handovers up to at least `min_epoch`. After an invalid proof, it tries the
+    /// other members before it fails.
     async fn follow(&self, min_epoch: u64) -> Result<(String, v1::GetMembersResponse), Error> {
         let mut others = self.caller().members.len().saturating_sub(1);
         let mut purpose = Purpose::Read;
         loop {
             let request = v1::GetMembersRequest { min_epoch };
-            let answered = self.call(CALL, purpose, request, |mut ledger, request| async move {
+            let reply = self.call(CALL, purpose, request, |mut ledger, request| async move {
                 ledger.get_members(request).await
             });
-            let Answered { answer, member } = answered.await?;
-            self.header(CALL, &member.address, answer.header.clone())?;
-            let handovers: Result<Vec<_>, _> = answer.handovers.iter().map(Handover::from_message).collect();
+            let Reply { response, member } = reply.await?;
+            self.header(CALL, &member.address, response.header.clone())?;
+            let handovers: Result<Vec<_>, _> =
+                response.handovers.iter().map(Handover::from_message).collect();
             let followed = handovers
                 .map_err(|error| error.to_string())
                 .and_then(|handovers| self.verifier().follow(&handovers).map_err(|error| error.to_string()));
             let fault = match followed {
                 Ok(()) if self.verifier().latest_epoch() >= min_epoch => {
-                    return Ok((member.address.clone(), answer));
+                    return Ok((member.address.clone(), response));
                 }
                 Ok(()) => format!("end before epoch {min_epoch}"),
                 Err(error) => format!("are invalid: {error}"),
             };
             if others == 0 {
-                return Err(broken(CALL, &member.address, FieldError::invalid("handovers", fault)));
+                return Err(malformed(CALL, &member.address, FieldError::invalid("handovers", fault)));
             }
             others -= 1;
             purpose = self.caller().after(&member);

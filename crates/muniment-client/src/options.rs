@@ -1,4 +1,4 @@
-//! What a client is told.
+//! The client's configuration.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -8,24 +8,25 @@ use muniment_core::trust::TrustError;
 use muniment_proto::bounds::DEADLINE_DEFAULT;
 use thiserror::Error;
 
-/// Whom to call, as whom, and whom to believe.
+/// The client's endpoints, identity, trust and retry settings.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Members, `host:port`, at least one. Reads go to each in turn; writes to those of the caller's own bureau, because a
-    /// node signs for its own bureau's clients only. See [`crate::Client::with_admission_key`] for failover.
+    /// Members, `host:port`, at least one. Reads go to each in turn; writes to those of the caller's own
+    /// bureau, because a node signs for its own bureau's clients only. See
+    /// [`crate::Client::with_admission_key`] for failover.
     pub endpoints: Vec<String>,
     /// The caller's certificate and key.
     pub identity: IdentityFiles,
-    /// The bureaus whose nodes may answer, at least one.
+    /// The CAs of the bureaus whose nodes the client accepts, at least one.
     pub authorities: Vec<Authority>,
     /// The trust file: the bureaus' cosigning keys, from a source that the caller trusts.
     pub trust_file: PathBuf,
-    /// Where the last verified checkpoint of each ledger is kept. Without it, it is forgotten when the process ends, and
-    /// the next one can't tell that a ledger was rolled back.
+    /// The directory for the last verified checkpoint of each ledger. Without it, the checkpoint is lost when
+    /// the process exits, and the next process cannot detect a rollback.
     pub state_dir: Option<PathBuf>,
-    /// The bureau in whose name records are submitted that name no submitter.
+    /// The default submitter, for records that name none.
     pub bureau: Option<BureauNumber>,
-    /// How long a call may take, all its retries together; of a stream, how long it may make no progress.
+    /// How long a call may take, including all retries. For a stream, how long it may make no progress.
     pub deadline: Duration,
     /// How often and when a call is tried again.
     pub retry: RetryPolicy,
@@ -43,7 +44,7 @@ pub struct IdentityFiles {
 /// A bureau's CA. It vouches for names in its own trust domain and in no other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Authority {
-    /// The trust domain; none = that of the caller's own certificate.
+    /// The trust domain; `None` = that of the client's own certificate.
     pub trust_domain: Option<String>,
     /// The CA's certificate, PEM.
     pub ca: PathBuf,
@@ -52,26 +53,28 @@ pub struct Authority {
 /// How often and when a call is tried again; only for reasons whose row in docs/reference/errors.md says so.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RetryPolicy {
-    /// Tries, the first one included, from 1; members that can't be reached are passed over within one try.
+    /// The number of attempts, including the first; at least 1. Unreachable members are skipped within one
+    /// attempt.
     pub attempts: u32,
-    /// Pause before the second try; each further one is four times as long.
+    /// The pause before the second attempt. Each further pause is four times as long.
     pub pause_min: Duration,
     /// Longest pause, unless a member asks for a longer one.
     pub pause_max: Duration,
-    /// Whether tries that reached no member don't count, so that a call waits for members that restart, up to its deadline.
+    /// Whether attempts that reached no member are not counted, so that a call waits for restarting members
+    /// until its deadline.
     pub wait_for_ready: bool,
 }
 
-/// Why no client can be made of the options.
+/// Why the options are invalid.
 #[derive(Debug, Error)]
 pub enum OptionsError {
-    /// No member is named.
+    /// No endpoint is configured.
     #[error("no endpoint is configured: set at least one member's host:port")]
     NoEndpoint,
-    /// An endpoint that is no `host:port`.
+    /// An endpoint is not `host:port`.
     #[error("endpoint {0:?} is not host:port")]
     Endpoint(String),
-    /// No CA is named.
+    /// No CA is configured.
     #[error("no CA is configured: set the CA of at least one member's bureau")]
     NoAuthority,
     /// A file that can't be used.
@@ -79,10 +82,10 @@ pub enum OptionsError {
     File {
         /// The file.
         file: PathBuf,
-        /// What is wrong with it, and never part of a key.
+        /// What is wrong with it. It never includes key material.
         reason: String,
     },
-    /// A trust file that is none.
+    /// The trust file is invalid.
     #[error("{}: {source}", .file.display())]
     Trust {
         /// The file.
@@ -93,13 +96,13 @@ pub enum OptionsError {
     /// Two authorities for one trust domain.
     #[error("trust domain {0} has two CAs")]
     TwoAuthorities(String),
-    /// The TLS library's fault.
+    /// The TLS library failed.
     #[error("TLS: {0}")]
     Tls(#[from] rustls::Error),
 }
 
 impl Options {
-    /// The options that every caller must give; the others have their defaults.
+    /// Takes the required options; the others have their defaults.
     #[must_use]
     pub fn new(
         endpoints: Vec<String>,
@@ -121,7 +124,8 @@ impl Options {
 }
 
 impl Default for RetryPolicy {
-    /// Five tries over about three seconds, longer than a change of leader, and none counted while no member is there.
+    /// Five attempts over about three seconds, which is longer than a leader election. Attempts that reach no
+    /// member do not count.
     fn default() -> Self {
         Self { attempts: 5, wait_for_ready: true, ..Self::ONCE }
     }
@@ -136,14 +140,14 @@ impl RetryPolicy {
         wait_for_ready: false,
     };
 
-    /// The pause after a round of tries, from 0; between half and all of what the round's number says, so that clients that
-    /// failed together don't come back together.
+    /// The pause after a round of attempts, counted from 0. It is a random 50 to 100% of the round's backoff,
+    /// so that clients that failed together do not retry together.
     pub(crate) fn pause(&self, round: u32) -> Duration {
         let whole = self.pause_min.saturating_mul(4_u32.saturating_pow(round)).min(self.pause_max);
         let mut random = [0; 1];
-        // Without random numbers the pause is merely less spread.
-        let spread = getrandom::fill(&mut random).map_or(128, |()| u32::from(random[0]));
-        whole / 2 + whole / 2 * spread / 255
+        // Without random numbers, the pause merely has no jitter.
+        let jitter = getrandom::fill(&mut random).map_or(128, |()| u32::from(random[0]));
+        whole / 2 + whole / 2 * jitter / 255
     }
 }
 
@@ -152,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_grow_to_their_bound_and_are_spread() {
+    fn pauses_grow_to_their_bound_and_have_jitter() {
         let retry = RetryPolicy::default();
         for (round, whole) in [(0, 50), (1, 200), (2, 800), (3, 2_000), (40, 2_000)] {
             let whole = Duration::from_millis(whole);

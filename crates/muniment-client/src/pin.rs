@@ -1,4 +1,4 @@
-//! The last verified checkpoint of a ledger, kept where the next process finds it.
+//! The pin: the last verified checkpoint of a ledger, stored for the next process.
 
 use std::collections::VecDeque;
 use std::fs::File;
@@ -11,23 +11,23 @@ use muniment_core::LedgerId;
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody, CheckpointError};
 use thiserror::Error;
 
-/// Checkpoints that are remembered.
-const MET_MAX: usize = 64;
+/// The number of proven checkpoints that are cached.
+const PROVEN_MAX: usize = 64;
 
-/// Why the pinned checkpoint can't be used. It is never replaced by another one unseen.
+/// Why the pinned checkpoint cannot be used. It is never replaced silently.
 #[derive(Debug, Error)]
 pub enum StateError {
-    /// The disk.
+    /// An I/O error.
     #[error("{verb} {}: {source}", .file.display())]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         verb: &'static str,
         /// The file.
         file: PathBuf,
-        /// The system's reason.
+        /// The underlying error.
         source: io::Error,
     },
-    /// The file is no checkpoint that the trust file's bureaus cosigned.
+    /// The file is not a checkpoint that the trust file's bureaus cosigned.
     #[error(
         "{} is not a valid checkpoint of this ledger ({reason}): it may have been tampered with; remove it \
          only if you know the cause",
@@ -44,18 +44,19 @@ pub enum StateError {
 /// Keeps one ledger's pin: in a file, or in memory.
 pub(crate) struct Pins {
     file: Option<PathBuf>,
-    /// The newest that this process has verified. Held to look and to replace, never while waiting.
+    /// The newest checkpoint that this process has verified. Locked only to read or replace it, never while
+    /// waiting.
     newest: Mutex<Option<Checkpoint>>,
-    /// What was cosigned and consistent with the pin when it was met, newest last: submissions that were sealed together
-    /// bring the same checkpoint.
-    met: Mutex<VecDeque<CheckpointBody>>,
+    /// Checkpoints that were verified and proven consistent with the pin, newest last. Submissions that were
+    /// sealed together have the same checkpoint.
+    proven: Mutex<VecDeque<CheckpointBody>>,
     is_writable: AtomicBool,
 }
 
 impl Pins {
     pub(crate) fn new(state_dir: Option<&Path>, ledger: &LedgerId) -> Self {
         let file = state_dir.map(|dir| dir.join(format!("{ledger}.checkpoint")));
-        Self { file, newest: Mutex::new(None), met: Mutex::default(), is_writable: AtomicBool::new(false) }
+        Self { file, newest: Mutex::new(None), proven: Mutex::default(), is_writable: AtomicBool::new(false) }
     }
 
     /// Fails if a pin could not be stored, so that a record is not written without its receipt.
@@ -71,12 +72,12 @@ impl Pins {
         Ok(())
     }
 
-    /// What this process verified last.
+    /// The checkpoint that this process verified last.
     pub(crate) fn newest(&self) -> Option<Checkpoint> {
         self.newest.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The pinned checkpoint, from the file where there is one; `verify` says whether it holds.
+    /// Returns the pinned checkpoint. If there is a file, reads it and checks it with `verify`.
     pub(crate) fn load(
         &self,
         verify: impl Fn(&Checkpoint) -> Result<(), String>,
@@ -85,7 +86,7 @@ impl Pins {
         let bytes = match muniment_io::read_small(file, muniment_core::note::NOTE_BYTES_MAX) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                // It may have been removed on purpose; this process has not forgotten.
+                // The file may have been removed on purpose; this process keeps its own pin.
                 return Ok(self.newest());
             }
             Err(source) => return Err(StateError::Io { verb: "read", file: file.clone(), source }),
@@ -97,9 +98,10 @@ impl Pins {
         Ok(Some(checkpoint))
     }
 
-    /// Puts `new` in the place of `expected`; false if another process was faster, and nothing was changed.
+    /// Replaces `expected` with `new`. Returns false, and changes nothing, if another process replaced it
+    /// first.
     ///
-    /// The new file is whole or not there (write, sync, rename); a crash leaves the old pin.
+    /// The file is replaced atomically (write, sync, rename); a crash leaves the old pin.
     pub(crate) fn replace(
         &self,
         expected: Option<&Checkpoint>,
@@ -114,22 +116,22 @@ impl Pins {
         Ok(true)
     }
 
-    /// Whether this very checkpoint was verified and proven before.
-    pub(crate) fn has_met(&self, body: &CheckpointBody) -> bool {
-        self.met.lock().unwrap_or_else(PoisonError::into_inner).contains(body)
+    /// Whether this exact checkpoint was already verified and proven.
+    pub(crate) fn is_proven(&self, body: &CheckpointBody) -> bool {
+        self.proven.lock().unwrap_or_else(PoisonError::into_inner).contains(body)
     }
 
-    /// Remembers that it was.
-    pub(crate) fn meet(&self, body: &CheckpointBody) {
-        let mut met = self.met.lock().unwrap_or_else(PoisonError::into_inner);
-        if met.len() == MET_MAX {
-            met.pop_front();
+    /// Records that a checkpoint was verified and proven.
+    pub(crate) fn mark_proven(&self, body: &CheckpointBody) {
+        let mut proven = self.proven.lock().unwrap_or_else(PoisonError::into_inner);
+        if proven.len() == PROVEN_MAX {
+            proven.pop_front();
         }
-        met.push_back(body.clone());
+        proven.push_back(body.clone());
     }
 
-    /// Notes what was verified without a change of the pin.
-    pub(crate) fn note(&self, pinned: &Checkpoint) {
+    /// Records the verified pin in memory, without writing the file.
+    pub(crate) fn set_newest(&self, pinned: &Checkpoint) {
         *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = Some(pinned.clone());
     }
 }
@@ -153,7 +155,7 @@ fn replace_file(file: &Path, expected: Option<&Checkpoint>, new: &Checkpoint) ->
     draft.write_all(new.to_note().as_bytes()).map_err(|source| failed("write", source))?;
     draft.as_file().sync_all().map_err(|source| failed("sync", source))?;
     draft.persist(file).map_err(|error| failed("rename to", error.error))?;
-    // The rename itself is durable once its directory is.
+    // The rename is durable only once the directory is synced.
     File::open(dir)
         .and_then(|dir| dir.sync_all())
         .map_err(|source| failed("sync the directory of", source))?;

@@ -1,4 +1,4 @@
-//! What is submitted, made once: bytes, blind and request id stay the same in every retry.
+//! Prepared submissions, whose bytes, blind and request ID stay the same in every retry.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -11,14 +11,14 @@ use muniment_core::{Blind, Hash, RequestId, UnixMillis, record, v1};
 use crate::client::Client;
 use crate::error::Error;
 
-/// One record, ready to be submitted. Keep it until it is answered.
+/// One record, ready to be submitted. Keep it until its outcome is known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Prepared {
     /// The submission's id.
     pub request_id: RequestId,
     /// The record's bytes and blind.
     pub record: NewRecord,
-    /// The record's digest: finds it later.
+    /// The record's digest, by which it can be found later.
     pub digest: Hash,
 }
 
@@ -34,17 +34,17 @@ pub struct Batch {
 }
 
 impl Client {
-    /// Encodes a record canonically, draws its blind and makes its request id. What is absent of schema version, ledger id
-    /// and submitter is filled in. Nothing is sent.
+    /// Encodes a record canonically, and generates its blind and request ID. Fills in the schema version,
+    /// ledger ID and submitter if they are absent. Nothing is sent.
     ///
     /// # Errors
-    /// [`Error::Record`] for what no ledger would take, [`Error::Random`].
+    /// [`Error::Record`] if the record is invalid, or [`Error::Random`].
     pub fn prepare(&self, record: v1::Record) -> Result<Prepared, Error> {
         self.prepare_with(record, self.blind()?)
     }
 
-    /// As [`Self::prepare`], with a blind that its caller will have again: a record of a stream is the same record only with the same
-    /// blind. It must be as hard to guess as a random one.
+    /// As [`Self::prepare`], with a blind that the caller can reproduce: a resubmitted record of a stream is
+    /// a duplicate only if it has the same blind. The blind must be as hard to guess as a random one.
     ///
     /// # Errors
     /// As [`Self::prepare`].
@@ -54,10 +54,10 @@ impl Client {
         Ok(Prepared { request_id: self.request_id()?, record, digest })
     }
 
-    /// As [`Self::prepare`], for several records under one request id.
+    /// As [`Self::prepare`], for several records under one request ID.
     ///
     /// # Errors
-    /// As [`Self::prepare`]; the first bad record's.
+    /// As [`Self::prepare`], for the first invalid record.
     pub fn prepare_batch(&self, records: impl IntoIterator<Item = v1::Record>) -> Result<Batch, Error> {
         let encoded = records.into_iter().map(|record| self.encode(record)).collect::<Result<Vec<_>, _>>()?;
         let mut blinds = vec![[0; 16]; encoded.len()];
@@ -90,7 +90,7 @@ impl Client {
         Ok(Blind(blind))
     }
 
-    /// A fresh id by this machine's clock, corrected by what the ledger said of it.
+    /// A new request ID with this machine's time, corrected by the ledger's.
     pub(crate) fn request_id(&self) -> Result<RequestId, Error> {
         let mut random = [0; 10];
         getrandom::fill(&mut random).map_err(Error::Random)?;

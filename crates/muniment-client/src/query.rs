@@ -9,39 +9,39 @@ use muniment_proto::header::Freshness;
 use muniment_proto::{FieldError, v1};
 use thiserror::Error;
 
-use crate::call::{Answered, Purpose};
-use crate::client::{Client, broken, refuted};
-use crate::consistency::Asked;
+use crate::call::{Purpose, Reply};
+use crate::client::{Client, malformed, refuted};
+use crate::consistency::Source;
 use crate::error::{Class, Error};
 use crate::record::LedgerRecord;
 use crate::verifier::rolled_back;
 
 const CALL: &str = "Query";
 
-/// What is asked, and how.
+/// A question and its options.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct QueryOptions {
     /// The question.
     pub question: evidence::Question,
     /// By default, the answer covers every record that was acknowledged before the call.
     pub freshness: Freshness,
-    /// Asks only the first endpoint, which should be the caller's own node. Each record is still proven, but not that
-    /// none is missing.
+    /// Asks only the first endpoint, which should be the caller's own node. Each record is still proven, but
+    /// not that none is missing.
     pub unproven: bool,
-    /// The most records of a page; `None` = 1,000.
+    /// The maximum number of records in a page; `None` = 1,000.
     pub page_size: Option<u32>,
 }
 
 /// Why a query failed.
 #[derive(Debug, Error)]
 pub enum QueryError {
-    /// A call failed, or its checkpoint did.
+    /// A call failed, or its checkpoint failed verification.
     #[error(transparent)]
     Call(#[from] Error),
     /// A page failed verification.
     #[error("{CALL} at {endpoint}: {failure}")]
     Answer {
-        /// Who sent it.
+        /// The member that sent it.
         endpoint: String,
         /// The step that failed.
         failure: AnswerFailure,
@@ -69,7 +69,7 @@ pub struct Page {
     pub evidence: evidence::AnswerPage,
 }
 
-/// An answer whose pages are fetched as they are wanted. It is complete once [`Self::next_page`] returns `None`.
+/// An answer whose pages are fetched on demand. It is complete once [`Self::next_page`] returns `None`.
 #[derive(Debug)]
 pub struct Answer {
     client: Client,
@@ -88,11 +88,11 @@ impl Client {
         self.ask(options, false).await
     }
 
-    /// As [`Self::query`], but any bureau may ask by a claimed time in whole UTC days, and gets others' records withheld.
-    /// Do not save the answer: verifiers reject it.
+    /// As [`Self::query`], but any bureau may ask by a claimed time in whole UTC days, and gets others'
+    /// records withheld. Do not save the answer: verifiers reject it.
     ///
     /// # Errors
-    /// As [`Self::query`]. Members before 0.3.0 answer NOT_PERMITTED as they do there.
+    /// As [`Self::query`]. Members before 0.3.0 return NOT_PERMITTED in the same cases as for that method.
     pub async fn query_days(&self, options: QueryOptions) -> Result<Answer, QueryError> {
         self.ask(options, true).await
     }
@@ -110,14 +110,14 @@ impl Client {
         };
         let known = self.pin().await?;
         let (endpoint, first) = self.query_page(request.clone()).await?;
-        let invalid = |error: String| broken(CALL, &endpoint, FieldError::invalid("checkpoint", error));
+        let invalid = |error: String| malformed(CALL, &endpoint, FieldError::invalid("checkpoint", error));
         let checkpoint = Checkpoint::parse(&first.checkpoint).map_err(|error| invalid(error.to_string()))?;
         let size = checkpoint.body.size;
         // An old answer is complete too, but only for its own checkpoint.
         if let Some(known) = known.filter(|known| request.stale_ok.is_none() && size < known.body.size) {
             return Err(refuted(CALL, &endpoint, rolled_back(&known.body, Some(size.0))).into());
         }
-        self.take(CALL, &endpoint, checkpoint, Asked::Receipt).await?;
+        self.accept_checkpoint(CALL, &endpoint, checkpoint, Source::Receipt).await?;
         let (question, checkpoint) = (request.question.clone(), first.checkpoint.to_vec());
         let head = evidence::AnswerHead { question, checkpoint, handovers: Vec::new() };
         let verifier = AnswerVerifier::new(&head, self.verifier().receipts().trust());
@@ -136,15 +136,16 @@ impl Client {
         let send = |mut ledger: v1::ledger_service_client::LedgerServiceClient<_>, request| async move {
             ledger.query(request).await
         };
-        let Answered { answer, member } =
+        let Reply { response, member } =
             self.call(CALL, Purpose::of_query(request.unproven), request, send).await?;
-        self.header(CALL, &member.address, answer.header.clone())?;
-        Ok((member.address.clone(), answer))
+        self.header(CALL, &member.address, response.header.clone())?;
+        Ok((member.address.clone(), response))
     }
 }
 
 impl Answer {
-    /// The next page, verified; `None` once the pages cover the checkpoint. After an error it can be called again.
+    /// The next page, verified; `None` once the pages cover the checkpoint. After an error it can be called
+    /// again.
     ///
     /// # Errors
     /// [`QueryError`].

@@ -1,7 +1,7 @@
 //! Reads whose bytes pass through unchanged, for a caller that has its own verifier.
 
 use bytes::{Buf as _, BufMut as _, Bytes};
-use muniment_proto::bounds::ANSWER_BYTES_MAX;
+use muniment_proto::bounds::RESPONSE_BYTES_MAX;
 use muniment_proto::v1;
 use prost::Message as _;
 use tonic::Status;
@@ -50,20 +50,20 @@ impl RawRead {
 }
 
 impl Client {
-    /// Sends an encoded request, with the usual failover, and returns the encoded response. **Nothing in it is
-    /// verified**, and its checkpoint is not compared with the pin.
+    /// Sends an encoded request, with the usual failover, and returns the encoded response. **Nothing in it
+    /// is verified**, and its checkpoint is not compared with the pin.
     ///
     /// # Errors
     /// [`Error`], if the members refuse or none responds.
     pub async fn read_raw(&self, method: RawRead, request: Bytes) -> Result<Bytes, Error> {
         let send = move |channel, request| async move {
-            let mut grpc = Grpc::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
+            let mut grpc = Grpc::new(channel).max_decoding_message_size(RESPONSE_BYTES_MAX);
             grpc.ready().await.map_err(|error| Status::unavailable(format!("not ready: {error}")))?;
             grpc.unary(request, PathAndQuery::from_static(method.path), Unchanged).await
         };
         let is_unproven = || v1::QueryRequest::decode(request.clone()).map_or(true, |query| query.unproven);
         let purpose = Purpose::of_query(method.name == "Query" && is_unproven());
-        Ok(self.caller().call(method.name, purpose, request, send).await?.answer)
+        Ok(self.caller().call(method.name, purpose, request, send).await?.response)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Reads with one answer.
+//! Unary reads.
 
 use bytes::Bytes;
 use muniment_core::checkpoint::Checkpoint;
@@ -13,28 +13,28 @@ use muniment_proto::stored_record::StoredRecord;
 use muniment_proto::v1;
 use muniment_proto::v1::get_record_request::Name;
 
-use crate::call::{Answered, Purpose};
-use crate::client::{Client, broken, refuted};
-use crate::consistency::Asked;
+use crate::call::{Purpose, Reply};
+use crate::client::{Client, malformed, refuted};
+use crate::consistency::Source;
 use crate::error::Error;
 use crate::evidence::EvidenceError;
 use crate::record::LedgerRecord;
 
-/// A receipt that holds under the trust file, and whose checkpoint is consistent with the pin.
+/// A receipt that is valid under the trust file, and whose checkpoint is consistent with the pin.
 #[derive(Clone, Debug)]
 pub struct VerifiedReceipt {
-    /// Its text: keep it, it needs no ledger and no client to be verified again.
+    /// Its text. Keep it: it can be verified again without the ledger or this client.
     pub text: Bytes,
     /// What it proves.
     pub proven: Box<Proven>,
 }
 
 impl Client {
-    /// One record by leaf, by digest or by its submission: checked, and proven to be in the tree of the pinned checkpoint
-    /// where one covers it.
+    /// Fetches one record by leaf, digest or submission. It is checked against its stub, and proven under the
+    /// pinned checkpoint if one covers it.
     ///
     /// # Errors
-    /// [`Error`]; NOT_FOUND, or evidence that does not hold.
+    /// [`Error`]; NOT_FOUND, or evidence that fails verification.
     pub async fn get(&self, name: RecordName, freshness: Freshness) -> Result<LedgerRecord, Error> {
         const CALL: &str = "GetRecord";
         let request = v1::GetRecordRequest {
@@ -43,24 +43,26 @@ impl Client {
             prove: true,
             stale_ok: freshness.into(),
         };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_record(request).await
         });
-        let Answered { answer, member } = answered.await?;
+        let Reply { response, member } = reply.await?;
         let endpoint = &member.address;
-        self.header(CALL, endpoint, answer.header)?;
-        let stored = answer.record.ok_or_else(|| broken(CALL, endpoint, FieldError::missing("record")))?;
-        let stored = StoredRecord::try_from(stored).map_err(|fault| broken(CALL, endpoint, fault))?;
+        self.header(CALL, endpoint, response.header)?;
+        let stored =
+            response.record.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("record")))?;
+        let stored = StoredRecord::try_from(stored).map_err(|fault| malformed(CALL, endpoint, fault))?;
         let mut record = self.verifier().record(stored).map_err(|fault| refuted(CALL, endpoint, fault))?;
-        insist_on_name(name, &record).map_err(|fault| refuted(CALL, endpoint, fault))?;
-        let proof = answer.proof.map(InclusionProof::try_from).transpose();
-        let proof = proof.map_err(|fault| broken(CALL, endpoint, fault))?;
+        check_name(name, &record).map_err(|fault| refuted(CALL, endpoint, fault))?;
+        let proof = response.proof.map(InclusionProof::try_from).transpose();
+        let proof = proof.map_err(|fault| malformed(CALL, endpoint, fault))?;
         record.included_in = self.prove_inclusion(&record, proof).await?;
         Ok(record)
     }
 
-    /// Proves the records of a page, ascending by leaf: together under the page's own checkpoint, and one by one under the
-    /// pinned one if the member that answered did not know of that yet. What no checkpoint covers is left unproven.
+    /// Proves the records of a page, which ascend by leaf. Those under the page's own checkpoint are proven
+    /// together; later ones are proven one by one under the pin, which may be newer. Records that no
+    /// checkpoint covers stay unproven.
     pub(crate) async fn prove_page(
         &self,
         call: &'static str,
@@ -71,10 +73,10 @@ impl Client {
         let proof = proof.map(PageProof::try_from).transpose();
         let mut covered = 0;
         if let Some(PageProof { checkpoint, hashes }) =
-            proof.map_err(|fault| broken(call, endpoint, fault))?
+            proof.map_err(|fault| malformed(call, endpoint, fault))?
         {
             let body = checkpoint.body.clone();
-            self.take(call, endpoint, checkpoint, Asked::Receipt).await?;
+            self.accept_checkpoint(call, endpoint, checkpoint, Source::Receipt).await?;
             covered = records.partition_point(|record| record.leaf.0 < body.size.0);
             let verified = self.verifier().page(&records[..covered], &hashes, &body);
             verified.map_err(|fault| refuted(call, endpoint, fault))?;
@@ -86,7 +88,8 @@ impl Client {
         Ok(())
     }
 
-    /// Proves a leaf under the pinned checkpoint, which is brought up to where the member says that it is covered.
+    /// Proves a leaf under the pinned checkpoint. If the pin does not cover the leaf, first advances it to
+    /// the size of the member's proof.
     async fn prove_inclusion(
         &self,
         record: &LedgerRecord,
@@ -98,7 +101,7 @@ impl Client {
         let pinned = match (self.pin().await?, &proof) {
             (Some(pinned), _) if covers(&pinned) => pinned,
             (_, Some(proof)) => self.checkpoint(Some(proof.size)).await?,
-            // No checkpoint covers it yet, as far as anybody says.
+            // Neither the pin nor the member has a checkpoint that covers it yet.
             (_, None) => return Ok(None),
         };
         let body = &pinned.body;
@@ -108,14 +111,14 @@ impl Client {
             return Ok(Some(body.size));
         }
         let request = v1::GetInclusionProofRequest { leaf_index: leaf.0, tree_size: body.size.0 };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_inclusion_proof(request).await
         });
-        let Answered { answer, member } = answered.await.map_err(|error| self.is_rollback(error, body))?;
+        let Reply { response, member } = reply.await.map_err(|error| self.map_rollback(error, body))?;
         let endpoint = &member.address;
-        self.header(CALL, endpoint, answer.header)?;
-        let proof = answer.proof.ok_or_else(|| broken(CALL, endpoint, FieldError::missing("proof")))?;
-        let proof = InclusionProof::try_from(proof).map_err(|fault| broken(CALL, endpoint, fault))?;
+        self.header(CALL, endpoint, response.header)?;
+        let proof = response.proof.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("proof")))?;
+        let proof = InclusionProof::try_from(proof).map_err(|fault| malformed(CALL, endpoint, fault))?;
         let verified = self.verifier().inclusion(leaf, &record.stub, &proof.path, body);
         verified.map_err(|fault| refuted(CALL, endpoint, fault))?;
         Ok(Some(body.size))
@@ -124,26 +127,26 @@ impl Client {
     /// The receipt of a leaf, verified; waits until it is cosigned.
     ///
     /// # Errors
-    /// [`Error`]; NOT_FOUND, NO_QUORUM, or evidence that does not hold.
+    /// [`Error`]; NOT_FOUND, NO_QUORUM, or evidence that fails verification.
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<VerifiedReceipt, Error> {
         let (endpoint, text) = self.receipt_text(leaf).await?;
-        self.take_receipt("GetReceipt", &endpoint, leaf, text).await
+        self.accept_receipt("GetReceipt", &endpoint, leaf, text).await
     }
 
-    /// Which member answered, and what it calls the leaf's receipt: not verified yet.
+    /// Fetches a leaf's receipt without verifying it, and returns it with the member's address.
     pub(crate) async fn receipt_text(&self, leaf: LeafIndex) -> Result<(String, Bytes), Error> {
         const CALL: &str = "GetReceipt";
         let request = v1::GetReceiptRequest { leaf_index: leaf.0 };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_receipt(request).await
         });
-        let Answered { answer, member } = answered.await?;
-        self.header(CALL, &member.address, answer.header)?;
-        Ok((member.address.clone(), answer.receipt))
+        let Reply { response, member } = reply.await?;
+        self.header(CALL, &member.address, response.header)?;
+        Ok((member.address.clone(), response.receipt))
     }
 
-    /// Verifies a receipt and takes in its checkpoint.
-    pub(crate) async fn take_receipt(
+    /// Verifies a receipt, and proves its checkpoint consistent with the pin.
+    pub(crate) async fn accept_receipt(
         &self,
         call: &'static str,
         endpoint: &str,
@@ -151,7 +154,7 @@ impl Client {
         text: Bytes,
     ) -> Result<VerifiedReceipt, Error> {
         let proven = self.verifier().receipt(leaf, &text).map_err(|fault| refuted(call, endpoint, fault))?;
-        if self.has_met(&proven.checkpoint) {
+        if self.is_proven(&proven.checkpoint) {
             return Ok(VerifiedReceipt { text, proven });
         }
         let receipt = Receipt::decode(&text).map_err(|error| {
@@ -159,11 +162,12 @@ impl Client {
                 Failure { step: Step::Format, outcome: Outcome::Malformed, reason: error.to_string() };
             refuted(call, endpoint, EvidenceError::Receipt { leaf, failure })
         })?;
-        self.take(call, endpoint, receipt.checkpoint, Asked::Receipt).await?;
+        self.accept_checkpoint(call, endpoint, receipt.checkpoint, Source::Receipt).await?;
         Ok(VerifiedReceipt { text, proven })
     }
 
-    /// The newest checkpoint, of at least a size where one is given: verified, and consistent with what was verified before.
+    /// The newest checkpoint, of at least a size where one is given: verified, and consistent with what was
+    /// verified before.
     ///
     /// # Errors
     /// [`Error`]; NOT_FOUND while there is none, NO_QUORUM if the size is not cosigned in time, and
@@ -171,41 +175,42 @@ impl Client {
     pub async fn checkpoint(&self, min_size: Option<TreeSize>) -> Result<Checkpoint, Error> {
         const CALL: &str = "GetCheckpoint";
         let request = v1::GetCheckpointRequest { min_size: min_size.map_or(0, |size| size.0) };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_checkpoint(request).await
         });
-        let Answered { answer, member } = match answered.await {
-            Ok(answered) => answered,
+        let Reply { response, member } = match reply.await {
+            Ok(reply) => reply,
             Err(error) => {
-                // A ledger without a checkpoint that had one has forgotten it.
+                // If there is a pin, a missing checkpoint may mean a rollback.
                 if matches!(error.reason(), Some(Reason::NotFound | Reason::NoQuorum)) {
-                    self.insist_on_pin().await?;
+                    self.check_pin().await?;
                 }
                 return Err(error);
             }
         };
-        self.header(CALL, &member.address, answer.header)?;
-        let offered = Checkpoint::parse(&answer.checkpoint);
+        self.header(CALL, &member.address, response.header)?;
+        let offered = Checkpoint::parse(&response.checkpoint);
         let offered = offered.map_err(|error| refuted(CALL, &member.address, error.into()))?;
-        self.take(CALL, &member.address, offered, Asked::Newest).await
+        self.accept_checkpoint(CALL, &member.address, offered, Source::Newest).await
     }
 
-    /// Counts over all leaves: one member's word.
+    /// Counts over all leaves. The response has no proof.
     ///
     /// # Errors
     /// [`Error`].
     pub async fn statistics(&self, freshness: Freshness) -> Result<v1::GetStatisticsResponse, Error> {
         const CALL: &str = "GetStatistics";
         let request = v1::GetStatisticsRequest { stale_ok: freshness.into() };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_statistics(request).await
         });
-        let Answered { answer, member } = answered.await?;
-        self.header(CALL, &member.address, answer.header.clone())?;
-        Ok(answer)
+        let Reply { response, member } = reply.await?;
+        self.header(CALL, &member.address, response.header.clone())?;
+        Ok(response)
     }
 
-    /// A bureau as the decisions that took effect have made it: one member's word. Most records about bureaus are proposals.
+    /// A bureau's state after the decisions that took effect; most records about bureaus are only proposals.
+    /// The response has no proof.
     ///
     /// # Errors
     /// [`Error`]; NOT_FOUND.
@@ -216,30 +221,31 @@ impl Client {
     ) -> Result<v1::GetBureauResponse, Error> {
         const CALL: &str = "GetBureau";
         let request = v1::GetBureauRequest { number: number.0, stale_ok: freshness.into() };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_bureau(request).await
         });
-        let Answered { answer, member } = answered.await?;
-        self.header(CALL, &member.address, answer.header.clone())?;
-        Ok(answer)
+        let Reply { response, member } = reply.await?;
+        self.header(CALL, &member.address, response.header.clone())?;
+        Ok(response)
     }
 
-    /// Every bureau's own names and party list: one member's word.
+    /// Every bureau's own names and party list. The response has no proof.
     ///
     /// # Errors
     /// [`Error`]. Members before 0.3.0 do not have the method.
     pub async fn parties(&self, freshness: Freshness) -> Result<v1::ListPartiesResponse, Error> {
         const CALL: &str = "ListParties";
         let request = v1::ListPartiesRequest { stale_ok: freshness.into() };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.list_parties(request).await
         });
-        let Answered { answer, member } = answered.await?;
-        self.header(CALL, &member.address, answer.header.clone())?;
-        Ok(answer)
+        let Reply { response, member } = reply.await?;
+        self.header(CALL, &member.address, response.header.clone())?;
+        Ok(response)
     }
 
-    /// Counts of the objects in force that a bureau holds, or that a proposed party list would move: one member's word.
+    /// Counts of the objects in force that a bureau holds, or that a proposed party list would move. The
+    /// response has no proof.
     ///
     /// # Errors
     /// [`Error`]. Members before 0.3.0 do not have the method.
@@ -250,31 +256,31 @@ impl Client {
     ) -> Result<v1::CountHoldingsResponse, Error> {
         const CALL: &str = "CountHoldings";
         let request = v1::CountHoldingsRequest { of: Some(of), stale_ok: freshness.into() };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.count_holdings(request).await
         });
-        let Answered { answer, member } = answered.await?;
-        self.header(CALL, &member.address, answer.header.clone())?;
-        Ok(answer)
+        let Reply { response, member } = reply.await?;
+        self.header(CALL, &member.address, response.header.clone())?;
+        Ok(response)
     }
 
-    /// What members' bureaus proposed about the ledger itself in the last 30 days, and who approved it: one member's word. The
-    /// records can be read and proven by their leaves.
+    /// The proposals of the last 30 days, and the bureaus that approved them. The response has no proof, but
+    /// the records can be read and proven by their leaves.
     ///
     /// # Errors
     /// [`Error`].
     pub async fn proposals(&self, freshness: Freshness) -> Result<v1::ListProposalsResponse, Error> {
         const CALL: &str = "ListProposals";
         let request = v1::ListProposalsRequest { stale_ok: freshness.into() };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.list_proposals(request).await
         });
-        let Answered { answer, member } = answered.await?;
-        self.header(CALL, &member.address, answer.header.clone())?;
-        Ok(answer)
+        let Reply { response, member } = reply.await?;
+        self.header(CALL, &member.address, response.header.clone())?;
+        Ok(response)
     }
 
-    /// The state of the authorisation that was granted at a leaf: one member's word.
+    /// The state of the authorisation that was granted at a leaf. The response has no proof.
     ///
     /// # Errors
     /// [`Error`]; NOT_FOUND, NOT_PERMITTED.
@@ -307,32 +313,33 @@ impl Client {
         const VERSIONS_MAX: u32 = 16_384;
         let (stale_ok, page_size) = (freshness.into(), PAGE_SIZE);
         let request = v1::GetAuthorisationRequest { leaf_index: leaf.0, stale_ok, page_size, first_version };
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_authorisation(request).await
         });
-        let Answered { answer, member } = answered.await?;
+        let Reply { response, member } = reply.await?;
         let endpoint = &member.address;
-        self.header(CALL, endpoint, answer.header)?;
-        let state = answer.authorisation;
-        let state = state.ok_or_else(|| broken(CALL, endpoint, FieldError::missing("authorisation")))?;
+        self.header(CALL, endpoint, response.header)?;
+        let state = response.authorisation;
+        let state = state.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("authorisation")))?;
         if state.leaf_index != leaf.0 {
             let what = format!("leaf {leaf} was requested");
             let fault = EvidenceError::OtherRecord { leaf: LeafIndex(state.leaf_index), what };
             return Err(refuted(CALL, endpoint, fault));
         }
-        if ![0, first_version + PAGE_SIZE].contains(&answer.next_version)
-            || answer.next_version > VERSIONS_MAX
+        if ![0, first_version + PAGE_SIZE].contains(&response.next_version)
+            || response.next_version > VERSIONS_MAX
         {
-            return Err(broken(
+            return Err(malformed(
                 CALL,
                 endpoint,
                 FieldError::invalid("next_version", "does not follow the page"),
             ));
         }
-        Ok((state, answer.next_version))
+        Ok((state, response.next_version))
     }
 
-    /// Asks which flags an access would get if it were recorded now: one member's word, and no promise.
+    /// Returns the flags that an access would get if it were recorded now. The response has no proof and is
+    /// not binding.
     ///
     /// # Errors
     /// [`Error`].
@@ -341,12 +348,12 @@ impl Client {
         request: v1::CheckAccessRequest,
     ) -> Result<v1::CheckAccessResponse, Error> {
         const CALL: &str = "CheckAccess";
-        let answered = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.check_access(request).await
         });
-        let Answered { answer, member } = answered.await?;
-        self.header(CALL, &member.address, answer.header.clone())?;
-        Ok(answer)
+        let Reply { response, member } = reply.await?;
+        self.header(CALL, &member.address, response.header.clone())?;
+        Ok(response)
     }
 }
 
@@ -365,14 +372,14 @@ fn wire_name(name: RecordName) -> Name {
     }
 }
 
-/// Insists that the record is the one that was asked for, as far as the record can tell.
-fn insist_on_name(name: RecordName, record: &LedgerRecord) -> Result<(), EvidenceError> {
-    let (holds, what) = match name {
+/// Checks that the record is the requested one, as far as the record shows.
+fn check_name(name: RecordName, record: &LedgerRecord) -> Result<(), EvidenceError> {
+    let (matches, what) = match name {
         RecordName::Leaf(leaf) => (record.leaf == leaf, format!("leaf {leaf}")),
         RecordName::Digest(digest) => (record.record_digest == digest, format!("digest {digest}")),
         RecordName::Submission { submitter, .. } => {
             (record.stub.submitter == submitter, format!("a submission of bureau {submitter}"))
         }
     };
-    if holds { Ok(()) } else { Err(EvidenceError::OtherRecord { leaf: record.leaf, what }) }
+    if matches { Ok(()) } else { Err(EvidenceError::OtherRecord { leaf: record.leaf, what }) }
 }

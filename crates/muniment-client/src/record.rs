@@ -1,4 +1,4 @@
-//! A record as the ledger keeps it, checked.
+//! A record from the ledger, checked against its stub.
 
 use muniment_core::leaf::Content;
 use muniment_core::{Hash, LeafIndex, Stub, TreeSize, v1};
@@ -6,7 +6,7 @@ use muniment_core::{Hash, LeafIndex, Stub, TreeSize, v1};
 /// One leaf: stub, content and, where it was proven, the checkpoint that covers it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LedgerRecord {
-    /// The leaf: the record's one name.
+    /// The leaf index, which identifies the record.
     pub leaf: LeafIndex,
     /// What is hashed into the tree: kind, submitter, times, verdict, rules version.
     pub stub: Stub,

@@ -1,4 +1,4 @@
-//! A stream of writes whose answers have their receipts.
+//! A stream of writes whose results include their receipts.
 
 use std::future::ready;
 
@@ -15,12 +15,13 @@ use crate::submit_stream::{Answered, StreamOptions};
 const RECEIPTS_AHEAD: usize = 512;
 
 impl Client {
-    /// As [`Self::submit_stream`] at [`Level::Cosigned`], and each written record has its verified receipt. Receipts
-    /// are fetched side by side, so the distance to the member does not limit the rate. Give records a stream position:
-    /// a member commits each record without one on its own.
+    /// As [`Self::submit_stream`] at [`Level::Cosigned`], and each written record has its verified receipt.
+    /// Receipts are fetched concurrently, so the latency to the member does not limit the rate. Give records
+    /// a stream position: a member commits each record without one on its own.
     ///
-    /// A record whose receipt is not available within the deadline is answered without one: ask [`Self::receipt`]
-    /// later. A receipt that does not verify ends the stream, and later records may be in the ledger by then.
+    /// If a receipt is not available within the deadline, the record's result has none: call
+    /// [`Self::receipt`] later. A receipt that does not verify ends the stream, and later records may be in
+    /// the ledger by then.
     pub fn submit_stream_with_receipts<S>(
         &self,
         submissions: S,

@@ -1,4 +1,4 @@
-//! Writes with one answer.
+//! Unary writes.
 
 use bytes::Bytes;
 use muniment_core::{Hash, Reason, RequestId, UnixMillis};
@@ -8,8 +8,8 @@ use muniment_proto::submission::Level;
 use muniment_proto::submitted::{Place, ResultError, SubmittedRecord};
 use muniment_proto::{FieldError, metadata, v1};
 
-use crate::call::Answered;
-use crate::client::{Client, broken, refuted};
+use crate::call::Reply;
+use crate::client::{Client, malformed, refuted};
 use crate::error::{Class, Error};
 use crate::evidence::EvidenceError;
 use crate::member::Bureau;
@@ -20,28 +20,34 @@ use crate::record::LedgerRecord;
 /// A record that is in the ledger.
 #[derive(Clone, Debug)]
 pub struct Submitted {
-    /// Where; none for a record of a stream whose place there is taken by other content, or not known.
+    /// Its position in the ledger. `None` for a record of a stream whose sequence number has other content,
+    /// or whose position is unknown.
     pub place: Option<Place>,
-    /// How far it came: [`Level::Committed`] is an acknowledgement, [`Level::Cosigned`] has a receipt.
+    /// The level that it reached: [`Level::Committed`] is an acknowledgement, [`Level::Cosigned`] has a
+    /// receipt.
     pub level: Level,
-    /// Whether it was there before.
+    /// Whether it was already in the ledger.
     pub duplicate: bool,
-    /// The receipt, verified; from [`Client::submit`] at [`Level::Cosigned`], and [`Client::submit_stream_with_receipts`].
+    /// The receipt, verified; from [`Client::submit`] at [`Level::Cosigned`], and
+    /// [`Client::submit_stream_with_receipts`].
     pub receipt: Option<VerifiedReceipt>,
-    /// The id under which it was submitted in the end, where the caller's was too old or ahead of the ledger's time.
+    /// The new request ID, if the caller's was too old or ahead of the ledger's time.
     pub renewed: Option<RequestId>,
 }
 
 impl Client {
-    /// Appends a record. Waiting for [`Level::Cosigned`] is a wish: near the deadline the answer is what was reached.
+    /// Appends a record. Waiting for [`Level::Cosigned`] is best effort: near the deadline, the call returns
+    /// the level that was reached.
     ///
-    /// A request id that is minutes from the ledger's time, because this machine's clock is or because the first try was long ago,
-    /// is no hindrance: the record is looked up, and submitted under a new id by the ledger's time if it is not there. It can then be
-    /// there twice in one case: an earlier try has waited for a majority all that time, and is committed just after the look-up.
+    /// A request ID may be minutes from the ledger's time, because this machine's clock is wrong or the first
+    /// attempt was long ago. The client then looks the record up, and submits it under a new ID if it is
+    /// missing. This can duplicate the record in one case: an earlier attempt has waited for a majority all
+    /// that time, and is committed just after the lookup.
     ///
     /// # Errors
-    /// [`Error::Refused`] says by its reason whether something was written; [`Error::OutcomeUnknown`]: submit the same
-    /// again; evidence: the record may be in, but its receipt does not hold.
+    /// For [`Error::Refused`], the reason says whether anything was written. After [`Error::OutcomeUnknown`],
+    /// submit the same record again. After an evidence error, the record may be in the ledger, but its
+    /// receipt is invalid.
     pub async fn submit(&self, prepared: &Prepared, wait_for: Level) -> Result<Submitted, Error> {
         if wait_for == Level::Cosigned {
             self.pins().check_writable()?;
@@ -50,7 +56,8 @@ impl Client {
             Err(error) if matches!(error.reason(), Some(Reason::Expired | Reason::ClientClock)) => error,
             done => return done,
         };
-        // No new try under this id is taken any more. One that was taken before may still wait for a majority.
+        // The ledger accepts no new attempt with this ID. An earlier attempt may still be waiting for a
+        // majority.
         match Box::pin(self.get(RecordName::Digest(prepared.digest), Freshness::Linearizable)).await {
             Ok(LedgerRecord { leaf, stub, .. }) => {
                 let place = Some(Place { leaf, accepted_at: stub.accepted_at, verdict: stub.verdict });
@@ -80,19 +87,19 @@ impl Client {
             wait_for: v1::Level::from(wait_for).into(),
             admission: Bytes::new(),
         };
-        let answered =
+        let reply =
             self.call(CALL, self.write_purpose(prepared.request_id), request, |mut ledger, mut request| {
                 request.get_mut().admission =
                     self.admission(bureau_of(&request), [(prepared.request_id, &[prepared.digest][..])]);
                 async move { ledger.submit(request).await }
             });
-        let Answered { answer, member } = answered.await.map_err(|error| self.noting_clock(error))?;
+        let Reply { response, member } = reply.await.map_err(|error| self.learn_clock(error))?;
         let endpoint = &member.address;
-        self.header(CALL, endpoint, answer.header)?;
-        let record = answer.submitted;
-        let record = record.ok_or_else(|| broken(CALL, endpoint, FieldError::missing("submitted")))?;
-        let record = SubmittedRecord::try_from(record).map_err(|fault| broken(CALL, endpoint, fault))?;
-        let mut submitted = self.placed(self.submitted(record.clone()), prepared.digest).await?;
+        self.header(CALL, endpoint, response.header)?;
+        let record = response.submitted;
+        let record = record.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("submitted")))?;
+        let record = SubmittedRecord::try_from(record).map_err(|fault| malformed(CALL, endpoint, fault))?;
+        let mut submitted = self.locate(self.submitted(record.clone()), prepared.digest).await?;
         let Some(place) = record.place else {
             return Box::pin(self.with_receipt(submitted, prepared.digest, wait_for)).await;
         };
@@ -103,7 +110,7 @@ impl Client {
         Ok(submitted)
     }
 
-    /// Adds its receipt to a record that had to be looked up, if that is wanted and to be had in time.
+    /// Adds the receipt to a result that lacks one, if it is wanted and available in time.
     pub(crate) async fn with_receipt(
         &self,
         found: Submitted,
@@ -113,13 +120,13 @@ impl Client {
         let Some(place) = found.place.filter(|_| wait_for == Level::Cosigned) else { return Ok(found) };
         let (endpoint, text) = match self.receipt_text(place.leaf).await {
             Err(error) if error.class() == Class::Unavailable => return Ok(found),
-            answered => answered?,
+            reply => reply?,
         };
         let receipt = self.own_receipt(&endpoint, digest, place, text).await?;
         Ok(Submitted { level: Level::Cosigned, receipt: Some(receipt), ..found })
     }
 
-    /// Verifies the receipt of what was just submitted: it must be of these very bytes.
+    /// Verifies the receipt of a submitted record, and checks that it is for exactly these bytes.
     async fn own_receipt(
         &self,
         endpoint: &str,
@@ -128,7 +135,7 @@ impl Client {
         text: Bytes,
     ) -> Result<VerifiedReceipt, Error> {
         const CALL: &str = "Submit";
-        let receipt = self.take_receipt(CALL, endpoint, place.leaf, text).await?;
+        let receipt = self.accept_receipt(CALL, endpoint, place.leaf, text).await?;
         let proven = &receipt.proven;
         let parts = [
             ("record", proven.record_digest == digest),
@@ -143,8 +150,8 @@ impl Client {
         }
     }
 
-    /// Appends up to 2,048 records under one request id, side by side; one result for each, in order. What the rules refuse
-    /// is that record's error, and the others stand. Receipts are asked for by leaf ([`Client::receipt`]).
+    /// Appends up to 2,048 records under one request ID, and returns one result for each, in order. If the
+    /// rules refuse a record, only its result is an error. Fetch receipts by leaf ([`Client::receipt`]).
     ///
     /// # Errors
     /// As [`Self::submit`], for all records.
@@ -160,33 +167,33 @@ impl Client {
             wait_for: v1::Level::from(wait_for).into(),
             admission: Bytes::new(),
         };
-        let answered =
+        let reply =
             self.call(CALL, self.write_purpose(batch.request_id), request, |mut ledger, mut request| {
                 request.get_mut().admission =
                     self.admission(bureau_of(&request), [(batch.request_id, &batch.digests[..])]);
                 async move { ledger.submit_batch(request).await }
             });
-        let Answered { answer, member } = answered.await.map_err(|error| self.noting_clock(error))?;
+        let Reply { response, member } = reply.await.map_err(|error| self.learn_clock(error))?;
         let endpoint = &member.address;
-        self.header(CALL, endpoint, answer.header)?;
-        if answer.results.len() != batch.records.len() {
-            let detail = format!("are {}, for {} records", answer.results.len(), batch.records.len());
-            return Err(broken(CALL, endpoint, FieldError::invalid("results", detail)));
+        self.header(CALL, endpoint, response.header)?;
+        if response.results.len() != batch.records.len() {
+            let detail = format!("are {}, for {} records", response.results.len(), batch.records.len());
+            return Err(malformed(CALL, endpoint, FieldError::invalid("results", detail)));
         }
-        let mut results = Vec::with_capacity(answer.results.len());
-        for (result, digest) in answer.results.into_iter().zip(&batch.digests) {
+        let mut results = Vec::with_capacity(response.results.len());
+        for (result, digest) in response.results.into_iter().zip(&batch.digests) {
             results.push(match self.result(CALL, endpoint, result) {
-                Ok(submitted) => self.placed(submitted, *digest).await,
+                Ok(submitted) => self.locate(submitted, *digest).await,
                 Err(error) => Err(error),
             });
         }
         Ok(results)
     }
 
-    /// Looks up where a duplicate is that the ledger took for one without comparing, because its sequence is older than what
-    /// its stream remembers: by its digest, so that it is certain to be these very bytes. Left without a place where the
-    /// stream has other content there.
-    pub(crate) async fn placed(&self, mut submitted: Submitted, digest: Hash) -> Result<Submitted, Error> {
+    /// Finds the leaf of a duplicate that the ledger did not compare, because its sequence number is older
+    /// than its stream remembers. It searches by digest, so it finds only these exact bytes. The result stays
+    /// without a place if the stream has other content there.
+    pub(crate) async fn locate(&self, mut submitted: Submitted, digest: Hash) -> Result<Submitted, Error> {
         if submitted.place.is_some() {
             return Ok(submitted);
         }
@@ -211,9 +218,9 @@ impl Client {
         match SubmittedRecord::try_from(result) {
             Ok(record) => Ok(self.submitted(record)),
             Err(ResultError::Refused(report)) => Err(Error::refused(call, endpoint, *report)),
-            Err(ResultError::Field(fault)) => Err(broken(call, endpoint, fault)),
+            Err(ResultError::Field(fault)) => Err(malformed(call, endpoint, fault)),
             Err(ResultError::Unreported(unreported)) => {
-                Err(broken(call, endpoint, FieldError::invalid("results", unreported.to_string())))
+                Err(malformed(call, endpoint, FieldError::invalid("results", unreported.to_string())))
             }
         }
     }
@@ -226,8 +233,9 @@ impl Client {
         Submitted { place, level, duplicate, receipt: None, renewed: None }
     }
 
-    /// Learns the ledger's time from a refusal for the clock's sake, for the ids that are made from now on.
-    pub(crate) fn noting_clock(&self, error: Error) -> Error {
+    /// Learns the ledger's time from a clock-related refusal, for later request IDs. Returns the error
+    /// unchanged.
+    pub(crate) fn learn_clock(&self, error: Error) -> Error {
         if let Error::Refused(refusal) = &error
             && matches!(refusal.report.reason, Reason::ClientClock | Reason::Expired)
             && let Some(time) = refusal.report.number(metadata::LEDGER_TIME_MS)

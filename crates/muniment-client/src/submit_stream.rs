@@ -1,4 +1,5 @@
-//! Writes one after another: a bounded number unanswered, resumed at the first unanswered one with the same ids.
+//! A stream of writes with a bounded number in flight. After a fault it resumes at the first record without a
+//! result, with the same request IDs.
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -16,8 +17,8 @@ use muniment_proto::{FieldError, metadata, v1};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tonic::{Code, Streaming};
 
-use crate::call::{Fault, Purpose, ShutOut, is_lost};
-use crate::client::{Client, broken, ledger};
+use crate::call::{CertificateRefusals, Fault, Purpose, is_lost};
+use crate::client::{Client, ledger, malformed};
 use crate::error::Error;
 use crate::member::{Bureau, Member};
 use crate::prepared::Prepared;
@@ -25,31 +26,32 @@ use crate::submit::Submitted;
 use crate::tls::DialError;
 
 const CALL: &str = "SubmitStream";
-/// Which members are asked is the same for every record.
+/// A placeholder request ID: routing is the same for every record.
 const ANY_ID: RequestId = RequestId([0; 16]);
-/// Records unanswered, at most: half of where a member stops reading.
-const UNANSWERED_MAX: usize = 2_048;
-/// Bytes of them, at most, with what stands around records.
-const UNANSWERED_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// Records of one message, at most.
+/// The maximum number of pending records: half the number at which a member stops reading.
+const PENDING_MAX: usize = 2_048;
+/// The maximum size of the pending records, including their overhead.
+const PENDING_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// The maximum number of records in a message.
 const MESSAGE_RECORDS_MAX: usize = 256;
-/// Bytes of one message, at most, unless its one record has more.
+/// The maximum size of a message, unless its only record is larger.
 const MESSAGE_BYTES_MAX: usize = 256 * 1024;
 
 /// How a stream of submissions is written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StreamOptions {
-    /// What each record waits for before it is answered.
+    /// The level that each record must reach before its result is returned.
     pub wait_for: Level,
-    /// Whether the stream goes on after a record that is refused: that one is left out, and may leave a gap (S01) in its
-    /// stream of records. Otherwise nothing after it is written.
+    /// Whether the stream continues after a refused record, which may leave a gap (S01) in its sequence
+    /// numbers. Otherwise nothing after it is written.
     pub skip_refused: bool,
-    /// Whether duplicates that the ledger did not compare, because their streams went on since, are answered without a place. Otherwise
-    /// each is looked up, which takes a call: the ledger may have other content there.
+    /// Whether to return no place for duplicates that the ledger did not compare because their streams have
+    /// advanced too far. Otherwise each is looked up with an extra call, because the ledger may have other
+    /// content there.
     pub leave_unplaced: bool,
 }
 
-/// What became of one record of a stream.
+/// The result of one record of a stream.
 #[derive(Debug)]
 pub struct Answered {
     /// Its position in the caller's stream, from 0.
@@ -63,12 +65,12 @@ pub struct Answered {
 }
 
 impl Client {
-    /// Appends records one after another. Answers come in the same order, each once; an `Err` is the stream's end, and what
-    /// was not answered by then may be submitted again as it is.
+    /// Appends records one after another. Results come in the same order, each once. An `Err` ends the
+    /// stream, and records without a result may then be resubmitted unchanged.
     ///
-    /// A lost connection or a change of leader only pauses it, as long as something is answered within the deadline. Where
-    /// every member refuses the certificate it ends at once.
-    /// Dropping the answers ends it.
+    /// A lost connection or a change of leader only pauses the stream, as long as some result arrives within
+    /// the deadline. It ends at once if every member refuses the certificate. Dropping the returned stream
+    /// also ends it.
     pub fn submit_stream<S>(
         &self,
         submissions: S,
@@ -77,14 +79,14 @@ impl Client {
     where
         S: Stream<Item = Prepared> + Send + 'static,
     {
-        let (results, answers) = mpsc::channel(64);
+        let (results, responses) = mpsc::channel(64);
         let run = Run {
             client: self.clone(),
             purpose: self.write_purpose(ANY_ID),
             source: Box::pin(submissions),
             options,
             results,
-            unanswered: VecDeque::new(),
+            pending: VecDeque::new(),
             bytes: 0,
             next: 0,
             sent_before: 0,
@@ -94,48 +96,49 @@ impl Client {
             failing_since: None,
             last: String::new(),
             certificate: None,
-            shut_out: ShutOut::default(),
+            refusals: CertificateRefusals::default(),
             tries: 0,
         };
         tokio::spawn(run.run());
-        answers
+        responses
     }
 }
 
 /// One stream, over as many calls as it takes.
 struct Run {
     client: Client,
-    /// Which members are asked.
+    /// Decides which members are tried.
     purpose: Purpose,
     source: Pin<Box<dyn Stream<Item = Prepared> + Send>>,
     options: StreamOptions,
     results: mpsc::Sender<Result<Answered, Error>>,
-    /// What was taken from the source and has no answer, in order.
-    unanswered: VecDeque<(u64, Prepared)>,
+    /// The records that were taken from the source and have no result yet, in order.
+    pending: VecDeque<(u64, Prepared)>,
     bytes: usize,
     /// Position that the source's next record gets.
     next: u64,
     /// Records below this position may have been written by an earlier call.
     sent_before: u64,
-    /// The same of calls that broke. One that ended with a refusal wrote nothing behind it that is refused when it comes again.
+    /// As `sent_before`, for calls that broke. A call that ended with a refusal did not write any later
+    /// record that is refused when resent.
     lost_before: u64,
     exhausted: bool,
-    /// When something was last answered, or came to wait for an answer, or was sent again.
+    /// The time of the last progress: a result, a first pending record, or a resend.
     progress: Instant,
-    /// Since when calls break without an answer.
+    /// When calls began to fail without a result.
     failing_since: Option<Instant>,
     last: String,
-    /// Who refused the caller's certificate last, and why; none once another connection came about.
+    /// The member that last refused the client's certificate, and why; `None` after any other fault.
     certificate: Option<(String, String)>,
-    shut_out: ShutOut,
+    refusals: CertificateRefusals,
     tries: u32,
 }
 
 /// Why a call of the stream is over.
 enum End {
-    /// All is answered.
+    /// Every record has its result.
     Done,
-    /// Nobody reads the answers.
+    /// The caller dropped the stream of results.
     Gone,
     /// The stream's error.
     Error(Error),
@@ -147,45 +150,45 @@ enum End {
 struct Session {
     member: Arc<Member>,
     messages: Option<mpsc::Sender<v1::SubmitStreamRequest>>,
-    answers: Streaming<v1::SubmitStreamResponse>,
+    responses: Streaming<v1::SubmitStreamResponse>,
 }
 
 impl Run {
     async fn run(mut self) {
         let mut round = 0;
         loop {
-            let answered = self.next - self.unanswered.len() as u64;
+            let completed = self.next - self.pending.len() as u64;
             self.tries += 1;
             let end = match self.session().await {
-                End::Fault(member, fault) => self.judge(&member, fault).await,
+                End::Fault(member, fault) => self.handle_fault(&member, fault).await,
                 end => Err(end),
             };
             let pause = match end {
                 Ok(pause) => pause,
                 Err(End::Error(error)) => {
-                    // Nobody to tell is nothing to tell.
+                    // The caller may have dropped the stream.
                     drop(self.results.send(Err(error)).await);
                     return;
                 }
                 Err(End::Done | End::Gone | End::Fault(..)) => return,
             };
             self.sent_before = self.next;
-            let progressed = self.next - self.unanswered.len() as u64 > answered;
+            let progressed = self.next - self.pending.len() as u64 > completed;
             round = if progressed { 0 } else { round + 1 };
-            if let Some(asked) = pause {
-                sleep(self.client.caller().retry.pause(round).max(asked)).await;
+            if let Some(retry_after) = pause {
+                sleep(self.client.caller().retry.pause(round).max(retry_after)).await;
             }
         }
     }
 
-    /// What follows from a fault: a pause, if any, and another call; or the end.
-    async fn judge(&mut self, member: &Member, fault: Fault) -> Result<Option<Duration>, End> {
+    /// Handles a fault. Returns the minimum pause, if any, before the next call, or else how the stream ends.
+    async fn handle_fault(&mut self, member: &Member, fault: Fault) -> Result<Option<Duration>, End> {
         let failing_since = *self.failing_since.get_or_insert_with(Instant::now);
         let is_rerouted = self.purpose.reroute(member, &fault);
         let caller = self.client.caller();
         let has_own = caller.members.iter().any(|member| member.bureau() != Bureau::Other);
-        let is_shut_out = self.shut_out.note(caller, self.purpose, member, &fault);
-        let is_over = is_shut_out || failing_since.elapsed() > caller.deadline;
+        let all_refused = self.refusals.note(caller, self.purpose, member, &fault);
+        let is_over = all_refused || failing_since.elapsed() > caller.deadline;
         self.last = format!("{}: {fault}", member.address);
         self.certificate = match &fault {
             Fault::Dial(DialError::CertificateRefused(why)) => Some((member.address.clone(), why.clone())),
@@ -219,32 +222,33 @@ impl Run {
         }
     }
 
-    /// One record was refused for good: it is answered, and the stream goes on or ends.
+    /// Handles the permanent refusal of one record: delivers its result, then continues or ends the stream.
     async fn refused(&mut self, member: &Member, report: ErrorReport) -> Result<Option<Duration>, End> {
         let position = report.number(metadata::POSITION);
-        let is_first = position.is_some() && self.unanswered.front().map(|(at, _)| *at) == position;
+        let is_first = position.is_some() && self.pending.front().map(|(at, _)| *at) == position;
         let error = Error::refused(CALL, &member.address, report.clone());
         if !is_first {
             return Err(End::Error(error));
         }
-        let error = self.client.noting_clock(error);
-        // A call that broke may have written it; only a refusal of the very bytes says that it did not.
+        let error = self.client.learn_clock(error);
+        // A call that broke may have written the record. Only a refusal of the bytes themselves rules that
+        // out.
         let is_unknown =
             position.is_some_and(|at| at < self.lost_before) && report.code() != Code::InvalidArgument;
         let result = if is_unknown { Err(self.unknown()) } else { Err(error) };
-        self.answer(result).await?;
+        self.deliver(result).await?;
         if self.options.skip_refused && !is_unknown { Ok(None) } else { Err(End::Done) }
     }
 
     /// How long a member may stay silent.
-    fn patience(&self) -> Duration {
+    fn attempt_timeout(&self) -> Duration {
         self.client.caller().share(self.purpose, self.client.caller().deadline)
     }
 
     /// The error of a stream that could not go on.
     fn unknown(&self) -> Error {
         let last = self.last.clone();
-        match self.unanswered.front() {
+        match self.pending.front() {
             Some((position, prepared)) if *position < self.sent_before => {
                 Error::OutcomeUnknown { call: CALL, request_id: prepared.request_id, tries: self.tries, last }
             }
@@ -258,7 +262,7 @@ impl Run {
         }
     }
 
-    /// Opens a call and works through it.
+    /// Opens a call and runs it until it ends.
     async fn session(&mut self) -> End {
         let Some(member) = self.client.caller().order(self.purpose).into_iter().next() else {
             let last = "no endpoint".to_owned();
@@ -277,36 +281,37 @@ impl Run {
             Ok(()) => self.work(&mut session).await,
             Err(end) => end,
         };
-        if self.unanswered.is_empty() && opened.elapsed() > self.client.caller().deadline / 2 {
-            // It held, and nothing was asked of it.
+        if self.pending.is_empty() && opened.elapsed() > self.client.caller().deadline / 2 {
+            // The call stayed open for long with nothing pending, so it counts as healthy.
             self.failing_since = None;
         }
         match &end {
             End::Fault(_, Fault::Bare { .. }) => member.failed().await,
-            _ => member.answered(),
+            _ => member.responded(),
         }
         end
     }
 
     async fn open(&mut self, member: &Arc<Member>) -> Result<Session, Fault> {
         let caller = self.client.caller();
-        let limit = self.patience();
+        let limit = self.attempt_timeout();
         let channel = member.channel(&caller.dialler, limit).await.map_err(Fault::Dial)?;
         let (messages, requests) = mpsc::channel(8);
-        let answers = timeout(limit, ledger(channel).submit_stream(requests)).await;
-        let answers = answers.unwrap_or_else(|_| Err(tonic::Status::deadline_exceeded("not opened in time")));
-        let answers = answers.map_err(|status| Fault::of(&status))?.into_inner();
-        Ok(Session { member: Arc::clone(member), messages: Some(messages), answers })
+        let responses = timeout(limit, ledger(channel).submit_stream(requests)).await;
+        let responses =
+            responses.unwrap_or_else(|_| Err(tonic::Status::deadline_exceeded("not opened in time")));
+        let responses = responses.map_err(|status| Fault::of(&status))?.into_inner();
+        Ok(Session { member: Arc::clone(member), messages: Some(messages), responses })
     }
 
-    /// Sends again what a broken call left unanswered.
+    /// Resends the pending records.
     async fn resend(&mut self, session: &mut Session) -> Result<(), End> {
         self.progress = Instant::now();
         let mut from = 0;
-        while from < self.unanswered.len() {
+        while from < self.pending.len() {
             let (mut until, mut bytes) = (from, 0);
-            while until < self.unanswered.len() && until - from < MESSAGE_RECORDS_MAX {
-                bytes += weight(&self.unanswered[until].1);
+            while until < self.pending.len() && until - from < MESSAGE_RECORDS_MAX {
+                bytes += weight(&self.pending[until].1);
                 if until > from && bytes > MESSAGE_BYTES_MAX {
                     break;
                 }
@@ -318,13 +323,13 @@ impl Run {
         Ok(())
     }
 
-    /// Sends the unanswered records `from..until`. A signed message is one admission, so a record that the rules
+    /// Sends the pending records `from..until`. A signed message is one admission, so a record that the rules
     /// may refuse gets a message of its own.
     async fn send(&mut self, session: &mut Session, from: usize, until: usize) -> Result<(), End> {
         let mut unsent = from;
         if self.client.signer().is_some() && session.member.bureau() == Bureau::Other {
             for at in from..until {
-                let decoded = record::decode(&self.unanswered[at].1.record.bytes, None).ok();
+                let decoded = record::decode(&self.pending[at].1.record.bytes, None).ok();
                 if decoded.is_none_or(|record| submission::goes_alone(&record)) {
                     self.send_message(session, unsent, at).await?;
                     self.send_message(session, at, at + 1).await?;
@@ -335,9 +340,9 @@ impl Run {
         self.send_message(session, unsent, until).await
     }
 
-    /// Sends the unanswered records `from..until`, if there are any, in one message.
+    /// Sends the pending records `from..until`, if there are any, in one message.
     async fn send_message(&mut self, session: &mut Session, from: usize, until: usize) -> Result<(), End> {
-        let records = self.unanswered.range(from..until);
+        let records = self.pending.range(from..until);
         let Some(position) = records.clone().next().map(|(position, _)| *position) else { return Ok(()) };
         let submissions = records.clone().map(|(_, one)| (one.request_id, std::slice::from_ref(&one.digest)));
         let items = records.map(|(_, prepared)| v1::StreamItem {
@@ -351,34 +356,34 @@ impl Run {
             admission: self.client.admission(session.member.bureau(), submissions),
         };
         let Some(messages) = &mut session.messages else { return Ok(()) };
-        let sent = timeout(self.patience(), messages.send(message)).await;
+        let sent = timeout(self.attempt_timeout(), messages.send(message)).await;
         if matches!(sent, Ok(Ok(()))) {
             return Ok(());
         }
-        // The call is over. Its status says why, behind the results that it still has.
-        while let Ok(received) = timeout(Duration::from_secs(1), session.answers.message()).await {
+        // The call has ended. Read its remaining results, and then its status, which says why.
+        while let Ok(received) = timeout(Duration::from_secs(1), session.responses.message()).await {
             self.received(session, received).await?;
         }
         Err(lost(&session.member, "the stream no longer accepts records"))
     }
 
-    /// Feeds and reads until the call is over.
+    /// Sends records and receives results until the call ends.
     async fn work(&mut self, session: &mut Session) -> End {
         loop {
             if self.exhausted && session.messages.is_some() {
                 session.messages = None;
             }
-            if self.exhausted && self.unanswered.is_empty() {
+            if self.exhausted && self.pending.is_empty() {
                 return End::Done;
             }
-            let idle = self.progress + self.patience();
-            let has_room = self.unanswered.len() < UNANSWERED_MAX && self.bytes < UNANSWERED_BYTES_MAX;
+            let idle = self.progress + self.attempt_timeout();
+            let has_room = self.pending.len() < PENDING_MAX && self.bytes < PENDING_BYTES_MAX;
             let done = tokio::select! {
-                received = session.answers.message() => self.received(session, received).await,
+                received = session.responses.message() => self.received(session, received).await,
                 item = self.source.next(), if has_room && !self.exhausted => {
-                    self.take(session, item).await
+                    self.send_ready(session, item).await
                 }
-                () = sleep_until(idle), if !self.unanswered.is_empty() => {
+                () = sleep_until(idle), if !self.pending.is_empty() => {
                     Err(lost(&session.member, "no response in time"))
                 }
             };
@@ -388,9 +393,9 @@ impl Run {
         }
     }
 
-    /// Takes a record and what else is ready, and sends them.
-    async fn take(&mut self, session: &mut Session, first: Option<Prepared>) -> Result<(), End> {
-        let from = self.unanswered.len();
+    /// Sends a record together with any others that the source has ready.
+    async fn send_ready(&mut self, session: &mut Session, first: Option<Prepared>) -> Result<(), End> {
+        let from = self.pending.len();
         if from == 0 {
             self.progress = Instant::now();
         }
@@ -403,9 +408,9 @@ impl Run {
             let weight = weight(&prepared);
             bytes += weight;
             self.bytes += weight;
-            self.unanswered.push_back((self.next, prepared));
+            self.pending.push_back((self.next, prepared));
             self.next += 1;
-            if self.unanswered.len() - from >= MESSAGE_RECORDS_MAX || bytes >= MESSAGE_BYTES_MAX {
+            if self.pending.len() - from >= MESSAGE_RECORDS_MAX || bytes >= MESSAGE_BYTES_MAX {
                 break;
             }
             match self.source.next().now_or_never() {
@@ -413,10 +418,10 @@ impl Run {
                 None => break,
             }
         }
-        self.send(session, from, self.unanswered.len()).await
+        self.send(session, from, self.pending.len()).await
     }
 
-    /// Hands on the results of a message.
+    /// Delivers the results of a message.
     async fn received(
         &mut self,
         session: &Session,
@@ -426,45 +431,45 @@ impl Run {
         let endpoint = &member.address;
         let message = match received {
             Ok(Some(message)) => message,
-            Ok(None) if self.unanswered.is_empty() && self.exhausted => return Err(End::Done),
+            Ok(None) if self.pending.is_empty() && self.exhausted => return Err(End::Done),
             Ok(None) => return Err(lost(member, "the call ended early")),
             Err(status) => return Err(End::Fault(Arc::clone(member), Fault::of(&status))),
         };
         self.client.header(CALL, endpoint, message.header).map_err(End::Error)?;
         for (position, result) in (message.position..).zip(message.results) {
-            if self.unanswered.front().map(|(at, _)| *at) != Some(position) {
+            if self.pending.front().map(|(at, _)| *at) != Some(position) {
                 let detail = format!("is {position}, which is not the first unacknowledged position");
-                return Err(End::Error(broken(CALL, endpoint, FieldError::invalid("position", detail))));
+                return Err(End::Error(malformed(CALL, endpoint, FieldError::invalid("position", detail))));
             }
             let mut result = self.client.result(CALL, endpoint, result);
-            if let (Ok(submitted), Some((_, prepared))) = (&result, self.unanswered.front())
+            if let (Ok(submitted), Some((_, prepared))) = (&result, self.pending.front())
                 && submitted.place.is_none()
                 && !self.options.leave_unplaced
             {
-                result = self.client.placed(submitted.clone(), prepared.digest).await;
+                result = self.client.locate(submitted.clone(), prepared.digest).await;
             }
-            self.answer(result).await?;
+            self.deliver(result).await?;
         }
         Ok(())
     }
 
-    /// Answers the first record that waits.
-    async fn answer(&mut self, result: Result<Submitted, Error>) -> Result<(), End> {
-        let Some((position, prepared)) = self.unanswered.pop_front() else { return Ok(()) };
+    /// Delivers the result of the first pending record.
+    async fn deliver(&mut self, result: Result<Submitted, Error>) -> Result<(), End> {
+        let Some((position, prepared)) = self.pending.pop_front() else { return Ok(()) };
         self.bytes -= weight(&prepared);
         self.failing_since = None;
         // A key that was refused may be replaced before the next failover.
         self.purpose = self.client.write_purpose(ANY_ID);
         let Prepared { request_id, digest, .. } = prepared;
         let answered = Answered { position, request_id, digest, result };
-        let handed_on = self.results.send(Ok(answered)).await;
-        // A reader that takes its time is no reason to give the members up.
+        let delivered = self.results.send(Ok(answered)).await;
+        // Time spent waiting for a slow reader does not count towards the members' timeout.
         self.progress = Instant::now();
-        handed_on.map_err(|_| End::Gone)
+        delivered.map_err(|_| End::Gone)
     }
 }
 
-/// What a record counts of a message.
+/// The bytes that a record counts towards a message's size.
 fn weight(prepared: &Prepared) -> usize {
     SUBMISSION_OVERHEAD + submission::weight(&prepared.record)
 }

@@ -1,7 +1,8 @@
-//! Who is at the other end: TLS 1.3, a node's SPIFFE name, and that name's own bureau's CA.
+//! Authenticates members: TLS 1.3, the node's SPIFFE name, and the CA of that name's bureau.
 //!
-//! A node's certificate has exactly one URI, `spiffe://<trust domain>/node/<name>` (X509-SVID 2). The trust domain chooses
-//! *one* CA, so that no bureau's CA can make another bureau's nodes; host names and common names say nothing.
+//! A node's certificate has exactly one URI, `spiffe://<trust domain>/node/<name>` (X509-SVID 2). The trust
+//! domain selects *one* CA, so that no bureau's CA can certify another bureau's nodes. Host names and common
+//! names are ignored.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -29,26 +30,26 @@ use tokio_rustls::client::TlsStream;
 use x509_parser::extensions::GeneralName;
 use x509_parser::parse_x509_certificate;
 
-use crate::first_word::FirstWord;
+use crate::first_frame::FirstFrame;
 use crate::identity::Identity;
 use crate::options::{Options, OptionsError};
 
-/// The longest that a connection with its handshake may take.
-const DIAL_MAX: Duration = Duration::from_secs(3);
+/// The timeout for a connection, including its handshake.
+const DIAL_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Why no connection to a member came about. No call was sent.
+/// Why connecting to a member failed. No call was sent.
 #[derive(Clone, Debug, ThisError)]
 pub enum DialError {
-    /// The network, or the other end's alert.
+    /// A network error, or a TLS alert from the member.
     #[error("{0}")]
     Io(String),
-    /// Nobody answered in time.
+    /// The member did not respond in time.
     #[error("not connected within {} ms", .0.as_millis())]
     TimedOut(Duration),
-    /// The member's alert is about the caller's certificate.
+    /// The member sent a TLS alert about the client's certificate.
     #[error("the member refused this client's certificate: {0}; {CHECK_CERTIFICATE}")]
     CertificateRefused(String),
-    /// The member closed the connection before it took a call.
+    /// The member closed the connection before it accepted a call.
     #[error(
         "the member closed the connection before accepting a call: it is shutting down, or at its \
          connection limit in total or for this bureau"
@@ -60,9 +61,9 @@ pub enum DialError {
 pub(crate) const CHECK_CERTIFICATE: &str = "check that the certificate was issued by your bureau's CA for its trust domain, and is neither expired \
      nor revoked";
 
-/// Why a certificate is no node's.
+/// Why a certificate does not name a known node.
 #[derive(Debug, ThisError)]
-pub(crate) enum NoNode {
+pub(crate) enum CertificateNameError {
     #[error("cannot parse the certificate: {0}")]
     Malformed(String),
     #[error("the certificate's URI must be spiffe://<trust domain>/node/<name>, not {0:?}")]
@@ -78,11 +79,11 @@ pub(crate) struct Dialler {
     identity: Arc<Identity>,
 }
 
-/// A connection to a member whose certificate holds.
+/// A connection to a member with a valid certificate.
 pub(crate) struct Dialled {
-    pub(crate) io: TokioIo<FirstWord<TlsStream<TcpStream>>>,
-    /// Whether the member took the connection: told once HTTP/2 runs over it.
-    pub(crate) first_word: oneshot::Receiver<Result<(), DialError>>,
+    pub(crate) io: TokioIo<FirstFrame<TlsStream<TcpStream>>>,
+    /// Reports whether the member accepted the connection, once HTTP/2 runs over it.
+    pub(crate) first_frame: oneshot::Receiver<Result<(), DialError>>,
     /// Whether the member is of the caller's own bureau.
     pub(crate) is_own: bool,
 }
@@ -90,7 +91,7 @@ pub(crate) struct Dialled {
 impl Dialler {
     /// Reads the caller's certificate and key, and the authorities.
     pub(crate) fn new(options: &Options) -> Result<Self, OptionsError> {
-        // ring by name: rustls would else take whatever is compiled in.
+        // Choose ring explicitly, or rustls would use whichever provider is compiled in.
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let identity = Identity::read(&options.identity, &provider)?;
         let mut authorities = BTreeMap::new();
@@ -118,9 +119,9 @@ impl Dialler {
         Ok(Self { config: Arc::new(config), identity })
     }
 
-    /// Dials a member with the certificate that is in the files now, within `limit` and [`DIAL_MAX`].
+    /// Dials a member with the certificate that is in the files now, within `limit` and [`DIAL_TIMEOUT`].
     pub(crate) async fn dial(&self, address: &str, limit: Duration) -> Result<Dialled, DialError> {
-        let limit = limit.min(DIAL_MAX);
+        let limit = limit.min(DIAL_TIMEOUT);
         timeout(limit, self.connect(address)).await.unwrap_or(Err(DialError::TimedOut(limit)))
     }
 
@@ -134,12 +135,13 @@ impl Dialler {
         let leaf = session.peer_certificates().and_then(|chain| chain.first());
         let domain = leaf.and_then(|leaf| uri_of(leaf).and_then(|uri| trust_domain(&uri, Some("node"))).ok());
         let is_own = domain.is_some_and(|domain| domain == self.identity.trust_domain);
-        let (stream, first_word) = FirstWord::new(stream);
-        Ok(Dialled { io: TokioIo::new(stream), first_word, is_own })
+        let (stream, first_frame) = FirstFrame::new(stream);
+        Ok(Dialled { io: TokioIo::new(stream), first_frame, is_own })
     }
 }
 
-/// The endpoint's host, by which a proxy can route. An IP address is not sent, and the verifier looks at neither.
+/// The SNI name: the endpoint's host, by which a proxy can route. An IP address is not sent, and the verifier
+/// ignores both.
 fn server_name(address: &str) -> ServerName<'static> {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     ServerName::try_from(host.to_owned()).unwrap_or_else(|_| std::net::Ipv4Addr::UNSPECIFIED.into())
@@ -152,11 +154,11 @@ impl From<io::Error> for DialError {
 }
 
 impl DialError {
-    /// What an error of the stream means, as long as the member has not said a word of HTTP.
+    /// Classifies a stream error that occurs before the member has sent any HTTP data.
     pub(crate) fn of(error: &io::Error) -> Self {
-        let under = error.get_ref().and_then(|error| error.downcast_ref::<Error>());
-        match under {
-            // rustls shows what is inside in its debug form.
+        let cause = error.get_ref().and_then(|error| error.downcast_ref::<Error>());
+        match cause {
+            // rustls would print the inner error in its `Debug` form.
             Some(Error::InvalidCertificate(CertificateError::Other(OtherError(refusal)))) => {
                 Self::Io(refusal.to_string())
             }
@@ -202,30 +204,34 @@ pub(crate) fn certificates(file: &std::path::Path) -> Result<Vec<CertificateDer<
 }
 
 /// The one URI among a certificate's names.
-pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, NoNode> {
+pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, CertificateNameError> {
     let (rest, certificate) =
-        parse_x509_certificate(der).map_err(|error| NoNode::Malformed(error.to_string()))?;
+        parse_x509_certificate(der).map_err(|error| CertificateNameError::Malformed(error.to_string()))?;
     if !rest.is_empty() {
-        return Err(NoNode::Malformed(format!("{} trailing bytes", rest.len())));
+        return Err(CertificateNameError::Malformed(format!("{} trailing bytes", rest.len())));
     }
-    // Also an error when the extension stands there twice.
-    let names =
-        certificate.subject_alternative_name().map_err(|error| NoNode::Malformed(error.to_string()))?;
+    // This also fails if the extension occurs twice.
+    let names = certificate
+        .subject_alternative_name()
+        .map_err(|error| CertificateNameError::Malformed(error.to_string()))?;
     let names = names.map_or(&[][..], |extension| &extension.value.general_names);
     if names.iter().any(|name| matches!(name, GeneralName::Invalid(..))) {
-        // It might be a URI that this parser reads differently from the next one.
-        return Err(NoNode::Malformed("it has a malformed name".to_owned()));
+        // It might be a URI that different parsers read differently.
+        return Err(CertificateNameError::Malformed("it has a malformed name".to_owned()));
     }
     let uris =
         names.iter().filter_map(|name| if let GeneralName::URI(uri) = name { Some(*uri) } else { None });
     let uris: Vec<&str> = uris.collect();
-    let [uri] = uris[..] else { return Err(NoNode::Malformed(format!("it has {} URI names", uris.len()))) };
+    let [uri] = uris[..] else {
+        return Err(CertificateNameError::Malformed(format!("it has {} URI names", uris.len())));
+    };
     Ok(uri.to_owned())
 }
 
-/// The trust domain of `spiffe://<trust domain>/<role>/<name>` in its one form; of a given role where one is asked for.
-pub(crate) fn trust_domain(uri: &str, role: Option<&str>) -> Result<String, NoNode> {
-    let wrong = || NoNode::Name(uri.chars().take(120).collect());
+/// The trust domain of a canonical `spiffe://<trust domain>/<role>/<name>`. If `role` is given, the URI must
+/// have it.
+pub(crate) fn trust_domain(uri: &str, role: Option<&str>) -> Result<String, CertificateNameError> {
+    let wrong = || CertificateNameError::Name(uri.chars().take(120).collect());
     let parts: Vec<&str> = uri.strip_prefix("spiffe://").ok_or_else(wrong)?.split('/').collect();
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
     let is_segment = |text: &str| {
@@ -244,7 +250,7 @@ pub(crate) fn trust_domain(uri: &str, role: Option<&str>) -> Result<String, NoNo
     }
 }
 
-/// Verifies that a node of a known trust domain has answered.
+/// Verifies that the server is a node of a known trust domain.
 #[derive(Debug)]
 struct NodeVerifier {
     authorities: BTreeMap<String, RootCertStore>,
@@ -256,9 +262,9 @@ impl NodeVerifier {
         Self { authorities, algorithms: provider.signature_verification_algorithms }
     }
 
-    fn roots(&self, certificate: &CertificateDer<'_>) -> Result<&RootCertStore, NoNode> {
+    fn roots(&self, certificate: &CertificateDer<'_>) -> Result<&RootCertStore, CertificateNameError> {
         let domain = trust_domain(&uri_of(certificate)?, Some("node"))?;
-        self.authorities.get(&domain).ok_or(NoNode::UnknownDomain(domain))
+        self.authorities.get(&domain).ok_or(CertificateNameError::UnknownDomain(domain))
     }
 }
 
@@ -307,7 +313,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_node_s_name_in_its_one_form_is_a_node_s_name() {
+    fn only_a_canonical_node_uri_names_a_node() {
         let node = |uri: &str| trust_domain(uri, Some("node")).ok();
         assert_eq!(node("spiffe://hefei.example/node/hefei").as_deref(), Some("hefei.example"));
         for uri in [

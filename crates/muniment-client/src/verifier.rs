@@ -1,11 +1,11 @@
-//! What is checked, against the trust file: checkpoints, receipts, records, paths.
+//! Verifies checkpoints, receipts, records and proofs against the trust file.
 
 use std::convert::identity;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody, CheckpointError};
 use muniment_core::handover::{Handover, HandoverError};
-use muniment_core::leaf::{CheckedLeaf, Content, LeafError, LeafProof, OpenLeaf, TOGETHER, check_each};
+use muniment_core::leaf::{CHUNK_LEAVES, CheckedLeaf, Content, LeafError, LeafProof, OpenLeaf, check_each};
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::tree::{ProofError, TreeAt};
 use muniment_core::trust::TrustFile;
@@ -17,10 +17,10 @@ use muniment_proto::stored_record::StoredRecord;
 use crate::evidence::{EvidenceError, Summary};
 use crate::record::LedgerRecord;
 
-/// Checks what members say.
+/// Verifies members' responses.
 pub(crate) struct Verifier {
     trust: TrustFile,
-    /// With the trust file's epochs, and those that handovers have proven since.
+    /// Verifies with the trust file's epochs, and those that handovers have proven since.
     receipts: Mutex<Arc<ReceiptVerifier>>,
 }
 
@@ -53,7 +53,7 @@ impl Verifier {
         Ok(())
     }
 
-    /// Insists that a member speaks of the trust file's ledger.
+    /// Checks that a response is from the trust file's ledger.
     pub(crate) fn header(&self, header: &Header) -> Result<(), EvidenceError> {
         let expected = self.trust().ledger_id;
         if header.ledger_id == expected {
@@ -92,7 +92,7 @@ impl Verifier {
         }
     }
 
-    /// Checks that a record's parts belong together: stub, bytes or digests, and terms.
+    /// Checks that a record's parts are consistent: stub, bytes or digests, and index terms.
     pub(crate) fn record(&self, stored: StoredRecord) -> Result<LedgerRecord, EvidenceError> {
         let StoredRecord { leaf, stub, content } = stored;
         let proof = LeafProof { index: leaf, stub: stub.encode(), content, path: Vec::new() };
@@ -100,12 +100,12 @@ impl Verifier {
         ledger_record(leaf, proof.content, checked)
     }
 
-    /// The same of each record of a page, which is faster than one by one.
+    /// As `record` for a whole page, and faster than checking one by one.
     pub(crate) fn records(&self, page: Vec<StoredRecord>) -> Result<Vec<LedgerRecord>, EvidenceError> {
         let mut records = Vec::with_capacity(page.len());
         let mut page = page.into_iter();
         while page.len() > 0 {
-            let some = &page.as_slice()[..page.len().min(TOGETHER)];
+            let some = &page.as_slice()[..page.len().min(CHUNK_LEAVES)];
             let stubs: Vec<_> = some.iter().map(|stored| stored.stub.encode()).collect();
             let open = some.iter().zip(&stubs).filter_map(|(stored, stub)| match &stored.content {
                 Content::Open { blind, record } => Some(OpenLeaf { stub, blind, record }),
@@ -158,7 +158,7 @@ impl Verifier {
         verified.map_err(|error| EvidenceError::Inclusion { leaf, checkpoint: checkpoint.into(), error })
     }
 
-    /// Verifies that the tree of one checkpoint begins with that of an older one.
+    /// Verifies that the older checkpoint's tree is a prefix of the newer one's.
     pub(crate) fn consistency(
         &self,
         older: &CheckpointBody,
@@ -170,7 +170,7 @@ impl Verifier {
     }
 }
 
-/// A leaf as its check found it; nothing says yet that it is in the tree.
+/// Builds a record from the result of a leaf's check. Its inclusion is not proven yet.
 fn ledger_record(
     leaf: LeafIndex,
     content: Content,
@@ -181,12 +181,12 @@ fn ledger_record(
     Ok(LedgerRecord { leaf, stub, record_digest, content, record, included_in: None })
 }
 
-/// Two checkpoints of one size that are not the same.
+/// The error for two inconsistent checkpoints.
 pub(crate) fn forked(pinned: &CheckpointBody, offered: &CheckpointBody, why: String) -> EvidenceError {
     EvidenceError::Forked { pinned: Summary::from(pinned), offered: Summary::from(offered), why }
 }
 
-/// A tree that has become smaller.
+/// The error for a tree that is smaller than the pin.
 pub(crate) fn rolled_back(pinned: &CheckpointBody, found: Option<u64>) -> EvidenceError {
     let offered = found
         .map_or_else(|| "a smaller tree".to_owned(), |size| format!("a tree of {} leaves", TreeSize(size)));
@@ -209,7 +209,7 @@ mod tests {
     const SUITE: Suite = Suite::Blake3;
     const NOW: UnixMillis = UnixMillis(1_790_000_000_000);
 
-    /// An access as a member answers it, its stub and bytes in order.
+    /// An access as a member returns it, with a stub that matches its bytes.
     fn stored(ledger_id: &LedgerId, leaf: u64, serial: u64) -> StoredRecord {
         let access = access(ledger_id, 1, serial, NOW);
         let (blind, record) = (Blind([7; 16]), record::encode(&access).expect("a valid record"));
@@ -233,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn each_record_of_a_page_is_held_against_its_own_stub_also_between_withheld_ones() {
+    fn each_record_of_a_page_is_checked_against_its_own_stub_even_among_withheld_ones() {
         let founding = founding(SUITE, 1);
         let (verifier, ledger_id) = (Verifier::new(TrustFile::of_founding(&founding)), founding.ledger_id());
         let page = (0..300).map(|leaf| {
@@ -258,7 +258,7 @@ mod tests {
         }
     }
 
-    /// A member can answer a record that fits its own stub, as good as any. It is not the one that was signed for.
+    /// A member can return a forged record with a matching stub. Only the inclusion proof detects that.
     #[test]
     fn a_record_of_a_page_that_is_not_in_the_signed_tree_is_refuted() {
         let founding = founding(SUITE, 1);
@@ -281,10 +281,10 @@ mod tests {
         let page = [honest[1].clone(), honest[3].clone()];
         let proof = at.multiproof(&tree, &[LeafIndex(1), LeafIndex(3)]).expect("inside");
         verifier.page(&page, &proof, &body).expect("an honest page");
-        let made_up = [page[0].clone(), read(3, 99)];
+        let forged = [page[0].clone(), read(3, 99)];
         let moved = [page[0].clone(), LedgerRecord { leaf: LeafIndex(2), ..page[1].clone() }];
         for (what, lie, proof) in [
-            ("made up", &made_up[..], &proof[..]),
+            ("made up", &forged[..], &proof[..]),
             ("moved", &moved, &proof),
             ("left out", &page[..1], &proof),
         ] {

@@ -1,4 +1,4 @@
-//! Sealed records as they come, without gap and without double, over as many connections as it takes.
+//! Watches sealed records, without gaps or duplicates, across reconnections.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,15 +14,15 @@ use muniment_proto::{FieldError, v1};
 use tokio::time::{Instant, timeout};
 use tonic::{Status, Streaming};
 
-use crate::call::{Fault, Purpose, ShutOut, is_lost};
-use crate::client::{Client, broken, ledger, refuted};
+use crate::call::{CertificateRefusals, Fault, Purpose, is_lost};
+use crate::client::{Client, ledger, malformed, refuted};
 use crate::error::Error;
 use crate::evidence::EvidenceError;
 use crate::member::Member;
 use crate::record::LedgerRecord;
 
 const CALL: &str = "WatchRecords";
-/// A member that says nothing for so long is gone: it would have said that there is nothing.
+/// A member that is silent for this long has failed, because an idle member sends progress messages.
 const SILENCE_MAX: Duration = PROGRESS_INTERVAL.saturating_add(Duration::from_secs(5));
 
 /// What is watched.
@@ -48,23 +48,25 @@ pub enum Watched {
     },
 }
 
-/// Where a watch is.
+/// The state of a watch.
 struct Watch {
     client: Client,
     options: WatchOptions,
     next: LeafIndex,
     ready: VecDeque<Watched>,
     open: Option<(Arc<Member>, Streaming<v1::WatchRecordsResponse>)>,
-    /// Since when nothing has come.
+    /// When the current run of failures began.
     failing_since: Option<Instant>,
-    shut_out: ShutOut,
+    refusals: CertificateRefusals,
     round: u32,
 }
 
 impl Client {
-    /// Sealed records from a leaf on, and those to come, without end. When a member goes away it goes on at another one, at
-    /// the leaf after the last that was delivered. An error ends it: evidence that does not hold, a refusal, also of the
-    /// certificate by every member, or no member that delivers anything within the deadline.
+    /// Streams the sealed records from a leaf on, including future ones. If a member fails, the watch resumes
+    /// at another one, after the last delivered leaf.
+    ///
+    /// Only an error ends it: evidence that fails verification, a refusal, a certificate that every member
+    /// refuses, or no message from any member within the deadline.
     pub fn watch(&self, options: WatchOptions) -> impl Stream<Item = Result<Watched, Error>> + Send + use<> {
         let watch = Watch {
             client: self.clone(),
@@ -73,7 +75,7 @@ impl Client {
             ready: VecDeque::new(),
             open: None,
             failing_since: None,
-            shut_out: ShutOut::default(),
+            refusals: CertificateRefusals::default(),
             round: 0,
         };
         try_unfold(watch, |mut watch| async move {
@@ -88,7 +90,7 @@ impl Client {
 }
 
 impl Watch {
-    /// One message, or one step towards it.
+    /// Receives one message, or reconnects.
     async fn step(&mut self) -> Result<(), Error> {
         let Some((member, stream)) = &mut self.open else { return self.reopen().await };
         let member = Arc::clone(member);
@@ -98,14 +100,14 @@ impl Watch {
             Ok(Some(message)) => {
                 self.failing_since = None;
                 self.round = 0;
-                member.answered();
-                return self.take(&member, message).await;
+                member.responded();
+                return self.check_message(&member, message).await;
             }
             Ok(None) => Fault::of(&Status::unavailable("the watch ended")),
             Err(status) => Fault::of(&status),
         };
         self.open = None;
-        self.judge(&member, fault).await
+        self.handle_fault(&member, fault).await
     }
 
     /// Opens the watch at the next member.
@@ -132,25 +134,25 @@ impl Watch {
                 self.open = Some((member, stream));
                 Ok(())
             }
-            Err(fault) => self.judge(&member, fault).await,
+            Err(fault) => self.handle_fault(&member, fault).await,
         }
     }
 
-    /// Waits before the next try.
+    /// Handles a fault, and waits before the next attempt.
     ///
     /// # Errors
-    /// Why there is none.
-    async fn judge(&mut self, member: &Member, fault: Fault) -> Result<(), Error> {
+    /// If there will be no further attempt.
+    async fn handle_fault(&mut self, member: &Member, fault: Fault) -> Result<(), Error> {
         let since = *self.failing_since.get_or_insert_with(Instant::now);
         let endpoint = &member.address;
-        let mut asked = Duration::ZERO;
-        let is_shut_out = self.shut_out.note(self.client.caller(), Purpose::Read, member, &fault);
+        let mut retry_after = Duration::ZERO;
+        let all_refused = self.refusals.note(self.client.caller(), Purpose::Read, member, &fault);
         match fault {
             Fault::Refused(report) if retry_of(report.reason) == Retry::No => {
                 let error = Error::refused(CALL, endpoint, report);
                 let pinned = self.client.pin().await?.filter(|pinned| pinned.body.size.0 >= self.next.0);
                 return Err(match pinned {
-                    Some(pinned) => self.client.is_rollback(error, &pinned.body),
+                    Some(pinned) => self.client.map_rollback(error, &pinned.body),
                     None => error,
                 });
             }
@@ -159,28 +161,32 @@ impl Watch {
                 return Err(Error::Foreign { call: CALL, endpoint, code, message });
             }
             Fault::Refused(ref report) if retry_of(report.reason) == Retry::Same => {
-                asked = report.retry_after.unwrap_or_default();
+                retry_after = report.retry_after.unwrap_or_default();
             }
             Fault::Refused(_) | Fault::Bare { .. } | Fault::Dial(_) => member.failed().await,
         }
         let waited = since.elapsed();
-        if is_shut_out || waited > self.client.caller().deadline {
+        if all_refused || waited > self.client.caller().deadline {
             return Err(Error::unanswered(CALL, endpoint, fault, waited));
         }
-        let pause = self.client.caller().retry.pause(self.round).max(asked);
+        let pause = self.client.caller().retry.pause(self.round).max(retry_after);
         self.round += 1;
         tokio::time::sleep(pause).await;
         Ok(())
     }
 
-    /// Checks a message: its leaves follow those before without gap or double, each record is what its stub says, and all are in
-    /// the tree that q bureaus signed.
-    async fn take(&mut self, member: &Member, message: v1::WatchRecordsResponse) -> Result<(), Error> {
+    /// Checks a message: its leaves follow the previous ones without gaps or duplicates, each record matches
+    /// its stub, and all are in a cosigned tree.
+    async fn check_message(
+        &mut self,
+        member: &Member,
+        message: v1::WatchRecordsResponse,
+    ) -> Result<(), Error> {
         let endpoint = &member.address;
         self.client.header(CALL, endpoint, message.header)?;
         let mut page = Vec::with_capacity(message.records.len());
         for stored in message.records {
-            let stored = StoredRecord::try_from(stored).map_err(|fault| broken(CALL, endpoint, fault))?;
+            let stored = StoredRecord::try_from(stored).map_err(|fault| malformed(CALL, endpoint, fault))?;
             let found = stored.leaf;
             let is_all = self.options.filter.is_none();
             if found < self.next || (is_all && found > self.next) {
@@ -201,7 +207,7 @@ impl Watch {
         let skips = self.options.filter.is_none() && next_leaf > self.next;
         if next_leaf < self.next || skips {
             let detail = format!("is {next_leaf}, after leaves up to {} were delivered", self.next);
-            return Err(broken(CALL, endpoint, FieldError::invalid("next_leaf", detail)));
+            return Err(malformed(CALL, endpoint, FieldError::invalid("next_leaf", detail)));
         }
         self.next = next_leaf;
         self.ready.push_back(Watched::Progress { next_leaf, sealed_size });

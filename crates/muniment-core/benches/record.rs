@@ -1,4 +1,5 @@
-//! What one access record of about 500 bytes costs on its way in, on one core: `cargo bench -p muniment-core --bench record`.
+//! The cost of validating one access record of about 500 bytes, on one core:
+//! `cargo bench -p muniment-core --bench record`.
 //!
 //! Target: decoding with all checks in less than 2 us.
 

@@ -1,4 +1,4 @@
-//! What the ledger's tree costs: appends, and inclusion proofs at 10^6 leaves read from memory.
+//! The cost of the ledger's tree: appends, and inclusion proofs at 10^6 leaves read from memory.
 
 use std::hint::black_box;
 

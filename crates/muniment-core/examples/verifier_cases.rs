@@ -1,7 +1,7 @@
-//! Writes receipts and thousands of changes of them, each with what this verifier says, for another verifier to be held
-//! against (`cargo xtask test verifier`).
+//! Writes receipts and thousands of mutations of them, each with this verifier's outcome, for comparison with
+//! another verifier (`cargo xtask test verifier`).
 //!
-//! `verifier_cases COUNT TRUST RECEIPT...` prints JSON lines: first the trust file, then one case a line.
+//! `verifier_cases COUNT TRUST RECEIPT...` prints JSON lines: first the trust file, then one case per line.
 
 use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write};
@@ -50,7 +50,7 @@ fn main() -> Outcome<()> {
     Ok(())
 }
 
-/// Numbers that are the same in every run (a linear congruential generator, by Knuth's factor).
+/// A deterministic random generator: linear congruential, with Knuth's multiplier.
 struct Random(u64);
 
 impl Random {
@@ -70,14 +70,14 @@ fn change(random: &mut Random, receipt: &[u8], other: &[u8]) -> Vec<u8> {
         2 => lines.swap(one, another),
         3 => drop(lines.remove(one)),
         4 => lines.insert(one, lines[another]),
-        // Half of all changes are inside of what is encoded, where no look at the text finds them.
-        _ => return inside(random, &lines).unwrap_or_else(|| damage(random, receipt.to_vec())),
+        // Many changes are inside the base64 data, where checks of the text cannot find them.
+        _ => return damage_encoded(random, &lines).unwrap_or_else(|| damage(random, receipt.to_vec())),
     }
     lines.concat()
 }
 
-/// Damages the bytes of a line's last word, and encodes them again. `None` if that word is no base64.
-fn inside(random: &mut Random, lines: &[&[u8]]) -> Option<Vec<u8>> {
+/// Damages the bytes of a line's last word, and encodes them again. `None` if that word is not base64.
+fn damage_encoded(random: &mut Random, lines: &[&[u8]]) -> Option<Vec<u8>> {
     let at = if random.below(2) == 0 { 1 } else { random.below(lines.len()) };
     let line = lines.get(at)?.strip_suffix(b"\n")?;
     let word = line.iter().rposition(|byte| *byte == b' ').map_or(0, |space| space + 1);

@@ -1,4 +1,4 @@
-//! Admissions: what one signer contributes to one Raft entry, with that signature.
+//! Admissions: one signer's signed contribution to one Raft entry.
 
 mod groups;
 mod kept;
@@ -18,25 +18,25 @@ use crate::{Hash, RequestId, Suite, Tree, UnixMillis};
 const ADMISSION: &[u8] = b"muniment/v1/admission\0";
 const SUBMISSIONS: &[u8] = b"muniment/v1/submissions\0";
 
-/// Version of what is signed: its first byte. 0 is none.
+/// The version of the signed statement, which is its first byte. No version is 0.
 const VERSION: u8 = 1;
-/// Bytes of a submission in an admission.
+/// The encoded length of a submission in an admission.
 const SUBMISSION_LENGTH: usize = 20;
 
-/// Some records under one request id, in order.
+/// Consecutive records of an admission that share one request ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Submission {
     /// The submission's UUIDv7.
     pub request_id: RequestId,
-    /// How many of the admission's records are its, from 1.
+    /// The number of its records, at least 1.
     pub count: u32,
 }
 
-/// "These records, in this order, are mine": submissions with the signed statement about them (`docs/reference/data-format.md`,
-/// "Admission").
+/// A list of submissions, with a signed statement that attributes their records, in order, to the signer
+/// (`docs/reference/data-format.md`, "Admission").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Admission {
-    /// When it was signed, by the signer's clock. It counts for entries of about that time only.
+    /// When it was signed, by the signer's clock. It is valid only in entries of about that time.
     pub signed_at: UnixMillis,
     /// The submissions, in the order of their records.
     pub submissions: Vec<Submission>,
@@ -48,8 +48,8 @@ pub struct Admission {
     pub signature: [u8; SIGNATURE_LENGTH],
 }
 
-/// What is signed of an admission, and the signature: all that the receipt of one of its records needs. Its length is the
-/// same for every admission, and it tells nobody the request ids of others.
+/// The signed fields of an admission and its signature, which is all that a receipt needs. It has a fixed
+/// length and does not reveal the request IDs of other submissions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AdmissionStatement {
     /// When it was signed, by the signer's clock.
@@ -72,7 +72,7 @@ pub enum AdmissionError {
     /// Too few or too many bytes.
     #[error("admission: {0}")]
     Shape(#[from] ShapeError),
-    /// Another version.
+    /// An unsupported version.
     #[error("admission has version {0}, but this build supports {VERSION}")]
     Version(u8),
     /// No submission, an empty one, or more records than a batch may hold.
@@ -80,9 +80,9 @@ pub enum AdmissionError {
         "admission names {submissions} submissions with {records} records; 1 to {BATCH_RECORDS_MAX} each, none empty"
     )]
     Count {
-        /// Submissions named.
+        /// The stated number of submissions.
         submissions: u64,
-        /// Records named.
+        /// The stated number of records.
         records: u64,
     },
 }
@@ -93,16 +93,16 @@ pub enum StatementError {
     /// Too few or too many bytes.
     #[error("admission statement: {0}")]
     Shape(#[from] ShapeError),
-    /// Another version.
+    /// An unsupported version.
     #[error("admission statement has version {0}, but this build supports {VERSION}: use a newer build")]
     Version(u8),
-    /// No record.
+    /// The statement covers no record.
     #[error("admission statement covers no record")]
     Empty,
 }
 
 impl Admission {
-    /// Signs for records with these digests, at a time of the signer's clock.
+    /// Signs an admission for the records with these digests. `signed_at` is from the signer's clock.
     #[must_use]
     pub fn sign(
         suite: Suite,
@@ -132,7 +132,7 @@ impl Admission {
         self.submissions.iter().map(|submission| u64::from(submission.count)).sum()
     }
 
-    /// What is signed of it, and the signature.
+    /// Returns the signed fields and the signature.
     #[must_use]
     pub fn statement(&self, suite: Suite) -> AdmissionStatement {
         let mut submissions =
@@ -149,7 +149,7 @@ impl Admission {
         }
     }
 
-    /// Version and time, its submissions, then root, key and signature.
+    /// Encodes version, time, submissions, root, key and signature, in that order.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let count = u32::try_from(self.submissions.len()).expect("at most 2,048 submissions");
@@ -175,23 +175,23 @@ impl Admission {
     /// Reads an admission from the front of `reader`.
     ///
     /// # Errors
-    /// [`AdmissionError`], save for bytes that are left over.
+    /// [`AdmissionError`]. Trailing bytes are not an error.
     pub fn read(reader: &mut Reader<'_>) -> Result<Self, AdmissionError> {
         let version = reader.u8()?;
         if version != VERSION {
             return Err(AdmissionError::Version(version));
         }
         let signed_at = UnixMillis(reader.u64()?);
-        let named = reader.u32()?;
+        let submission_count = reader.u32()?;
         let mut submissions =
             Vec::with_capacity(reader.left().min(BATCH_RECORDS_MAX * SUBMISSION_LENGTH) / SUBMISSION_LENGTH);
         let mut records = 0_u64;
-        for _ in 0..named {
+        for _ in 0..submission_count {
             let submission = Submission { request_id: RequestId(reader.array()?), count: reader.u32()? };
             records += u64::from(submission.count);
             let empty = submission.count == 0;
             if empty || submissions.len() == BATCH_RECORDS_MAX || records > BATCH_RECORDS_MAX as u64 {
-                return Err(AdmissionError::Count { submissions: u64::from(named), records });
+                return Err(AdmissionError::Count { submissions: u64::from(submission_count), records });
             }
             submissions.push(submission);
         }
@@ -210,7 +210,7 @@ impl Admission {
     /// Reads an admission that fills `bytes`.
     ///
     /// # Errors
-    /// As [`Admission::read`], and bytes that are left over.
+    /// As [`Admission::read`], or if there are trailing bytes.
     pub fn decode(bytes: &[u8]) -> Result<Self, AdmissionError> {
         let mut reader = Reader::new(bytes);
         let admission = Self::read(&mut reader)?;
@@ -218,7 +218,7 @@ impl Admission {
         Ok(admission)
     }
 
-    /// Verifies the signature strictly. The root is the caller's to compare: see [`Admission::root_over`].
+    /// Verifies the signature strictly. The caller must check the root: see [`Admission::root_over`].
     ///
     /// # Errors
     /// [`KeyError`].
@@ -228,13 +228,14 @@ impl Admission {
 }
 
 impl AdmissionStatement {
-    /// Version and fields in order, 173 bytes.
+    /// Encodes the version and the fields in order: 173 bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         [&self.signed_bytes()[..], &self.signature].concat()
     }
 
-    /// Reads a statement that fills `bytes`. How many records an admission may have is the ledger's to say when it is made.
+    /// Reads a statement that fills `bytes`. The record count has no upper limit here: the ledger enforces
+    /// that when it accepts the admission.
     ///
     /// # Errors
     /// [`StatementError`].
@@ -261,7 +262,7 @@ impl AdmissionStatement {
         Ok(statement)
     }
 
-    /// What names this admission: its time, and 74 bits of the digest of what is signed.
+    /// Returns the admission's ID: its time, and 74 bits of the digest of the signed bytes.
     #[must_use]
     pub fn name(&self, suite: Suite, origin: &str) -> RequestId {
         let digest = suite.hash(&[&self.signing_input(origin)]);
@@ -277,7 +278,7 @@ impl AdmissionStatement {
         PublicKey::from_bytes(&self.public_key)?.verify(&self.signing_input(origin), &self.signature)
     }
 
-    /// [`Self::verify`], but a signature that is known to hold is not verified again.
+    /// As [`Self::verify`], but skips a signature that is already known to be valid.
     pub(crate) fn verify_once(&self, origin: &str, held: &HeldSignatures) -> Result<(), KeyError> {
         held.once(&self.public_key, &self.signing_input(origin), &self.signature, || self.verify(origin))
     }
@@ -293,8 +294,8 @@ impl AdmissionStatement {
     }
 }
 
-/// Whether an admission was signed at most two minutes before or after an entry's time. A signature that counted for ever
-/// could be brought back by anybody who has seen it: a decision that was refused once would come true a year later.
+/// Whether an admission was signed within two minutes of an entry's time. Without this limit, anyone who has
+/// seen a signature could replay it, and a decision that was refused once could take effect a year later.
 #[must_use]
 pub const fn is_timely(signed_at: UnixMillis, accepted_at: UnixMillis) -> bool {
     signed_at.0.abs_diff(accepted_at.0) <= SIGNED_WINDOW_MS
@@ -309,7 +310,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_statement_survives_its_bytes_and_covers_every_submission() {
+    fn a_statement_round_trips_and_covers_every_submission() {
         let key = SigningKey::from_seed(&[1; 32]);
         let submissions = vec![Submission { request_id: RequestId([9; 16]), count: 3 }];
         let digests = [1, 2, 3].map(|byte| Hash([byte; 32]));
@@ -336,7 +337,7 @@ mod tests {
         }
         let another_time = AdmissionStatement { signed_at: UnixMillis(5), ..statement };
         assert!(another_time.verify("example/ledger").is_err(), "the time is signed, too");
-        // The same records in other submissions are another statement.
+        // The same records in different submissions give a different statement.
         let (one, two) = (Submission { count: 1, ..admission.submissions[0] }, admission.submissions[0]);
         let split = vec![one, Submission { request_id: RequestId([8; 16]), count: 2 }];
         let renamed = vec![Submission { request_id: RequestId([8; 16]), ..two }];

@@ -1,4 +1,5 @@
-//! Answers to questions: what bureaus sign, and how it is verified (`docs/reference/data-format.md`, "Answer").
+//! Answers to queries: the statement that bureaus sign, and its verification
+//! (`docs/reference/data-format.md`, "Answer").
 
 pub mod file;
 mod verifier;
@@ -12,7 +13,7 @@ use crate::members::Member;
 use crate::reader::{Reader, ShapeError};
 use crate::{Hash, LeafIndex, LedgerId, Suite, TreeSize};
 
-/// The most records of a page.
+/// The maximum number of records in a page.
 pub const PAGE_RECORDS_MAX: usize = 1_000;
 
 /// States that exactly these leaves of a range match a question.
@@ -35,10 +36,10 @@ pub struct Statement {
 }
 
 impl Statement {
-    /// Its first byte.
+    /// The version, which is the first encoded byte.
     pub const VERSION: u8 = 1;
 
-    /// The same statement about other leaves, which ascend.
+    /// Returns a copy whose range ends at `until` and whose matches are `leaves`, which must ascend.
     #[must_use]
     pub fn with_matches(&self, suite: Suite, until: LeafIndex, leaves: &[LeafIndex]) -> Self {
         let indexes: Vec<u8> = leaves.iter().flat_map(|leaf| leaf.0.to_be_bytes()).collect();
@@ -50,7 +51,7 @@ impl Statement {
         }
     }
 
-    /// Its 161 bytes.
+    /// Encodes the statement: 161 bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let numbers = [self.range.start.0, self.range.end.0, self.count].map(u64::to_be_bytes);

@@ -3,29 +3,29 @@
 use thiserror::Error;
 
 use crate::admission::{Admission, AdmissionError};
-use crate::derived::{DerivedError, DerivedStatement};
 use crate::limits::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX, RECORD_BYTES_MAX};
 use crate::reader::{Reader, ShapeError};
+use crate::state_digest::{SnapshotStatement, SnapshotStatementError};
 use crate::{Blind, LedgerId, RulesVersion, TreeSize, UnixMillis};
 
-/// Format of the batch, its first byte.
+/// The batch format, which is the first byte.
 const FORMAT: u8 = 1;
-/// Part: an admission and its records.
+/// The type of a part with an admission and its records.
 const PART_ADMISSION: u8 = 1;
-/// Part: values derived from the ledger, signed by q bureaus.
+/// The type of a part with a state digest signed by q bureaus.
 const PART_DERIVED: u8 = 2;
 
-/// What members do at the end of a batch, as the leader marks it in the log.
+/// The leader's instruction to members at the end of a batch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum SealMark {
     /// Nothing.
     #[default]
     None = 0,
-    /// They sign the tree as it is then.
+    /// Members sign a checkpoint of the tree after this batch.
     Seal = 1,
-    /// They sign the tree, and derive the values of that size (leaf kind 200): the world digest is that of the state
-    /// after this very batch, so all must derive at the same one.
+    /// Members sign a checkpoint and compute the state digest (leaf kind 200). The digest covers the state
+    /// after exactly this batch, so all members must compute it at the same batch.
     Derive = 2,
 }
 
@@ -40,10 +40,11 @@ impl SealMark {
     }
 }
 
-/// What precedes the parts of a batch.
+/// The fields before the parts of a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchHeader {
-    /// Rules version that the leader takes to be in force. Members judge by the one that is; another one here is an alarm.
+    /// The rules version in force according to the leader. Members judge by the version that is really in
+    /// force, and raise an alarm if this one differs.
     pub rules: RulesVersion,
     /// The ledger.
     pub ledger_id: LedgerId,
@@ -51,7 +52,7 @@ pub struct BatchHeader {
     pub proposed_at: UnixMillis,
     /// What members do at the end of this batch.
     pub seal: SealMark,
-    /// Leaves that the leader had applied.
+    /// The number of leaves that the leader had applied.
     pub applied_size: TreeSize,
     /// First eight bytes of the leader's root at that size.
     pub root_prefix: [u8; 8],
@@ -69,15 +70,15 @@ pub struct SubmittedRecord<'a> {
 /// An indivisible part of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part<'a> {
-    /// An admission with as many records as it names.
+    /// An admission and the records that it covers.
     Admission {
         /// The signed statement; its signature is not yet verified.
         admission: Admission,
         /// Its records, in order.
         records: Vec<SubmittedRecord<'a>>,
     },
-    /// A derived statement, which becomes a leaf of kind 200 if it holds.
-    Derived(DerivedStatement),
+    /// A snapshot statement, which becomes a derived leaf (kind 200) if it is valid.
+    Derived(SnapshotStatement),
 }
 
 /// A decoded batch. Signatures, roots and records are not yet verified.
@@ -95,7 +96,7 @@ pub enum BatchError {
     /// Too few or too many bytes.
     #[error("batch: {0}")]
     Shape(#[from] ShapeError),
-    /// Another format.
+    /// An unknown format.
     #[error("batch format {0} is unknown to this build, which knows {FORMAT}")]
     Format(u8),
     /// A seal mark that this build does not know.
@@ -109,7 +110,7 @@ pub enum BatchError {
         /// Its type.
         kind: u8,
     },
-    /// A part's admission.
+    /// A part's admission is malformed.
     #[error("batch part {part}: {error}")]
     Admission {
         /// Position of the part, from 0.
@@ -117,20 +118,20 @@ pub enum BatchError {
         /// What is wrong.
         error: AdmissionError,
     },
-    /// A part's derived statement.
+    /// A part's snapshot statement is malformed.
     #[error("batch part {part}: {error}")]
     Derived {
         /// Position of the part, from 0.
         part: u32,
         /// What is wrong.
-        error: DerivedError,
+        error: SnapshotStatementError,
     },
     /// Over a limit of the rules version.
     #[error("batch holds {found} {what}; the limit is {limit}")]
     TooLarge {
-        /// What there is too much of.
+        /// The unit of the limit.
         what: &'static str,
-        /// How much.
+        /// The amount found.
         found: usize,
         /// The limit.
         limit: usize,
@@ -162,7 +163,7 @@ impl<'a> Batch<'a> {
             let mut content = Reader::new(reader.block()?);
             parts.push(match kind {
                 PART_ADMISSION => read_admission(&mut content, part, &mut records_total)?,
-                PART_DERIVED => DerivedStatement::read(&mut content)
+                PART_DERIVED => SnapshotStatement::read(&mut content)
                     .map(Part::Derived)
                     .map_err(|error| BatchError::Derived { part, error })?,
                 kind => return Err(BatchError::PartType { part, kind }),
@@ -196,18 +197,19 @@ impl Part<'_> {
         Admission::read(&mut content).map_err(|error| BatchError::Admission { part: 0, error })
     }
 
-    /// When the admission of an encoded part was signed; `None` for a part of another type, and for none at all.
+    /// Returns when the admission of an encoded part was signed; `None` for another type of part or too few
+    /// bytes.
     #[must_use]
     pub fn signed_at(bytes: &[u8]) -> Option<UnixMillis> {
         let mut reader = Reader::new(bytes);
         let kind = reader.u8().ok()?;
-        // Behind the part's length stands the admission: its version, then its time.
+        // Skip the part's length and the admission's version, which precede the time.
         reader.take(4 + 1).ok()?;
         let signed_at = reader.u64().ok()?;
         (kind == PART_ADMISSION).then_some(UnixMillis(signed_at))
     }
 
-    /// Type, length and content: what [`encode_batch`] takes.
+    /// Encodes type, length and content, as [`encode_batch`] expects.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         match self {
@@ -254,10 +256,10 @@ pub fn encode_batch(header: &BatchHeader, parts: &[impl AsRef<[u8]>]) -> Vec<u8>
     bytes
 }
 
-/// Bytes of a batch before its first part.
+/// The length of a batch before its first part.
 pub const BATCH_HEADER_LENGTH: usize = 1 + 1 + 32 + 8 + 1 + 8 + 8 + 4;
 
-/// The start of a part, with room for its content.
+/// Returns a part's header, with spare capacity for its content.
 fn part_header(kind: u8, content_bytes: usize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(5 + content_bytes);
     bytes.push(kind);
@@ -336,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_survives_its_bytes() {
+    fn a_batch_round_trips() {
         let bytes = encoded();
         let batch = Batch::decode(&bytes).expect("own bytes decode");
         assert_eq!(batch.encode(), bytes);
@@ -348,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn every_cut_and_every_extension_of_a_batch_is_refused() {
+    fn a_truncated_or_extended_batch_is_refused() {
         let bytes = encoded();
         for end in 0..bytes.len() {
             assert!(Batch::decode(&bytes[..end]).is_err(), "cut at {end}");

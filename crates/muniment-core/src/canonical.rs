@@ -1,8 +1,10 @@
-//! The canonical form of protobuf messages: the one encoding of a message that Muniment hashes, stores and accepts.
+//! The canonical form of protobuf messages: the one encoding of a message that Muniment hashes, stores and
+//! accepts.
 //!
-//! Fields in ascending order of their numbers, singular fields once, minimal varints, packed numbers, no explicit
-//! defaults, no groups, no unknown fields. prost's encoder writes exactly this form for messages without maps and
-//! floats (the schema has none), so bytes are canonical when encoding what they decode to gives them back.
+//! It has fields in ascending order of their numbers, singular fields once, minimal varints, packed repeated
+//! numbers, no explicit defaults, no groups and no unknown fields. prost's encoder writes exactly this form
+//! for messages without maps and floats (the schema has none), so bytes are canonical if decoding and
+//! re-encoding reproduces them.
 
 mod fields;
 
@@ -24,16 +26,16 @@ pub enum CanonicalError {
          minimal varints, packed numbers, no default values and no unknown fields"
     )]
     NotCanonical {
-        /// Offset of the first byte that the canonical encoding has differently; the shorter length when one
-        /// encoding is the beginning of the other.
+        /// The offset of the first byte that differs from the canonical encoding, or the shorter length if
+        /// one encoding is a prefix of the other.
         at: usize,
     },
-    /// A field that this build's schema does not have: the encoding of a later one, as far as can be told.
+    /// A field that this build's schema does not have. The bytes are probably from a later schema.
     #[error("has a field of number {0}, which this build's schema does not have")]
     UnknownField(u64),
 }
 
-/// Decodes a message and insists on its canonical form.
+/// Decodes a message and checks that it is in canonical form.
 ///
 /// # Errors
 /// [`CanonicalError`].
@@ -48,12 +50,12 @@ pub fn decode<M: Schema>(bytes: &[u8]) -> Result<M, CanonicalError> {
 /// # Errors
 /// [`CanonicalError`].
 pub fn decode_into<M: Schema>(message: &mut M, bytes: &[u8]) -> Result<(), CanonicalError> {
-    message.read(bytes).ok_or_else(|| fault::<M>(bytes))
+    message.read(bytes).ok_or_else(|| diagnose::<M>(bytes))
 }
 
 /// Finds out what is wrong with bytes that are not canonical.
 #[cold]
-fn fault<M: Schema>(bytes: &[u8]) -> CanonicalError {
+fn diagnose<M: Schema>(bytes: &[u8]) -> CanonicalError {
     if let Some(number) = schema::unknown_field::<M>(bytes) {
         return CanonicalError::UnknownField(number);
     }

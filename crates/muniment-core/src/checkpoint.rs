@@ -1,4 +1,4 @@
-//! Checkpoints: the signed statement of (origin, size, roots), in the shape of C2SP tlog-checkpoint.
+//! Checkpoints: signed statements of origin, tree size and root, in the C2SP tlog-checkpoint format.
 
 use thiserror::Error;
 
@@ -10,7 +10,7 @@ use crate::signatures::HeldSignatures;
 use crate::tree::TREE_SIZE_MAX;
 use crate::{BureauNumber, Hash, Suite, TreeSize};
 
-/// What members sign (`docs/reference/data-format.md`, "Checkpoint").
+/// The text that members sign (`docs/reference/data-format.md`, "Checkpoint").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CheckpointBody {
     /// The ledger's origin.
@@ -27,12 +27,12 @@ pub struct CheckpointBody {
     pub members_digest: Hash,
 }
 
-/// A body and signature lines; [`Checkpoint::verify`] says whether they suffice.
+/// A body and its signatures. [`Checkpoint::verify`] checks that they form a quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Checkpoint {
-    /// What is signed.
+    /// The signed body.
     pub body: CheckpointBody,
-    /// The lines, in order.
+    /// The signature lines, in order.
     pub lines: Vec<Line>,
 }
 
@@ -41,17 +41,18 @@ pub struct Checkpoint {
 pub struct CosignedAt {
     /// Bureau and time in seconds since 1970 UTC, ascending by bureau.
     pub times: Vec<(BureauNumber, u64)>,
-    /// A time, in seconds, by which two bureaus had signed of which one at least is honest: no single signer sets it.
+    /// The time, in seconds, by which f + 1 bureaus had signed, so at least one honest bureau. At least two
+    /// count unless q is 1, so that no single signer sets it.
     pub existed_no_later_than_s: u64,
 }
 
 /// Why a checkpoint is refused.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CheckpointError {
-    /// The note around it.
+    /// The signed note is malformed.
     #[error("checkpoint: {0}")]
     Note(#[from] NoteError),
-    /// A body line's shape.
+    /// A line of the body is malformed.
     #[error("checkpoint: {0}")]
     Line(#[from] LineError),
     /// A body line that this build does not know.
@@ -60,18 +61,18 @@ pub enum CheckpointError {
         /// Line, from 1.
         line: usize,
     },
-    /// The origin is none.
+    /// The origin is invalid.
     #[error("checkpoint: origin {0:?} must be visible ASCII without plus, 1 to 255 bytes")]
     Origin(String),
-    /// A size that no tree has.
+    /// The size exceeds the maximum tree size.
     #[error("checkpoint: size {0} is over 2^62")]
     Size(TreeSize),
-    /// Another ledger's members.
+    /// The member list belongs to another ledger.
     #[error("the checkpoint's origin is {found:?}, but the member list's is {expected:?}")]
     OtherOrigin {
         /// The checkpoint's origin.
         found: String,
-        /// The member list's.
+        /// The member list's origin.
         expected: String,
     },
     /// The member list is not the one that the body names.
@@ -85,15 +86,15 @@ pub enum CheckpointError {
         /// The list's epoch.
         expected: u64,
     },
-    /// A known key's line does not hold.
+    /// A signature by a known key is invalid.
     #[error("checkpoint: {0}")]
     Cosignature(#[from] CosignatureError),
-    /// Not enough bureaus.
+    /// Too few bureaus cosigned.
     #[error("checkpoint: {found} bureaus of epoch {epoch} cosigned; {needed} are needed")]
     TooFew {
         /// The epoch.
         epoch: u64,
-        /// Bureaus whose line holds.
+        /// The number of bureaus with a valid cosignature.
         found: usize,
         /// The quorum.
         needed: u32,
@@ -101,7 +102,7 @@ pub enum CheckpointError {
 }
 
 impl CheckpointBody {
-    /// The body's text, each line ended by 0a.
+    /// The body's text. Each line ends with a line feed.
     #[must_use]
     pub fn to_text(&self) -> String {
         let suite = match self.suite {
@@ -172,12 +173,12 @@ impl Checkpoint {
         Ok(Self { body: CheckpointBody::parse(&text)?, lines })
     }
 
-    /// Puts the lines in the order that receipts have: by name, then by key id.
+    /// Sorts the signatures as receipts require: by key name, then by key ID.
     pub fn sort_lines(&mut self) {
         self.lines.sort_by(|a, b| (&a.name, a.key_id).cmp(&(&b.name, b.key_id)));
     }
 
-    /// Whether the lines have the order that receipts have, each key once.
+    /// Whether the signatures are sorted as receipts require, with each key once.
     #[must_use]
     pub fn is_ordered(&self) -> bool {
         self.lines.is_sorted_by(|a, b| (&a.name, a.key_id) < (&b.name, b.key_id))
@@ -185,15 +186,16 @@ impl Checkpoint {
 
     /// Verifies that q bureaus of the epoch that the body names cosigned it.
     ///
-    /// Lines of unknown keys are ignored, as C2SP signed-note says.
+    /// Signatures by unknown keys are ignored, as C2SP signed-note requires.
     ///
     /// # Errors
-    /// [`CheckpointError`]: another origin or list, a line of a known key that does not hold, fewer than q.
+    /// [`CheckpointError`] if the origin or member list differs, a known key's signature is invalid, or fewer
+    /// than q bureaus cosigned.
     pub fn verify(&self, members: &MemberList) -> Result<CosignedAt, CheckpointError> {
         self.verify_once(members, &HeldSignatures::default())
     }
 
-    /// [`Self::verify`], but signatures that are known to hold are not verified again.
+    /// As [`Self::verify`], but skips signatures that are already known to be valid.
     ///
     /// # Errors
     /// As [`Self::verify`].
@@ -209,7 +211,8 @@ impl Checkpoint {
         self.verify_quorum(members, held)
     }
 
-    /// Verifies that q bureaus of `members` cosigned the body, whichever epoch it names: a handover's needs both.
+    /// Verifies that q bureaus of `members` cosigned the body, whichever epoch it names. A handover needs a
+    /// quorum of both epochs.
     pub(crate) fn verify_quorum(
         &self,
         members: &MemberList,

@@ -1,4 +1,4 @@
-//! Conflict files: two statements of one key that can't both be honest. Third parties check them alone.
+//! Conflict files: two contradictory checkpoints signed by one key. A third party can verify one offline.
 
 use std::fmt;
 
@@ -11,10 +11,10 @@ use crate::note::{KeyType, Line, VerifierKey};
 use crate::tree::{ProofError, TreeAt};
 use crate::{Hash, Tree};
 
-/// Bytes of a conflict file, at most: as many as of a receipt. Two notes and two paths fit.
+/// The maximum size of a conflict file, the same as for a receipt. Two notes and two paths fit.
 const TEXT_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// A hash that a complete subtree has under one checkpoint.
+/// The hash of a complete subtree under one checkpoint, with its proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubtreeProof {
     /// The subtree's hash.
@@ -26,7 +26,7 @@ pub struct SubtreeProof {
 /// Why two checkpoints contradict each other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ground {
-    /// One size, two bodies.
+    /// The checkpoints have the same size but different bodies.
     SameSize,
     /// The complete subtree of 2^level leaves at `index` has two hashes.
     Subtree {
@@ -46,13 +46,13 @@ pub enum Ground {
 /// Two checkpoints of one origin that one key signed (`docs/reference/data-format.md`, "Conflict file").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conflict {
-    /// The key that contradicts itself.
+    /// The key that signed both checkpoints.
     pub key: VerifierKey,
-    /// How.
+    /// Why they contradict each other.
     pub ground: Ground,
-    /// One checkpoint.
+    /// The first checkpoint.
     pub first: Checkpoint,
-    /// The other.
+    /// The second checkpoint.
     pub second: Checkpoint,
 }
 
@@ -62,13 +62,13 @@ pub enum ConflictError {
     /// Larger than any conflict file.
     #[error("conflict file of {0} bytes; at most {TEXT_BYTES_MAX} are read")]
     TooLarge(usize),
-    /// Another format.
+    /// An unknown format.
     #[error("conflict file begins with {0:?}, which this build does not support: use a newer build")]
     UnknownTitle(String),
-    /// The text's shape.
+    /// The text is malformed.
     #[error("conflict file: {0}")]
     Line(#[from] LineError),
-    /// A checkpoint.
+    /// A checkpoint is malformed.
     #[error("conflict file: {0}")]
     Checkpoint(#[from] CheckpointError),
     /// The key did not sign a checkpoint.
@@ -79,13 +79,13 @@ pub enum ConflictError {
         /// The key's name.
         name: String,
     },
-    /// The key's line does not hold.
+    /// The key's signature is invalid.
     #[error("conflict file: {0}")]
     Cosignature(#[from] CosignatureError),
-    /// A subtree's path.
+    /// A subtree's proof is invalid.
     #[error("conflict file: {0}")]
     Proof(#[from] ProofError),
-    /// The statements can both be honest.
+    /// The checkpoints do not contradict each other.
     #[error("conflict file: the two checkpoints do not contradict each other on the stated ground")]
     NoConflict,
 }
@@ -118,7 +118,7 @@ impl Conflict {
         if contradicts { Ok(()) } else { Err(ConflictError::NoConflict) }
     }
 
-    /// The time of the key's line in seconds since 1970 UTC; none of a log key's.
+    /// Verifies the key's signature and returns its time in seconds since 1970 UTC; `None` for a log key.
     fn signed_at(&self, checkpoint: &Checkpoint, which: &'static str) -> Result<Option<u64>, ConflictError> {
         let line: Option<&Line> = checkpoint.lines.iter().find(|line| self.key.names(line));
         let line =
@@ -148,25 +148,26 @@ impl Conflict {
         let key = lines.require(key, expected)?;
         let expected = "ground same-size, ground time-went-back, or ground subtree <level> <index>";
         let ground = lines.next(expected)?.strip_prefix("ground ");
-        let place = match lines.require(ground, expected)? {
+        let position = match lines.require(ground, expected)? {
             "same-size" => None,
             "time-went-back" => None,
             subtree => {
-                let place = subtree.strip_prefix("subtree ").and_then(|place| place.split_once(' '));
-                let place = place.and_then(|(level, index)| Some((decimal(level)?, decimal(index)?)));
-                Some(lines.require(place, expected)?)
+                let position = subtree.strip_prefix("subtree ").and_then(|position| position.split_once(' '));
+                let position = position.and_then(|(level, index)| Some((decimal(level)?, decimal(index)?)));
+                Some(lines.require(position, expected)?)
             }
         };
         let is_time = ground == Some("time-went-back");
-        let (first, first_proof) = read_side(&mut lines, place.is_some())?;
-        let (second, second_proof) = read_side(&mut lines, place.is_some())?;
+        let (first, first_proof) = read_side(&mut lines, position.is_some())?;
+        let (second, second_proof) = read_side(&mut lines, position.is_some())?;
         if lines.peek().is_some() {
             lines.next("the end")?;
             return Err(lines.unexpected("the end of the file").into());
         }
-        // A file that is broken is that, whatever else a later format may have put into its checkpoints.
+        // Parse the checkpoints last, so that a broken file is reported as malformed even if they have a
+        // later format.
         let (first, second) = (Checkpoint::parse(&first)?, Checkpoint::parse(&second)?);
-        let ground = match (place, first_proof, second_proof) {
+        let ground = match (position, first_proof, second_proof) {
             (Some((level, index)), Some(first), Some(second)) => {
                 Ground::Subtree { level, index, first, second }
             }
@@ -176,7 +177,7 @@ impl Conflict {
         Ok(Self { key, ground, first, second })
     }
 
-    /// The text.
+    /// Encodes the file's text.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         self.to_string().into_bytes()

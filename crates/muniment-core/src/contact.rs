@@ -1,35 +1,37 @@
-//! How a founder's node is reached, and whose certificates speak for its bureau.
+//! The addresses of a founder's node, and the CA and trust domain of its bureau's certificates.
 
 use std::fmt;
 
 use crate::lines::{LineError, Lines, from_base64, to_base64};
 
-/// Bytes of a trust domain, at most (SPIFFE-ID 2.1).
+/// The maximum length of a trust domain (SPIFFE-ID 2.1).
 const TRUST_DOMAIN_BYTES_MAX: usize = 255;
-/// Bytes of a host name, at most (RFC 1035 2.3.4).
+/// The maximum length of a host name (RFC 1035 2.3.4).
 const HOST_BYTES_MAX: usize = 253;
-/// What [`is_address`] asks for.
+/// The error message for a text that fails [`is_address`].
 pub const ADDRESS_SHAPE: &str = "an address must be host:port, with an IPv6 host in brackets";
-/// Bytes of a CA certificate, at most.
+/// The maximum size of a CA certificate.
 const CA_BYTES_MAX: usize = 8 * 1024;
 
-/// What the network knows of one bureau. Keys that sign evidence are elsewhere (`members`); these only open connections.
+/// One bureau's network identity. It is used only for connections; the keys that sign evidence are in
+/// `members`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contact {
-    /// The bureau's SPIFFE trust domain. A certificate speaks for the bureau if it names this domain *and* the bureau's
-    /// own CA issued it: lower-case letters, digits, dots, hyphens and underscores, at most 255 bytes.
+    /// The bureau's SPIFFE trust domain: lower-case letters, digits, dots, hyphens and underscores, at most
+    /// 255 bytes. A certificate belongs to the bureau if it names this domain *and* the bureau's own CA
+    /// issued it.
     pub trust_domain: String,
     /// Where peers reach its node: `host:port`.
     pub peer_address: String,
     /// Where services reach its node: `host:port`.
     pub client_address: String,
-    /// The bureau's CA certificate, DER, at most 8 KiB. Only its outer shape is checked here; whoever makes connections
-    /// reads it (RFC 5280).
+    /// The bureau's CA certificate, DER, at most 8 KiB. Only its outer shape is checked here; the TLS code
+    /// parses it (RFC 5280).
     pub ca_certificate: Vec<u8>,
 }
 
 impl Contact {
-    /// What the format has in a contact's line.
+    /// The fields of a contact line, for error messages.
     pub(crate) const SHAPE: &'static str =
         "contact, trust domain, peer address, client address, CA certificate in base64";
 
@@ -47,7 +49,7 @@ impl Contact {
         })
     }
 
-    /// What is wrong with it by itself.
+    /// Returns why the contact is invalid, without comparing it with other contacts.
     pub(crate) fn fault(&self) -> Option<&'static str> {
         if !is_trust_domain(&self.trust_domain) {
             return Some("a trust domain is 1 to 255 lower-case letters, digits, dots, hyphens, underscores");
@@ -75,19 +77,20 @@ fn is_trust_domain(text: &str) -> bool {
     (1..=TRUST_DOMAIN_BYTES_MAX).contains(&text.len()) && text.bytes().all(allowed)
 }
 
-/// Whether a text is `host:port`: a name or an IPv4 address, or an IPv6 address in brackets, and a port that is not 0.
+/// Whether a text is `host:port`: a name or an IPv4 address, or an IPv6 address in brackets, and a port that
+/// is not 0.
 #[must_use]
 pub fn is_address(text: &str) -> bool {
     let Some((host, port)) = text.rsplit_once(':') else { return false };
     let literal = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
-    let host_holds = match literal {
+    let is_host = match literal {
         Some(literal) => literal.parse::<std::net::Ipv6Addr>().is_ok(),
         None => {
             let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
             (1..=HOST_BYTES_MAX).contains(&host.len()) && host.bytes().all(allowed)
         }
     };
-    host_holds && crate::lines::decimal::<u16>(port).is_some_and(|port| port != 0)
+    is_host && crate::lines::decimal::<u16>(port).is_some_and(|port| port != 0)
 }
 
 /// Whether the bytes are one definite-length SEQUENCE and nothing more (X.690 8.1.3).
@@ -118,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_contact_survives_its_line() {
+    fn a_contact_round_trips() {
         let text = format!("{}\n", contact());
         let mut lines = Lines::new(text.as_bytes()).expect("a text");
         assert_eq!(Contact::read(&mut lines), Ok(contact()));

@@ -1,4 +1,5 @@
-//! Cosignatures: one bureau's timestamped signature on a checkpoint body, and a sha256 ledger's log signature.
+//! Cosignatures: one bureau's timestamped signature on a checkpoint body, and a sha256 ledger's log
+//! signature.
 
 use thiserror::Error;
 
@@ -12,26 +13,26 @@ use crate::signatures::HeldSignatures;
 /// The largest time, in seconds (C2SP tlog-cosignature: below 2^63).
 pub const TIME_S_MAX: u64 = i64::MAX.unsigned_abs();
 
-/// Why a signature line does not hold.
+/// Why a signature is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CosignatureError {
-    /// The line is of another key.
+    /// The signature is by another key.
     #[error("the signature by {0} does not belong to the verifying key")]
     OtherKey(String),
-    /// Not as long as the key's type has it.
+    /// The signature has the wrong length for the key's type.
     #[error("the signature by {name} has {found} bytes, expected {expected}")]
     Length {
         /// Name of the key.
         name: String,
         /// Bytes found after the key id.
         found: usize,
-        /// Bytes of the type.
+        /// The length that the key's type requires.
         expected: usize,
     },
     /// A time of 2^63 s or more.
     #[error("the signature by {0} has a time of 2^63 s or more")]
     Time(String),
-    /// The signature.
+    /// Signature verification failed.
     #[error("the signature by {name}: {error}")]
     Key {
         /// Name of the key.
@@ -41,7 +42,7 @@ pub enum CosignatureError {
     },
 }
 
-/// A node's cosigning key. Belongs to one node id; never copied or backed up.
+/// A node's cosigning key. It belongs to one node ID, and is never copied or backed up.
 #[derive(Clone, Debug)]
 pub struct CosigningKey {
     key: SigningKey,
@@ -49,7 +50,8 @@ pub struct CosigningKey {
 }
 
 impl CosigningKey {
-    /// The key of a seed; `name` is `<origin>/<code>`. `None` if that is no key name.
+    /// Derives the key from a seed. `name` is `<origin>/<code>`; returns `None` if it is not a valid key
+    /// name.
     #[must_use]
     pub fn from_seed(suite: Suite, name: &str, seed: &[u8; 32]) -> Option<Self> {
         let key = SigningKey::from_seed(seed);
@@ -57,14 +59,14 @@ impl CosigningKey {
         Some(Self { key, verifier_key })
     }
 
-    /// Its public half.
+    /// The public key.
     #[must_use]
     pub const fn verifier_key(&self) -> &VerifierKey {
         &self.verifier_key
     }
 
-    /// Signs a body at a time in seconds since 1970 UTC. The caller has stored (body, time) durably and never signs two
-    /// bodies of one size (`docs/reference/data-format.md`, "Cosignature").
+    /// Signs a body at a time in seconds since 1970 UTC. The caller must have stored body and time durably,
+    /// and must never sign two bodies of one size (`docs/reference/data-format.md`, "Cosignature").
     #[must_use]
     pub fn sign(&self, body: &CheckpointBody, time_s: u64) -> Line {
         let time_s = time_s.min(TIME_S_MAX);
@@ -75,7 +77,7 @@ impl CosigningKey {
     }
 }
 
-/// A bureau's log key in a sha256 ledger: signs what q bureaus cosigned, for C2SP's tools.
+/// A bureau's log key in a sha256 ledger. It signs cosigned checkpoints, so that C2SP tools accept them.
 #[derive(Clone, Debug)]
 pub struct LogKey {
     key: SigningKey,
@@ -83,7 +85,7 @@ pub struct LogKey {
 }
 
 impl LogKey {
-    /// The key of a seed. `None` if the origin is no key name.
+    /// Derives the key from a seed. Returns `None` if the origin is not a valid key name.
     #[must_use]
     pub fn from_seed(origin: &str, seed: &[u8; 32]) -> Option<Self> {
         let key = SigningKey::from_seed(seed);
@@ -91,7 +93,7 @@ impl LogKey {
         Some(Self { key, verifier_key })
     }
 
-    /// Its public half.
+    /// The public key.
     #[must_use]
     pub const fn verifier_key(&self) -> &VerifierKey {
         &self.verifier_key
@@ -105,7 +107,7 @@ impl LogKey {
     }
 }
 
-/// Verifies a cosigner's line and answers its time in seconds since 1970 UTC.
+/// Verifies a cosignature and returns its time in seconds since 1970 UTC.
 ///
 /// # Errors
 /// [`CosignatureError`] names the key.
@@ -113,7 +115,7 @@ pub fn verify(body: &CheckpointBody, line: &Line, key: &VerifierKey) -> Result<u
     verify_once(body, line, key, &HeldSignatures::default())
 }
 
-/// [`verify`], but a signature that is known to hold is not verified again.
+/// As [`verify`], but skips a signature that is already known to be valid.
 ///
 /// # Errors
 /// As [`verify`].
@@ -133,14 +135,14 @@ pub fn verify_once(
     Ok(time_s)
 }
 
-/// The time that a cosigner's line states, in seconds since 1970 UTC; `None` for a log key's line. Not verified.
+/// The unverified time of a cosignature, in seconds since 1970 UTC; `None` for a log key's signature.
 #[must_use]
 pub fn stated_time_s(line: &Line) -> Option<u64> {
     let (time, signature) = line.signature.split_first_chunk()?;
     (signature.len() == SIGNATURE_LENGTH).then_some(u64::from_be_bytes(*time))
 }
 
-/// Verifies a log key's line.
+/// Verifies a log key's signature.
 ///
 /// # Errors
 /// [`CosignatureError`] names the key.
@@ -148,7 +150,7 @@ pub fn verify_log(body: &CheckpointBody, line: &Line, key: &VerifierKey) -> Resu
     verify_log_once(body, line, key, &HeldSignatures::default())
 }
 
-/// [`verify_log`], but a signature that is known to hold is not verified again.
+/// As [`verify_log`], but skips a signature that is already known to be valid.
 pub(crate) fn verify_log_once(
     body: &CheckpointBody,
     line: &Line,
@@ -161,7 +163,7 @@ pub(crate) fn verify_log_once(
     check(key, body.to_text().as_bytes(), &signature, held)
 }
 
-/// The first line of what a cosigner signs; a log key is none.
+/// The first line of the message that a cosigner signs; `None` for a log key.
 const fn header(key_type: KeyType) -> Option<&'static str> {
     match key_type {
         KeyType::C2spCosignature => Some("cosignature/v1"),
@@ -170,12 +172,12 @@ const fn header(key_type: KeyType) -> Option<&'static str> {
     }
 }
 
-/// What a cosigner signs: header, time, body.
+/// The message that a cosigner signs: header, time and body.
 fn message(header: &str, body: &CheckpointBody, time_s: u64) -> Vec<u8> {
     format!("{header}\ntime {time_s}\n{}", body.to_text()).into_bytes()
 }
 
-/// Time (none for a log key) and signature of a line.
+/// Splits a signature line into its time (`None` for a log key) and its signature.
 fn split(line: &Line, key: &VerifierKey) -> Result<(Option<u64>, [u8; SIGNATURE_LENGTH]), CosignatureError> {
     if !key.names(line) {
         return Err(CosignatureError::OtherKey(line.name.clone()));
@@ -196,7 +198,7 @@ fn check(
     signature: &[u8; SIGNATURE_LENGTH],
     held: &HeldSignatures,
 ) -> Result<(), CosignatureError> {
-    let named = |error| CosignatureError::Key { name: key.name().to_owned(), error };
+    let key_error = |error| CosignatureError::Key { name: key.name().to_owned(), error };
     let public = key.key();
-    held.once(&public.to_bytes(), message, signature, || public.verify(message, signature).map_err(named))
+    held.once(&public.to_bytes(), message, signature, || public.verify(message, signature).map_err(key_error))
 }

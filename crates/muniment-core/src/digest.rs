@@ -1,6 +1,6 @@
 //! The digests that bind a record to its leaf. H is the suite's plain hash; 00 ends each label.
 
-use crate::leaf::TOGETHER;
+use crate::leaf::CHUNK_LEAVES;
 use crate::{Blind, Hash, HashInputs, Suite};
 
 const RECORD: &[u8] = b"muniment/v1/record\0";
@@ -22,7 +22,7 @@ pub fn record_digests<'a>(
     let (mut digests, mut inputs) = (Vec::new(), HashInputs::new());
     for (blind, bytes) in records {
         push_record(&mut inputs, blind, bytes);
-        if inputs.len() == TOGETHER {
+        if inputs.len() == CHUNK_LEAVES {
             digests.extend(suite.hash_each(&inputs));
             inputs.clear();
         }
@@ -36,9 +36,10 @@ pub fn push_record(inputs: &mut HashInputs, blind: &Blind, record: &[u8]) {
     inputs.push([RECORD, &blind.0, record]);
 }
 
-/// What keeps a terms digest from confirming guesses: the terms of a record are few and often known but for one.
+/// Stops a terms digest from confirming guesses: a record has few index terms, and often all but one are
+/// known.
 ///
-/// It follows from the blind and does not lead back to it, so that it can stay, with the terms, where a body is pruned.
+/// The salt is a one-way function of the blind, so it can be kept with the index terms when a body is pruned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Salt(pub [u8; 16]);
 
@@ -49,7 +50,7 @@ impl Salt {
         Self::from_hash(&suite.hash(&[SALT, &blind.0]))
     }
 
-    /// The salt of a blind whose input was hashed.
+    /// Takes the salt from the hash of the input that `push_salt` added.
     #[must_use]
     pub fn from_hash(hash: &Hash) -> Self {
         let (salt, _) = hash.0.split_first_chunk().expect("16 of 32 bytes");

@@ -1,6 +1,6 @@
 //! Recognises files of format 8001, so that errors can name the command that reads them.
 //!
-//! The format has other signed bytes than today's, and nothing here reads it. These checks only choose the message
+//! That format has different signed bytes, and nothing here reads it. These checks only choose the message
 //! for a file that has already been refused.
 
 use serde_json::Value;
@@ -8,11 +8,11 @@ use serde_json::Value;
 /// The format's number in a data directory's `identity` file.
 pub const DISK_FORMAT: u16 = 0x8001;
 
-/// What to do with a data directory or a founding file.
+/// The remedy for a data directory or a founding file.
 pub const EXPORT_ADVICE: &str = "export the ledger with `cargo xtask format-8001 export DATA_DIR --founding FILE \
                                  --out DIR` in a git clone of Muniment";
 
-/// What to do with a receipt or a trust file.
+/// The remedy for a receipt or a trust file.
 pub const VERIFY_ADVICE: &str =
     "verify with `cargo xtask format-8001 verify RECEIPT --trust FILE` in a git clone of Muniment";
 

@@ -1,4 +1,4 @@
-//! The founding file: what a ledger is, written once; its digest is the ledger's id.
+//! The founding file: the immutable definition of a ledger. Its digest is the ledger ID.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -14,16 +14,16 @@ use crate::members::{MEMBERS_MAX, Member, MemberList, MembersError, quorum};
 use crate::note::{KeyType, VerifierKey};
 use crate::{BureauNumber, LedgerId, NodeId, RulesVersion, Suite, TreeSize};
 
-/// Bytes of a founding file, at most.
+/// The maximum size of a founding file.
 const TEXT_BYTES_MAX: usize = 256 * 1024;
 /// Scheme of the identifiers that name founders by their codes: `bureau:hefei`.
 pub const FOUNDERS_SCHEME: &str = "bureau";
-/// Stands for an official code that a founder does not have.
+/// The placeholder for a founder without an official code.
 const NO_CODE: &str = "-";
-/// Bytes of a region, at most.
+/// The maximum length of a region.
 const REGION_BYTES_MAX: usize = 256;
 
-/// A bureau that founds the ledger, and its node.
+/// A founding bureau and its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Founder {
     /// The bureau: founders are numbered 1..n in order.
@@ -32,8 +32,9 @@ pub struct Founder {
     pub code: String,
     /// Its region, scheme-qualified ("gbt2260:340100"): visible ASCII, at most 256 bytes.
     pub region: String,
-    /// Its official code, scheme-qualified ("uscc:91350100M000100Y43"), if it has one: from the first leaf on, nobody else decides in
-    /// that name, nor in that of `bureau:` and its [code](Self::code).
+    /// Its official code, scheme-qualified ("uscc:91350100M000100Y43"), if it has one. From the first leaf
+    /// on, no other bureau may submit decisions under that name, or under `bureau:` and its
+    /// [code](Self::code).
     pub official_code: Option<String>,
     /// Its node: 1..n in order.
     pub node_id: NodeId,
@@ -41,13 +42,13 @@ pub struct Founder {
     pub cosigning_key: VerifierKey,
     /// The key with which the node signs admissions.
     pub admission_key: [u8; PUBLIC_KEY_LENGTH],
-    /// sha256 ledgers only: the key of a note's first line.
+    /// The log key, which signs a note's first signature line. Only sha256 ledgers have one.
     pub log_key: Option<VerifierKey>,
     /// Where its node is reached, and its bureau's CA.
     pub contact: Contact,
 }
 
-/// A ledger's beginning (`docs/reference/data-format.md`, "Founding file").
+/// A founding file (`docs/reference/data-format.md`, "Founding file").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Founding {
     /// The ledger's origin: first line of every checkpoint.
@@ -66,10 +67,10 @@ pub enum FoundingError {
     /// Larger than any founding file.
     #[error("founding file of {0} bytes; at most {TEXT_BYTES_MAX} are read")]
     TooLarge(usize),
-    /// The text's shape.
+    /// The text is malformed.
     #[error("founding file: {0}")]
     Line(#[from] LineError),
-    /// The founders don't make a member list.
+    /// The founders do not form a valid member list.
     #[error("founding file: {0}")]
     Members(#[from] MembersError),
     /// Numbers or node ids are not 1..n.
@@ -78,16 +79,16 @@ pub enum FoundingError {
         /// Position of the founder, from 1.
         position: u32,
     },
-    /// An official code is none, or another founder's.
+    /// An official code is invalid, or two founders share it.
     #[error(
         "founding file: official code {0:?} must be a scheme-qualified identifier of visible ASCII, not of the scheme bureau, each \
          once: leave it out as -"
     )]
     OfficialCode(String),
-    /// A region is none.
+    /// A region is invalid.
     #[error("founding file: region {0:?} must be visible ASCII, 1 to {REGION_BYTES_MAX} bytes")]
     Region(String),
-    /// A contact can't be one.
+    /// A contact is invalid.
     #[error("founding file: founder {position}: {what}")]
     Contact {
         /// Position of the founder, from 1.
@@ -95,7 +96,7 @@ pub enum FoundingError {
         /// What is wrong.
         what: &'static str,
     },
-    /// The cosigning keys are of another suite.
+    /// The type of the cosigning keys does not match the suite.
     #[error("founding file: the cosigning keys are not of the type that suite {0} has")]
     KeyType(Suite),
     /// Written in format 8001.
@@ -148,7 +149,7 @@ impl Founding {
         Ok(())
     }
 
-    /// Two bureaus of one trust domain could speak for each other; two nodes can't share an address.
+    /// Trust domains must differ, or two bureaus could impersonate each other. Addresses must differ too.
     fn validate_contacts(&self) -> Result<(), FoundingError> {
         let (mut domains, mut addresses) = (BTreeSet::new(), BTreeSet::new());
         for (founder, position) in self.founders.iter().zip(1_u32..) {
@@ -181,7 +182,7 @@ impl Founding {
             let shape = "rules and a version from 2";
             lines.next(shape)?;
             rules =
-                lines.require(decimal(version).map(RulesVersion).filter(|named| *named > rules), shape)?;
+                lines.require(decimal(version).map(RulesVersion).filter(|stated| *stated > rules), shape)?;
         }
         if lines.peek().is_some_and(format_8001::is_founder_line) {
             return Err(FoundingError::Format8001);
@@ -208,13 +209,13 @@ impl Founding {
         lines.require(suite, shape)
     }
 
-    /// The text, each line ended by 0a.
+    /// Encodes the file's text. Each line ends with a line feed.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         self.to_string().into_bytes()
     }
 
-    /// blake3 of the text, in every suite.
+    /// The BLAKE3 hash of the text, whatever the suite.
     #[must_use]
     pub fn ledger_id(&self) -> LedgerId {
         LedgerId(blake3::hash(&self.encode()).into())
@@ -223,7 +224,7 @@ impl Founding {
     /// The founders as the member list of epoch 0.
     #[must_use]
     pub fn members(&self) -> MemberList {
-        // More founders than a u32 counts fail validation by their number.
+        // Clamping is safe: a list with too many founders fails validation anyway.
         let (q, f) = quorum(u32::try_from(self.founders.len().min(MEMBERS_MAX)).expect("at most 16"));
         let members = self.founders.iter().map(Founder::member).collect();
         MemberList { origin: self.origin.clone(), epoch: 0, from: TreeSize(0), q, f, members }
@@ -240,7 +241,7 @@ pub const fn cosigning_key_type(suite: Suite) -> KeyType {
 }
 
 impl Founder {
-    /// The identifiers that name it: by its code, and by its official one.
+    /// The founder's identifiers: `bureau:` with its code, and its official code if it has one.
     pub fn identifiers(&self) -> impl Iterator<Item = String> {
         let by_code = format!("{FOUNDERS_SCHEME}:{}", self.code);
         std::iter::once(by_code).chain(self.official_code.clone())

@@ -1,4 +1,4 @@
-//! Handovers: how the members of one epoch hand the ledger over to those of the next.
+//! Handovers: the proof that the members of one epoch accepted the member list of the next.
 
 use std::fmt;
 
@@ -24,10 +24,10 @@ pub struct Handover {
 /// Why a handover is refused.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum HandoverError {
-    /// The line of text that should have it.
+    /// The handover's line of text is malformed.
     #[error("handover: {0}")]
     Line(#[from] LineError),
-    /// The new list.
+    /// The new member list is invalid.
     #[error("handover: {0}")]
     Members(#[from] MembersError),
     /// The list is not the old one's successor.
@@ -45,16 +45,17 @@ pub enum HandoverError {
     /// The checkpoint is older than the new epoch.
     #[error("handover: the checkpoint's size lies before the new epoch")]
     Size,
-    /// The checkpoint's line order.
+    /// The checkpoint's signatures are not sorted.
     #[error("handover: the checkpoint's signatures must ascend by key name and ID")]
     Lines,
-    /// The checkpoint, under either epoch.
+    /// The checkpoint is invalid under one of the two epochs.
     #[error("handover: {0}")]
     Checkpoint(#[from] CheckpointError),
 }
 
 impl Handover {
-    /// Verifies that the bureaus of `old` handed over to the list that is answered: q of them cosigned a body that names it.
+    /// Verifies that q bureaus of `old` and q of the new list cosigned a body that names the new list, and
+    /// returns that list.
     ///
     /// # Errors
     /// [`HandoverError`].
@@ -71,14 +72,14 @@ impl Handover {
         if !self.checkpoint.is_ordered() {
             return Err(HandoverError::Lines);
         }
-        // Who is a member of both epochs signed once.
-        let held = HeldSignatures::default();
-        self.checkpoint.verify_once(&new, &held)?;
-        self.checkpoint.verify_quorum(old, &held)?;
+        // A member of both epochs signs only once, so verify its signature only once.
+        let verified = HeldSignatures::default();
+        self.checkpoint.verify_once(&new, &verified)?;
+        self.checkpoint.verify_quorum(old, &verified)?;
         Ok(new)
     }
 
-    /// The message inside a receipt.
+    /// Converts to the message that a receipt contains.
     #[must_use]
     pub fn to_message(&self) -> v1::Handover {
         v1::Handover { members: self.members.clone(), checkpoint: self.checkpoint.to_note().into_bytes() }

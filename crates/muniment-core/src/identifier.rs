@@ -1,8 +1,9 @@
 //! Scheme-qualified identifiers: `scheme:value`, checked the same way on every machine.
 //!
-//! Schemes with rules of their own: `uscc` (unified social credit code, GB 32100), `gbt2260` (regions of China),
-//! `catalogue` (codes of government data sets) and `xroad` (X-Road paths). Any other scheme passes a generic rule, so
-//! that a deployment elsewhere uses its own; what a scheme means is not the ledger's business.
+//! These schemes have their own rules: `uscc` (unified social credit code, GB 32100), `gbt2260` (regions of
+//! China), `catalogue` (codes of government data sets) and `xroad` (X-Road paths). Any other scheme is
+//! checked by a generic rule, so that other deployments can use their own. The ledger does not interpret such
+//! schemes.
 
 use thiserror::Error;
 
@@ -24,16 +25,18 @@ const USCC_VALUES: [u8; 256] = {
 
 /// Weights of the first 17 characters: 3^i mod 31.
 const USCC_WEIGHTS: [usize; 17] = [1, 3, 9, 27, 19, 26, 16, 17, 20, 29, 25, 13, 8, 24, 10, 30, 28];
-/// Characters of a unified social credit code.
+/// The length of a unified social credit code.
 const USCC_LENGTH: usize = 18;
-/// First two digits of the regions of GB/T 2260: provinces, autonomous regions, municipalities, special regions.
+/// First two digits of the regions of GB/T 2260: provinces, autonomous regions, municipalities, special
+/// regions.
 const PROVINCES: [u8; 34] = [
     11, 12, 13, 14, 15, 21, 22, 23, 31, 32, 33, 34, 35, 36, 37, 41, 42, 43, 44, 45, 46, 50, 51, 52, 53, 54,
     61, 62, 63, 64, 65, 71, 81, 82,
 ];
-/// Parts of a catalogue code. Nationally a classification and a sequence; provinces add levels of their own.
+/// The number of parts in a catalogue code. National codes have a classification and a sequence number;
+/// provinces add their own levels.
 const CATALOGUE_PARTS: std::ops::RangeInclusive<usize> = 2..=4;
-/// Digits of one part of a catalogue code.
+/// The number of digits in one part of a catalogue code.
 const CATALOGUE_PART_DIGITS: std::ops::RangeInclusive<usize> = 1..=20;
 
 /// An identifier that passed its scheme's check.
@@ -43,10 +46,11 @@ pub struct Identifier<'a> {
     value: &'a str,
 }
 
-/// Why a text is no identifier. Offsets are bytes from the start of the whole text; the text itself is never shown.
+/// Why a text is not an identifier. Offsets are bytes from the start of the whole text; the text itself is
+/// never shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum IdentifierError {
-    /// Over the bound of all identifiers.
+    /// Longer than any identifier may be.
     #[error("identifier has {bytes} bytes, at most {IDENTIFIER_BYTES_MAX} are allowed")]
     TooLong {
         /// Bytes found.
@@ -55,7 +59,7 @@ pub enum IdentifierError {
     /// No colon.
     #[error("identifier has no scheme: write scheme:value, such as uscc:91350100M000100Y43")]
     NoScheme,
-    /// The scheme's name breaks the rule.
+    /// The scheme's name is invalid.
     #[error("identifier's scheme must be 2 to 32 characters out of a-z, 0-9 and hyphen")]
     Scheme,
     /// Nothing after the colon.
@@ -69,7 +73,7 @@ pub enum IdentifierError {
         /// Offset.
         at: usize,
     },
-    /// A unified social credit code of another length.
+    /// A unified social credit code of the wrong length.
     #[error("unified social credit code has {found} characters, it needs {USCC_LENGTH}")]
     CreditCodeLength {
         /// Characters found.
@@ -95,23 +99,23 @@ pub enum IdentifierError {
         "region code names a county without its city: digits 3 and 4 may be 00 only when 5 and 6 are (GB/T 2260)"
     )]
     RegionCounty,
-    /// A catalogue code of another form.
+    /// A malformed catalogue code.
     #[error(
         "catalogue code must be 2 to 4 parts of 1 to 20 digits, joined by slashes, such as catalogue:307009001/15"
     )]
     CatalogueCode,
-    /// An X-Road path of another form.
+    /// A malformed X-Road path.
     #[error(
         "X-Road path must be INSTANCE/CLASS/CODE[/SUBSYSTEM[/SERVICE]]; only the subsystem of a service may \
          be empty"
     )]
     XRoadPath,
-    /// A value that is a person's.
+    /// The value looks like personal data.
     #[error("identifier appears to contain {0}: refer to persons only by pseudonymous tags")]
     PersonalData(PersonalData),
 }
 
-/// A scheme that this build knows, or any other: how errors name it.
+/// The name of a scheme, for error messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SchemeName {
     /// Unified social credit code.
@@ -237,7 +241,8 @@ fn check_catalogue_code(value: &str, offset: usize) -> Result<(), IdentifierErro
     if well_formed { Ok(()) } else { Err(IdentifierError::CatalogueCode) }
 }
 
-/// X-Road forbids these in the parts of an identifier, since they separate the parts in one notation or another.
+/// X-Road forbids some characters in the parts of an identifier, because its notations use them as
+/// separators.
 fn check_xroad_path(value: &str, offset: usize) -> Result<(), IdentifierError> {
     let forbidden = |byte: u8| byte <= 0x20 || matches!(byte, 0x7f | b':' | b';' | b'\\' | b'%');
     if let Some(at) = value.bytes().position(forbidden) {
@@ -258,9 +263,11 @@ fn check_xroad_path(value: &str, offset: usize) -> Result<(), IdentifierError> {
     without_personal_data(value)
 }
 
-/// Whether a character shows nothing, or changes how others are shown: names that differ by one look the same, and a terminal may
-/// obey it. These are controls, what Unicode 16 says may be ignored (`Default_Ignorable_Code_Point`), and what is blank without
-/// being a space. The list is the same in every build: members must agree on what they take.
+/// Whether a character is invisible or changes how others are shown. Names that differ by such a character
+/// look the same, and a terminal may interpret it.
+///
+/// These are control characters, `Default_Ignorable_Code_Point` of Unicode 16, and blank characters other
+/// than spaces. The list is fixed, because all members must accept the same records.
 pub(crate) const fn is_invisible(character: char) -> bool {
     matches!(
         character,
@@ -287,7 +294,8 @@ pub(crate) const fn is_invisible(character: char) -> bool {
     )
 }
 
-/// Whether a character may not stand in a text: it is invisible, and doesn't join or shape its neighbours as some scripts need it.
+/// Whether a character is forbidden in text: it is invisible, and is not a joiner or variation selector that
+/// some scripts need.
 pub(crate) const fn is_hidden(character: char) -> bool {
     let shapes = matches!(
         character,
@@ -312,14 +320,14 @@ fn without_personal_data(value: &str) -> Result<(), IdentifierError> {
     personal_data::find_in_code(value).map_or(Ok(()), |found| Err(IdentifierError::PersonalData(found)))
 }
 
-/// Any other scheme: its name is plain, its value visible, and it is no person's number (a Chinese driving licence's
-/// number is its holder's identity number).
+/// Checks an identifier of any other scheme: a plain scheme name, and a visible value that is not a personal
+/// number. (A Chinese driving licence's number is its holder's identity number.)
 pub(crate) fn check_generic(scheme: &str, value: &str, offset: usize) -> Result<(), IdentifierError> {
     let plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     if !(2..=32).contains(&scheme.len()) || !scheme.bytes().all(plain) {
         return Err(IdentifierError::Scheme);
     }
-    // Most are of ASCII, whose bytes are looked through faster than characters.
+    // Most values are ASCII, and scanning bytes is faster than decoding characters.
     let at = if value.is_ascii() {
         value.bytes().position(|byte| byte <= 0x20 || byte == 0x7f)
     } else {
@@ -335,7 +343,6 @@ pub(crate) fn check_generic(scheme: &str, value: &str, offset: usize) -> Result<
 mod tests {
     use super::*;
 
-    /// The error of a text, or none.
     fn error(text: &str) -> Option<IdentifierError> {
         Identifier::parse(text).err()
     }
@@ -368,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn a_credit_code_with_another_check_character_is_refused_and_the_right_one_named() {
+    fn a_wrong_check_character_is_refused_and_the_right_one_reported() {
         assert_eq!(
             error("uscc:91350100M000100Y4Z"),
             Some(IdentifierError::Character { scheme: SchemeName::Uscc, at: 22 })

@@ -1,4 +1,4 @@
-//! How a node that is not a founder's is described: its bureau's join request, and the invitation that gives
+//! Describes a node that joins after the founders: its bureau's join request, and the invitation that gives
 //! it a node ID (`docs/reference/data-format.md`, "Membership changes").
 
 use std::fmt;
@@ -7,15 +7,16 @@ use thiserror::Error;
 
 use crate::founding::{Founder, Founding, FoundingError};
 use crate::keys::{PublicKey, SIGNATURE_LENGTH, SigningKey};
-use crate::lines::{LineError, Lines, array_from_base64, decimal, to_base64, unmailed};
+use crate::lines::{LineError, Lines, array_from_base64, decimal, to_base64, without_blank_lines};
 use crate::v1::record::Body;
 use crate::v1::{MemberAdmitted, PolicyAdopted};
 use crate::{BureauNumber, NodeId, RulesVersion, Suite};
 
-/// The `version` of a `policy_adopted` record whose document is an invitation or completes a membership change.
+/// The `version` of a `policy_adopted` record whose document is an invitation or completes a membership
+/// change.
 ///
-/// Released clients reject record kinds and fields that they do not know, so an existing kind carries both. No
-/// policy has this version, because policies are numbered consecutively from 1.
+/// Released clients reject record kinds and fields that they do not know, so an existing kind carries both.
+/// No policy has this version, because policies are numbered consecutively from 1.
 pub const MEMBERSHIP_DOCUMENT: u32 = u32::MAX;
 /// The largest join request or invitation, in bytes.
 pub const TEXT_BYTES_MAX: usize = 16 * 1024;
@@ -27,7 +28,7 @@ const COMPLETION_TITLE: &str = "muniment/v1/completion\n";
 /// A node with its bureau, keys, addresses and CA. Founders and invited nodes are described alike.
 pub type NodeEntry = Founder;
 
-/// What a bureau hands over in order to join, signed with its node's admission key. It has no secrets.
+/// A bureau's request to join, signed with its node's admission key. It contains no secrets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JoinRequest {
     origin: String,
@@ -51,13 +52,13 @@ pub enum InvitationError {
     /// Larger than [`TEXT_BYTES_MAX`].
     #[error("it is over {TEXT_BYTES_MAX} bytes")]
     TooLarge,
-    /// The text's shape.
+    /// The text is malformed.
     #[error(transparent)]
     Line(#[from] LineError),
     /// A value that no member may have.
     #[error("{0}")]
     Value(String),
-    /// The signature.
+    /// The signature is invalid.
     #[error("its signature is invalid: it was changed after its bureau created it")]
     Signature,
     /// It is for another ledger.
@@ -65,7 +66,7 @@ pub enum InvitationError {
     OtherLedger(String, Suite),
 }
 
-/// What a `policy_adopted` record with the version [`MEMBERSHIP_DOCUMENT`] carries.
+/// The content of a `policy_adopted` record with the version [`MEMBERSHIP_DOCUMENT`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MembershipDocument<'a> {
     /// The text of an [`Invitation`], not yet checked.
@@ -113,15 +114,15 @@ impl JoinRequest {
         request.validate().map(|()| request)
     }
 
-    /// Reads and verifies a request from a file, which mail or an editor may have given other line ends.
+    /// Reads and verifies a request from a file. Line endings changed by mail or an editor are accepted.
     ///
     /// # Errors
     /// [`InvitationError`] names the line or the value.
     pub fn decode(bytes: &[u8]) -> Result<Self, InvitationError> {
-        Self::read(&mut Lines::new(&unmailed(within_limit(bytes)?))?)
+        Self::read(&mut Lines::new(&without_blank_lines(within_limit(bytes)?))?)
     }
 
-    /// The node. Its bureau number and node ID mean nothing.
+    /// The node. Its bureau number and node ID are placeholders.
     #[must_use]
     pub const fn node(&self) -> &NodeEntry {
         &self.node
@@ -226,7 +227,7 @@ impl Invitation {
         Ok(Self::new(JoinRequest::read(&mut lines)?, BureauNumber(bureau), node_id, replaces))
     }
 
-    /// The request that it answers.
+    /// The join request that was invited.
     #[must_use]
     pub const fn request(&self) -> &JoinRequest {
         &self.request

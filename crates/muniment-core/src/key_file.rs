@@ -3,12 +3,12 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-/// What precedes the seed in the PKCS #8 form of an Ed25519 key (RFC 8410 7, RFC 5958 version 1).
+/// The bytes before the seed in the PKCS #8 form of an Ed25519 key (RFC 8410 7, RFC 5958 version 1).
 const PKCS8_PREFIX: [u8; 16] = [0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 4, 0x22, 4, 0x20];
 const BEGIN: &str = "-----BEGIN PRIVATE KEY-----";
 const END: &str = "-----END PRIVATE KEY-----";
 
-/// The file for a key's seed.
+/// Encodes a key's seed as the text of a key file.
 #[must_use]
 pub fn encode(seed: &[u8; 32]) -> String {
     let der = [&PKCS8_PREFIX[..], seed].concat();
@@ -28,7 +28,7 @@ pub fn decode(text: &str) -> Option<[u8; 32]> {
 mod tests {
     use super::*;
 
-    /// RFC 8410 10.3, the key pair's private half.
+    /// The private key of RFC 8410 10.3.
     const RFC_8410: &str = "-----BEGIN PRIVATE KEY-----\n\
         MC4CAQAwBQYDK2VwBCIEINTuctv5E1hK1bbY8fdp+K06/nwoy/HU++CXqI9EdVhC\n\
         -----END PRIVATE KEY-----\n";

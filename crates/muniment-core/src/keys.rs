@@ -1,22 +1,23 @@
-//! Ed25519 (RFC 8032) with strict verification: small-order and non-canonical keys and signatures are refused.
+//! Ed25519 (RFC 8032) with strict verification: small-order and non-canonical keys and signatures are
+//! refused.
 
 use std::fmt;
 
 use ed25519_dalek::Signer as _;
 use thiserror::Error;
 
-/// Bytes of a public key.
+/// The length of a public key.
 pub const PUBLIC_KEY_LENGTH: usize = 32;
-/// Bytes of a signature.
+/// The length of a signature.
 pub const SIGNATURE_LENGTH: usize = 64;
 
 /// Why a key or a signature is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum KeyError {
-    /// Not the canonical encoding of a point of the curve's prime-order group.
+    /// The public key is not the canonical encoding of a curve point, or has small order.
     #[error("public key is not canonical or of small order")]
     WeakPublicKey,
-    /// The signature does not hold.
+    /// The signature is invalid.
     #[error("signature is not valid for this key")]
     BadSignature,
 }
@@ -32,7 +33,7 @@ impl PublicKey {
     /// [`KeyError::WeakPublicKey`] for a non-canonical encoding or a point of small order.
     pub fn from_bytes(bytes: &[u8; PUBLIC_KEY_LENGTH]) -> Result<Self, KeyError> {
         let key = ed25519_dalek::VerifyingKey::from_bytes(bytes).map_err(|_| KeyError::WeakPublicKey)?;
-        // Decompression accepts non-canonical field elements; only the canonical encoding names a key.
+        // Decompression accepts non-canonical field elements, but a key must have only one encoding.
         if key.is_weak() || key.to_edwards().compress().to_bytes() != *bytes {
             return Err(KeyError::WeakPublicKey);
         }
@@ -48,7 +49,7 @@ impl PublicKey {
     /// Verifies strictly (about 42 us).
     ///
     /// # Errors
-    /// [`KeyError::BadSignature`] when the signature does not hold.
+    /// [`KeyError::BadSignature`] if the signature is invalid.
     pub fn verify(&self, message: &[u8], signature: &[u8; SIGNATURE_LENGTH]) -> Result<(), KeyError> {
         let signature = ed25519_dalek::Signature::from_bytes(signature);
         self.0.verify_strict(message, &signature).map_err(|_| KeyError::BadSignature)
@@ -66,7 +67,7 @@ impl fmt::Debug for PublicKey {
 pub struct SigningKey(ed25519_dalek::SigningKey);
 
 impl SigningKey {
-    /// The key of a 32-byte seed (RFC 8032 5.1.5).
+    /// Derives the key from a 32-byte seed (RFC 8032 5.1.5).
     #[must_use]
     pub fn from_seed(seed: &[u8; 32]) -> Self {
         Self(ed25519_dalek::SigningKey::from_bytes(seed))
@@ -78,7 +79,7 @@ impl SigningKey {
         PublicKey(self.0.verifying_key())
     }
 
-    /// Signs.
+    /// Signs a message.
     #[must_use]
     pub fn sign(&self, message: &[u8]) -> [u8; SIGNATURE_LENGTH] {
         self.0.sign(message).to_bytes()
@@ -96,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_signature_holds_only_for_its_message() {
+    fn a_signature_is_valid_only_for_its_message() {
         let key = SigningKey::from_seed(&[1; 32]);
         let signature = key.sign(b"message");
         assert_eq!(key.public_key().verify(b"message", &signature), Ok(()));

@@ -1,8 +1,9 @@
-//! Kinds of records, retention classes and visibility values, each numbered once for ever.
+//! Record kinds, retention classes and visibility values. Their numbers never change.
 
 use crate::v1::record::Body;
 
-/// What a record states: an impossible *decision* is rejected, a *fact* is never refused for being wrong.
+/// The category of a record kind. An invalid *decision* is refused; a *fact* is never refused for breaking a
+/// rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Nature {
     /// Something that happened; appended with flags when it breaks a rule.
@@ -15,19 +16,19 @@ pub enum Nature {
     Ledger,
 }
 
-/// How long a record's body is kept at least. Numbers are stub byte 3, bits 0-2.
+/// The minimum time for which a record's body is kept. Its number is in bits 0-2 of stub byte 3.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum RetentionClass {
-    /// Six months, the legal floor.
+    /// Six months, the legal minimum.
     SixMonths = 0,
-    /// Three years, the default of facts.
+    /// Three years, the default for facts.
     ThreeYears = 1,
     /// Ten years.
     TenYears = 2,
     /// Thirty years.
     ThirtyYears = 3,
-    /// For ever: decisions and the ledger's own records.
+    /// Permanent: decisions and the ledger's own records.
     Permanent = 4,
 }
 
@@ -72,14 +73,15 @@ pub struct KindRow {
     pub name: &'static str,
     /// Fact, decision, governance or the ledger's own.
     pub nature: Nature,
-    /// Retention class, unless policy says more.
+    /// Retention class, unless the policy requires a longer one.
     pub class: RetentionClass,
 }
 
 /// Declares the append-only table of kinds.
 macro_rules! kinds {
     ($($(#[$doc:meta])* $number:literal $variant:ident $name:literal $nature:ident $class:ident),+ $(,)?) => {
-        /// The kind of a record: the number of its body in `muniment.v1.Record`; 200-255 are the ledger's own.
+        /// The kind of a record: the number of its body in `muniment.v1.Record`; 200-255 are the ledger's
+        /// own.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(u8)]
         pub enum Kind {
@@ -116,9 +118,9 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// A member organisation's entry.
+    /// A bureau is registered.
     20 BureauRegistered "bureau_registered" Governance Permanent,
-    /// A changed entry.
+    /// A bureau's registration is changed.
     21 BureauUpdated "bureau_updated" Governance Permanent,
     /// A bureau may no longer submit decisions.
     22 BureauSuspended "bureau_suspended" Governance Permanent,
@@ -148,9 +150,9 @@ kinds! {
     40 AuthorisationResumed "authorisation_resumed" Decision Permanent,
     /// An authorisation ends.
     41 AuthorisationRevoked "authorisation_revoked" Decision Permanent,
-    /// Data was asked for and answered.
+    /// Data was requested and the provider responded.
     48 AccessExecuted "access_executed" Fact ThreeYears,
-    /// Some of the persons of an exchange.
+    /// A list of some of the data subjects of an exchange.
     49 SubjectsListed "subjects_listed" Fact ThreeYears,
     /// A file or extract was delivered.
     50 DataDelivered "data_delivered" Fact ThreeYears,
@@ -176,9 +178,9 @@ kinds! {
     67 DataDestroyed "data_destroyed" Fact TenYears,
     /// Someone objects.
     72 ObjectionRaised "objection_raised" Fact TenYears,
-    /// The provider answers an objection.
+    /// The provider responds to an objection.
     73 ObjectionAnswered "objection_answered" Decision TenYears,
-    /// An answer is disputed.
+    /// A response is disputed.
     74 DisputeOpened "dispute_opened" Decision TenYears,
     /// A dispute moves to the next tier.
     75 DisputeEscalated "dispute_escalated" Decision TenYears,
@@ -192,15 +194,15 @@ kinds! {
     84 Corrected "corrected" Fact TenYears,
     /// A remark on a record.
     85 Annotated "annotated" Fact TenYears,
-    /// Bodies may not be pruned.
+    /// A legal hold forbids pruning bodies.
     88 LegalHoldSet "legal_hold_set" Decision Permanent,
-    /// A hold ends.
+    /// A legal hold ends.
     89 LegalHoldLifted "legal_hold_lifted" Decision Permanent,
-    /// The key that made subject tags is gone.
+    /// The key that generated subject tags was destroyed.
     90 SubjectKeyDestroyed "subject_key_destroyed" Fact Permanent,
-    /// A confidential record's terms are disclosed.
+    /// A confidential record's index terms are disclosed.
     92 Disclosed "disclosed" Decision Permanent,
-    /// What an auditor read.
+    /// An auditor read from the ledger.
     94 LedgerRead "ledger_read" Fact ThreeYears,
     /// A policy comes into force.
     100 PolicyAdopted "policy_adopted" Governance Permanent,
@@ -212,17 +214,17 @@ kinds! {
     103 RuleSetAdopted "rule_set_adopted" Governance Permanent,
     /// A node becomes a member.
     104 MemberAdmitted "member_admitted" Governance Permanent,
-    /// What a member's build can do.
+    /// A member states what its build supports.
     105 MemberCapabilities "member_capabilities" Governance Permanent,
     /// A member leaves.
     106 MemberRemoved "member_removed" Governance Permanent,
-    /// A ledger goes on after its majority was lost.
+    /// A ledger continues after its majority was lost.
     107 Recovery "recovery" Governance Permanent,
-    /// A bureau takes back what it proposed or approved.
+    /// A bureau withdraws its proposal or approval.
     108 ProposalWithdrawn "proposal_withdrawn" Governance Permanent,
     /// Another ledger's checkpoint, or a time-stamp token.
     112 Anchor "anchor" Fact Permanent,
-    /// Values derived from the ledger up to a size, agreed by q bureaus.
+    /// A state digest at a tree size, signed by q bureaus.
     200 Derived "derived" Ledger Permanent,
     /// Bodies below a leaf were pruned.
     201 Prune "prune" Ledger Permanent,
@@ -241,7 +243,7 @@ impl Kind {
         self.number() < 200
     }
 
-    /// Whether these come in bulk, so that the kind itself is no index term.
+    /// Whether records of this kind come in bulk, so that the kind is not an index term.
     #[must_use]
     pub const fn is_bulk(self) -> bool {
         matches!(self, Self::AccessExecuted | Self::DataDelivered)

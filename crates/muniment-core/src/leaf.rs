@@ -1,25 +1,25 @@
-//! A leaf with all that binds it: stub, record or its digests, inclusion path.
+//! A leaf with its proof: the stub, the record or its digests, and the inclusion path.
 
-mod together;
+mod bulk;
 
+pub use bulk::{CHUNK_LEAVES, OpenLeaf, check_each};
 use thiserror::Error;
-pub use together::{OpenLeaf, TOGETHER, check_each};
 
 use crate::canonical::CanonicalError;
 use crate::checkpoint::CheckpointBody;
-use crate::derived::Derived;
 use crate::digest::{Salt, content_digest, record_digest, terms_digest};
 use crate::reader::Reader;
 use crate::record::{self, ReadError};
+use crate::state_digest::StateDigest;
 use crate::stub::StubError;
 use crate::terms::{Term, term_keys, terms_of};
 use crate::tree::{ProofError, TreeAt};
 use crate::{Blind, Hash, Kind, LeafIndex, LedgerId, RetentionClass, Stub, Suite, Tree, v1};
 
-/// Bytes of a prune record: class u8, below leaf u64.
+/// The length of a prune record: the class (u8) and the leaf below which bodies are pruned (u64).
 const PRUNE_LENGTH: usize = 9;
 
-/// A record, or what is left of it when its body is pruned or not the reader's to see.
+/// A record, or only its digests if its body is pruned or withheld from the reader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Content {
     /// The record.
@@ -43,7 +43,7 @@ pub enum Content {
 pub struct LeafProof {
     /// The leaf.
     pub index: LeafIndex,
-    /// Its stub's bytes; a stub may be of a later version than this build reads.
+    /// Its stub's bytes, undecoded because the stub may have a later version than this build reads.
     pub stub: [u8; Stub::LENGTH],
     /// Its record.
     pub content: Content,
@@ -51,12 +51,12 @@ pub struct LeafProof {
     pub path: Vec<Hash>,
 }
 
-/// What a leaf was found to hold. `R` is what is kept of its record.
+/// The result of checking a leaf. `R` is what the caller keeps of its record.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CheckedLeaf<R = v1::Record> {
     /// The stub.
     pub stub: Stub,
-    /// The record, where its body is there and a submitter made it.
+    /// The record; `None` if its body is withheld or the ledger wrote it.
     pub record: Option<R>,
     /// H("muniment/v1/record" 00 blind record).
     pub record_digest: Hash,
@@ -64,22 +64,22 @@ pub struct CheckedLeaf<R = v1::Record> {
     pub terms_digest: Hash,
 }
 
-/// Why a leaf's parts don't belong together.
+/// Why a leaf's parts are inconsistent.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LeafError {
-    /// The stub.
+    /// The stub cannot be decoded.
     #[error("{0}")]
     Stub(#[from] StubError),
     /// A kind that this build does not know.
     #[error("record kind {0} is unknown to this build: use a newer build")]
     UnknownKind(u8),
-    /// The record's bytes.
+    /// The record cannot be decoded.
     #[error("{0}")]
     Record(#[from] ReadError),
-    /// The bytes of a record that the ledger wrote.
+    /// A record that the ledger wrote is malformed.
     #[error("record of kind {0}: not the fixed layout that the ledger writes, with a zero blind")]
     LedgerRecord(u8),
-    /// A record of the ledger about a retention class that this build does not know.
+    /// A prune record names a retention class that this build does not know.
     #[error(
         "record of kind 201 refers to retention class {0}, which this build does not support: use a newer \
          build"
@@ -88,17 +88,18 @@ pub enum LeafError {
     /// Stub and record, or two parts of the stub, contradict each other.
     #[error("stub: {0} does not match the record")]
     Mismatch(&'static str),
-    /// The content digest.
+    /// The stub's content digest does not match the record.
     #[error("stub: content is not the digest of this record and its index terms")]
     Content,
 }
 
 impl LeafError {
-    /// Whether a later build, or one of another ledger, may read the leaf well: nothing is tampered with then.
+    /// Whether the leaf may be valid for a later build or another ledger, so that the error does not prove
+    /// tampering.
     #[must_use]
     pub const fn is_undecidable(&self) -> bool {
         match self {
-            // Versions start at 1: no format to come can have written a 0.
+            // Versions start at 1, so no later format writes 0.
             Self::Stub(StubError::UnknownVersion(version)) => *version > 0,
             Self::Stub(StubError::UnknownBits(_)) | Self::UnknownKind(_) | Self::UnknownClass(_) => true,
             Self::Record(error) => match error {
@@ -110,7 +111,8 @@ impl LeafError {
     }
 }
 
-/// The digest of a leaf's terms, flags included, as every member computes it. `record` is none for what the ledger writes.
+/// Computes the digest of a leaf's index terms, including its flags. `record` is `None` if the ledger wrote
+/// it.
 ///
 /// # Errors
 /// [`LeafError::UnknownKind`].
@@ -125,7 +127,7 @@ pub fn leaf_terms_digest(
 }
 
 impl LeafProof {
-    /// Checks that stub, record and terms belong together: everything of the leaf but its place in the tree.
+    /// Checks that stub, record and index terms are consistent. It does not check inclusion in the tree.
     ///
     /// # Errors
     /// [`LeafError`].
@@ -145,7 +147,7 @@ impl LeafProof {
         Ok(CheckedLeaf { stub, record, record_digest, terms_digest })
     }
 
-    /// Leaves of the record its digests, as [`Self::check`] found them.
+    /// Replaces the record with the digests that [`Self::check`] computed.
     pub fn withhold(&mut self, checked: &CheckedLeaf) {
         let CheckedLeaf { record_digest, terms_digest, .. } = *checked;
         self.content = Content::Withheld { record_digest, terms_digest };
@@ -161,13 +163,13 @@ impl LeafProof {
     }
 }
 
-/// The terms of a leaf besides its flags.
+/// The index terms of a leaf, without its flags.
 fn terms_of_leaf<'a>(stub: &Stub, record: Option<&'a v1::Record>) -> Result<Vec<Term<'a>>, LeafError> {
     let kind = Kind::from_number(stub.kind).ok_or(LeafError::UnknownKind(stub.kind))?;
     Ok(record.map_or_else(|| vec![Term::kind(kind)], |record| terms_of(record, kind)))
 }
 
-/// Reads a stub whose parts don't contradict each other.
+/// Decodes a stub and checks that its fields are consistent.
 fn check_stub(bytes: &[u8; Stub::LENGTH]) -> Result<Stub, LeafError> {
     let stub = Stub::decode(bytes)?;
     let by_ledger = stub.submitter.0 == 0;
@@ -180,7 +182,7 @@ fn check_stub(bytes: &[u8; Stub::LENGTH]) -> Result<Stub, LeafError> {
     Ok(stub)
 }
 
-/// Holds a record's bytes against what its stub says of them; answers the record, where a submitter made it.
+/// Compares a record's bytes with its stub. Returns the decoded record, or `None` if the ledger wrote it.
 fn check_body(
     stub: &Stub,
     ledger: &LedgerId,
@@ -215,7 +217,7 @@ fn check_ledger_record(stub: &Stub, blind: &Blind, bytes: &[u8]) -> Result<(), L
     let kind = Kind::from_number(stub.kind).ok_or(LeafError::UnknownKind(stub.kind))?;
     let mut reader = Reader::new(bytes);
     let fits = match kind {
-        Kind::Derived => Derived::read(&mut reader).is_ok() && reader.end().is_ok(),
+        Kind::Derived => StateDigest::read(&mut reader).is_ok() && reader.end().is_ok(),
         Kind::Prune => bytes.len() == PRUNE_LENGTH,
         _ => false,
     };

@@ -1,12 +1,12 @@
-//! What the things of a Muniment ledger *are*, and how to check them.
+//! The data formats of a Muniment ledger, and their verification.
 //!
-//! Owns: the record model and its canonical codec, identifiers, the hash suites, the trees and their proofs, stubs,
-//! admissions, batches, member lists, checkpoints, cosignatures, receipts and their verification.
+//! Owns: the record model and its canonical codec, identifiers, the hash suites, the trees and their proofs,
+//! stubs, admissions, batches, member lists, checkpoints, cosignatures, receipts and their verification.
 //!
-//! Promises: every decoder takes any bytes and answers a typed error that says what is wrong and where; equal input gives
-//! equal output on every machine; nothing here ever needs a server.
+//! Guarantees: every decoder accepts any bytes and returns a typed error that says what is wrong and where;
+//! equal input gives equal output on every machine; nothing here needs a server.
 //!
-//! Must never: do I/O, read a clock, run async code, make random numbers, or know gRPC.
+//! Must never: do I/O, read a clock, run async code, generate random numbers, or depend on gRPC.
 
 pub mod admission;
 pub mod answer;
@@ -16,7 +16,6 @@ pub mod checkpoint;
 pub mod conflict;
 pub mod contact;
 pub mod cosignature;
-pub mod derived;
 pub mod digest;
 pub mod format_8001;
 pub mod founding;
@@ -48,6 +47,7 @@ pub mod schema;
 mod shape;
 pub mod signatures;
 pub mod spelling;
+pub mod state_digest;
 mod stub;
 mod suite;
 pub mod terms;

@@ -1,4 +1,4 @@
-//! A cursor over untrusted text: lines ended by 0a, numbers and base64 in their one canonical form.
+//! A cursor over untrusted text: lines that end with a line feed, and numbers and base64 in canonical form.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -6,7 +6,7 @@ use thiserror::Error;
 
 use crate::mailed::cleaned;
 
-/// A text is not what its format says.
+/// Why a text does not match its format.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LineError {
     /// Not UTF-8.
@@ -27,12 +27,12 @@ pub enum LineError {
     /// The last line has no newline.
     #[error("the text does not end in a newline")]
     NoNewline,
-    /// Something else stands there.
+    /// A line does not match the format.
     #[error("line {line}: expected {expected}")]
     Unexpected {
         /// Line, from 1.
         line: usize,
-        /// What the format has there.
+        /// What the format requires there.
         expected: &'static str,
     },
 }
@@ -46,12 +46,13 @@ pub(crate) struct Lines<'a> {
 }
 
 impl<'a> Lines<'a> {
-    /// Starts at the first line of `bytes`: UTF-8, no control character but 0a, ended by 0a.
+    /// Starts at the first line of `bytes`, which must be UTF-8, end with a line feed and have no other
+    /// control character.
     pub(crate) fn new(bytes: &'a [u8]) -> Result<Self, LineError> {
         let text =
             std::str::from_utf8(bytes).map_err(|error| LineError::NotUtf8 { at: error.valid_up_to() })?;
         let is_control = |byte: u8| (byte < 0x20 && byte != b'\n') || byte == 0x7f;
-        // Without an early end the compiler looks at many bytes at once; there is no such byte in nearly every text.
+        // A scan without an early exit can be vectorised, and hardly any text has a control character.
         let has_control = text.bytes().fold(false, |found, byte| found | is_control(byte));
         if has_control && let Some(at) = text.bytes().position(is_control) {
             if text[at..].starts_with("\r\n") {
@@ -78,7 +79,7 @@ impl<'a> Lines<'a> {
         self.rest.split_once('\n').map(|(line, _)| line)
     }
 
-    /// Insists that the next line is exactly this.
+    /// Reads the next line and checks that it equals `expected`.
     pub(crate) fn exactly(&mut self, expected: &'static str) -> Result<(), LineError> {
         if self.next(expected)? != expected {
             return Err(self.unexpected(expected));
@@ -110,12 +111,12 @@ impl<'a> Lines<'a> {
         self.require(blocks.and_then(|blocks| blocks.try_into().ok()), expected)
     }
 
-    /// Insists that a part of the line read last was well formed.
+    /// Unwraps a parsed part of the line read last, or returns an error for that line.
     pub(crate) fn require<T>(&self, part: Option<T>, expected: &'static str) -> Result<T, LineError> {
         part.ok_or_else(|| self.unexpected(expected))
     }
 
-    /// What is left.
+    /// The unread text.
     pub(crate) const fn rest(&self) -> &'a str {
         self.rest
     }
@@ -131,8 +132,8 @@ impl<'a> Lines<'a> {
     }
 }
 
-/// A [`cleaned`] text of a format that has no blank lines, without any that mail has added.
-pub(crate) fn unmailed(bytes: &[u8]) -> Vec<u8> {
+/// As [`cleaned`], but also removes blank lines that mail has added. Only for formats without blank lines.
+pub(crate) fn without_blank_lines(bytes: &[u8]) -> Vec<u8> {
     let mut text = cleaned(bytes);
     text.dedup_by(|one, before| (*one, *before) == (b'\n', b'\n'));
     text
@@ -149,7 +150,8 @@ pub(crate) fn to_base64(bytes: &[u8]) -> String {
     STANDARD.encode(bytes)
 }
 
-/// Reads standard base64 in its one canonical form: padded, slack bits zero. `STANDARD` refuses any other.
+/// Reads standard base64 in its one canonical form: padded, with unused bits zero. `STANDARD` refuses any
+/// other.
 pub(crate) fn from_base64(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }

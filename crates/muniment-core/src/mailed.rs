@@ -7,11 +7,11 @@ use crate::note::{Line, VerifierKey, is_key_name};
 use crate::receipt::Receipt;
 use crate::trust::TrustFile;
 
-/// What a signature line starts with.
+/// The start of a signature line.
 const SIGNATURE: &str = "\u{2014} ";
 
-/// A text without a byte order mark, spaces around its lines, and blank lines at its start and end. Each line ends
-/// in 0a.
+/// Removes a byte order mark, spaces around lines, and leading and trailing blank lines. Each line of the
+/// result ends with a line feed.
 #[must_use]
 pub fn cleaned(bytes: &[u8]) -> Vec<u8> {
     let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes).trim_ascii();
@@ -20,8 +20,9 @@ pub fn cleaned(bytes: &[u8]) -> Vec<u8> {
     lines.flat_map(|line| line.iter().chain(b"\n")).copied().collect()
 }
 
-/// A receipt without the signature lines of keys that neither the trust file nor its handovers have, which C2SP
-/// signed-note says to ignore. `None` if it is no receipt, or has no line of a known key.
+/// Removes the signatures of keys that are neither in the trust file nor in the receipt's handovers, which
+/// C2SP signed-note says to ignore. Returns `None` if the bytes are not a receipt, or no signature would
+/// remain.
 #[must_use]
 pub fn without_foreign_signatures(receipt: &[u8], trust: &TrustFile) -> Option<Vec<u8>> {
     let (text, lines) = str::from_utf8(receipt).ok()?.rsplit_once("\n\n")?;
@@ -35,7 +36,7 @@ pub fn without_foreign_signatures(receipt: &[u8], trust: &TrustFile) -> Option<V
         members.flat_map(|it| it.log_key.iter().chain([&it.cosigning_key])).collect();
     let is_foreign = |text: &str| match Line::parse(text) {
         Some(line) => !keys.iter().any(|key| key.names(&line)),
-        // Only others have names beyond ASCII. Any other damage is for the verifier to report.
+        // Only foreign keys have non-ASCII names. The verifier reports any other damage.
         None => text
             .strip_prefix(SIGNATURE)
             .and_then(|it| it.split_once(' '))

@@ -10,7 +10,7 @@ use crate::lines::{LineError, Lines, array_from_base64, decimal, to_base64};
 use crate::note::{KeyType, Line, VerifierKey, is_code, is_origin};
 use crate::{BureauNumber, Hash, NodeId, Suite, TreeSize};
 
-/// Bureaus of one member list, at most: their lines must fit into one note.
+/// The maximum number of members. Their signatures must fit in one note.
 pub const MEMBERS_MAX: usize = 16;
 
 /// One bureau's voting node and its keys.
@@ -24,9 +24,10 @@ pub struct Member {
     pub node_id: NodeId,
     /// The key with which that node cosigns checkpoints.
     pub cosigning_key: VerifierKey,
-    /// The key with which that node signs admissions and derived statements.
+    /// The key with which that node signs admissions and state digests.
     pub admission_key: [u8; PUBLIC_KEY_LENGTH],
-    /// sha256 ledgers only: the key of the note's first line, named after the origin.
+    /// The log key, named after the origin, which signs a note's first signature line. Only sha256 ledgers
+    /// have one.
     pub log_key: Option<VerifierKey>,
 }
 
@@ -41,16 +42,16 @@ pub struct MemberList {
     pub from: TreeSize,
     /// Cosignatures that a checkpoint needs.
     pub q: u32,
-    /// Liars that a quorum withstands.
+    /// The number of dishonest members that a quorum tolerates.
     pub f: u32,
     /// The members, ascending by bureau number.
     pub members: Vec<Member>,
 }
 
-/// Why a text is not a member list, or a list cannot be one.
+/// Why a member list is malformed or invalid.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum MembersError {
-    /// The text's shape.
+    /// The text is malformed.
     #[error("member list: {0}")]
     Line(#[from] LineError),
     /// A list of a later format.
@@ -59,10 +60,10 @@ pub enum MembersError {
     /// No member, or more than [`MEMBERS_MAX`].
     #[error("member list of {0} members; this build reads 1 to {MEMBERS_MAX}")]
     Count(usize),
-    /// The origin is none.
+    /// The origin is invalid.
     #[error("origin {0:?} must be visible ASCII without plus, 1 to 255 bytes")]
     Origin(String),
-    /// q or f do not belong to the number of members.
+    /// q or f does not match the number of members.
     #[error("{members} members with q {q} and f {f}; f must be {f_due}, q {q_due} to {members}")]
     Quorum {
         /// Members listed.
@@ -71,12 +72,12 @@ pub enum MembersError {
         q: u32,
         /// f as stated.
         f: u32,
-        /// Least q.
+        /// The minimum q for that many members.
         q_due: u32,
-        /// f of that many members.
+        /// The required f for that many members.
         f_due: u32,
     },
-    /// Epoch 0 starts at size 0, every other later.
+    /// The start is invalid: epoch 0 must start at size 0, and every other epoch later.
     #[error("epoch {epoch} can't start at size {from}")]
     Start {
         /// The epoch.
@@ -84,7 +85,7 @@ pub enum MembersError {
         /// Its first size.
         from: TreeSize,
     },
-    /// One member's entry.
+    /// A member's entry is invalid.
     #[error("bureau {number}: {what}")]
     Member {
         /// The bureau.
@@ -95,7 +96,7 @@ pub enum MembersError {
 }
 
 impl MembersError {
-    /// Whether a later build may read the list: how many members a ledger can have is no part of the format.
+    /// Whether a later build may accept the list. The maximum number of members is not part of the format.
     #[must_use]
     pub const fn is_undecidable(&self) -> bool {
         matches!(self, Self::UnknownTitle(_) | Self::Count(1..))
@@ -104,7 +105,8 @@ impl MembersError {
 
 /// The quorum of `n` members: `(q, f)` with f = floor((n - 1) / 3), q = ceil((n + f + 1) / 2).
 ///
-/// Any two quorums of q overlap in more than f members. `n` = 0 answers (1, 0): no list can reach it.
+/// Any two quorums of q overlap in more than f members. `n` = 0 gives (1, 0), which an empty list cannot
+/// reach.
 #[must_use]
 pub const fn quorum(n: u32) -> (u32, u32) {
     let f = n.saturating_sub(1) / 3;
@@ -112,7 +114,7 @@ pub const fn quorum(n: u32) -> (u32, u32) {
 }
 
 impl Member {
-    /// The entry's words: code, node id and keys, as they stand in texts after the number.
+    /// Formats the node ID and keys, which end the member's line in a text.
     pub(crate) fn words(&self) -> String {
         let log_key = self.log_key.as_ref().map_or_else(|| "-".to_owned(), ToString::to_string);
         let admission_key = to_base64(&self.admission_key);
@@ -138,7 +140,7 @@ impl Member {
         })
     }
 
-    /// What is wrong with the entry by itself.
+    /// Returns why the entry is invalid, without comparing it with other entries.
     fn fault(&self, origin: &str) -> Option<&'static str> {
         let is_c2sp = self.cosigning_key.key_type() == KeyType::C2spCosignature;
         if self.number.0 == 0 || self.node_id.0 == 0 {
@@ -171,7 +173,7 @@ impl MemberList {
     /// The first line of the text.
     const TITLE: &str = "muniment/v1/members";
 
-    /// Checks what no text form can say: quorum, order, names, key types, each key and code once.
+    /// Checks what parsing does not: quorum, order, names, key types, and that keys and codes are unique.
     ///
     /// # Errors
     /// [`MembersError`] names the member.
@@ -210,7 +212,7 @@ impl MemberList {
         let (mut keys, mut key_ids) = (BTreeSet::new(), BTreeSet::new());
         for member in &self.members {
             let log_key = member.log_key.as_ref().map(|key| ('l', key.key().to_bytes()));
-            // All log keys have one name, so that two of one id could not be told apart in a note.
+            // All log keys have the same name, so a note could not distinguish two with the same ID.
             let log_key_id = member.log_key.as_ref().map(VerifierKey::id);
             let fresh = codes.insert(member.code.as_str())
                 && nodes.insert(member.node_id)
@@ -238,7 +240,8 @@ impl MemberList {
             let later = || MembersError::UnknownTitle(title.chars().take(64).collect());
             return Err(if is_later { later() } else { lines.unexpected(Self::TITLE).into() });
         }
-        // Before any line is read: to a verifier a longer list is a later ledger's, whatever its lines hold.
+        // Count before parsing: a verifier must treat a longer list as a later format, whatever its lines
+        // contain.
         let count = lines.rest().lines().count().saturating_sub(2);
         if count > MEMBERS_MAX {
             return Err(MembersError::Count(count));
@@ -262,25 +265,25 @@ impl MemberList {
         Ok(list)
     }
 
-    /// The text: what is hashed, each line ended by 0a.
+    /// Encodes the text that is hashed. Each line ends with a line feed.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         self.to_string().into_bytes()
     }
 
-    /// H(text) in the ledger's suite: what a checkpoint's members line names.
+    /// The hash of the text in the ledger's suite, as in a checkpoint's `members` line.
     #[must_use]
     pub fn digest(&self, suite: Suite) -> Hash {
         suite.hash(&[&self.encode()])
     }
 
-    /// The member whose cosigning key a signature line claims to be of.
+    /// The member whose cosigning key a signature line names.
     #[must_use]
     pub fn by_cosigning_line(&self, line: &Line) -> Option<&Member> {
         self.members.iter().find(|member| member.cosigning_key.names(line))
     }
 
-    /// The member whose log key a signature line claims to be of.
+    /// The member whose log key a signature line names.
     #[must_use]
     pub fn by_log_line(&self, line: &Line) -> Option<&Member> {
         self.members.iter().find(|member| member.log_key.as_ref().is_some_and(|key| key.names(line)))
@@ -292,14 +295,14 @@ impl MemberList {
         self.members.iter().find(|member| member.admission_key == *key)
     }
 
-    /// How many of these bureaus decide about the ledger, and write to it: more than half, as Raft's quorum.
+    /// The number of bureaus needed to adopt a proposal or commit a write: more than half, as in Raft.
     #[must_use]
     pub const fn majority(&self) -> usize {
         self.members.len() / 2 + 1
     }
 
-    /// The members of the next epoch: these without the node `leaving`, and with `joining`. The list starts at
-    /// size `from`, and is not yet validated.
+    /// The members of the next epoch: these without the node `leaving`, and with `joining`. The list starts
+    /// at size `from`, and is not yet validated.
     #[must_use]
     pub fn changed(&self, leaving: Option<NodeId>, joining: Option<Member>, from: TreeSize) -> Self {
         let staying = self.members.iter().filter(|member| Some(member.node_id) != leaving).cloned();

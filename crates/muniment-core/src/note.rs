@@ -8,19 +8,20 @@ use thiserror::Error;
 use crate::keys::{PUBLIC_KEY_LENGTH, PublicKey};
 use crate::lines::{LineError, Lines, from_base64, to_base64};
 
-/// Signature lines of one note, at most: as many as Go's `sumdb/note` reads. Sixteen members sign with a key each, and later
-/// with one more of another algorithm.
+/// The maximum number of signatures in a note, as in Go's `sumdb/note`. It leaves room for sixteen members to
+/// add a key of another algorithm each.
 pub const NOTE_LINES_MAX: usize = 100;
-/// Bytes of one note, at most: as many as Go's `sumdb/note` reads. Signatures of later algorithms have up to 50 KB.
+/// The maximum size of a note, as in Go's `sumdb/note`. Signatures of future algorithms have up to 50 KB.
 pub const NOTE_BYTES_MAX: usize = 1_000_000;
-/// Bytes of an origin, at most.
+/// The maximum length of an origin.
 pub const ORIGIN_BYTES_MAX: usize = 255;
-/// Bytes of a bureau's code, at most.
+/// The maximum length of a bureau's code.
 pub const CODE_BYTES_MAX: usize = 64;
-/// What a signature line starts with: em dash and space.
+/// The start of a signature line: an em dash and a space.
 const LINE_START: &str = "\u{2014} ";
 
-/// Whether a text can be an origin: visible ASCII without `+`, 1 to 255 bytes (C2SP signed-note forbids spaces and plus).
+/// Whether a text can be an origin: visible ASCII without `+`, 1 to 255 bytes (C2SP signed-note forbids
+/// spaces and plus).
 #[must_use]
 pub fn is_origin(text: &str) -> bool {
     (1..=ORIGIN_BYTES_MAX).contains(&text.len())
@@ -56,7 +57,7 @@ impl KeyType {
     /// Every type.
     pub const ALL: [Self; 3] = [Self::Log, Self::C2spCosignature, Self::MunimentCosignature];
 
-    /// What stands before the public key in a verifier key and in the key id's input.
+    /// The bytes before the public key in a verifier key and in the key ID's input.
     const fn identifier(self) -> &'static [u8] {
         match self {
             Self::Log => &[0x01],
@@ -66,7 +67,8 @@ impl KeyType {
     }
 }
 
-/// First four bytes of SHA-256 over name, 0a, type and key: which key a line claims to be of (C2SP signed-note).
+/// Identifies the key of a signature: the first four bytes of SHA-256 over name, line feed, type and key
+/// (C2SP signed-note).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KeyId(pub [u8; 4]);
 
@@ -109,7 +111,8 @@ pub struct VerifierKeyError {
 }
 
 impl VerifierKey {
-    /// Names a key. `None` if the name is none (C2SP signed-note: no space, no plus; here visible ASCII).
+    /// Names a key. Returns `None` if the name is invalid (C2SP signed-note forbids spaces and plus; Muniment
+    /// also requires visible ASCII).
     #[must_use]
     pub fn new(name: &str, key_type: KeyType, key: PublicKey) -> Option<Self> {
         if !is_key_name(name) {
@@ -139,7 +142,7 @@ impl VerifierKey {
             PublicKey::from_bytes(&key).map_err(|_| refuse("and the key neither weak nor non-canonical"))?;
         let verifier_key =
             Self::new(name, key_type, key).ok_or_else(|| refuse("with a visible ASCII name"))?;
-        // Covers the key id, its case and its width at once.
+        // Re-encoding checks the key ID's value, case and width at once.
         if verifier_key.to_string() != text {
             return Err(refuse("with the id that belongs to name and key"));
         }
@@ -170,7 +173,7 @@ impl VerifierKey {
         self.id
     }
 
-    /// Whether a signature line claims to be of this key.
+    /// Whether a signature line has this key's name and ID.
     #[must_use]
     pub fn names(&self, line: &Line) -> bool {
         self.name == line.name && self.id == line.key_id
@@ -191,7 +194,7 @@ pub struct Line {
     pub name: String,
     /// Id of the key.
     pub key_id: KeyId,
-    /// What follows the id: signature, or time and signature.
+    /// The bytes after the key ID: a signature, or a time and a signature.
     pub signature: Vec<u8>,
 }
 
@@ -210,16 +213,16 @@ pub enum NoteError {
     /// More than [`NOTE_BYTES_MAX`].
     #[error("note of {0} bytes; at most {NOTE_BYTES_MAX} are read")]
     TooLarge(usize),
-    /// The text's shape.
+    /// The text is malformed.
     #[error("note: {0}")]
     Line(#[from] LineError),
-    /// No text, blank line and signature line.
+    /// The note has no blank line followed by signatures.
     #[error("note has no blank line with signature lines after it")]
     NoSignatures,
     /// More than [`NOTE_LINES_MAX`] signature lines.
     #[error("note has more than {NOTE_LINES_MAX} signature lines")]
     TooManyLines,
-    /// Two lines of one key.
+    /// Two signatures by one key.
     #[error("note has two signatures by the key {name} {key_id}")]
     Repeated {
         /// Name of the key.
@@ -235,7 +238,8 @@ impl Line {
         let (name, encoded) = text.strip_prefix(LINE_START)?.split_once(' ')?;
         let bytes = from_base64(encoded)?;
         let (key_id, signature) = bytes.split_first_chunk::<4>()?;
-        // C2SP allows any Unicode but spaces and plus in foreign names; ours are ASCII and others have no use here.
+        // C2SP allows any Unicode but spaces and plus in names. Muniment's are ASCII, and others are of no
+        // use here.
         (is_key_name(name) && !signature.is_empty()).then(|| Self {
             name: name.to_owned(),
             key_id: KeyId(*key_id),
@@ -252,7 +256,7 @@ impl fmt::Display for Line {
 }
 
 impl Note {
-    /// Reads a note. The text may hold empty lines; its last one ends it.
+    /// Reads a note. The text may contain blank lines; the last blank line ends it.
     ///
     /// # Errors
     /// [`NoteError`] names the line.

@@ -1,8 +1,8 @@
-//! Newtypes for every number and identifier that could be taken for another.
+//! Newtypes for the numbers and identifiers that could be confused.
 
 use std::fmt;
 
-/// Declares a newtype over an unsigned integer: an index is never a count, a term never a time.
+/// Declares a newtype over an unsigned integer.
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident($inner:ty)) => {
         $(#[$doc])*
@@ -38,7 +38,7 @@ number!(
     LogIndex(u64)
 );
 number!(
-    /// Raft's term; never called just "term", which names an index term.
+    /// A Raft term. The name is qualified because "term" can also mean an index term.
     RaftTerm(u64)
 );
 number!(
@@ -46,7 +46,8 @@ number!(
     BureauNumber(u32)
 );
 number!(
-    /// A node's Raft id: founders are 1..n, later nodes get `epoch << 48 | (1024 + leaf index)`. Never reused.
+    /// A node's Raft id: founders are 1..n, later nodes get `epoch << 48 | (1024 + leaf index)`. Never
+    /// reused.
     NodeId(u64)
 );
 number!(
@@ -103,7 +104,7 @@ macro_rules! byte_id {
 pub(crate) use byte_id;
 
 byte_id!(
-    /// Digest (blake3) of the founding file: names one ledger.
+    /// The BLAKE3 hash of the founding file, which identifies a ledger.
     LedgerId[32]
 );
 byte_id!(
@@ -127,7 +128,7 @@ impl LedgerId {
         for (byte, pair) in bytes.iter_mut().zip(pairs) {
             *byte = u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok()?;
         }
-        // Refuses what from_str_radix also takes: capitals and a sign.
+        // `from_str_radix` also accepts capitals and a plus sign; refuse those.
         let id = Self(bytes);
         (id.to_string() == text).then_some(id)
     }

@@ -7,9 +7,9 @@ use crate::identifier::{Identifier, IdentifierError, check_generic};
 
 /// The start of a party list's vocabulary name. The bureau's number follows.
 pub const LIST_PREFIX: &str = "parties/";
-/// The most entries of one list, as of any vocabulary.
+/// The maximum number of entries in a list, as in any vocabulary.
 pub const ENTRIES_MAX: usize = 512;
-/// The most bytes of an entry, as of any vocabulary's code.
+/// The maximum length of an entry, as for any vocabulary's code.
 pub const ENTRY_BYTES_MAX: usize = 64;
 
 /// The vocabulary name of a bureau's list.
@@ -32,7 +32,7 @@ pub struct Entry<'a>(pub &'a str);
 /// Why a text cannot be on a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum EntryError {
-    /// It is no identifier, or the start of none.
+    /// It is neither an identifier nor the start of one.
     #[error(transparent)]
     Identifier(#[from] IdentifierError),
     /// It has a wildcard elsewhere than at its end.
@@ -68,13 +68,13 @@ impl<'a> Entry<'a> {
         self.0.strip_suffix('*')
     }
 
-    /// Whether it stands for a name.
+    /// Whether it matches a name.
     #[must_use]
     pub fn covers(self, name: &str) -> bool {
         self.prefix().map_or(self.0 == name, |prefix| name.starts_with(prefix))
     }
 
-    /// Whether both stand for some name.
+    /// Whether some name matches both entries.
     #[must_use]
     pub fn overlaps(self, other: Entry<'_>) -> bool {
         self.covers(other.stem()) && (self.prefix().is_some() || other.prefix().is_none())

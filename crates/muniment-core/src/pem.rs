@@ -1,4 +1,5 @@
-//! What is wrong with a PEM file (RFC 7468), in words for whoever put it there: parsers answer with what they missed.
+//! Explains to an operator what is wrong with a PEM file (RFC 7468). Parsers report only what they did not
+//! find.
 
 use crate::lines::to_base64;
 
@@ -9,7 +10,7 @@ pub fn certificate(der: &[u8]) -> String {
     format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
 }
 
-/// What a file should hold.
+/// The expected content of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wanted {
     /// Certificates.
@@ -21,7 +22,7 @@ pub enum Wanted {
 }
 
 impl Wanted {
-    /// Whether a section of this name is such a thing.
+    /// Whether a section with this label has the expected content.
     fn is(self, label: &str) -> bool {
         match self {
             Self::Certificate => label == "CERTIFICATE",
@@ -39,7 +40,7 @@ impl Wanted {
     }
 }
 
-/// Says why a file does not hold what it should, and what to do. For files that a parser refused.
+/// Explains why a parser refused a file, and what to do.
 #[must_use]
 pub fn fault(file: &[u8], wanted: Wanted) -> String {
     let name = wanted.name();
@@ -86,7 +87,7 @@ pub fn fault(file: &[u8], wanted: Wanted) -> String {
 }
 
 fn label<'a>(line: &'a str, begin: &str) -> Option<&'a str> {
-    // Two files that were put together without a line end between them have it in the middle of a line.
+    // The marker can be in mid-line if two files were concatenated without a newline.
     line[line.find(begin)? + begin.len()..].strip_suffix("-----")
 }
 
@@ -95,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_stands_in_a_file_and_what_must_is_said() {
+    fn the_message_names_what_was_found_and_what_was_expected() {
         let section = |label: &str| format!("-----BEGIN {label}-----\nAAAA\n-----END {label}-----\n");
         let whole = section("CERTIFICATE");
         let old_encrypted =
@@ -119,8 +120,8 @@ mod tests {
             (&section("OPENSSH PRIVATE KEY"), key, "only OPENSSH PRIVATE KEY"),
         ];
         for (file, wanted, expected) in cases {
-            let told = fault(file.as_bytes(), wanted);
-            assert!(told.contains(expected), "{file:?}: {told}");
+            let message = fault(file.as_bytes(), wanted);
+            assert!(message.contains(expected), "{file:?}: {message}");
         }
     }
 }

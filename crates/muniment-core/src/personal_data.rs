@@ -1,19 +1,20 @@
-//! The guard that keeps personal data out of free text: no identity number, telephone number, bank card or passport.
+//! Detects personal data in free text: identity, telephone, bank card and passport numbers.
 //!
-//! The guard looks for shapes with a check where there is one. It errs on the side of refusing: a record that was
-//! refused can be submitted again without the number, but what is on the ledger stays there. It answers what it
-//! found, never the value. It is no anonymiser: names and addresses have no shape, and stay the submitter's duty.
+//! It matches formats, and verifies the check digit where there is one. It prefers false positives: a refused
+//! record can be resubmitted without the number, but nothing can be removed from the ledger. It returns the
+//! type of number, never the value. It is not an anonymiser: names and addresses have no fixed format, and
+//! remain the submitter's responsibility.
 
 use std::fmt;
 
 use crate::identifier;
 use crate::v1::Time;
 
-/// How often a text may have been escaped, one upon the other.
-const ESCAPED_TIMES_MAX: usize = 3;
-/// Digits of a mobile number: the fewest that are looked for in codes.
+/// The maximum number of nested percent-encodings that are decoded.
+const ESCAPE_DEPTH_MAX: usize = 3;
+/// The digits of a mobile number, the shortest number that is searched for in codes.
 const MOBILE_DIGITS: usize = 11;
-/// The fewest digits of any shape below: a passport's seven.
+/// The fewest digits in any of the formats: a passport's seven.
 const DIGITS_MIN: usize = 7;
 /// Weights of ISO 7064 MOD 11-2 for 17 digits: 2^(17 - i) mod 11.
 const RESIDENT_WEIGHTS: [u32; 17] = [7, 9, 10, 5, 8, 4, 2, 1, 6, 3, 7, 9, 10, 5, 8, 4, 2];
@@ -21,19 +22,20 @@ const RESIDENT_WEIGHTS: [u32; 17] = [7, 9, 10, 5, 8, 4, 2, 1, 6, 3, 7, 9, 10, 5,
 const RESIDENT_CHECKS: &[u8; 11] = b"10X98765432";
 /// Digits of bank cards (ISO/IEC 7812-1 allows up to 19).
 const CARD_DIGITS: std::ops::RangeInclusive<usize> = 13..=19;
-/// How far to look back from a number: one further than a passport has letters, so that a longer word is seen to be one.
+/// How many characters before a number are examined: one more than a passport has letters, so that longer
+/// words are recognised.
 const BEFORE_MAX: usize = 3;
-/// Most groups in which people write a bank card's number.
+/// The maximum number of groups in which a bank card number is written.
 const CARD_GROUPS_MAX: usize = 5;
 /// A run of spaces and hyphens in the normalised text.
 const SEPARATOR: u8 = b'-';
-/// A run of separators of which one is a dot, underscore, slash or parenthesis: people and file names write telephone and
-/// identity numbers so, but no cards.
+/// A run of separators that includes a dot, underscore, slash or parenthesis. These occur in telephone and
+/// identity numbers and in file names, but not in card numbers.
 const MARK: u8 = b'/';
 /// Any other character in the normalised text.
 const OTHER: u8 = b'?';
 
-/// What the guard found.
+/// The type of personal data that was found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum PersonalData {
     /// 18-digit resident identity number with a possible birth date and the right check character (GB 11643).
@@ -57,15 +59,15 @@ impl fmt::Display for PersonalData {
     }
 }
 
-/// Looks for personal data in a text. Full-width characters count as their ASCII forms; spaces, hyphens and
-/// invisible characters inside a number do not hide it. A number is looked for between other characters than digits:
-/// case numbers of more digits often begin like a resident number, with a region and a date.
+/// Searches a text for personal data. Full-width characters count as their ASCII forms; spaces, hyphens and
+/// invisible characters inside a number do not hide it. A match must not be part of a longer run of digits,
+/// because longer case numbers often begin like a resident number, with a region and a date.
 #[must_use]
 pub fn find(text: &str) -> Option<PersonalData> {
-    look(text).or_else(|| unescaped(text).find_map(|text| look(&text)))
+    scan(text).or_else(|| unescaped(text).find_map(|text| scan(&text)))
 }
 
-fn look(text: &str) -> Option<PersonalData> {
+fn scan(text: &str) -> Option<PersonalData> {
     let text = normalise(text)?;
     let groups = digit_groups(&text);
     (0..groups.len()).find_map(|first| {
@@ -84,31 +86,31 @@ fn look(text: &str) -> Option<PersonalData> {
     })
 }
 
-/// [`find`] for codes and names of files: it looks for resident and mobile numbers only, and for the latter only where no letter
-/// touches them. One long number in ten passes a bank card's check, and digests are full of digits.
+/// As [`find`], for codes and file names. It searches only for resident numbers, and for mobile numbers with
+/// no adjacent letter: one long number in ten passes the bank card check, and digests are full of digits.
 #[must_use]
 pub fn find_in_code(text: &str) -> Option<PersonalData> {
     find_in_serial(text, None)
 }
 
-/// As [`find_in_code`], for the ID of something that happened at a claimed time. Serial numbers often consist of a region,
-/// the date and a counter, and one in eleven has a resident number's check digit. So a number whose date is within a day of
-/// that time is no resident number.
+/// As [`find_in_code`], for the ID of something that happened at a claimed time. Serial numbers often consist
+/// of a region, the date and a counter, and one in eleven has a resident number's check digit. So a number
+/// whose date is within a day of that time does not count as a resident number.
 #[must_use]
 pub fn find_in_serial(text: &str, claimed: Option<Time>) -> Option<PersonalData> {
-    // Most codes end here. Without an early exit from the loop, the compiler handles many bytes at a time.
+    // Most codes return here. A loop without an early exit can be vectorised.
     let (digits, is_plain) = text.bytes().fold((0_u8, true), |(digits, is_plain), byte| {
         (digits.wrapping_add(byte.is_ascii_digit().into()), is_plain & byte.is_ascii() & (byte != b'%'))
     });
     if is_plain && text.len() <= u8::MAX.into() && usize::from(digits) < MOBILE_DIGITS {
         return None;
     }
-    let found = |text: &str| may_hold_a_number(text).then(|| look_in_code(text, claimed)).flatten();
+    let found = |text: &str| may_contain_number(text).then(|| scan_code(text, claimed)).flatten();
     found(text).or_else(|| if is_plain { None } else { unescaped(text).find_map(|text| found(&text)) })
 }
 
-/// A text with the signs that its escapes (`%20`, RFC 3986) stand for, once, twice and so on, if it has any: identifiers have them, and a number behind one
-/// would seem to be a longer one.
+/// Yields the text with its percent-escapes (`%20`, RFC 3986) decoded once, twice and so on, while any
+/// remain. Identifiers contain escapes, whose digits would make a following number look longer.
 fn unescaped(text: &str) -> impl Iterator<Item = String> {
     let digit =
         |byte: Option<&u8>| char::from(*byte?).to_digit(16).and_then(|digit| u8::try_from(digit).ok());
@@ -122,19 +124,19 @@ fn unescaped(text: &str) -> impl Iterator<Item = String> {
         (plain.len() < bytes.len()).then(|| String::from_utf8_lossy(&plain).into_owned())
     };
     let first = if text.contains('%') { once(text) } else { None };
-    std::iter::successors(first, move |text| once(text)).take(ESCAPED_TIMES_MAX)
+    std::iter::successors(first, move |text| once(text)).take(ESCAPE_DEPTH_MAX)
 }
 
-/// A quick look that spares most codes the work: whether groups of digits that nothing but separators parts have as many digits
-/// together as a number does. Every record has some codes, and many are long hexadecimal numbers.
-fn may_hold_a_number(text: &str) -> bool {
+/// A fast prefilter: whether digit groups joined only by separators have as many digits as a personal number.
+/// Every record has several codes, and many are long hexadecimal numbers.
+fn may_contain_number(text: &str) -> bool {
     let is_within = |byte: &u8| !byte.is_ascii() || byte.is_ascii_digit() || is_separator(*byte);
-    // No number is shorter, so that it covers one of these.
+    // No number is shorter than the sampling step, so each number covers at least one sample.
     let mut samples = text.as_bytes().iter().skip(MOBILE_DIGITS - 1).step_by(MOBILE_DIGITS);
     if !samples.any(is_within) {
         return false;
     }
-    // Bit n is set when n digits were read since a group began in which such a number may begin.
+    // Bit n is set if n digits were read since the start of a group that could begin such a number.
     let (mut resident, mut mobile) = (0_u32, 0_u32);
     // 17 digits and X, or 18; and 11, perhaps after 86, 086 or 0086.
     let is_whole = |resident: u32, mobile: u32| {
@@ -161,12 +163,13 @@ fn may_hold_a_number(text: &str) -> bool {
     is_in_group && is_whole(resident, mobile)
 }
 
-/// Whether an ASCII character may stand inside a number: [`normalise`] makes [`SEPARATOR`] or [`MARK`] of it.
+/// Whether an ASCII character may occur inside a number: [`normalise`] turns it into [`SEPARATOR`] or
+/// [`MARK`].
 const fn is_separator(byte: u8) -> bool {
     matches!(byte, b' ' | b'-' | b'.' | b'_' | b'/' | b'(' | b')')
 }
 
-fn look_in_code(text: &str, claimed: Option<Time>) -> Option<PersonalData> {
+fn scan_code(text: &str, claimed: Option<Time>) -> Option<PersonalData> {
     let text = normalise(text)?;
     let groups = digit_groups(&text);
     (0..groups.len()).find_map(|first| {
@@ -175,7 +178,7 @@ fn look_in_code(text: &str, claimed: Option<Time>) -> Option<PersonalData> {
             return Some(PersonalData::ResidentNumber);
         }
         let stands_alone = |count: usize| groups[0].before.is_empty() && !groups[count - 1].letter_follows;
-        // Nobody writes 861300000/0000 for a telephone number; it is what catalogues call their entries.
+        // A value such as 861300000/0000 is a catalogue code; telephone numbers are not written that way.
         let is_of_catalogue = |count: usize| {
             groups[0].digits.starts_with(b"86")
                 && groups[..count - 1].iter().any(|group| group.joint == Some(MARK))
@@ -185,7 +188,7 @@ fn look_in_code(text: &str, claimed: Option<Time>) -> Option<PersonalData> {
     })
 }
 
-/// A run of digits, with what stands around it.
+/// A run of digits, with its context.
 struct DigitGroup<'a> {
     digits: &'a [u8],
     /// Letters directly before it, at most [`BEFORE_MAX`] of them.
@@ -194,16 +197,15 @@ struct DigitGroup<'a> {
     letter_follows: bool,
     /// Whether X follows, directly or after a separator.
     x_follows: bool,
-    /// What alone stands before the next group, if that follows: [`SEPARATOR`] or [`MARK`].
+    /// The [`SEPARATOR`] or [`MARK`] between this group and the next, if nothing else is between them.
     joint: Option<u8>,
 }
 
-/// Digits and upper-case letters as ASCII, one [`SEPARATOR`] or [`MARK`] for what may stand inside a number, [`OTHER`] for anything
-/// else.
-/// None when the text has too few digits to hold anything, which spares most texts the work.
+/// Maps digits and letters to upper-case ASCII, each run of separators to one [`SEPARATOR`] or [`MARK`], and
+/// anything else to [`OTHER`]. Returns `None` if the text has too few digits for any match, as most texts do.
 fn normalise(text: &str) -> Option<Vec<u8>> {
     let ascii_digits = text.bytes().filter(u8::is_ascii_digit).count();
-    // A full-width character takes three bytes, so that a text of ASCII alone is decided here.
+    // Only ASCII text can return early: other text may have full-width digits, which are not counted yet.
     if ascii_digits < DIGITS_MIN && text.is_ascii() {
         return None;
     }
@@ -221,7 +223,7 @@ fn normalise(text: &str) -> Option<Vec<u8>> {
             },
             character => match u8::try_from(character) {
                 Ok(byte) if byte.is_ascii_alphanumeric() => normalised.push(byte.to_ascii_uppercase()),
-                // What stands on both sides reads as one.
+                // Drop invisible characters, so that the text on both sides is joined.
                 _ if !character.is_control() && identifier::is_invisible(character) => {}
                 _ => normalised.push(OTHER),
             },
@@ -249,7 +251,8 @@ fn is_near(day: i64, time: Time) -> bool {
     day_of(time.from_ms) <= day + 1 && day - 1 <= day_of(time.end().0.saturating_sub(1))
 }
 
-/// The birth day of the resident number that starts with the first group, if one does: 18 digits in any grouping, or 17 and X.
+/// The birth day of the resident number that starts with the first group, if one does: 18 digits in any
+/// grouping, or 17 and X.
 fn resident_birth_day(groups: &[DigitGroup<'_>]) -> Option<i64> {
     let mut number = Vec::with_capacity(18);
     for group in groups {
@@ -267,7 +270,7 @@ fn resident_birth_day(groups: &[DigitGroup<'_>]) -> Option<i64> {
     let Some((digits, [check])) = number.split_at_checked(17) else {
         return None;
     };
-    // It begins with a region, and none of those with 0.
+    // The number begins with a region code, and no region code begins with 0.
     birth_day(&digits[6..14]).filter(|_| digits[0] != b'0' && *check == resident_check(digits))
 }
 
@@ -322,8 +325,9 @@ fn digit_groups(text: &[u8]) -> Vec<DigitGroup<'_>> {
     groups
 }
 
-/// How many groups make up a mobile number that starts with the first one, if one does: 1, then 3 to 9, then nine digits, written in
-/// one of the usual groupings; the country code 86 may stand before it, joined or as a group of its own.
+/// The number of groups in a mobile number that starts at the first group, if there is one. A mobile number
+/// is 1, then 3 to 9, then nine digits, in one of the usual groupings. The country code 86 may precede it,
+/// joined or as a separate group.
 fn mobile_groups(groups: &[DigitGroup<'_>]) -> Option<usize> {
     let shapes: [&[usize]; 4] = [&[11], &[3, 4, 4], &[3, 8], &[7, 4]];
     mobile_starts(groups[0].digits).find_map(|start| {
@@ -332,7 +336,7 @@ fn mobile_groups(groups: &[DigitGroup<'_>]) -> Option<usize> {
     })
 }
 
-/// What may be the beginning of a mobile number: the text itself, or what follows the country code.
+/// The possible starts of a mobile number: the text itself, and the text after the country code.
 fn mobile_starts(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     let without_code = match text {
         [b'0', b'0', b'8', b'6', rest @ ..] | [b'0', b'8', b'6', rest @ ..] | [b'8', b'6', rest @ ..] => {
@@ -355,8 +359,8 @@ fn matches_lengths(groups: &[DigitGroup<'_>], first_length: usize, lengths: &[us
         && groups[..lengths.len() - 1].iter().all(|group| group.joint.is_some())
 }
 
-/// Whether a bank card's number starts with the first group: in one run, in groups of four, or as 4-6-5 and 6-13.
-/// A unified social credit code of digits alone is an organisation's and passes.
+/// Whether a bank card number starts at the first group: in one run, in groups of four, or as 4-6-5 or 6-13.
+/// An all-digit unified social credit code identifies an organisation, so it does not match.
 fn is_bank_card(groups: &[DigitGroup<'_>]) -> bool {
     let first = &groups[0];
     if !first.before.is_empty() || first.digits[0] == b'0' {
@@ -430,12 +434,12 @@ mod tests {
             after in "[a-f0-9 X._-]{0,8}",
         ) {
             for text in [format!("{before}{number}{after}"), format!("{before}{after}"), number] {
-                prop_assert!(may_hold_a_number(&text) || look_in_code(&text, None).is_none(), "{}", text);
+                prop_assert!(may_contain_number(&text) || scan_code(&text, None).is_none(), "{}", text);
             }
         }
     }
 
-    /// A made-up resident number: made-up district and day, right check character.
+    /// A synthetic resident number with a valid check character.
     const RESIDENT: &str = "340104199001010017";
 
     fn check(expected: Option<PersonalData>, texts: &[&str]) {

@@ -1,15 +1,16 @@
-//! Proof that a bureau has the key that it binds.
+//! Proof that a bureau has the private key that it binds.
 //!
-//! A public key is no secret: without this proof a bureau could bind another one's key first, and lock it out. The signature names the
-//! ledger, the bureau and the certificate, so that it counts for nothing else.
+//! Without this proof, a bureau could bind another bureau's public key first and lock it out. The signature
+//! covers the ledger, the bureau and the certificate, so it cannot be reused elsewhere.
 
 use crate::keys::{KeyError, PublicKey, SIGNATURE_LENGTH, SigningKey};
 use crate::{BureauNumber, LedgerId};
 
-/// Label of what is signed; 00 ends it.
+/// The domain label of the signed message, ending with a NUL byte.
 const LABEL: &[u8] = b"muniment/v1/possession\0";
 
-/// The signature with which a key's owner lets it be bound to `bureau` with the certificate of this SHA-256 fingerprint.
+/// Signs the key owner's consent to bind it to `bureau`, with the certificate that has this SHA-256
+/// fingerprint.
 #[must_use]
 pub fn prove(
     key: &SigningKey,
@@ -20,10 +21,10 @@ pub fn prove(
     key.sign(&message(ledger, bureau, fingerprint))
 }
 
-/// Checks such a signature.
+/// Verifies a proof of possession.
 ///
 /// # Errors
-/// [`KeyError`]: the key is weak, or the signature is of something else.
+/// [`KeyError`] if the key is weak or the signature is invalid.
 pub fn check(
     public_key: &[u8; 32],
     ledger: &LedgerId,
@@ -43,18 +44,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proof_counts_for_its_ledger_bureau_and_certificate_alone() {
+    fn a_proof_is_valid_only_for_its_ledger_bureau_and_certificate() {
         let key = SigningKey::from_seed(&[1; 32]);
         let (ledger, bureau, fingerprint) = (LedgerId([2; 32]), BureauNumber(3), [4; 32]);
         let proof = prove(&key, &ledger, bureau, &fingerprint);
-        let holds = |key: &SigningKey, ledger: LedgerId, bureau: u32, fingerprint: [u8; 32]| {
+        let is_valid = |key: &SigningKey, ledger: LedgerId, bureau: u32, fingerprint: [u8; 32]| {
             let public_key = key.public_key().to_bytes();
             check(&public_key, &ledger, BureauNumber(bureau), &fingerprint, &proof).is_ok()
         };
-        assert!(holds(&key, ledger, 3, fingerprint));
-        assert!(!holds(&SigningKey::from_seed(&[9; 32]), ledger, 3, fingerprint));
-        assert!(!holds(&key, LedgerId([9; 32]), 3, fingerprint));
-        assert!(!holds(&key, ledger, 9, fingerprint));
-        assert!(!holds(&key, ledger, 3, [9; 32]));
+        assert!(is_valid(&key, ledger, 3, fingerprint));
+        assert!(!is_valid(&SigningKey::from_seed(&[9; 32]), ledger, 3, fingerprint));
+        assert!(!is_valid(&key, LedgerId([9; 32]), 3, fingerprint));
+        assert!(!is_valid(&key, ledger, 9, fingerprint));
+        assert!(!is_valid(&key, ledger, 3, [9; 32]));
     }
 }

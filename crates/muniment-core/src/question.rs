@@ -1,4 +1,5 @@
-//! What a question matches (`docs/reference/data-format.md`, "Answer"). Members and verifiers share this code.
+//! What a question matches (`docs/reference/data-format.md`, "Answer"). Members and verifiers share this
+//! code.
 
 use thiserror::Error;
 
@@ -7,7 +8,7 @@ use crate::terms::{Field, Term, terms_of};
 use crate::v1::{Period, Question, Record};
 use crate::{Hash, Kind, Stub, Suite, canonical, record};
 
-/// The most values in one list of a question.
+/// The maximum number of values in one list of a question.
 pub const VALUES_MAX: usize = 64;
 
 /// Why a member refuses a question.
@@ -89,8 +90,8 @@ impl Question {
         self.occurred.is_some() || !self.term_lists().is_empty()
     }
 
-    /// Whether only a claimed time in whole UTC days makes it need records. Any bureau may ask that: a withheld match
-    /// reveals no more than the last day of its claimed time.
+    /// Whether it needs records only because of a claimed time in whole UTC days. Any bureau may ask such a
+    /// question: a withheld match reveals no more than the last day of its claimed time.
     #[must_use]
     pub fn is_by_days(&self) -> bool {
         let is_days =
@@ -98,7 +99,7 @@ impl Question {
         self.occurred.is_some_and(is_days) && self.term_lists().is_empty()
     }
 
-    /// Whether confidential records are left out, because they lack the terms that it asks for.
+    /// Whether confidential records are left out, because they lack the index terms that it asks for.
     #[must_use]
     pub const fn misses_confidential(&self) -> bool {
         !(self.licences.is_empty() && self.subject_tags.is_empty() && self.holder_tags.is_empty())

@@ -1,8 +1,9 @@
-//! A cursor over untrusted bytes: fixed big-endian layouts, every shortfall a typed error with its offset.
+//! A cursor over untrusted bytes with fixed big-endian layouts. Missing bytes give a typed error with the
+//! offset.
 
 use thiserror::Error;
 
-/// The bytes ended too early, or went on too long.
+/// The input is too short or too long.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum ShapeError {
     /// Fewer bytes than the layout needs.
@@ -18,9 +19,9 @@ pub enum ShapeError {
     /// Bytes after the end of the layout.
     #[error("at byte {at}: {left} bytes too many")]
     Trailing {
-        /// Offset of the first byte too many.
+        /// Offset of the first trailing byte.
         at: usize,
-        /// How many.
+        /// The number of trailing bytes.
         left: usize,
     },
 }
@@ -113,7 +114,7 @@ impl<'a> Reader<'a> {
         self.take(usize::try_from(length).expect("usize holds a u32 on every supported target"))
     }
 
-    /// Insists that nothing is left.
+    /// Checks that no bytes are left.
     ///
     /// # Errors
     /// [`ShapeError::Trailing`] when bytes are left.

@@ -1,4 +1,5 @@
-//! Error reasons, numbered once for every language: the `reason` of `google.rpc.ErrorInfo` and of every typed error.
+//! Error reasons, the same in every client language: the `reason` of `google.rpc.ErrorInfo` and of every
+//! typed error.
 
 /// Declares the append-only table of reasons.
 macro_rules! reasons {
@@ -14,13 +15,13 @@ macro_rules! reasons {
             /// Every reason, ascending by number.
             pub const ALL: &[Self] = &[$(Self::$variant),+];
 
-            /// Name as it stands on the wire.
+            /// The name on the wire.
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$variant => $name),+ }
             }
 
-            /// Number as it stands in formats.
+            /// The number in binary formats.
             #[must_use]
             pub const fn number(self) -> u8 {
                 self as u8
@@ -30,7 +31,7 @@ macro_rules! reasons {
 }
 
 reasons! {
-    /// This node does not lead; a hint says who does.
+    /// This node is not the leader; a hint names the leader.
     1 NotLeader "NOT_LEADER",
     /// No majority of voters is reachable.
     2 NoQuorum "NO_QUORUM",
@@ -42,21 +43,21 @@ reasons! {
     5 RequestIdReused "REQUEST_ID_REUSED",
     /// Record, batch or field is over its limit.
     6 RecordTooLarge "RECORD_TOO_LARGE",
-    /// A free-text field holds personal data.
+    /// A free-text field contains personal data.
     7 PersonalData "PERSONAL_DATA",
     /// The submitter is not a bureau of this ledger, or is suspended.
     8 UnknownBureau "UNKNOWN_BUREAU",
-    /// A signature is missing, does not hold, or its key is not bound to the submitter.
+    /// A signature is missing or invalid, or its key is not bound to the submitter.
     9 BadSignature "BAD_SIGNATURE",
-    /// The bytes are not the canonical encoding of what they say.
+    /// The bytes are not in canonical form.
     10 NotCanonical "NOT_CANONICAL",
     /// The request id's time is more than two minutes from the ledger's.
     11 Expired "EXPIRED",
-    /// The client's clock is off.
+    /// The client's clock is wrong.
     12 ClientClock "CLIENT_CLOCK",
-    /// This node's clock is off.
+    /// This node's clock is wrong.
     13 ClockUnsynced "CLOCK_UNSYNCED",
-    /// This node's disk is older than what it acknowledged.
+    /// This node's disk was rolled back and lacks data that the node acknowledged.
     14 DiskRolledBack "DISK_ROLLED_BACK",
     /// The rules version is not known to this build.
     15 RulesVersion "RULES_VERSION",
@@ -64,9 +65,9 @@ reasons! {
     16 RateLimited "RATE_LIMITED",
     /// The ledger is over its capacity for now.
     17 Overloaded "OVERLOADED",
-    /// The disk is at its reserve.
+    /// The disk's free space is down to its reserve.
     18 StorageFull "STORAGE_FULL",
-    /// This node has halted and only answers reads.
+    /// This node has halted and serves only reads.
     19 Halted "HALTED",
     /// The member has not caught up.
     20 MemberNotCaughtUp "MEMBER_NOT_CAUGHT_UP",
@@ -74,9 +75,9 @@ reasons! {
     21 UnsafeMembershipChange "UNSAFE_MEMBERSHIP_CHANGE",
     /// The record or peer belongs to another ledger.
     22 LedgerIdMismatch "LEDGER_ID_MISMATCH",
-    /// The resume point lies beyond the tree.
+    /// The position to resume from is beyond the end of the tree.
     23 ResumePointUnavailable "RESUME_POINT_UNAVAILABLE",
-    /// A client of another bureau must sign.
+    /// A client of another bureau must sign its own records.
     24 AttributionRequired "ATTRIBUTION_REQUIRED",
     /// The record breaks the schema's bounds.
     25 InvalidRecord "INVALID_RECORD",
@@ -86,17 +87,17 @@ reasons! {
     27 DecisionRefused "DECISION_REFUSED",
     /// The caller's role does not allow it.
     28 NotPermitted "NOT_PERMITTED",
-    /// No such thing.
+    /// The requested item does not exist.
     29 NotFound "NOT_FOUND",
     /// A field of the request is missing, malformed or out of its bounds.
     30 InvalidRequest "INVALID_REQUEST",
-    /// The call came without a certificate that speaks for a bureau of this ledger.
+    /// The caller presented no certificate of a bureau of this ledger.
     31 Unauthenticated "UNAUTHENTICATED",
-    /// The caller did not read its stream in time and was cut off; it resumes.
+    /// The caller read its stream too slowly and was disconnected; it should resume.
     32 SlowReader "SLOW_READER",
-    /// This node's copy of what was asked for is damaged; other members have theirs.
+    /// This node's copy of the requested data is damaged; other members have their own copies.
     33 Damaged "DAMAGED",
-    /// A fault of this build.
+    /// A bug in this build.
     34 Internal "INTERNAL",
 }
 

@@ -1,4 +1,4 @@
-//! Receipts: one record's proof, in the shape of C2SP tlog-proof, that verifies with nothing but a trust file.
+//! Receipts: one record's proof in the C2SP tlog-proof format. Verifying one needs only a trust file.
 
 use std::fmt;
 
@@ -12,18 +12,18 @@ use crate::lines::{LineError, Lines, array_from_base64, decimal, from_base64, to
 use crate::v1::receipt_extra;
 use crate::{Blind, Hash, LeafIndex, Suite, v1};
 
-/// Bytes of a receipt, at most.
+/// The maximum size of a receipt.
 pub const RECEIPT_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Hashes of a path in a tree of at most 2^62 leaves.
+/// The maximum length of a path in a tree of at most 2^62 leaves.
 const PATH_LENGTH_MAX: usize = 62;
 /// First line of a sha256 ledger's receipt (C2SP tlog-proof).
 const C2SP_TITLE: &str = "c2sp.org/tlog-proof@v1";
 /// Start of the first line in the other suites.
 const MUNIMENT_TITLE: &str = "muniment/proof@v1 ";
-/// What the first line of every version begins with.
+/// The start of the first line, in every version.
 pub const TITLES: [&str; 2] = ["c2sp.org/tlog-proof@", "muniment/proof@"];
 
-/// Who brought the record in: a signed admission, and the record's place in it.
+/// Attributes a record to its signer: a signed admission, and the record's position in it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AdmissionProof {
     /// The bytes of the admission's statement ([`crate::admission::AdmissionStatement`]).
@@ -39,11 +39,12 @@ pub struct AdmissionProof {
 pub struct KeyBinding {
     /// The leaf: a record of kind 24, never withheld.
     pub leaf: LeafProof,
-    /// Who signed for it.
+    /// The admission of that leaf.
     pub admission: AdmissionProof,
 }
 
-/// One leaf, bound to a cosigned checkpoint (`docs/reference/data-format.md`, "Receipt"). Nothing is verified yet.
+/// One leaf, bound to a cosigned checkpoint (`docs/reference/data-format.md`, "Receipt"). Nothing is verified
+/// yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
     /// Suite that the first line names.
@@ -52,24 +53,24 @@ pub struct Receipt {
     pub leaf: LeafProof,
     /// Its admission; none for records of the ledger itself.
     pub admission: Option<AdmissionProof>,
-    /// What bound the key that signed the admission; none if that is a member's node.
+    /// The binding of the key that signed the admission; `None` if a member's node signed it.
     pub binding: Option<KeyBinding>,
-    /// Handovers up to that epoch, ascending.
+    /// Handovers up to the checkpoint's epoch, ascending.
     pub handovers: Vec<Handover>,
     /// The checkpoint.
     pub checkpoint: Checkpoint,
 }
 
-/// Why the `extra` line is not what a receipt carries.
+/// Why a receipt's `extra` line is malformed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ExtraError {
-    /// No message of this schema, or not in its canonical form.
+    /// It is not a canonical message of this schema.
     #[error("receipt extra: {0}")]
     Message(#[from] CanonicalError),
-    /// A field that is missing or has another length.
+    /// A field is missing or has the wrong length.
     #[error("receipt extra: field {0} is missing or has the wrong length")]
     Field(&'static str),
-    /// A handover's checkpoint.
+    /// A handover's checkpoint is malformed.
     #[error("receipt extra: handover: {0}")]
     Checkpoint(#[from] CheckpointError),
 }
@@ -83,19 +84,19 @@ pub enum ReceiptError {
     /// The JSON view of a receipt.
     #[error("this is a JSON view of a receipt, which cannot be verified; use the receipt's text")]
     Json,
-    /// Another version of the text, or another suite.
+    /// An unknown version or suite.
     #[error("receipt begins with {0:?}, which this build does not support: use a newer build")]
     UnknownTitle(String),
-    /// The text's shape.
+    /// The text is malformed.
     #[error("receipt: {0}")]
     Line(#[from] LineError),
-    /// The `extra` line.
+    /// The `extra` line is malformed.
     #[error(transparent)]
     Extra(#[from] ExtraError),
-    /// The checkpoint.
+    /// The checkpoint is malformed.
     #[error("receipt: {0}")]
     Checkpoint(#[from] CheckpointError),
-    /// The checkpoint's signature lines are in another order.
+    /// The checkpoint's signatures are not sorted.
     #[error("receipt: signature lines must ascend by key name and key id")]
     LineOrder,
 }
@@ -137,7 +138,7 @@ impl Receipt {
         Ok(Self::from_extra(&extra, suite, index, path, checkpoint)?)
     }
 
-    /// The text.
+    /// Encodes the receipt's text.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         self.to_string().into_bytes()
@@ -272,7 +273,7 @@ fn hashes(path: &[Vec<u8>], field: &'static str) -> Result<Vec<Hash>, ExtraError
     path.iter().map(|bytes| array(bytes, field).map(Hash)).collect()
 }
 
-/// A path's hashes as the messages have them.
+/// Converts a path's hashes to their protobuf form.
 fn path_bytes(path: &[Hash]) -> Vec<Vec<u8>> {
     path.iter().map(|hash| hash.0.to_vec()).collect()
 }

@@ -9,7 +9,7 @@ use thiserror::Error;
 use crate::founding::{Founding, FoundingError};
 use crate::handover::{Handover, HandoverError};
 use crate::invitation::{Invitation, InvitationError, NodeEntry};
-use crate::lines::{LineError, Lines, decimal, to_base64, unmailed};
+use crate::lines::{LineError, Lines, decimal, to_base64, without_blank_lines};
 use crate::members::MemberList;
 use crate::trust::TrustFile;
 use crate::{NodeId, TreeSize};
@@ -22,8 +22,8 @@ const TITLE: &str = "muniment/v1/roster";
 /// A ledger's members over time.
 ///
 /// Handovers prove each member list from the founding file on, and the keys in the lists prove the join
-/// requests. Two things are only the word of the roster's source: invitations of nodes that no list has yet, and
-/// that the latest change is complete.
+/// requests. Two things are unproven and depend on trust in the roster's source: invitations of nodes that
+/// are in no list yet, and that the latest change is complete.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Roster {
     founding: Founding,
@@ -36,16 +36,16 @@ pub struct Roster {
     completed: u64,
 }
 
-/// Where a node stands in a roster.
+/// A node's membership status in a roster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It has an invitation, and no proven member list has it.
+    /// It has an invitation, but is in no proven member list.
     Invited,
-    /// The latest member list has it.
+    /// It is in the latest member list.
     Member,
-    /// The latest member list lacks it, but it votes until that change is complete.
+    /// It is not in the latest member list, but votes until that change is complete.
     Leaving,
-    /// It has left for good.
+    /// It has left permanently.
     Removed,
 }
 
@@ -55,16 +55,16 @@ pub enum RosterError {
     /// Larger than [`ROSTER_BYTES_MAX`].
     #[error("roster: it is over {ROSTER_BYTES_MAX} bytes")]
     TooLarge,
-    /// The text's shape.
+    /// The text is malformed.
     #[error("roster: {0}")]
     Line(#[from] LineError),
-    /// The founding file.
+    /// The founding file is invalid.
     #[error(transparent)]
     Founding(#[from] FoundingError),
-    /// An invitation.
+    /// An invitation is invalid.
     #[error("roster: invitation: {0}")]
     Invitation(#[from] InvitationError),
-    /// A handover.
+    /// A handover is invalid.
     #[error("roster: {0}")]
     Handover(#[from] HandoverError),
     /// A member list has a node for whose keys there is no join request.
@@ -95,7 +95,7 @@ impl Roster {
         if bytes.len() > ROSTER_BYTES_MAX {
             return Err(RosterError::TooLarge);
         }
-        let text = unmailed(bytes);
+        let text = without_blank_lines(bytes);
         if !text.starts_with(TITLE.as_bytes()) {
             return Ok(Founding::decode(&text)?.into());
         }
@@ -118,7 +118,7 @@ impl Roster {
         Ok(roster)
     }
 
-    /// The text, each line ended by 0a.
+    /// Encodes the roster's text. Each line ends with a line feed.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         self.to_string().into_bytes()
@@ -153,8 +153,8 @@ impl Roster {
         for member in &list.members {
             let node = self.node(member.node_id).filter(|node| node.member() == *member);
             let node = node.ok_or(RosterError::Uninvited(member.node_id))?;
-            // The handover covers only keys, and their holder can sign a second join request with any trust domain.
-            // The rules admit no node with another bureau's.
+            // The handover covers only keys, and their holder can sign a second join request with any trust
+            // domain. The rules admit no node with another bureau's trust domain.
             let is_owner = |other: &NodeEntry| {
                 other.number != node.number
                     && other.contact.trust_domain == node.contact.trust_domain
@@ -178,7 +178,7 @@ impl Roster {
         }
     }
 
-    /// Adds the later epochs of another roster. Its invitations of nodes that are not members are not taken.
+    /// Adds the later epochs of another roster. Its invitations of nodes that are not members are ignored.
     ///
     /// # Errors
     /// If it belongs to another ledger, or its handovers do not continue these.
@@ -232,7 +232,8 @@ impl Roster {
         &self.lists
     }
 
-    /// The member lists whose nodes may be Raft voters: the latest, preceded by the previous one during a change.
+    /// The member lists whose nodes may be Raft voters: the latest, preceded by the previous one during a
+    /// change.
     #[must_use]
     pub fn voting_lists(&self) -> &[MemberList] {
         &self.lists[self.lists.partition_point(|list| list.epoch < self.completed)..]
@@ -261,7 +262,7 @@ impl Roster {
         self.nodes().find(|node| node.node_id == node_id)
     }
 
-    /// Where a node stands; `None` if it is not one of [`Self::nodes`].
+    /// A node's membership status; `None` if it is not one of [`Self::nodes`].
     #[must_use]
     pub fn standing(&self, node_id: NodeId) -> Option<Standing> {
         let has = |list: &MemberList| list.by_node_id(node_id).is_some();

@@ -1,37 +1,38 @@
-//! Tells bytes of a later schema from broken ones, by the numbers of their fields.
+//! Distinguishes bytes of a later schema from malformed ones, by their field numbers.
 //!
-//! A decoder passes over fields that it does not know, so that encoding again loses them: to a verifier that looks like
-//! tampering. It is not: a later schema has more fields. So bytes that don't come back are looked through once more.
+//! A decoder skips unknown fields, so re-encoding loses them, which looks like tampering to a verifier. A
+//! later schema may simply have more fields, so bytes that do not round-trip are scanned again for unknown
+//! fields.
 
 use prost::Message;
 
 use crate::canonical::Fields;
 
-/// A message of the schema, with its place in the table of fields.
+/// A message of the schema, with its index in the table of fields.
 pub trait Schema: Message + Default {
-    /// Place in the table.
+    /// The message's index in the table.
     const PLACE: usize;
 
-    /// Replaces this message with the one in `bytes`; `None` if they are not canonical. Use [`crate::canonical`], which
-    /// also says what is wrong.
+    /// Replaces this message with the one in `bytes`; `None` if they are not canonical. Use
+    /// [`crate::canonical`], which also says what is wrong.
     fn read(&mut self, bytes: &[u8]) -> Option<()>;
 }
 
 include!(concat!(env!("OUT_DIR"), "/schema.rs"));
 
-/// The first field, at any depth, that this build's schema does not have. `None` if there is none, or if the bytes are no
-/// fields at all: a field that runs over the end, a group, a number that is too long.
+/// The first field, at any depth, that this build's schema does not have. `None` if there is none, or if the
+/// bytes are malformed: a field that runs past the end, a group, or an overlong varint.
 pub(crate) fn unknown_field<M: Schema>(bytes: &[u8]) -> Option<u64> {
     let mut unknown = None;
-    look_through(bytes, M::PLACE, &mut unknown).and(unknown)
+    scan_fields(bytes, M::PLACE, &mut unknown).and(unknown)
 }
 
-/// Reads every field. `None` when one is broken.
-fn look_through(mut bytes: &[u8], place: usize, unknown: &mut Option<u64>) -> Option<()> {
+/// Scans every field, and notes the first unknown one. Returns `None` if a field is malformed.
+fn scan_fields(mut bytes: &[u8], message: usize, unknown: &mut Option<u64>) -> Option<()> {
     while !bytes.is_empty() {
         let tag = varint(&mut bytes).filter(|tag| u32::try_from(*tag).is_ok() && *tag >= 8)?;
         let (number, wire_type) = (tag >> 3, tag & 7);
-        let field = MESSAGES[place].iter().find(|(known, _)| *known == number);
+        let field = MESSAGES[message].iter().find(|(known, _)| *known == number);
         if field.is_none() {
             unknown.get_or_insert(number);
         }
@@ -43,8 +44,8 @@ fn look_through(mut bytes: &[u8], place: usize, unknown: &mut Option<u64>) -> Op
             2 => {
                 let length = usize::try_from(varint(&mut bytes)?).ok()?;
                 let (content, rest) = bytes.split_at_checked(length)?;
-                if let Some((_, Some(held))) = field {
-                    look_through(content, *held, unknown)?;
+                if let Some((_, Some(nested))) = field {
+                    scan_fields(content, *nested, unknown)?;
                 }
                 bytes = rest;
             }
@@ -79,7 +80,7 @@ mod tests {
     use crate::{canonical, v1};
 
     #[test]
-    fn a_field_of_a_later_schema_is_found_at_any_depth_and_in_nothing_that_is_broken() {
+    fn an_unknown_field_is_found_at_any_depth_but_not_in_malformed_bytes() {
         let note = v1::Annotated { target: Some(Leaf { index: 3 }), note: "n".to_owned() };
         let record = Record {
             submitter: 1,

@@ -1,18 +1,18 @@
-//! Signatures that held once need not be verified again: a cosignature passes through a node half a dozen times.
+//! A cache of valid signatures. A node sees each cosignature about half a dozen times, and verifies it once.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::keys::{PUBLIC_KEY_LENGTH, SIGNATURE_LENGTH};
 
-/// Signatures in one generation.
-const GENERATION: usize = 4_096;
+/// The number of signatures in one generation.
+const GENERATION_SIZE: usize = 4_096;
 
-/// Remembers signatures that held: at least the newest 4,096, in up to 600 KiB. Clones share what they remember.
+/// A cache of valid signatures: at least the newest 4,096, in up to 600 KiB. Clones share the cache.
 #[derive(Clone, Debug, Default)]
 pub struct HeldSignatures(Arc<Mutex<Generations>>);
 
-/// Digests of key, signature and message. A full generation takes the place of the one before.
+/// Digests of key, signature and message. When the young generation is full, it replaces the old one.
 #[derive(Debug, Default)]
 struct Generations {
     young: HashSet<[u8; 32]>,
@@ -20,8 +20,8 @@ struct Generations {
 }
 
 impl HeldSignatures {
-    /// Runs `verify`, unless this very signature over this very message held under this key before. What fails is not
-    /// remembered.
+    /// Runs `verify`, unless this key, message and signature were already found valid. Failures are not
+    /// cached.
     pub(crate) fn once<E>(
         &self,
         key: &[u8; PUBLIC_KEY_LENGTH],
@@ -46,7 +46,7 @@ impl HeldSignatures {
 
     fn remember(&self, digest: [u8; 32]) {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.young.len() == GENERATION {
+        if known.young.len() == GENERATION_SIZE {
             known.old = std::mem::take(&mut known.young);
         }
         known.young.insert(digest);
@@ -59,7 +59,7 @@ mod tests {
     use crate::keys::{KeyError, PublicKey, SigningKey};
 
     #[test]
-    fn only_what_held_is_remembered_and_only_for_its_key_message_and_signature() {
+    fn only_valid_signatures_are_cached_by_key_message_and_signature() {
         let held = HeldSignatures::default();
         let [key, other] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]).public_key());
         let signature = SigningKey::from_seed(&[1; 32]).sign(b"message");
@@ -88,11 +88,11 @@ mod tests {
             digest[..8].copy_from_slice(&(number as u64).to_be_bytes());
             digest
         };
-        for number in 0..3 * GENERATION {
+        for number in 0..3 * GENERATION_SIZE {
             held.remember(digest(number));
-            assert!(held.has(&digest(number.saturating_sub(GENERATION - 1))), "{number}");
+            assert!(held.has(&digest(number.saturating_sub(GENERATION_SIZE - 1))), "{number}");
         }
         let known = held.0.lock().expect("nobody panicked");
-        assert!(known.young.len() + known.old.len() <= 2 * GENERATION);
+        assert!(known.young.len() + known.old.len() <= 2 * GENERATION_SIZE);
     }
 }

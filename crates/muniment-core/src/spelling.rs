@@ -1,7 +1,8 @@
-//! The one spelling of text that people type and programs log (`docs/reference/names.md`).
+//! The canonical spelling of text that people type and programs log (`docs/reference/names.md`).
 //!
-//! The ledger compares bytes. The importer, the command line and the explorer pass text through these functions first,
-//! so that one name always has the same bytes. The rules never call them: Unicode's tables differ between builds.
+//! The ledger compares bytes. The importer, the command line and the explorer pass text through these
+//! functions first, so that one name always has the same bytes. The rules never call them, because Unicode's
+//! tables differ between builds.
 
 use std::borrow::Cow;
 use std::fmt::Write as _;
@@ -20,7 +21,8 @@ pub fn text(raw: &str) -> Cow<'_, str> {
     trimmed.chars().map(|it| if is_space(it) { ' ' } else { it }).nfc().collect()
 }
 
-/// Percent-encodes `%`, `/`, white space and controls, so that different parts never join to the same identifier.
+/// Percent-encodes `%`, `/`, white space and controls, so that different parts never join to the same
+/// identifier.
 #[must_use]
 pub fn escape(part: &str) -> String {
     escape_where(part, |rest| rest.starts_with(['%', '/']))
@@ -32,7 +34,7 @@ pub fn part(raw: &str) -> String {
     escape(&text(raw))
 }
 
-/// A whole `scheme:value`. Slashes and existing escapes are kept, so the result is its own spelling.
+/// A whole `scheme:value`. Slashes and existing escapes are kept, so the function is idempotent.
 ///
 /// # Errors
 /// [`IdentifierError`] if no record can have it.
@@ -47,8 +49,8 @@ pub fn identifier(raw: &str) -> Result<String, IdentifierError> {
 
 /// The identifiers that a search for a typed name must ask for, without repeats.
 ///
-/// Typed text does not show whether `/` and `%` are part of a name, and records from the API or from earlier importers may
-/// not be normalised. Most names have only one spelling.
+/// Typed text does not show whether `/` and `%` are part of a name, and records from the API or from earlier
+/// importers may not be normalised. Most names have only one spelling.
 ///
 /// # Errors
 /// The [`IdentifierError`] of [`identifier`], if no record can have any of them.

@@ -1,4 +1,4 @@
-//! The stub: the 64 bytes that a leaf hash is computed from, kept for ever.
+//! The stub: the 64 bytes from which a leaf hash is computed. It is kept permanently.
 
 use thiserror::Error;
 
@@ -25,7 +25,7 @@ pub struct Stub {
     pub class: RetentionClass,
     /// Imported from an older system.
     pub historic: bool,
-    /// Hidden or deferred visibility: some of its terms are disclosed later, or never.
+    /// Hidden or deferred visibility: some of its index terms are disclosed later, or never.
     pub confidential: bool,
     /// The record claims a time of more than a millisecond, which begins at `occurred_at`.
     pub imprecise: bool,
@@ -33,9 +33,9 @@ pub struct Stub {
     pub submitter: BureauNumber,
     /// When the ledger accepted it; never decreasing.
     pub accepted_at: UnixMillis,
-    /// What the rules found.
+    /// The flags that the rules raised.
     pub verdict: Verdict,
-    /// When it happened, as claimed: the start.
+    /// The start of the claimed time.
     pub occurred_at: UnixMillis,
     /// H("muniment/v1/content" 00 record_digest terms_digest).
     pub content: Hash,
@@ -44,7 +44,7 @@ pub struct Stub {
 /// Why 64 bytes are not a stub.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum StubError {
-    /// A later format than this build knows: not decidable, not tampering.
+    /// A later format than this build knows. It does not prove tampering.
     #[error("stub version {0} is unknown to this build, which knows version 1: use a newer verifier")]
     UnknownVersion(u8),
     /// A retention class or a bit that a later build may have given a meaning.
@@ -56,7 +56,7 @@ pub enum StubError {
 }
 
 impl Stub {
-    /// Bytes of a stub.
+    /// The length of a stub.
     pub const LENGTH: usize = 64;
     /// Version of the layout.
     pub const VERSION: u8 = 1;
@@ -139,12 +139,12 @@ mod tests {
     }
 
     #[test]
-    fn a_stub_survives_its_bytes() {
+    fn a_stub_round_trips() {
         assert_eq!(Stub::decode(&stub().encode()), Ok(stub()));
     }
 
     #[test]
-    fn unknown_bits_and_classes_are_named_as_that() {
+    fn unknown_bits_and_classes_are_reported_as_unknown() {
         for byte in [0b0100_0001, 0b1000_0001, 0b0000_0101, 0b0000_0111] {
             let mut bytes = stub().encode();
             bytes[3] = byte;

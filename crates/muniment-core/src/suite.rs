@@ -1,7 +1,7 @@
 //! Hash suites: one per ledger, fixed in its founding file, named in every artefact.
 
 mod inputs;
-mod side_by_side;
+mod simd;
 
 use std::fmt;
 use std::sync::LazyLock;
@@ -22,7 +22,8 @@ impl AsRef<[u8]> for Hash {
     }
 }
 
-/// The trees of a ledger. Each has a leaf and a node domain of its own (`docs/reference/data-format.md`, "Trees").
+/// The trees of a ledger. Each has a leaf and a node domain of its own (`docs/reference/data-format.md`,
+/// "Trees").
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tree {
     /// The ledger's leaves; a leaf's input is its 64-byte stub.
@@ -33,12 +34,12 @@ pub enum Tree {
     Runs,
     /// Records of one admission; a leaf's input is a record digest.
     Admission,
-    /// Buckets of the world state.
+    /// Buckets of the state machine state.
     World,
 }
 
 impl Tree {
-    /// Prefix byte of a leaf in RFC 9162's manner (sha256, sm3); a node's is one more.
+    /// The RFC 9162 prefix byte of a leaf (sha256, sm3). An inner node's prefix is one higher.
     const fn leaf_prefix(self) -> u8 {
         match self {
             Self::Ledger => 0x00,
@@ -64,7 +65,7 @@ impl Tree {
 /// Prefix byte of a posting list (sha256, sm3).
 const LIST_PREFIX: u8 = 0x20;
 
-/// What a hash suite computes. Pure; the parts of an input are hashed as if concatenated.
+/// The functions of a hash suite. They are pure, and hash the parts of an input as if concatenated.
 pub trait HashSuite {
     /// The suite's plain hash.
     fn hash(parts: &[&[u8]]) -> Hash;
@@ -140,16 +141,16 @@ impl HashSuite for Blake3 {
     }
 
     fn hash_each(inputs: &HashInputs) -> Vec<Hash> {
-        side_by_side::hash_each(inputs)
+        simd::hash_each(inputs)
     }
 
     fn leaves(tree: Tree, inputs: &[[u8; 64]]) -> Vec<Hash> {
-        side_by_side::keyed_hash_blocks(&BLAKE3_KEYS[tree.position()].0, inputs)
+        simd::keyed_hash_blocks(&BLAKE3_KEYS[tree.position()].0, inputs)
     }
 
     fn nodes(tree: Tree, children: &[[Hash; 2]]) -> Vec<Hash> {
         let inputs: Vec<[u8; 64]> = children.iter().map(|[left, right]| node_input(left, right)).collect();
-        side_by_side::keyed_hash_blocks(&BLAKE3_KEYS[tree.position()].1, &inputs)
+        simd::keyed_hash_blocks(&BLAKE3_KEYS[tree.position()].1, &inputs)
     }
 }
 
@@ -160,7 +161,7 @@ fn node_input(left: &Hash, right: &Hash) -> [u8; 64] {
     input
 }
 
-/// Implements a suite in RFC 9162's manner over a digest of 32 bytes.
+/// Implements a suite with RFC 9162 prefix bytes over a 32-byte digest.
 macro_rules! prefixed_suite {
     ($suite:ident, $digest:ty) => {
         impl HashSuite for $suite {
@@ -270,19 +271,20 @@ impl Suite {
         dispatch!(self, list(input))
     }
 
-    /// [`Suite::hash`] of each input, in their order; blake3 hashes them side by side.
+    /// [`Suite::hash`] of each input, in order. The blake3 suite hashes them in parallel with SIMD.
     #[must_use]
     pub fn hash_each(self, inputs: &HashInputs) -> Vec<Hash> {
         dispatch!(self, hash_each(inputs))
     }
 
-    /// [`Suite::leaf`] of each input, in their order; blake3 hashes them side by side.
+    /// [`Suite::leaf`] of each input, in order. The blake3 suite hashes them in parallel with SIMD.
     #[must_use]
     pub fn leaves(self, tree: Tree, inputs: &[[u8; 64]]) -> Vec<Hash> {
         dispatch!(self, leaves(tree, inputs))
     }
 
-    /// [`Suite::node`] of each pair of children, in their order; blake3 hashes them side by side.
+    /// [`Suite::node`] of each pair of children, in order. The blake3 suite hashes them in parallel with
+    /// SIMD.
     #[must_use]
     pub fn nodes(self, tree: Tree, children: &[[Hash; 2]]) -> Vec<Hash> {
         dispatch!(self, nodes(tree, children))

@@ -1,7 +1,8 @@
-//! Index terms: the (field, value) pairs by which a record is found, and by which an answer is complete.
+//! Index terms: the (field, value) pairs by which records are found, and which define a complete answer.
 //!
-//! Every member computes the same terms from the same record, and the leaf binds their keys (`terms_digest`); so a
-//! term that a record carries can never be left out of an answer unseen. Fields are numbered once, append-only.
+//! Every member computes the same index terms from the same record, and the leaf commits to their keys
+//! (`terms_digest`). So a record's index term cannot be left out of an answer undetected. Field numbers are
+//! append-only.
 
 mod field;
 mod memo;
@@ -16,7 +17,7 @@ use crate::record::is_confidential;
 use crate::v1::Record;
 use crate::{Hash, Kind, Suite, Verdict};
 
-/// Label of a term's key; 00 ends it.
+/// The domain label of a term key, ending with a NUL byte.
 const LABEL: &[u8] = b"muniment/v1/term\0";
 /// Label, field number and the longest value.
 const INPUT_BYTES_MAX: usize = LABEL.len() + 1 + IDENTIFIER_BYTES_MAX;
@@ -24,12 +25,12 @@ const INPUT_BYTES_MAX: usize = LABEL.len() + 1 + IDENTIFIER_BYTES_MAX;
 /// One index term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Term<'a> {
-    /// What it says.
+    /// The field that the value belongs to.
     pub field: Field,
     value: Value<'a>,
 }
 
-/// A value as it stands in the record, or a number in big-endian bytes.
+/// A value as it is in the record, or a number in big-endian bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Value<'a> {
     Bytes(&'a [u8]),
@@ -57,13 +58,13 @@ impl<'a> Term<'a> {
         Self { field: Field::Flag, value: Value::Byte([bit]) }
     }
 
-    /// Confidential, under a supervisor.
+    /// Marks a record as confidential, with its supervisor.
     #[must_use]
     pub const fn confidential(supervisor: u32) -> Self {
         Self { field: Field::Confidential, value: Value::Number(supervisor.to_be_bytes()) }
     }
 
-    /// A kind; the only term of records that the ledger writes itself.
+    /// A record kind. It is the only index term of records that the ledger writes itself.
     #[must_use]
     pub const fn kind(kind: Kind) -> Self {
         Self { field: Field::Kind, value: Value::Byte([kind.number()]) }
@@ -87,7 +88,7 @@ impl<'a> Term<'a> {
     }
 }
 
-/// `H("muniment/v1/term" 00 field value)`: how a term stands in the index.
+/// `H("muniment/v1/term" 00 field value)`: the key of an index term in the index.
 #[must_use]
 pub fn term_key(suite: Suite, field: Field, value: &[u8]) -> Hash {
     let length = LABEL.len() + 1 + value.len();
@@ -102,11 +103,11 @@ pub fn term_key(suite: Suite, field: Field, value: &[u8]) -> Hash {
     suite.hash(&[&input[..length]])
 }
 
-/// The terms of a record besides its flags, in a fixed order; at most [`TERMS_MAX`] for every record
-/// that [`crate::record::decode`] lets through, since its bounds see to that. A value may occur twice (a bureau that is
-/// its own provider has it in two fields, never twice in one); keys are made unique by [`term_keys`].
+/// The index terms of a record, without its flags, in a fixed order. The field limits ensure at most
+/// [`TERMS_MAX`] for any record that [`crate::record::decode`] accepts. A value may occur twice (a bureau
+/// that is its own provider has it in two fields, never twice in one); [`term_keys`] removes duplicate keys.
 ///
-/// A confidential record carries no subject, holder or licence, but names its supervisor.
+/// A confidential record has no subject, holder or licence index terms, but has one for its supervisor.
 #[must_use]
 pub fn terms_of(record: &Record, kind: Kind) -> Vec<Term<'_>> {
     let confidential = is_confidential(record);
@@ -129,7 +130,8 @@ pub fn terms_of(record: &Record, kind: Kind) -> Vec<Term<'_>> {
     terms.terms
 }
 
-/// The keys of terms and of the verdict's flags, strictly ascending: what `terms_digest` takes and the index holds.
+/// The keys of the index terms and of the verdict's flags, strictly ascending, as `terms_digest` and the
+/// index need them.
 #[must_use]
 pub fn term_keys(suite: Suite, terms: &[Term<'_>], verdict: Verdict) -> Vec<Hash> {
     let flags = verdict.bits().map(Term::flag);
@@ -268,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disclosure_brings_back_what_a_confidential_record_hid() {
+    fn a_disclosure_has_the_index_terms_that_a_confidential_record_hid() {
         let disclosed = record(Body::Disclosed(Disclosed {
             target: Some(Leaf { index: 2 }),
             subject_tags: vec![vec![1; 32]],

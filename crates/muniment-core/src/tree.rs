@@ -1,4 +1,5 @@
-//! Append-only Merkle trees in the shape of RFC 9162 2.1: how they grow, their proofs, and how those are verified.
+//! Append-only Merkle trees in the shape of RFC 9162 2.1: how they grow, their proofs, and how those are
+//! verified.
 
 mod memory;
 mod prove;
@@ -13,7 +14,7 @@ use crate::{Hash, Suite, Tree, TreeSize};
 /// The largest tree size that anything here accepts: 2^62, so that no sum of sizes overflows.
 pub const TREE_SIZE_MAX: u64 = 1 << 62;
 
-/// A tree of one domain at one size: what proofs are made for, and verified against.
+/// A tree of one domain at one size, for making and verifying proofs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TreeAt {
     /// The ledger's suite.
@@ -25,7 +26,8 @@ pub struct TreeAt {
 }
 
 impl TreeAt {
-    /// Leaves [first, end) of the complete subtree of 2^`level` leaves at position `index`, if the tree has it.
+    /// Leaves [first, end) of the complete subtree of 2^`level` leaves at position `index`, if the tree has
+    /// it.
     fn subtree(&self, level: u8, index: u64) -> Option<(u64, u64)> {
         let leaves = 1_u64.checked_shl(u32::from(level))?;
         let first = index.checked_mul(leaves)?;
@@ -57,11 +59,11 @@ impl Frontier {
         Self { suite, tree, size: 0, peaks: Vec::new() }
     }
 
-    /// A tree of `size` leaves, whose peaks are read from `peak(level, index)`, the root of the complete subtree of
-    /// 2^level leaves at position `index`.
+    /// A tree of `size` leaves, whose peaks are read from `peak(level, index)`, the root of the complete
+    /// subtree of 2^level leaves at position `index`.
     ///
     /// # Errors
-    /// What `peak` answers.
+    /// Any error of `peak`.
     pub fn open<E>(
         suite: Suite,
         tree: Tree,
@@ -82,8 +84,8 @@ impl Frontier {
         TreeSize(self.size)
     }
 
-    /// Appends a leaf hash and reports each complete subtree that it finishes, the leaf itself first: `(level, index,
-    /// hash)`.
+    /// Appends a leaf hash and reports each complete subtree that it finishes, the leaf itself first:
+    /// `(level, index, hash)`.
     pub fn push(&mut self, leaf: Hash, mut completed: impl FnMut(u8, u64, Hash)) {
         let (mut hash, mut index) = (leaf, self.size);
         completed(0, index, hash);
@@ -100,8 +102,9 @@ impl Frontier {
         self.size += 1;
     }
 
-    /// Appends leaf hashes and reports the complete subtrees that they finish, level by level from the leaves up:
-    /// `(level, index of the first, hashes)`, without a hole. The same tree as by [`Frontier::push`] one by one.
+    /// Appends leaf hashes and reports the complete subtrees that they finish, level by level from the leaves
+    /// up: `(level, index of the first, consecutive hashes)`. The result is the same as calling
+    /// [`Frontier::push`] for each leaf.
     pub fn extend(&mut self, leaves: Vec<Hash>, mut completed: impl FnMut(u8, u64, &[Hash])) {
         let (mut row, mut first) = (leaves, self.size);
         self.size += row.len() as u64;
@@ -123,7 +126,7 @@ impl Frontier {
         self.peaks.extend(peaks.into_iter().rev());
     }
 
-    /// Root of the tree as it is (RFC 9162 2.1.1).
+    /// The current root (RFC 9162 2.1.1).
     #[must_use]
     pub fn root(&self) -> Hash {
         let mut peaks = self.peaks.iter().rev();

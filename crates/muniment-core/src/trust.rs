@@ -1,4 +1,4 @@
-//! Trust files: whom a verifier believes, pinned by the verifier.
+//! Trust files: the members' public keys, which a verifier pins.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,12 +18,13 @@ use crate::members::{Member, MemberList, MembersError};
 use crate::note::VerifierKey;
 use crate::{BureauNumber, Hash, LedgerId, NodeId, Suite, TreeSize};
 
-/// Bytes of a trust file, at most.
+/// The maximum size of a trust file.
 pub const TRUST_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The only format that this build reads.
 const FORMAT: &str = "muniment/v1/trust";
 
-/// A ledger, and the members of one or more consecutive epochs of it (`docs/reference/data-format.md`, "Trust file").
+/// A ledger, and the members of one or more consecutive epochs of it (`docs/reference/data-format.md`, "Trust
+/// file").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrustFile {
     /// The ledger's origin.
@@ -34,12 +35,12 @@ pub struct TrustFile {
     pub ledger_id: LedgerId,
     /// Member lists, consecutive and ascending by epoch, at least one.
     pub epochs: Vec<MemberList>,
-    /// The last checkpoint of epochs that have ended, where whoever made the file knew it: their members' old keys can't make
-    /// a later one.
+    /// The last checkpoint of each ended epoch, if the file's author knew it. It stops that epoch's keys from
+    /// signing a later checkpoint.
     pub last_checkpoints: BTreeMap<u64, LastCheckpoint>,
 }
 
-/// Where an epoch ended.
+/// The last checkpoint of an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LastCheckpoint {
     /// Its size.
@@ -57,16 +58,16 @@ pub enum TrustError {
     /// Not the JSON of a trust file.
     #[error("trust file: {0}")]
     Json(#[from] serde_json::Error),
-    /// Another format.
+    /// An unknown format.
     #[error("trust file of format {0:?}; this build reads {FORMAT:?}")]
     Format(String),
     /// Written in format 8001.
     #[error("this is a trust file of format 8001, which this build does not read: {VERIFY_ADVICE}")]
     Format8001,
-    /// Another suite.
+    /// An unknown suite.
     #[error("trust file has suite {0:?}, which this build does not support: use a newer build")]
     Suite(String),
-    /// A field's value.
+    /// A field's value is invalid.
     #[error("trust file: {field}: {value:?} is not {expected}")]
     Field {
         /// The field.
@@ -76,7 +77,7 @@ pub enum TrustError {
         /// What it must be.
         expected: &'static str,
     },
-    /// An epoch's members.
+    /// An epoch's member list is invalid.
     #[error("trust file: epoch {epoch}: {error}")]
     Members {
         /// The epoch.
@@ -84,7 +85,7 @@ pub enum TrustError {
         /// What is wrong.
         error: MembersError,
     },
-    /// An epoch's cosigning keys, or the file's suite.
+    /// The type of an epoch's cosigning keys does not match the file's suite.
     #[error(
         "trust file: epoch {epoch}: its cosigning keys are not of the type that ledgers with suite {suite} have"
     )]
@@ -94,17 +95,17 @@ pub enum TrustError {
         /// The suite that the file names.
         suite: Suite,
     },
-    /// The epochs don't follow each other.
+    /// The epochs are not consecutive.
     #[error(
         "trust file: epochs must be consecutive, ascending in number and first size, and there must be one"
     )]
     Epochs,
-    /// An epoch's last checkpoint is outside of it, or it has not ended.
+    /// An epoch's last checkpoint is outside the epoch, or the epoch has not ended.
     #[error("trust file: epoch {0}: `last` requires a later epoch, and a size within this one")]
     LastCheckpoint(u64),
 }
 
-/// A JSON object. Serde reads a struct from an array of its values, too.
+/// Accepts only a JSON object. By default, serde also reads a struct from an array of its values.
 #[derive(Serialize)]
 #[serde(transparent)]
 struct Object<T>(T);
@@ -129,8 +130,8 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Object<T> {
     }
 }
 
-/// What a file of any format says of itself. What it holds besides is not looked at: a later format may hold what this build can't
-/// read.
+/// The fields that identify a trust file of any format. Other fields are ignored, because a later format may
+/// have some that this build cannot read.
 #[derive(Default)]
 struct Head {
     format: Value,
@@ -219,7 +220,7 @@ struct MemberJson {
 }
 
 impl TrustError {
-    /// Whether another build may read the file: it is not malformed then.
+    /// Whether another build may read the file, so that it does not count as malformed.
     #[must_use]
     pub const fn is_undecidable(&self) -> bool {
         match self {
@@ -231,7 +232,7 @@ impl TrustError {
 }
 
 impl TrustFile {
-    /// What a founding file says, as a trust file: epoch 0.
+    /// The trust file for epoch 0 of a founding file.
     #[must_use]
     pub fn of_founding(founding: &Founding) -> Self {
         let epochs = vec![founding.members()];
@@ -303,7 +304,7 @@ impl TrustFile {
         Ok(trust)
     }
 
-    /// The file: JSON for people to read, fields in the order of the format, a newline at the end.
+    /// Formats the file: indented JSON, with fields in the format's order and a final newline.
     #[must_use]
     pub fn to_json(&self) -> String {
         let json = TrustJson {
@@ -318,10 +319,12 @@ impl TrustFile {
         text + "\n"
     }
 
-    /// Checks what JSON can't say: valid lists of this ledger, consecutive epochs.
+    /// Checks what parsing does not: that the lists are valid and of this ledger, and that the epochs are
+    /// consecutive.
     ///
     /// # Errors
-    /// [`TrustError::Members`], [`TrustError::KeyType`], [`TrustError::Epochs`], [`TrustError::LastCheckpoint`].
+    /// [`TrustError::Members`], [`TrustError::KeyType`], [`TrustError::Epochs`],
+    /// [`TrustError::LastCheckpoint`].
     pub fn validate(&self) -> Result<(), TrustError> {
         for list in &self.epochs {
             list.validate().map_err(|error| TrustError::Members { epoch: list.epoch, error })?;

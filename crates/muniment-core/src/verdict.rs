@@ -98,7 +98,8 @@ impl Flag {
     }
 }
 
-/// The outcome of the rules for one record: a set of flags. Empty means that no rule of the set in force was broken.
+/// The outcome of the rules for one record: a set of flags. Empty means that no rule of the set in force was
+/// broken.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Verdict(pub u64);
 
@@ -106,7 +107,8 @@ impl Verdict {
     /// No flag.
     pub const NONE: Self = Self(0);
 
-    /// All flags that a rules version judges in some record ([`Judged`]: in this one); `None` for one that this build does not know.
+    /// All flags that a rules version can raise; `None` for a version that this build does not know.
+    /// [`Judged`] gives them for one record.
     #[must_use]
     pub const fn judged_by(rules: RulesVersion) -> Option<Self> {
         if rules.0 < RulesVersion::FIRST.0 || rules.0 > RulesVersion::NEWEST.0 {
@@ -129,7 +131,7 @@ impl Verdict {
         self.0 |= 1 << flag.bit();
     }
 
-    /// This verdict and one flag more.
+    /// This verdict with one more flag.
     #[must_use]
     pub const fn with(mut self, flag: Flag) -> Self {
         self.raise(flag);
@@ -142,7 +144,8 @@ impl Verdict {
         self.0 & (1 << flag.bit()) != 0
     }
 
-    /// The flags raised, ascending by bit. Bits that this build does not know are left out: see [`Verdict::bits`].
+    /// The flags raised, ascending by bit. Bits that this build does not know are left out: see
+    /// [`Verdict::bits`].
     pub fn flags(self) -> impl Iterator<Item = Flag> {
         Flag::ALL.iter().copied().filter(move |flag| self.has(*flag))
     }

@@ -1,13 +1,13 @@
-//! `muniment verify`: what a receipt or a conflict file proves to whoever pins a trust file. Needs no server.
+//! `muniment verify`: verifies a receipt or a conflict file against a trust file, offline.
 
+mod cache;
 mod classify;
-mod held;
 mod report;
 
 use std::borrow::Cow;
 
-use held::Held;
-pub use held::ReceiptVerifier;
+use cache::Cache;
+pub use cache::ReceiptVerifier;
 pub use report::{Existed, Failure, Outcome, Proven, Step, ValidCheckpoint, Verification};
 
 use crate::admission::{AdmissionStatement, is_timely};
@@ -26,7 +26,7 @@ use crate::{LeafIndex, Suite, Tree, TreeSize};
 /// Verifies a receipt or a conflict file against a trust file.
 #[must_use]
 pub fn verify(bytes: &[u8], trust: &TrustFile) -> Verification {
-    verify_remembering(bytes, trust, &Held::default())
+    verify_cached(bytes, trust, &Cache::default())
 }
 
 /// Verifies a checkpoint against a trust file, with the handovers that lead to its epoch.
@@ -38,7 +38,7 @@ pub fn verify_checkpoint(
     handovers: &[Handover],
     trust: &TrustFile,
 ) -> Result<ValidCheckpoint, Failure> {
-    let verifier = Verifier { trust, steps: &mut Vec::new(), held: &Held::default() };
+    let verifier = Verifier { trust, steps: &mut Vec::new(), cache: &Cache::default() };
     verifier.same_ledger(Step::Ledger, checkpoint.body.suite, &checkpoint.body)?;
     let epochs = verifier.epochs(handovers, &checkpoint.body)?;
     let members = verifier.members(&epochs, &checkpoint)?.clone();
@@ -52,7 +52,7 @@ fn rests_on_old_keys(trust: &TrustFile, body: &CheckpointBody) -> bool {
     !is_newest && trust.last_checkpoints.get(&body.members_epoch).is_none_or(|last| last.size != body.size)
 }
 
-fn verify_remembering(bytes: &[u8], trust: &TrustFile, held: &Held) -> Verification {
+fn verify_cached(bytes: &[u8], trust: &TrustFile, cache: &Cache) -> Verification {
     let mut steps = Vec::new();
     let title = bytes.split(|byte| *byte == b'\n').next();
     let is_conflict =
@@ -60,7 +60,7 @@ fn verify_remembering(bytes: &[u8], trust: &TrustFile, held: &Held) -> Verificat
     let result = if is_conflict {
         Err(verify_conflict(bytes, trust))
     } else {
-        Verifier { trust, steps: &mut steps, held }.receipt(bytes)
+        Verifier { trust, steps: &mut steps, cache }.receipt(bytes)
     };
     match result {
         Ok(proven) => {
@@ -72,7 +72,7 @@ fn verify_remembering(bytes: &[u8], trust: &TrustFile, held: &Held) -> Verificat
     }
 }
 
-/// A conflict file never verifies as evidence for something: when it holds, it names a key that lied.
+/// Always returns a failure: a valid conflict file proves only that a key misbehaved.
 fn verify_conflict(bytes: &[u8], trust: &TrustFile) -> Failure {
     let conflict = match Conflict::decode(bytes).and_then(|conflict| conflict.verify().map(|()| conflict)) {
         Ok(conflict) => conflict,
@@ -98,7 +98,7 @@ fn verify_conflict(bytes: &[u8], trust: &TrustFile) -> Failure {
 struct Verifier<'a> {
     trust: &'a TrustFile,
     steps: &'a mut Vec<Step>,
-    held: &'a Held,
+    cache: &'a Cache,
 }
 
 impl<'a> Verifier<'a> {
@@ -180,7 +180,8 @@ impl<'a> Verifier<'a> {
                 return Err(Failure::tampered(Step::Handover, reason));
             }
             last = Some(epoch);
-            // What the trust file knows, or lies before it, needs no proof: an older receipt carries it all the same.
+            // An epoch up to the trust file's newest needs no proof, although the receipt may contain its
+            // handover.
             let newest = epochs.last().expect("a trust file has an epoch");
             if epoch <= newest.epoch {
                 continue;
@@ -195,7 +196,7 @@ impl<'a> Verifier<'a> {
         Ok(epochs)
     }
 
-    /// The members of the checkpoint's epoch, which its digest must name.
+    /// Returns the member list of the checkpoint's epoch, which must match the checkpoint's member digest.
     fn members<'b>(
         &self,
         epochs: &'b [MemberList],
@@ -208,7 +209,7 @@ impl<'a> Verifier<'a> {
             position.ok_or_else(|| undecidable_epoch(Step::Members, body.members_epoch, self.trust))?;
         let members = &epochs[position];
         let epoch = members.epoch;
-        if self.held.members_digest(members, body.suite) != body.members_digest {
+        if self.cache.members_digest(members, body.suite) != body.members_digest {
             let other = format!("the checkpoint's member list differs from that of epoch {epoch}");
             let is_known = |line| {
                 epochs.iter().any(|list| list.by_cosigning_line(line).or(list.by_log_line(line)).is_some())
@@ -218,14 +219,15 @@ impl<'a> Verifier<'a> {
                     "{other}, yet it has a signature attributed to a key in the trust file"
                 )));
             }
-            // Nothing in it claims to be of this ledger but a name that anybody may give.
+            // Only the origin links the checkpoint to this ledger, and anyone can choose an origin.
             let reason = format!(
                 "{other}, and no key in the trust file signed it: it is forged, or from another ledger with \
                  the same origin"
             );
             return Err(Failure::new(Step::Members, Outcome::Undecidable, reason));
         }
-        // Revocation is by size: an epoch's keys count from its first size up to, and without, the next one's.
+        // Revocation is by size: an epoch's keys are valid from its first size up to, but excluding, the next
+        // epoch's.
         let ended = epochs.get(position + 1).is_some_and(|next| body.size >= next.from);
         if body.size < members.from || ended {
             let size = body.size;
@@ -240,18 +242,19 @@ impl<'a> Verifier<'a> {
         Ok(members)
     }
 
-    /// Verifies the checkpoint's lines. Those of other keys than the epoch's are passed over, as C2SP's notes have it.
+    /// Verifies the checkpoint's signatures. Those by keys outside the epoch are skipped, as C2SP signed-note
+    /// requires.
     fn cosigned(&self, checkpoint: &Checkpoint, members: &MemberList) -> Result<CosignedAt, Failure> {
-        if let Some(cosigned) = self.held.checkpoint(checkpoint) {
+        if let Some(cosigned) = self.cache.checkpoint(checkpoint) {
             return Ok(cosigned);
         }
-        let verified = checkpoint.verify_once(members, &self.held.signatures);
+        let verified = checkpoint.verify_once(members, &self.cache.signatures);
         let cosigned = verified.map_err(|error| Failure::tampered(Step::Cosignatures, error))?;
-        self.held.remember_checkpoint(checkpoint, &cosigned);
+        self.cache.remember_checkpoint(checkpoint, &cosigned);
         Ok(cosigned)
     }
 
-    /// Verifies who signed for the record; none for what the ledger wrote itself.
+    /// Verifies the record's admission and returns its signer; `None` if the ledger wrote the record.
     fn admission(
         &self,
         receipt: &Receipt,
@@ -311,13 +314,14 @@ impl<'a> Verifier<'a> {
         let position = LeafIndex(u64::from(proof.position));
         tree.verify_inclusion(position, digest, &proof.path, statement.root)
             .map_err(|error| refused(format!("admission: {error}")))?;
-        let signed = statement.verify_once(&self.trust.origin, &self.held.signatures);
+        let signed = statement.verify_once(&self.trust.origin, &self.cache.signatures);
         signed.map_err(|error| refused(format!("admission: {error}")))?;
         Ok(statement)
     }
 
-    /// Verifies that an earlier leaf bound the key of `statement` to the record's bureau, and that a member's node signed
-    /// for that leaf. That the key was not revoked in between is what the cosigners attest: they judged it.
+    /// Verifies that an earlier leaf bound the key of `statement` to the record's bureau, and that a member's
+    /// node signed that leaf's admission. The cosigners attest that the key was not revoked in between,
+    /// because they judged the record.
     fn binding(
         &self,
         receipt: &Receipt,
@@ -342,8 +346,9 @@ impl<'a> Verifier<'a> {
             return Err(refused(format!("leaf {index} binds no key")));
         };
         let valid = body.valid.as_ref().is_none_or(|valid| valid.contains(leaf.stub.accepted_at));
-        // A bureau with a member binds its own keys: another one's record about it counts for nothing. For a bureau without one those
-        // that have one do, by majority: that there was one is what the cosigners attest.
+        // A bureau with a member binds its own keys; another bureau's record about it does not count. For a
+        // bureau without a member, a majority of member bureaus binds them, and the cosigners attest to that
+        // majority.
         let bureau = leaf.stub.submitter;
         let own = body.bureau == bureau.0
             && (bound.stub.submitter == bureau || in_force(epochs, index)?.by_number(bureau).is_none());
@@ -361,7 +366,7 @@ impl<'a> Verifier<'a> {
     }
 }
 
-/// In whose name a record was signed for.
+/// The bureau to which an admission attributes a record.
 struct Signer {
     /// The bureau's code; its number if it has no member.
     bureau: String,
@@ -373,7 +378,7 @@ fn refused(reason: impl std::fmt::Display) -> Failure {
     Failure::tampered(Step::Admission, reason)
 }
 
-/// The members whose nodes signed for a leaf.
+/// The member list in force at a leaf.
 fn in_force(epochs: &[MemberList], index: LeafIndex) -> Result<&MemberList, Failure> {
     epochs.iter().rev().find(|list| list.from.0 <= index.0).ok_or_else(|| {
         let reason = format!("leaf {index} is older than the trust file's first epoch");

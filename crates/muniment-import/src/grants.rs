@@ -1,4 +1,5 @@
-//! What an import must know of the ledger before it reads rows: the rules in force, and the authorisations to cite.
+//! Reads what an import needs from the ledger before it reads rows: the rules version and the authorisations
+//! to cite.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +11,10 @@ use muniment_intake::{Foreign, Grant, Import};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::RecordFilter;
 
-use crate::known::PAGE_SIZE;
+use crate::cache::PAGE_SIZE;
 use crate::{Owners, Unusable};
 
-/// Requests for the state of authorisations that are in flight at once.
+/// The most concurrent requests for the state of authorisations.
 const CONCURRENT_REQUESTS: usize = 8;
 
 /// An authorisation whose grant the bureau can read, with the changes that it can read.
@@ -28,10 +29,10 @@ struct Listed {
 /// Sets the rules version of an import.
 ///
 /// # Errors
-/// If no member tells it.
+/// If no member responds with it.
 pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Error> {
     import.rules = match client.parties(Freshness::Linearizable).await {
-        // A member without the method knows no later version.
+        // A member without this method supports no later version.
         Err(Error::Foreign { .. }) => RulesVersion::MEMBERSHIP,
         parties => RulesVersion(u8::try_from(parties?.rules).unwrap_or(u8::MAX)),
     };
@@ -41,7 +42,7 @@ pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Erro
 /// Sets the authorisations that `granted_to` chooses from. Call [`read_rules`] first.
 ///
 /// # Errors
-/// A [`muniment_client::Error`], or [`Unusable`] if there are none: every row would be flagged for good.
+/// A [`muniment_client::Error`], or [`Unusable`] if there are none: every row would be flagged permanently.
 pub async fn read_grants(client: &Client, owners: &dyn Owners, import: &mut Import) -> anyhow::Result<()> {
     let bureau = import.submitter;
     let (listed, is_complete) = list(client).await?;
@@ -56,7 +57,7 @@ pub async fn read_grants(client: &Client, owners: &dyn Owners, import: &mut Impo
             return Ok(None);
         }
         let has_changed_hands = submitter == bureau;
-        // The requests that these conditions save would be one for each grant of an auditor's ledger.
+        // The first two conditions save an auditor one request for each grant in the ledger.
         let is_readable = owners.owner(&grantee) == Some(bureau)
             || is_complete && !has_changed_hands
             || can_read_state(client, leaf).await?;
@@ -89,7 +90,8 @@ async fn can_read_state(client: &Client, leaf: LeafIndex) -> Result<bool, Error>
     }
 }
 
-/// The authorisations of all bureaus that the caller can read, and whether it could read every change in the ledger.
+/// The authorisations of all bureaus that the caller can read, and whether it could read every change in the
+/// ledger.
 async fn list(client: &Client) -> Result<(Vec<Listed>, bool), Error> {
     let kinds = [
         Kind::AuthorisationGranted,

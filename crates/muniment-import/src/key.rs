@@ -1,26 +1,29 @@
-//! The key of an import: what only its bureau can compute of its own rows.
+//! The import key, from which a bureau derives names for its rows that nobody else can compute.
 
 use std::path::Path;
 
 use anyhow::Context as _;
 use muniment_core::v1::Record;
 use muniment_core::{Hash, Suite};
-use muniment_intake::event::{self, MADE, WITHHELD};
+use muniment_intake::event::{self, GENERATED, WITHHELD};
 use prost::Message as _;
 
 use crate::Unusable;
 use crate::origin::Fingerprint;
 
-/// How many streams all imports of a key share: a ledger knows some 50,000 at a time, for all its bureaus.
+/// The number of streams that all imports with one key share. A ledger tracks some 50,000 at a time, for all
+/// its bureaus.
 const STREAMS: u16 = 4_096;
-/// A stream's name is this prefix, and so many bytes of a keyed hash as [`letters`]. The rules know it by that form.
+/// A stream's name is this prefix and `STREAM_BYTES` bytes of a keyed hash, as [`letters`]. The rules
+/// recognise import streams by that form.
 const STREAM_PREFIX: &str = "import-";
 const STREAM_BYTES: usize = 8;
 
-/// What a row, a file or a stream is known by here.
+/// A keyed hash that identifies a row, a file or a stream.
 pub(crate) type Name = [u8; 16];
 
-/// A credential of the bureau, to be kept like the key of its certificate. Whoever has it can guess what withheld records say.
+/// A secret of the bureau, to be protected like its certificate's key. It lets its holder confirm guesses
+/// about withheld records.
 #[derive(Clone)]
 pub(crate) struct ImportKey(pub(crate) [u8; 32]);
 
@@ -34,10 +37,11 @@ impl ImportKey {
         Ok(Self(key))
     }
 
-    /// Names the event that a record reports, whatever its place, its citation and whoever made its id: equal rows have
-    /// equal names. The second name includes the citation; blinds are encrypted by it.
+    /// Returns two names for the event that a record reports. The first ignores its stream position, its
+    /// citation and a generated ID, so equal rows have equal names. The second includes the citation, and is
+    /// used to encrypt the blind.
     ///
-    /// It changes `record`: its place in a stream is taken out, and an id that an importer made is cut back to [`MADE`].
+    /// It changes `record`: the stream position is removed, and a generated ID is truncated to [`GENERATED`].
     pub(crate) fn event(&self, record: &mut Record) -> (Name, Name) {
         let cited = self.content(record);
         let Some(citation) = event::citation(record).and_then(Option::take) else { return (cited, cited) };
@@ -54,14 +58,15 @@ impl ImportKey {
             let body = Record { body: record.body.clone(), ..Record::default() };
             return self.name(b"event", &body.encode_to_vec());
         }
-        if let Some(exchange) = event::exchange(record).filter(|exchange| exchange.starts_with(MADE)) {
-            exchange.truncate(MADE.len());
+        if let Some(exchange) = event::exchange(record).filter(|exchange| exchange.starts_with(GENERATED)) {
+            exchange.truncate(GENERATED.len());
         }
         self.name(b"event", &record.encode_to_vec())
     }
 
-    /// Gives an exchange whose id the ledger refuses one that is made of it: rows are as equal by that as by their own.
-    pub(crate) fn name_exchange(&self, record: &mut Record, refused_id: &[u8]) {
+    /// Replaces an exchange ID that the ledger refuses by its keyed hash, so that equal IDs stay equal and
+    /// others stay distinct.
+    pub(crate) fn withhold_exchange(&self, record: &mut Record, refused_id: &[u8]) {
         if let Some(exchange) = event::exchange(record) {
             *exchange = format!("{WITHHELD}{}", letters(&self.name(b"exchange", refused_id)));
         }
@@ -82,7 +87,7 @@ impl ImportKey {
         format!("{STREAM_PREFIX}{}", letters(&self.name(b"stream", &number.to_be_bytes())[..STREAM_BYTES]))
     }
 
-    /// Names a row by the digest of its file up to it; `branch` tells files that begin alike.
+    /// Identifies a row by the digest of its file up to it. `branch` distinguishes files with the same start.
     pub(crate) fn fingerprint(&self, branch: &Name, digest: &Hash) -> Fingerprint {
         let name = self.name(b"row", &[&branch[..], &digest.0].concat());
         std::array::from_fn(|at| name[at])
@@ -97,7 +102,7 @@ impl ImportKey {
     }
 }
 
-/// Half bytes as letters from a to p: digits might look like somebody's telephone number.
+/// Encodes each half byte as a letter from a to p, because digits might look like a telephone number.
 pub(crate) fn letters(bytes: &[u8]) -> String {
     bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]).map(|half| char::from(b'a' + half)).collect()
 }

@@ -18,14 +18,14 @@ use muniment_io::draft::write_public;
 use muniment_io::read_small;
 use muniment_proto::v1::RecordFilter;
 
+use crate::cache::{CACHE, PAGE_SIZE, mark};
 use crate::key::{ImportKey, Name};
-use crate::known::{CACHE, PAGE_SIZE, mark};
 use crate::{Observer, Progress, Unusable};
 
 /// The file in the state directory that names the key of the last import, so that a key is checked once.
 const ACCEPTED: &str = "import.accepted";
 
-/// How to go on with a new key.
+/// The advice on continuing with a new key.
 const NEW_KEY: &str = "If it is lost, or this machine imports other logs, pass --new-key once, and do not \
      import the earlier logs with the new key";
 
@@ -41,7 +41,7 @@ pub async fn check_key(
     observer: &dyn Observer,
 ) -> anyhow::Result<()> {
     let (dir, shown) = (client.state_dir().context("the client has no state directory")?, key_file.display());
-    // The cache first: an import that runs beside this one makes it after the key.
+    // Check the cache first, because a concurrent import creates it after the key.
     if dir.join(CACHE).exists() && !key_file.exists() {
         let what = "is missing, but earlier imports used one: restore it";
         return Err(Unusable(format!("the import key {shown} {what}. {NEW_KEY}")).into());
@@ -58,7 +58,7 @@ pub async fn check_key(
     .into())
 }
 
-/// Notes that an import runs with this key.
+/// Records that an import uses this key.
 pub(crate) fn accept(
     dir: &Path,
     client: &Client,

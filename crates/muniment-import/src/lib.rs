@@ -1,23 +1,23 @@
 //! The import engine: reads logs through a mapping, and writes the rows that the ledger does not have yet.
 //!
-//! A row is written once, whatever its file is called and however often it is imported. A row that is not written
-//! is reported. `docs/import.md` describes how rows are recognised.
+//! A row is written once, whatever its file is called and however often it is imported. A row that is not
+//! written is reported. `docs/import.md` describes how rows are recognised.
 //!
 //! The engine prints nothing, and `muniment-intake` does all parsing.
 
-mod answers;
+mod cache;
 mod grants;
+mod input_file;
 mod key;
 mod key_check;
-mod known;
-mod moments;
-mod named;
+mod neighbours;
 mod origin;
 mod owners;
 mod problems;
 mod reader;
 mod recognise;
 mod run;
+mod same_rows;
 mod server_name;
 mod spool;
 mod taken_over;
@@ -33,7 +33,7 @@ pub use self::grants::{read_grants, read_rules};
 pub use self::key_check::check_key;
 pub use self::owners::Owners;
 pub use self::problems::check_rejects;
-pub use self::reader::{Counts, without_row};
+pub use self::reader::{Counts, no_rows_message};
 pub use self::run::run;
 
 /// What to import, and how.
@@ -46,17 +46,17 @@ pub struct Job {
     pub import: Import,
     /// The bureau's import key: 32 random bytes, the same for all its imports.
     pub key_file: PathBuf,
-    /// Whether nobody writes the files any more.
+    /// Whether the files are no longer being written.
     pub complete: bool,
     /// Whether the first bad or refused row ends the import.
     pub strict: bool,
-    /// The user's answer about rows without IDs that equal rows of other files.
+    /// The user's decision about rows without IDs that equal rows of other files.
     pub equal_rows: Option<EqualRows>,
     /// Where rows that are not written are saved.
     pub rejects: Option<PathBuf>,
 }
 
-/// What a row without an ID is that equals one in the ledger.
+/// How to treat a row without an ID that equals one in the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EqualRows {
     /// The same event.
@@ -65,22 +65,22 @@ pub enum EqualRows {
     Other,
 }
 
-/// Is told what happens during an import.
+/// Receives messages and progress during an import.
 pub trait Observer: Send + Sync {
-    /// Takes a line for the user, such as a row that cannot be read.
+    /// Reports a message to the user, for example about an unreadable row.
     ///
     /// # Errors
-    /// If nobody can be told. That ends the import.
+    /// If the message cannot be delivered. That ends the import.
     fn note(&self, line: &str) -> io::Result<()>;
 
-    /// Takes the progress so far.
+    /// Reports the progress so far.
     fn progress(&self, progress: Progress);
 }
 
-/// How far an import is. It goes through these phases in order.
+/// The progress of an import. The phases occur in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Progress {
-    /// It has read so many of the bureau's existing records.
+    /// It has read this many of the bureau's existing records.
     Reading(u64),
     /// It reads the files and writes their rows.
     Importing {
@@ -91,14 +91,14 @@ pub enum Progress {
         /// Rows read.
         rows: u64,
     },
-    /// It has read so many records back.
+    /// It has read back this many records.
     Verifying(u64),
 }
 
-/// What became of the rows.
+/// The outcome of an import.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Report {
-    /// What was read.
+    /// The counts of the rows that were read.
     pub counts: Counts,
     /// Rows that were written.
     pub appended: u64,
@@ -108,11 +108,11 @@ pub struct Report {
     pub doubled: u64,
     /// Written rows that have a flag.
     pub flagged: u64,
-    /// Among these: those with T03, which rules version 2 gives a row that is older than the one before it.
+    /// Flagged rows with T03, which rules version 2 gives a row that is older than the one before it.
     pub unordered: u64,
     /// The first leaf that was written.
     pub first_leaf: Option<u64>,
-    /// The last one.
+    /// The last leaf that was written.
     pub last_leaf: Option<u64>,
     /// Rows that could not be read.
     pub unreadable: u64,

@@ -1,10 +1,10 @@
-//! What an import must know of the ledger's names.
+//! The owners of names, as an import needs them.
 
 use muniment_core::BureauNumber;
 
-/// Who owns names, and which names are one party (`docs/reference/names.md`).
+/// Resolves who owns a name, and which names are one party (`docs/reference/names.md`).
 ///
-/// It is asked only for mappings that cite by `granted_to`, or that give catalogue entries or authorisations.
+/// It is used only for mappings that cite by `granted_to`, or that give catalogue entries or authorisations.
 pub trait Owners: Sync {
     /// The bureau that acts and reads in a name.
     fn owner(&self, name: &str) -> Option<BureauNumber>;

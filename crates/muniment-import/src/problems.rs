@@ -1,4 +1,4 @@
-//! Rows that are not in the ledger: each is named, and kept for another try.
+//! Reports the rows that are not in the ledger, and saves them to rejects files.
 
 use std::fmt::Display;
 use std::fs::File;
@@ -18,29 +18,31 @@ use crate::spool::Text;
 use crate::tally::Tally;
 use crate::{Observer, Unusable};
 
-/// A row as a file of rejects would have it.
+/// A row's text, as it is saved in a rejects file.
 pub(crate) struct RowText {
     pub(crate) writing: Writing,
     pub(crate) text: Text,
 }
 
-/// What went wrong up to now.
+/// The problems of an import so far.
 pub(crate) struct Problems {
     observer: Arc<dyn Observer>,
-    /// Where rows are kept, if anywhere.
+    /// The path of the rejects file, if there is one.
     rejects: Option<PathBuf>,
-    /// The rows in each writing and under each [`beginning`] that there was: a file has but one of both.
-    kept: Vec<(Writing, Vec<u8>, Draft)>,
-    /// What the kept rows say of their places: a row may come from its log and from an earlier file of kept rows.
-    places: Tally<1>,
-    /// Files of kept rows that were read to their end.
-    tried: Vec<(u64, u64)>,
+    /// One rejects file for each combination of encoding and [`preamble`], because a file can have only one
+    /// of each.
+    drafts: Vec<(Writing, Vec<u8>, Draft)>,
+    /// The position lines of the saved rows. The same row may come from its log and from an earlier rejects
+    /// file.
+    positions: Tally<1>,
+    /// The rejects files that were read to their end.
+    retried: Vec<(u64, u64)>,
     /// Rows that could not be read.
     pub(crate) unreadable: u64,
-    /// Rows that the ledger did not take.
+    /// Rows that the ledger refused.
     pub(crate) refused: u64,
-    /// Rows of which nobody could tell whether the ledger has them.
-    pub(crate) doubtful: u64,
+    /// Rows that the ledger may or may not have.
+    pub(crate) ambiguous: u64,
     /// Files that could not be read, or not to their end.
     pub(crate) files: u64,
 }
@@ -50,82 +52,84 @@ impl Problems {
         Ok(Self {
             observer,
             rejects,
-            kept: Vec::new(),
-            places: Tally::temporary(dir)?,
-            tried: Vec::new(),
+            drafts: Vec::new(),
+            positions: Tally::temporary(dir)?,
+            retried: Vec::new(),
             unreadable: 0,
             refused: 0,
-            doubtful: 0,
+            ambiguous: 0,
             files: 0,
         })
     }
 
-    /// Says what is wrong.
-    pub(crate) fn say(&self, what: impl Display) -> anyhow::Result<()> {
+    /// Reports a problem to the user.
+    pub(crate) fn report(&self, what: impl Display) -> anyhow::Result<()> {
         Ok(self.observer.note(&what.to_string())?)
     }
 
-    /// Keeps a row for another try, if that is wanted, after a remark about it if there is one. It is kept as its file has it: the next
-    /// mapping may name another encoding.
-    pub(crate) fn keep(
+    /// Saves a row to the rejects file, if there is one, after its position line, if it has one. The row
+    /// keeps its original bytes, because the next mapping may set another encoding.
+    pub(crate) fn save_reject(
         &mut self,
         source: &Source,
-        remark: &[u8],
+        position_line: &[u8],
         row: Option<&RowText>,
     ) -> anyhow::Result<()> {
         let (Some(rejects), Some(row)) = (&self.rejects, row) else { return Ok(()) };
-        let place = Suite::Blake3.hash(&[remark]).0;
-        if !remark.is_empty() && self.places.set_once(&std::array::from_fn(|at| place[at]), [1])?.is_some() {
+        let place = Suite::Blake3.hash(&[position_line]).0;
+        if !position_line.is_empty()
+            && self.positions.set_once(&std::array::from_fn(|at| place[at]), [1])?.is_some()
+        {
             return Ok(());
         }
         let writing = row.writing;
-        let first = beginning(writing, source.is_container_s, &source.header);
-        let is_place = |(kept, begun, _): &(Writing, Vec<u8>, Draft)| *kept == writing && *begun == first;
-        let position = match self.kept.iter().position(is_place) {
+        let first = preamble(writing, source.is_container_log, &source.header);
+        let is_match = |(kept, begun, _): &(Writing, Vec<u8>, Draft)| *kept == writing && *begun == first;
+        let position = match self.drafts.iter().position(is_match) {
             Some(position) => position,
             None => {
                 let draft = begin(rejects, &first)?;
-                self.kept.push((writing, first, draft));
-                self.kept.len() - 1
+                self.drafts.push((writing, first, draft));
+                self.drafts.len() - 1
             }
         };
-        let end: &[u8] = if remark.is_empty() { b"" } else { b"\n" };
-        let draft = &mut self.kept[position].2;
-        let written = draft.write_all(&[remark, end].concat());
+        let end: &[u8] = if position_line.is_empty() { b"" } else { b"\n" };
+        let draft = &mut self.drafts[position].2;
+        let written = draft.write_all(&[position_line, end].concat());
         let written = written.and_then(|()| row.text.write_to(draft)).and_then(|()| draft.write_all(b"\n"));
         written.with_context(|| format!("write {}", rejects.display()))
     }
 
-    /// Notes that all rows of a file were tried again.
-    pub(crate) fn tried(&mut self, path: &Path) {
-        self.tried.extend(identity(path));
+    /// Records that all rows of a rejects file were retried.
+    pub(crate) fn retried(&mut self, path: &Path) {
+        self.retried.extend(identity(path));
     }
 
-    /// Gives the kept rows their file; each further header its own. A file that still has others stays as it is, and so does one that
-    /// was tried again where it is not certain that what it had `is_written`.
+    /// Moves the rejects files into place, one for each header. An existing file with other rows is not
+    /// replaced. Nor is one that was retried, unless `is_written` confirms that its rows reached the ledger.
     pub(crate) fn finish(&mut self, is_written: bool) -> anyhow::Result<()> {
         if !is_written {
-            self.tried.clear();
+            self.retried.clear();
         }
         let Some(rejects) = &self.rejects else { return Ok(()) };
         let writing = || format!("write {}", rejects.display());
-        if self.kept.is_empty() && identity(rejects).is_none_or(|found| self.tried.contains(&found)) {
-            let first = beginning(Writing::Utf8, false, b"");
+        if self.drafts.is_empty() && identity(rejects).is_none_or(|found| self.retried.contains(&found)) {
+            let first = preamble(Writing::Utf8, false, b"");
             let draft = begin(rejects, &first)?;
-            self.kept.push((Writing::Utf8, first, draft));
+            self.drafts.push((Writing::Utf8, first, draft));
         }
-        for (_, _, mut file) in std::mem::take(&mut self.kept) {
-            if let Draft::Beside(draft, place) = &mut file {
+        for (_, _, mut file) in std::mem::take(&mut self.drafts) {
+            if let Draft::Temporary(draft, place) = &mut file {
                 let wanted = place.clone();
                 for number in 2_u64.. {
-                    if self.replaces(draft, place).with_context(writing)? {
+                    if self.can_replace(draft, place).with_context(writing)? {
                         break;
                     }
                     *place = numbered(&wanted, number);
                 }
                 if *place != wanted {
                     let (place, wanted) = (place.display(), wanted.display());
-                    self.say(format_args!(
+                    self.report(format_args!(
                         "rejected rows were saved to {place}, because {wanted} contains other rows"
                     ))?;
                 }
@@ -135,9 +139,10 @@ impl Problems {
         Ok(())
     }
 
-    /// Whether no row is lost where a new file takes this place: all that are there were tried again, or are in the new file, too.
-    fn replaces(&self, new: &NamedTempFile, place: &Path) -> io::Result<bool> {
-        if identity(place).is_none_or(|found| self.tried.contains(&found)) {
+    /// Whether a new file can replace this one without losing rows: all its rows were retried, or are in the
+    /// new file too.
+    fn can_replace(&self, new: &NamedTempFile, place: &Path) -> io::Result<bool> {
+        if identity(place).is_none_or(|found| self.retried.contains(&found)) {
             return Ok(true);
         }
         let old = File::open(place)?;
@@ -147,10 +152,10 @@ impl Problems {
     }
 }
 
-/// Refuses a file for rejects that can't be made, before anything is written.
+/// Checks that the rejects file can be created, before anything is written.
 ///
 /// # Errors
-/// If it is a directory, or in none.
+/// If it is a directory, or its directory does not exist.
 pub fn check_rejects(rejects: &Path) -> Result<(), Unusable> {
     if rejects.is_dir() {
         return Err(Unusable(format!("--rejects {}: it is a directory; choose a file", rejects.display())));
@@ -165,26 +170,27 @@ pub fn check_rejects(rejects: &Path) -> Result<(), Unusable> {
     )))
 }
 
-/// Which file a path leads to, if any.
+/// The device and inode of a file, if it exists.
 pub(crate) fn identity(path: &Path) -> Option<(u64, u64)> {
     path.metadata().map(|found| (found.dev(), found.ino())).ok()
 }
 
-/// What stands before kept rows. By the first line the importer knows that the ledger has no row of the file, though it may have equal ones,
-/// whether the mapping says what they are written in, and whether a container's runtime may have written lines among them.
-fn beginning(writing: Writing, is_container_s: bool, header: &[u8]) -> Vec<u8> {
+/// The start of a rejects file. Its first line shows the importer that the ledger has none of its rows
+/// (though it may have equal ones), whether they are in the mapping's encoding, and whether they may include
+/// a container runtime's lines.
+fn preamble(writing: Writing, is_container_log: bool, header: &[u8]) -> Vec<u8> {
     let (mark, first) = match writing {
         Writing::Utf8 => ("\u{feff}", KEPT),
         Writing::Mapped { .. } => ("", KEPT_AS_IS),
     };
-    let of_container = if is_container_s { KEPT_OF_CONTAINER } else { "" };
+    let of_container = if is_container_log { KEPT_OF_CONTAINER } else { "" };
     let end: &[u8] = if header.is_empty() { b"" } else { b"\n" };
     [mark.as_bytes(), first.as_bytes(), of_container.as_bytes(), b"\n", header, end].concat()
 }
 
-fn begin(path: &Path, beginning: &[u8]) -> anyhow::Result<Draft> {
+fn begin(path: &Path, preamble: &[u8]) -> anyhow::Result<Draft> {
     let begun = Draft::create(path, Readers::Owner).and_then(|mut file| {
-        file.write_all(beginning)?;
+        file.write_all(preamble)?;
         Ok(file)
     });
     begun.with_context(|| format!("write {}", path.display()))

@@ -1,4 +1,4 @@
-//! Reads files one after another, and hands on the rows that the ledger does not have.
+//! Reads the files in order, and forwards the rows that the ledger does not have.
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
@@ -13,8 +13,8 @@ use muniment_client::{Client, Prepared};
 use muniment_core::Hash;
 use muniment_intake::{FileError, Former, IntakeError, Position, RowError, RowFault, Rows};
 
-use crate::moments::Presence;
-use crate::named::Named;
+use crate::input_file::InputFile;
+use crate::neighbours::Presence;
 use crate::origin::Origin;
 use crate::problems::{Problems, RowText, identity};
 use crate::recognise::{Found, Recogniser};
@@ -26,75 +26,75 @@ pub(crate) struct Reader {
     pub(crate) client: Client,
     pub(crate) job: Job,
     pub(crate) recogniser: Recogniser,
-    /// Rows that are no records, until it is certain where they stand.
+    /// Bad rows that are held back until their positions are known.
     pub(crate) held: Vec<Held>,
     pub(crate) observer: Arc<dyn Observer>,
     /// Bytes of the files that were read, and of all files.
     pub(crate) bytes: (u64, u64),
     pub(crate) problems: Arc<Mutex<Problems>>,
-    /// Where records go, and what is to be said of each where the ledger does not take it.
+    /// The channel that takes batches of records to the writer.
     pub(crate) records: mpsc::Sender<Vec<Prepared>>,
-    /// Records that go there next.
-    pub(crate) together: Vec<Prepared>,
+    /// The next batch of records.
+    pub(crate) batch: Vec<Prepared>,
     pub(crate) sent: Sender<Sent>,
     pub(crate) spool: Spool,
     pub(crate) counts: Counts,
 }
 
-/// A row that is no record.
+/// A row that produced no record.
 pub(crate) struct Held {
     error: RowError,
     /// The digest of the file up to it.
     digest: Hash,
-    /// Its text, if it is kept for another try.
+    /// Its text, if rejected rows are saved.
     text: Option<RowText>,
 }
 
 /// A file that rows come from.
 pub(crate) struct Source {
     pub(crate) file: PathBuf,
-    /// What its rows mean nothing without.
+    /// The CSV header, which is needed to read its rows.
     pub(crate) header: Vec<u8>,
-    /// Whether their log is a container's.
-    pub(crate) is_container_s: bool,
+    /// Whether it is a container log.
+    pub(crate) is_container_log: bool,
 }
 
-/// Where a record comes from.
+/// The source of a record that was sent, for reporting it if the ledger refuses it.
 pub(crate) struct Sent {
     pub(crate) source: Arc<Source>,
     pub(crate) at: Position,
     pub(crate) text: Option<RowText>,
-    /// What a file of kept rows says of where it stood.
-    pub(crate) remark: Vec<u8>,
+    /// The row's position line for a rejects file.
+    pub(crate) position_line: Vec<u8>,
 }
 
 /// Rows that were read.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Counts {
-    /// All of them.
+    /// All rows.
     pub rows: u64,
-    /// Those that the ledger had.
+    /// Rows that the ledger already had.
     pub known: u64,
-    /// Among these: those that came from other files, and were taken for copies.
+    /// Known rows that were treated as copies of rows from other files.
     pub copied: u64,
-    /// Those that were written though the ledger has equal ones: rotated logs look so, or the user said it.
+    /// Rows written although the ledger has equal ones, because the log looks rotated or the user said so.
     pub repeated: u64,
-    /// Further ones that the mapping passed over.
-    pub passed_over: u64,
-    /// Values that the ledger refuses, and in whose place the mapping says something else.
+    /// Further rows that the mapping skipped.
+    pub skipped: u64,
+    /// Values that the ledger refuses and the mapping replaced.
     pub withheld: u64,
-    /// Among these: exchange IDs that rules version 3 would take as they are.
+    /// Withheld exchange IDs that rules version 3 would accept.
     pub serials: u64,
-    /// Rows of which a field took the mapping's fallback value.
+    /// Rows in which a field took the mapping's fallback value.
     pub fallbacks: u64,
-    /// Stretches of zeros in place of rows.
+    /// Runs of NUL bytes in place of rows.
     pub holes: u64,
 }
 
 impl Counts {
-    /// Adds what the mapping passed over in a file, and what it withheld.
-    pub fn add_passed_over(&mut self, rows: &Rows) {
-        self.passed_over += rows.passed_over();
+    /// Adds a file's counts of skipped rows, replaced values and holes.
+    pub fn add_file(&mut self, rows: &Rows) {
+        self.skipped += rows.skipped();
         self.withheld += rows.withheld();
         self.serials += rows.serials();
         self.fallbacks += rows.fallbacks();
@@ -102,16 +102,16 @@ impl Counts {
     }
 }
 
-/// What is wrong with a file that has lines and no row as the mapping describes them, most likely a mistake in it.
+/// Returns an error message if a file has lines but no row, which is probably a mistake in the mapping.
 #[must_use]
-pub fn without_row(file: &Path, rows: &Rows) -> Option<String> {
-    let (file, untold, remarks) = (file.display(), rows.untold(), rows.remarks());
+pub fn no_rows_message(file: &Path, rows: &Rows) -> Option<String> {
+    let (file, without_selector, remarks) = (file.display(), rows.without_selector(), rows.remarks());
     if !rows.lacks_rows() {
         return None;
     }
-    if untold > 0 {
+    if without_selector > 0 {
         return Some(format!(
-            "{file}: every row was skipped, {untold} of them because no row has the field that the \
+            "{file}: every row was skipped, {without_selector} of them because no row has the field that the \
              mapping's `only` names: correct `only`, or set `remark` to match lines that are not rows"
         ));
     }
@@ -122,37 +122,37 @@ pub fn without_row(file: &Path, rows: &Rows) -> Option<String> {
     ))
 }
 
-/// Rows that are held back at most until it is certain where they stood.
+/// The most bad rows to hold back until their positions are known.
 const HELD_MAX: usize = 256;
 
-/// Records that are handed on at once: one by one they would wake the sender for each.
-pub(crate) const TOGETHER: usize = 256;
+/// The number of records in a batch. Sending them singly would wake the writer for each.
+pub(crate) const BATCH_RECORDS: usize = 256;
 
 /// Why a row was not written, and what to do.
-const DOUBT: &str = "the row has no ID and matches a record in the ledger: pass `--equal-rows same` if it is the same \
+const AMBIGUOUS_ROW: &str = "the row has no ID and matches a record in the ledger: pass `--equal-rows same` if it is the same \
      event, or `--equal-rows other` if not";
 
-/// Nobody takes records any more, and whoever did says why.
+/// The writer has stopped taking records, and reports the reason itself.
 struct Stopped;
 
 impl Reader {
-    /// Reads all files, or up to where the ledger takes no more.
-    pub(crate) fn read(mut self, files: &[Named]) -> anyhow::Result<(Counts, Recogniser)> {
+    /// Reads all files, or until the writer stops.
+    pub(crate) fn read(mut self, files: &[InputFile]) -> anyhow::Result<(Counts, Recogniser)> {
         let read = self.files(files);
-        // What came before an error is good. Where nobody takes it, whoever did says why.
-        drop(self.hand_on());
+        // The rows before an error are valid. If the writer has stopped, it reports why.
+        drop(self.flush());
         read?;
         Ok((self.counts, self.recogniser))
     }
 
-    fn files(&mut self, files: &[Named]) -> anyhow::Result<()> {
+    fn files(&mut self, files: &[InputFile]) -> anyhow::Result<()> {
         for file in files {
             self.report_progress(0);
             match self.file(file) {
                 Ok(Ok(())) => {}
                 Ok(Err(Stopped)) => break,
                 Err(error) => {
-                    // What is wrong with the mapping or the call is wrong for every file.
+                    // An error in the mapping or the arguments affects every file.
                     let ends_all = matches!(error.downcast_ref(), Some(FileError::Citation { .. }));
                     if self.job.strict || ends_all || !error.is::<FileError>() {
                         return Err(error);
@@ -165,12 +165,12 @@ impl Reader {
         Ok(())
     }
 
-    fn file(&mut self, file: &Named) -> anyhow::Result<Result<(), Stopped>> {
+    fn file(&mut self, file: &InputFile) -> anyhow::Result<Result<(), Stopped>> {
         let path = file.path.as_path();
         let mut rows =
             Rows::open(path, &self.job.mapping, self.job.import.clone())?.growing(!self.job.complete);
         let is_rejects = |rejects: &PathBuf| identity(rejects) == identity(path);
-        if !rows.were_kept() && self.job.rejects.as_ref().is_some_and(is_rejects) {
+        if !rows.is_rejects_file() && self.job.rejects.as_ref().is_some_and(is_rejects) {
             let what = "--rejects would overwrite this log: choose another file";
             return Err(Unusable(format!("{}: {what}", path.display())).into());
         }
@@ -180,11 +180,11 @@ impl Reader {
             self.bad_file(format_args!("{}: {what}", path.display()))?;
         }
         let read = self.rows(&mut rows, path);
-        if rows.were_kept() && matches!(read, Ok(Ok(()))) {
-            self.problems.lock().unwrap_or_else(PoisonError::into_inner).tried(path);
+        if rows.is_rejects_file() && matches!(read, Ok(Ok(()))) {
+            self.problems.lock().unwrap_or_else(PoisonError::into_inner).retried(path);
         }
-        self.counts.add_passed_over(&rows);
-        if let Some(what) = without_row(path, &rows).filter(|_| matches!(read, Ok(Ok(())))) {
+        self.counts.add_file(&rows);
+        if let Some(what) = no_rows_message(path, &rows).filter(|_| matches!(read, Ok(Ok(())))) {
             self.bad_file(what)?;
         }
         if matches!(read, Ok(Ok(()))) {
@@ -194,12 +194,12 @@ impl Reader {
     }
 
     fn rows(&mut self, rows: &mut Rows, path: &Path) -> anyhow::Result<Result<(), Stopped>> {
-        let (header, is_kept) = (rows.header().to_vec(), rows.were_kept());
-        let is_container_s = rows.is_container_s();
-        let source = Arc::new(Source { file: path.to_owned(), header, is_container_s });
-        // The next row of a pipe may be written in hours.
+        let (header, is_rejects_file) = (rows.header().to_vec(), rows.is_rejects_file());
+        let is_container_log = rows.is_container_log();
+        let source = Arc::new(Source { file: path.to_owned(), header, is_container_log });
+        // A pipe's next row may not arrive for hours.
         let is_live = !std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file());
-        self.recogniser.begin(is_kept);
+        self.recogniser.begin(is_rejects_file);
         while let Some(row) = rows.next() {
             self.counts.rows += 1;
             if self.counts.rows.is_multiple_of(1_000) {
@@ -208,31 +208,31 @@ impl Reader {
             match row {
                 Ok(mut row) => {
                     if let Some(id) = row.refused_id.take() {
-                        self.recogniser.key.name_exchange(&mut row.record, &id);
+                        self.recogniser.key.withhold_exchange(&mut row.record, &id);
                     }
                     for Former { record, refused_id } in &mut row.formers {
-                        refused_id.iter().for_each(|id| self.recogniser.key.name_exchange(record, id));
+                        refused_id.iter().for_each(|id| self.recogniser.key.withhold_exchange(record, id));
                     }
-                    // The files of a container's log that were joined, because it was rotated within a row.
+                    // A container log that was rotated within a row may have been concatenated again.
                     for digest in rows.digests_if_rotated().collect::<Vec<_>>() {
                         if self.recogniser.has_at(&digest, &row)? {
-                            rows.go_on_as_rotated(digest);
+                            rows.continue_as_rotated(digest);
                             break;
                         }
                     }
                     let text = self.text(rows)?;
-                    self.recogniser.take(row, rows.digest(), text, rows.remark())?;
+                    self.recogniser.add_row(row, rows.digest(), text, rows.position_line())?;
                 }
                 Err(IntakeError::Row(error)) => {
-                    if matches!(error.fault, RowFault::Rest) {
+                    if matches!(error.fault, RowFault::MayBeTail) {
                         self.recogniser.begins_within_row();
                     }
-                    self.no_record(error, rows, &source)?;
+                    self.bad_row(error, rows, &source)?;
                     continue;
                 }
                 Err(IntakeError::File(error)) => {
-                    // What came before is good.
-                    if let Err(stopped) = self.last(&source)? {
+                    // The rows before the error are valid.
+                    if let Err(stopped) = self.finish_file(&source)? {
                         return Ok(Err(stopped));
                     }
                     return Err(error.into());
@@ -241,11 +241,11 @@ impl Reader {
             if let Err(stopped) = self.send(&source)? {
                 return Ok(Err(stopped));
             }
-            if is_live && self.hand_on().is_err() {
+            if is_live && self.flush().is_err() {
                 return Ok(Err(Stopped));
             }
         }
-        self.last(&source)
+        self.finish_file(&source)
     }
 
     /// `read` is how many bytes of the current file were read.
@@ -254,12 +254,12 @@ impl Reader {
         self.observer.progress(Progress::Importing { bytes: before + read, total, rows: self.counts.rows });
     }
 
-    /// The text of the row read last, if rejected rows are kept.
+    /// The text of the current row, if rejected rows are saved.
     fn text(&mut self, rows: &Rows) -> anyhow::Result<Option<RowText>> {
         if self.job.rejects.is_none() {
             return Ok(None);
         }
-        let row = rows.to_keep();
+        let row = rows.for_rejects();
         let text = self
             .spool
             .put(&row)
@@ -267,101 +267,103 @@ impl Reader {
         Ok(Some(RowText { writing: rows.writing().of_row(&row), text }))
     }
 
-    fn last(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
+    fn finish_file(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
         self.recogniser.end()?;
-        self.name_held(source)?;
+        self.report_held(source)?;
         if let Err(stopped) = self.send(source)? {
             return Ok(Err(stopped));
         }
-        // The next file may be a pipe that says nothing for hours.
-        Ok(self.hand_on())
+        // The next file may be a pipe that is idle for hours.
+        Ok(self.flush())
     }
 
-    /// Takes the row read last, which is no record: it is named, and kept for another try with the place where it stands in its log. If
-    /// somebody did that before and corrected it, the ledger has it.
-    fn no_record(&mut self, error: RowError, rows: &Rows, source: &Source) -> anyhow::Result<()> {
-        // The rest of a row comes with its log, as does what only the log can tell, and what is too long is nowhere else.
-        let is_whole = !matches!(
+    /// Reports the current row, which is bad, and saves it with its position in its log. If the user has
+    /// already corrected and imported it, it counts as known.
+    fn bad_row(&mut self, error: RowError, rows: &Rows, source: &Source) -> anyhow::Result<()> {
+        // Do not save rows that need their log to be completed or interpreted, or that are too long to have
+        // been read whole.
+        let can_save = !matches!(
             error.fault,
             RowFault::Unfinished
-                | RowFault::Cut
-                | RowFault::EitherLine
+                | RowFault::IncompleteLine
+                | RowFault::AmbiguousLine
                 | RowFault::OpenQuoteAtEnd
                 | RowFault::LongRow { .. }
                 | RowFault::FarTooLarge
         );
-        let text = if is_whole { self.text(rows)? } else { None };
-        if self.job.strict || rows.were_kept() {
+        let text = if can_save { self.text(rows)? } else { None };
+        if self.job.strict || rows.is_rejects_file() {
             if let RowFault::LongRow { .. } = error.fault {
-                // The file stays as it is: nothing else has the rows within.
+                // Stop, so that the file is not replaced. No other file has the rows within this one.
                 return Err(Unusable(error.to_string()).into());
             }
             self.unreadable(&error)?;
             let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
-            return problems.keep(source, rows.remark(), text.as_ref());
+            return problems.save_reject(source, rows.position_line(), text.as_ref());
         }
         self.held.push(Held { error, digest: rows.digest(), text });
-        if self.recogniser.knows_places() || self.held.len() > HELD_MAX {
-            self.name_held(source)?;
+        if self.recogniser.knows_positions() || self.held.len() > HELD_MAX {
+            self.report_held(source)?;
         }
         Ok(())
     }
 
-    fn name_held(&mut self, source: &Source) -> anyhow::Result<()> {
+    fn report_held(&mut self, source: &Source) -> anyhow::Result<()> {
         for Held { error, digest, text } in std::mem::take(&mut self.held) {
-            if self.recogniser.was_mended(&digest)? {
+            if self.recogniser.was_corrected(&digest)? {
                 self.counts.known += 1;
                 continue;
             }
             self.unreadable(&error)?;
             let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
-            problems.keep(source, &self.recogniser.remark(&digest), text.as_ref())?;
+            problems.save_reject(source, &self.recogniser.bad_row_position_line(&digest), text.as_ref())?;
         }
         Ok(())
     }
 
-    /// Names a file of which rows were not read.
+    /// Reports a file that was not read completely.
     fn bad_file(&self, what: impl Display) -> anyhow::Result<()> {
         let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
         problems.files += 1;
-        problems.say(what)
+        problems.report(what)
     }
 
-    /// Names a row that is no record.
+    /// Reports a row that produced no record.
     fn unreadable(&self, error: &RowError) -> anyhow::Result<()> {
         if self.job.strict {
             return Err(Unusable(error.to_string()).into());
         }
         let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
         problems.unreadable += 1;
-        problems.say(error)
+        problems.report(error)
     }
 
-    /// Names a row of which nobody can tell whether the ledger has it.
-    fn doubtful(&self, found: &Found, source: &Source) -> anyhow::Result<()> {
+    /// Reports a row that the ledger may or may not have.
+    fn ambiguous(&self, found: &Found, source: &Source) -> anyhow::Result<()> {
         let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
-        problems.doubtful += 1;
-        problems.say(format_args!("{}: {}: {DOUBT}", source.file.display(), found.at))?;
-        problems.keep(source, &self.recogniser.remark_of(found.origin), found.text.as_ref())
+        problems.ambiguous += 1;
+        problems.report(format_args!("{}: {}: {AMBIGUOUS_ROW}", source.file.display(), found.at))?;
+        problems.save_reject(source, &self.recogniser.position_line(found.origin), found.text.as_ref())
     }
 
     /// Reports a row that the ledger does not have, and that must not be written.
     fn unwritable(&self, error: &RowError, found: &Found, source: &Source) -> anyhow::Result<()> {
         self.unreadable(error)?;
         let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
-        problems.keep(source, &self.recogniser.remark_of(found.origin), found.text.as_ref())
+        problems.save_reject(source, &self.recogniser.position_line(found.origin), found.text.as_ref())
     }
 
     /// Sends the records that the ledger does not have.
     fn send(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
-        while let Some(mut found) = self.recogniser.next_certain()? {
+        while let Some(mut found) = self.recogniser.next_decided()? {
             match (found.presence, self.job.equal_rows) {
                 (Presence::Known, _) => {
                     self.counts.known += 1;
-                    self.counts.copied += u64::from(found.is_of_another);
-                    if found.origin.is_some_and(Origin::was_mended) {
-                        // Another file had it, too, and names it again where nothing says that it was corrected.
-                        self.recogniser.is_same(&found)?;
+                    self.counts.copied += u64::from(found.is_from_other_file);
+                    if found.origin.is_some_and(Origin::was_corrected) {
+                        // Another file had the row too, and would report it again unless it is marked as
+                        // corrected.
+                        self.recogniser.mark_same(&found)?;
                     }
                     continue;
                 }
@@ -374,14 +376,15 @@ impl Reader {
                 (Presence::Repeated, None) | (_, Some(EqualRows::Other)) => {
                     self.counts.repeated += u64::from(found.unwritable.is_none());
                 }
-                (Presence::Doubtful, None) => {
-                    self.doubtful(&found, source)?;
+                (Presence::Ambiguous, None) => {
+                    self.ambiguous(&found, source)?;
                     continue;
                 }
-                (Presence::Repeated | Presence::Doubtful | Presence::Copied, answer) => {
-                    // A corrected row is named again where nothing says that its place was answered, too.
-                    if answer.is_some() || found.presence == Presence::Copied {
-                        self.recogniser.is_same(&found)?;
+                (Presence::Repeated | Presence::Ambiguous | Presence::Copied, decision) => {
+                    // A corrected row would be reported again unless the decision is also stored for its
+                    // position.
+                    if decision.is_some() || found.presence == Presence::Copied {
+                        self.recogniser.mark_same(&found)?;
                     }
                     self.counts.known += 1;
                     self.counts.copied += 1;
@@ -392,14 +395,18 @@ impl Reader {
                 self.unwritable(error, &found, source)?;
                 continue;
             }
-            let blind = self.recogniser.place(&mut found)?;
+            let blind = self.recogniser.assign_position(&mut found)?;
             let Found { record, at, text, origin, .. } = found;
             let prepared = self.client.prepare_with(*record, blind)?;
-            let sent =
-                Sent { source: Arc::clone(source), at, text, remark: self.recogniser.remark_of(origin) };
-            self.together.push(prepared);
+            let sent = Sent {
+                source: Arc::clone(source),
+                at,
+                text,
+                position_line: self.recogniser.position_line(origin),
+            };
+            self.batch.push(prepared);
             let is_stopped =
-                self.sent.send(sent).is_err() || self.together.len() >= TOGETHER && self.hand_on().is_err();
+                self.sent.send(sent).is_err() || self.batch.len() >= BATCH_RECORDS && self.flush().is_err();
             if is_stopped {
                 return Ok(Err(Stopped));
             }
@@ -407,10 +414,10 @@ impl Reader {
         Ok(Ok(()))
     }
 
-    fn hand_on(&mut self) -> Result<(), Stopped> {
-        match std::mem::take(&mut self.together) {
-            together if together.is_empty() => Ok(()),
-            together => block_on(self.records.send(together)).map_err(|_| Stopped),
+    fn flush(&mut self) -> Result<(), Stopped> {
+        match std::mem::take(&mut self.batch) {
+            batch if batch.is_empty() => Ok(()),
+            batch => block_on(self.records.send(batch)).map_err(|_| Stopped),
         }
     }
 }

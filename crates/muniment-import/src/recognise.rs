@@ -1,12 +1,12 @@
-//! Which rows of a file are in the ledger already.
+//! Decides which rows of a file are already in the ledger.
 //!
-//! A row whose exchange has an id of its own is there when an equal one is. A row without an id is there when it was read from this
-//! log. A log is renamed, packed, copied and grows, so neither its file's name nor its length says which it is: a row is known by all
-//! that stands in its file up to it.
+//! A row with an exchange ID is there if an equal record is. A row without an ID is there if it was imported
+//! from this log. Logs are renamed, compressed, copied and appended to, so neither a file's name nor its
+//! length identifies the log. A row is identified by the file's whole content up to it.
 //!
-//! So two files are one log where one begins with all of the other. Where two begin alike and then part, the ledger has the rows that
-//! they share from the other one: whether they are the same accesses is as doubtful as with other equal rows of two files
-//! ([`crate::moments`]).
+//! So two files are one log if one starts with all of the other. If two start alike and then diverge, the
+//! ledger has their shared rows from the other file. Whether those are the same accesses is as ambiguous as
+//! for any equal rows of two files ([`crate::neighbours`]).
 
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::io;
@@ -14,101 +14,105 @@ use std::path::Path;
 
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{Blind, Hash, RulesVersion};
-use muniment_intake::event::{self, MADE};
+use muniment_intake::event::{self, GENERATED};
 use muniment_intake::{Position, Row, RowError};
 
 use crate::Job;
-use crate::answers::Answers;
+use crate::cache::Events;
 use crate::key::{ImportKey, Name};
-use crate::known::Events;
-use crate::moments::{Beside, Moments, Presence};
+use crate::neighbours::{FileKind, Neighbours, Presence};
 use crate::origin::{BEGINNING, Fingerprint, Origin, followed, seen, written};
 use crate::problems::RowText;
+use crate::same_rows::SameRows;
 use crate::server_name;
 use crate::tally::Tally;
 
-/// Rows without ids by which a file is told from others that begin alike: those that have more in common are one log.
+/// The number of rows without IDs that distinguish files with the same start. Files that share more are one
+/// log.
 const FIRST_ROWS: usize = 256;
 
-/// What the ledger has, and what this import added.
+/// Recognises rows from the ledger's records and from those that this import added.
 pub(crate) struct Recogniser {
     events: Events,
     /// The catalogue entries and authorisations that other bureaus recorded in this bureau's names.
     taken_over: HashSet<Name>,
-    /// Of each event without an id that was met: how often it is there by now, the last file that had it, and how often that one did.
+    /// For each event without an ID that was read: its count in the ledger so far, the last file that had it,
+    /// and its count in that file.
     met: Tally<3>,
-    /// The rows that this import wrote, each by what no other row has: its event if it has an id, else its place in its file; with the
-    /// file that had it.
+    /// The rows that this import wrote, with the number of their file. The key is the event if the row has an
+    /// ID, and otherwise its position in its file.
     written: Tally<1>,
-    /// What it added by which files are told apart.
+    /// The position markers that this import added, which distinguish files.
     firsts: Tally<1>,
-    /// Of each stream that is written to, its next sequence.
+    /// The next sequence number of each stream that this import writes to.
     next: HashMap<String, u32>,
-    answers: Answers,
+    same_rows: SameRows,
     pub(crate) key: ImportKey,
-    /// Tells this mapping's logs from those of other servers, which may read alike.
+    /// Distinguishes this mapping's logs from those of other servers, which may have equal rows.
     server: Name,
-    /// Names how this import makes records of rows: its mapping, and whether the rules take serial numbers.
+    /// Identifies how this import makes records of rows: its mapping, and whether the rules accept serial
+    /// numbers.
     reading: Fingerprint,
     file: u32,
-    /// Rows that were kept, by their place in their log.
-    kept: Tally<1>,
-    /// Of each event that somebody corrected, which file it came from first.
+    /// The rows read from rejects files, by their position in their log.
+    rejects_seen: Tally<1>,
+    /// For each corrected event, the first file that it came from.
     corrected: Tally<2>,
-    /// Of events with IDs that another reading wrote, the row that each stands for.
+    /// For each event with an ID that was written under another `reading`, the row that it is matched to.
     taken: Tally<2>,
-    /// Where the file's rows go.
+    /// The stream for the current file's rows.
     stream: String,
-    /// Tells the file from others that begin alike.
+    /// Distinguishes the file from others with the same start.
     branch: Name,
-    beside: Beside,
-    /// The file's first rows, until there are enough of them to tell which file it is.
+    file_kind: FileKind,
+    /// The file's first rows, held until there are enough to identify the log.
     first: Option<Vec<Found>>,
-    /// Whether the file gives its exchanges ids, as far as it was read.
+    /// Whether any row of the file so far has an exchange ID.
     has_ids: bool,
     /// Digest of the file up to its first record.
     first_record: Option<Hash>,
-    /// Rows that are judged next, each with the one before it.
+    /// The rows to judge next, each with its predecessor's fingerprint.
     unjudged: VecDeque<(Found, Fingerprint)>,
-    moments: Moments,
-    /// Whether `moments` is still to be told that the file has ended.
+    neighbours: Neighbours,
+    /// Whether the file has ended and `neighbours` is not flushed yet.
     is_at_end: bool,
-    certain: VecDeque<Found>,
+    decided: VecDeque<Found>,
 }
 
-/// A row, and what was found of it.
+/// A row, and whether the ledger has it.
 pub(crate) struct Found {
     /// The row's record. It is large, and the row passes through many queues.
     pub(crate) record: Box<Record>,
     /// Where it begins in its file.
     pub(crate) at: Position,
-    /// Its text, if rejected rows are kept.
+    /// Its text, if rejected rows are saved.
     pub(crate) text: Option<RowText>,
-    /// Whether the rest of it may still be to come.
+    /// Whether the row may still be being written.
     pub(crate) is_unfinished: bool,
     /// Why it must not be written.
     pub(crate) unwritable: Option<Box<RowError>>,
     /// Whether the ledger has it.
     pub(crate) presence: Presence,
-    /// Whether it has it without an id from another file of this import.
-    pub(crate) is_of_another: bool,
+    /// Whether the row has no ID and this import wrote it from another file.
+    pub(crate) is_from_other_file: bool,
     event: Name,
-    /// The same with its citation.
+    /// The event's name including its citation.
     cited: Name,
-    /// The events without IDs that earlier imports may have made of the row and that the ledger has, each with both names.
+    /// The events without IDs that earlier imports may have made of the row and that the ledger has, each
+    /// with both names.
     formers: Vec<(Name, Name)>,
     /// Digest of the file up to it.
     digest: Hash,
-    /// Where it stands; not known before it is judged, unless it was kept.
+    /// Its position. It is unknown until the row is judged, unless the row is from a rejects file.
     pub(crate) origin: Option<Origin>,
 }
 
-/// What became of the rows that an import wrote.
+/// The result of reading back the rows that an import wrote.
 #[derive(Default)]
 pub(crate) struct ReadBack {
-    /// Those that the ledger does not have.
+    /// Rows that the ledger does not have.
     pub(crate) missing: u64,
-    /// Those that it has once more than this import knows of: another one wrote them at the same time.
+    /// Rows that the ledger has more often than expected, because a concurrent import wrote them too.
     pub(crate) doubled: u64,
 }
 
@@ -128,75 +132,75 @@ impl Recogniser {
             written: Tally::temporary(dir)?,
             firsts: Tally::temporary(dir)?,
             next: HashMap::new(),
-            answers: Answers::open(dir)?,
+            same_rows: SameRows::open(dir)?,
             server: key.name(b"server", &server_name::encode(&job.mapping.constants())),
             reading: key
                 .fingerprint(&key.name(b"reading", &[u8::from(takes_serials)]), &job.mapping.digest()),
             key,
             file: 0,
-            kept: Tally::temporary(dir)?,
+            rejects_seen: Tally::temporary(dir)?,
             corrected: Tally::temporary(dir)?,
             taken: Tally::temporary(dir)?,
             stream: String::new(),
             branch: Name::default(),
-            beside: Beside::Log,
+            file_kind: FileKind::Log,
             first: None,
             has_ids: false,
             first_record: None,
             unjudged: VecDeque::new(),
-            moments: Moments::default(),
+            neighbours: Neighbours::default(),
             is_at_end: false,
-            certain: VecDeque::new(),
+            decided: VecDeque::new(),
         })
     }
 
-    /// Begins with another file; `is_kept` says that its rows were kept because the ledger did not have them.
-    pub(crate) fn begin(&mut self, is_kept: bool) {
+    /// Starts the next file.
+    pub(crate) fn begin(&mut self, is_rejects_file: bool) {
         self.file += 1;
         self.stream.clear();
-        self.branch = self.key.name(b"branch", &[&self.server[..], &[u8::from(is_kept)]].concat());
-        self.beside = if is_kept { Beside::Kept } else { Beside::Log };
+        self.branch = self.key.name(b"branch", &[&self.server[..], &[u8::from(is_rejects_file)]].concat());
+        self.file_kind = if is_rejects_file { FileKind::Rejects } else { FileKind::Log };
         (self.first, self.has_ids, self.first_record) = (Some(Vec::new()), false, None);
     }
 
-    /// The file begins within a row: the one behind that is not the first of its log.
+    /// Records that the file starts within a row, so that the next row is not the first of its log.
     pub(crate) fn begins_within_row(&mut self) {
-        self.beside = self.beside.max(Beside::Branch);
+        self.file_kind = self.file_kind.max(FileKind::Branch);
     }
 
-    /// Whether it is certain where the file's rows stand, or of no matter.
-    pub(crate) const fn knows_places(&self) -> bool {
+    /// Whether the positions of the file's rows are known, or do not matter.
+    pub(crate) const fn knows_positions(&self) -> bool {
         self.has_ids || self.first.is_none()
     }
 
-    /// What a file of kept rows says of one that is no record yet, with the digest of its own file up to it: what it becomes is known when
-    /// its log comes again.
-    pub(crate) fn remark(&self, digest: &Hash) -> Vec<u8> {
-        let origin = self.knows_places().then(|| self.mended(digest, self.first_record));
-        self.remark_of(origin)
+    /// The position line for a bad row, given the digest of its file up to it. It lets a later import of the
+    /// log recognise the corrected row.
+    pub(crate) fn bad_row_position_line(&self, digest: &Hash) -> Vec<u8> {
+        let origin = self.knows_positions().then(|| self.bad_row_origin(digest, self.first_record));
+        self.position_line(origin)
     }
 
-    /// What a file of kept rows says of one that stood there.
-    pub(crate) fn remark_of(&self, origin: Option<Origin>) -> Vec<u8> {
-        origin.map(|origin| origin.remark(&self.server)).unwrap_or_default()
+    /// The position line for a row with this origin.
+    pub(crate) fn position_line(&self, origin: Option<Origin>) -> Vec<u8> {
+        origin.map(|origin| origin.position_line(&self.server)).unwrap_or_default()
     }
 
-    /// Whether the ledger has a row that is no record, because somebody corrected it.
-    pub(crate) fn was_mended(&self, digest: &Hash) -> io::Result<bool> {
-        // It may have been named when the file had no record yet.
+    /// Whether the ledger has a bad row because the user corrected it.
+    pub(crate) fn was_corrected(&self, digest: &Hash) -> io::Result<bool> {
+        // The row may have been reported before the file had any record.
         for first in [self.first_record, None] {
-            let place = self.mended(digest, first).of_mended();
-            if self.knows_places() && (self.tells(&place)? || self.answers.has(&place)?) {
+            let position = self.bad_row_origin(digest, first).corrected_name();
+            if self.knows_positions() && (self.has_marker(&position)? || self.same_rows.has(&position)?) {
                 return Ok(true);
             }
         }
         Ok(false)
     }
 
-    /// Where a row stands that is no record, in a file that has this digest up to its first one.
-    fn mended(&self, digest: &Hash, first_record: Option<Hash>) -> Origin {
+    /// The origin of a bad row in a file that has the digest `first_record` up to its first record.
+    fn bad_row_origin(&self, digest: &Hash, first_record: Option<Hash>) -> Origin {
         let first = first_record.map_or_else(Vec::new, |first| first.0.to_vec());
-        Origin::mended(
+        Origin::corrected(
             self.fingerprint(digest),
             self.key.name(b"begins", &[&self.branch[..], &first].concat()),
         )
@@ -212,15 +216,15 @@ impl Recogniser {
         Ok(false)
     }
 
-    /// Takes a row with the digest of its file up to it and, if it was kept, what its file says of it.
-    pub(crate) fn take(
+    /// Adds a row, with the digest of its file up to it, and its position line if it is from a rejects file.
+    pub(crate) fn add_row(
         &mut self,
         row: Row,
         digest: Hash,
         text: Option<RowText>,
-        remark: &[u8],
+        position_line: &[u8],
     ) -> io::Result<()> {
-        let origin = Origin::of_remark(remark, &self.server);
+        let origin = Origin::from_position_line(position_line, &self.server);
         let Row { record, at, is_unfinished, formers: earlier, unwritable, .. } = row;
         let mut record = Box::new(record);
         let (event, cited) = self.key.event(&mut record);
@@ -231,7 +235,7 @@ impl Recogniser {
         let has_id = event::has_id(&mut record);
         self.has_ids |= has_id;
         let presence = Presence::Absent;
-        let is_of_another = false;
+        let is_from_other_file = false;
         let mut is_known_by_id = has_id && (self.has(&event)? || self.taken_over.contains(&event));
         if is_known_by_id {
             self.stands_for(&event, &event)?;
@@ -255,7 +259,7 @@ impl Recogniser {
             is_unfinished,
             unwritable,
             presence,
-            is_of_another,
+            is_from_other_file,
             event,
             cited,
             formers,
@@ -264,11 +268,11 @@ impl Recogniser {
         };
         if found.formers.is_empty() && (has_id || is_known_by_id) {
             found.presence = if is_known_by_id { Presence::Known } else { Presence::Absent };
-            self.certain.push_back(found);
+            self.decided.push_back(found);
         } else if let Some(first) = &mut self.first {
             first.push(found);
             if first.len() == FIRST_ROWS {
-                self.settle()?;
+                self.identify_log()?;
             }
         } else {
             self.unjudged.push_back((found, Fingerprint::default()));
@@ -276,47 +280,48 @@ impl Recogniser {
         Ok(())
     }
 
-    /// Whether another release, mapping or rules version wrote the event `former`, and it stands for the row that is
-    /// `event` now. It stands for one row only, the first that asks: rows that differ now are different accesses.
+    /// Whether another release, mapping or rules version wrote the event `former`, and it matches the row
+    /// that is `event` now. It matches only the first such row, because rows that differ now are different
+    /// accesses.
     fn stands_for(&mut self, former: &Name, event: &Name) -> io::Result<bool> {
-        let is_there = self.events.get(former)? != [0] || self.taken_over.contains(former);
-        if !is_there || self.events.get(&written(self.reading, former))? != [0] {
+        let is_present = self.events.get(former)? != [0] || self.taken_over.contains(former);
+        if !is_present || self.events.get(&written(self.reading, former))? != [0] {
             return Ok(false);
         }
         let row = std::array::from_fn(|half| u32::from_be_bytes(event.as_chunks().0[half]));
         Ok(self.taken.set_once(former, row)?.is_none_or(|first| first == row))
     }
 
-    /// Ends a file: no row is held back any longer.
+    /// Ends a file, and releases all rows that are held back.
     pub(crate) fn end(&mut self) -> io::Result<()> {
         self.is_at_end = true;
-        self.settle()
+        self.identify_log()
     }
 
-    /// The next row about which it is certain, in their order among those with ids and those without. None is judged sooner than it has to
-    /// be: it counts whether the equal ones before it were written.
-    pub(crate) fn next_certain(&mut self) -> io::Result<Option<Found>> {
-        while self.certain.is_empty() {
-            let certain = match self.unjudged.pop_front() {
+    /// Returns the next decided row. Rows with IDs keep their order, as do rows without. A row is judged as
+    /// late as possible, because it matters whether equal rows before it were written.
+    pub(crate) fn next_decided(&mut self) -> io::Result<Option<Found>> {
+        while self.decided.is_empty() {
+            let decided = match self.unjudged.pop_front() {
                 Some((found, before)) => self.judge(found, before)?,
-                None if std::mem::take(&mut self.is_at_end) => self.moments.end(),
+                None if std::mem::take(&mut self.is_at_end) => self.neighbours.end(),
                 None => break,
             };
-            self.certain.extend(certain);
+            self.decided.extend(decided);
         }
-        Ok(self.certain.pop_front())
+        Ok(self.decided.pop_front())
     }
 
-    /// Finds out which log it is, so that its first rows can be judged.
-    fn settle(&mut self) -> io::Result<()> {
+    /// Identifies the log, so that its first rows can be judged.
+    fn identify_log(&mut self) -> io::Result<()> {
         let Some(first) = self.first.take() else { return Ok(()) };
         let mut shared = 0;
-        while let Some(next) = self.parting(&first)? {
+        while let Some(next) = self.divergence(&first)? {
             self.branch = self.key.name(b"branch", &[&self.branch[..], &first[next].digest.0].concat());
-            self.beside = self.beside.max(Beside::Branch);
+            self.file_kind = self.file_kind.max(FileKind::Branch);
             shared = next;
         }
-        self.moments = Moments::new(self.beside, shared);
+        self.neighbours = Neighbours::new(self.file_kind, shared);
         let mut before = BEGINNING;
         for found in first {
             let row = self.fingerprint(&found.digest);
@@ -326,60 +331,61 @@ impl Recogniser {
         Ok(())
     }
 
-    /// The row by which a file parts from another one that the ledger has: after the last one that they share, that one goes on, too.
-    fn parting(&self, first: &[Found]) -> io::Result<Option<usize>> {
+    /// The index of the row at which the file diverges from another one in the ledger, if both continue after
+    /// their last shared row.
+    fn divergence(&self, first: &[Found]) -> io::Result<Option<usize>> {
         let Some(last) = self.last_seen(first)? else { return Ok(None) };
-        // What there is of an unfinished row is no other row.
-        let goes_on = first.get(last + 1).is_some_and(|next| !next.is_unfinished);
-        let parts = goes_on && self.tells(&followed(self.fingerprint(&first[last].digest)))?;
-        Ok(parts.then_some(last + 1))
+        // An unfinished row does not count as a different row.
+        let continues = first.get(last + 1).is_some_and(|next| !next.is_unfinished);
+        let diverges = continues && self.has_marker(&followed(self.fingerprint(&first[last].digest)))?;
+        Ok(diverges.then_some(last + 1))
     }
 
     /// The last of a file's first rows that the ledger has from it.
     fn last_seen(&self, first: &[Found]) -> io::Result<Option<usize>> {
         for (position, found) in first.iter().enumerate().rev() {
-            if self.tells(&seen(self.fingerprint(&found.digest)))? {
+            if self.has_marker(&seen(self.fingerprint(&found.digest)))? {
                 return Ok(Some(position));
             }
         }
         Ok(None)
     }
 
-    /// Whether the ledger has a row without an id, as far as it can be told without the rows beside it.
+    /// Judges whether the ledger has a row without an ID, as far as possible without its neighbours.
     fn judge(&mut self, mut found: Found, before: Fingerprint) -> io::Result<Vec<Found>> {
-        let was_kept = found.origin.is_some();
+        let is_from_rejects = found.origin.is_some();
         let origin = Origin { before, row: self.fingerprint(&found.digest) };
         let origin = *found.origin.get_or_insert(origin);
         let name = written(origin.row, &found.event);
-        let (place, is_there) = if origin.was_mended() {
-            (origin.of_mended(), self.tells(&origin.of_mended())?)
+        let (position, is_present) = if origin.was_corrected() {
+            (origin.corrected_name(), self.has_marker(&origin.corrected_name())?)
         } else {
             (name, self.has(&name)?)
         };
-        found.is_of_another = ![0, self.file].contains(&self.written.get(&name)?[0]);
-        // Of two nights' rejects that were joined, or came beside each other.
-        let is_repeated = was_kept && self.kept.set_once(&place, [1])?.is_some();
+        found.is_from_other_file = ![0, self.file].contains(&self.written.get(&name)?[0]);
+        // The row may be in the rejects files of two imports, concatenated or imported together.
+        let is_repeated = is_from_rejects && self.rejects_seen.set_once(&position, [1])?.is_some();
         if is_repeated {
-            // Whether the ledger takes the first one is not known yet: nothing is remembered of its place.
+            // The ledger may still refuse the first copy, so store nothing about this position.
             found.origin = None;
         }
-        // Of a log and of an export of it.
+        // The same row may have been corrected for a log and for an export of it.
         let source = std::array::from_fn(|half| u32::from_be_bytes(origin.before.as_chunks().0[half]));
-        let is_of_another = origin.was_mended()
+        let is_from_other_file = origin.was_corrected()
             && self.corrected.set_once(&found.event, source)?.is_some_and(|first| first != source);
         let [count, file, nth] = self.met(&found.event)?;
         let nth = if file == self.file { nth + 1 } else { 1 };
         self.met.set(&found.event, [count, self.file, nth])?;
-        // No file has it otherwise.
+        // If the event is not in the ledger, no file's row can be.
         let is_known = count > 0;
-        // Of a file of rejects that has it twice the ledger may have both.
-        let was_asked = was_kept && !origin.was_mended();
-        let presence = if is_repeated || is_known && (is_there || event::has_id(&mut found.record)) {
+        // If a rejects file has the row twice, the ledger may have both.
+        let was_ambiguous = is_from_rejects && !origin.was_corrected();
+        let presence = if is_repeated || is_known && (is_present || event::has_id(&mut found.record)) {
             Presence::Known
-        } else if is_known && self.was_answered(origin, (found.event, found.cited))? {
+        } else if is_known && self.was_declared_same(origin, (found.event, found.cited))? {
             Presence::Copied
-        } else if is_known && (nth <= count || was_asked) || is_of_another {
-            Presence::Doubtful
+        } else if is_known && (nth <= count || was_ambiguous) || is_from_other_file {
+            Presence::Ambiguous
         } else {
             Presence::Absent
         };
@@ -387,52 +393,53 @@ impl Recogniser {
         for former in std::mem::take(&mut found.formers) {
             found.presence = found.presence.max(self.former_presence(former, origin)?);
         }
-        Ok(self.moments.take(found))
+        Ok(self.neighbours.push(found))
     }
 
-    /// Whether the user said that a row is the same as another one. Releases noted that under the name with the citation.
-    fn was_answered(&self, origin: Origin, (event, cited): (Name, Name)) -> io::Result<bool> {
-        Ok(self.answers.has(&written(origin.row, &event))?
-            || self.answers.has(&written(origin.row, &cited))?)
+    /// Whether the user declared a row the same as another one. Earlier releases stored that under the name
+    /// with the citation.
+    fn was_declared_same(&self, origin: Origin, (event, cited): (Name, Name)) -> io::Result<bool> {
+        Ok(self.same_rows.has(&written(origin.row, &event))?
+            || self.same_rows.has(&written(origin.row, &cited))?)
     }
 
     /// Whether the ledger has a row as an event that an earlier import made of it.
     fn former_presence(&mut self, names: (Name, Name), origin: Origin) -> io::Result<Presence> {
         let event = &names.0;
-        // Counted under a name of its own, because other rows of the file may be that event now.
+        // Count it under a separate name, because other rows of the file may map to that event now.
         let counted = self.key.name(b"former", event);
         let [_, file, nth] = self.met.get(&counted)?;
         let nth = if file == self.file { nth + 1 } else { 1 };
         self.met.set(&counted, [0, self.file, nth])?;
         Ok(if self.has(&written(origin.row, event))? {
             Presence::Known
-        } else if self.was_answered(origin, names)? {
+        } else if self.was_declared_same(origin, names)? {
             Presence::Copied
         } else if nth <= self.events.get(event)?[0] {
-            Presence::Doubtful
+            Presence::Ambiguous
         } else {
             Presence::Absent
         })
     }
 
-    /// Gives an event that the ledger does not have its place in a stream, an id if its exchange has none, and a blind.
-    pub(crate) fn place(&mut self, found: &mut Found) -> io::Result<Blind> {
+    /// Gives a new event its stream position, an exchange ID if it has none, and a blind.
+    pub(crate) fn assign_position(&mut self, found: &mut Found) -> io::Result<Blind> {
         let (id, origin) = (self.stream.clone(), found.origin.unwrap_or(Origin::with_id(self.reading)));
         let sequence = match self.next.get(&id) {
             Some(next) => *next,
             None => self.events.get(&self.key.name(b"next", id.as_bytes()))?[0],
         };
         self.next.insert(id.clone(), sequence + 1);
-        origin.note(&mut self.firsts)?;
+        origin.record_in(&mut self.firsts)?;
         if event::has_id(&mut found.record) {
             self.written.set(&found.event, [self.file])?;
         } else {
             let [count, file, nth] = self.met(&found.event)?;
             self.met.set(&found.event, [count + 1, file, nth])?;
             self.written.set(&written(origin.row, &found.event), [self.file])?;
-            // There is one record at each place of a stream.
+            // The ID is unique because each stream position has one record.
             if let Some(exchange) = event::exchange(&mut found.record) {
-                *exchange = format!("{MADE}{id}-{sequence}");
+                *exchange = format!("{GENERATED}{id}-{sequence}");
             }
         }
         found.record.stream = Some(Stream { id, sequence: sequence.into() });
@@ -440,29 +447,29 @@ impl Recogniser {
     }
 
     /// Remembers that a row is the same as another one that the ledger has.
-    pub(crate) fn is_same(&mut self, found: &Found) -> io::Result<()> {
+    pub(crate) fn mark_same(&mut self, found: &Found) -> io::Result<()> {
         let origin = found.origin.unwrap_or_default();
-        if origin.was_mended() {
-            self.answers.add(&origin.of_mended())?;
+        if origin.was_corrected() {
+            self.same_rows.add(&origin.corrected_name())?;
         }
-        self.answers.add(&written(origin.row, &found.event))
+        self.same_rows.add(&written(origin.row, &found.event))
     }
 
     fn fingerprint(&self, digest: &Hash) -> Fingerprint {
         self.key.fingerprint(&self.branch, digest)
     }
 
-    /// Whether the ledger has what is named so in `written`.
+    /// Whether the ledger has this name, from earlier imports or in `written`.
     fn has(&self, name: &Name) -> io::Result<bool> {
         Ok(self.events.get(name)? != [0] || self.written.get(name)? != [0])
     }
 
-    /// Whether the ledger has what is named so in `firsts`.
-    fn tells(&self, name: &Name) -> io::Result<bool> {
+    /// Whether the ledger has this position marker, from earlier imports or in `firsts`.
+    fn has_marker(&self, name: &Name) -> io::Result<bool> {
         Ok(self.events.get(name)? != [0] || self.firsts.get(name)? != [0])
     }
 
-    /// What `met` has of an event, or would have.
+    /// The entry of `met` for an event, or its initial value.
     fn met(&self, event: &Name) -> io::Result<[u32; 3]> {
         match self.met.get(event)? {
             [0, 0, 0] => self.events.get(event).map(|[count]| [count, 0, 0]),
@@ -470,14 +477,14 @@ impl Recogniser {
         }
     }
 
-    /// Ends the import: what became of its rows by what the ledger has now.
+    /// Ends the import, and compares the rows that it wrote with what the ledger has now.
     pub(crate) fn end_import(&mut self, events: &Events) -> io::Result<ReadBack> {
-        self.answers.finish()?;
+        self.same_rows.finish()?;
         let mut found = ReadBack::default();
         self.written.each(|name, _| {
             let [count] = events.get(name)?;
             found.missing += u64::from(count == 0);
-            // Only events with ids are counted by these names.
+            // Only events with IDs are counted under these names.
             found.doubled += u64::from(count > 1);
             Ok(())
         })?;

@@ -10,25 +10,25 @@ use muniment_client::{Answered, Class, Client, Prepared, StreamOptions, Submitte
 use muniment_core::Flag;
 use muniment_proto::submission::Level;
 
+use crate::cache::Cache;
+use crate::input_file::InputFile;
 use crate::key::ImportKey;
-use crate::known::Known;
-use crate::named::Named;
 use crate::problems::Problems;
-use crate::reader::{Counts, Reader, Sent, TOGETHER};
+use crate::reader::{BATCH_RECORDS, Counts, Reader, Sent};
 use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
 use crate::{Job, Observer, Owners, Progress, Report, key_check, taken_over};
 
-/// Rows that are read ahead of what is sent.
-const AHEAD: usize = 1_024;
+/// The most rows to read ahead of the writer.
+const READ_AHEAD_ROWS: usize = 1_024;
 
-/// What the ledger answered.
+/// The totals of the ledger's responses.
 #[derive(Default)]
 struct Written {
     appended: u64,
     /// Rows that another import wrote meanwhile.
     duplicates: u64,
-    /// Among these: those to whose places it may have written other rows.
+    /// Duplicates whose stream positions the other import may have used for different rows.
     unplaced: u64,
     flagged: u64,
     unordered: u64,
@@ -49,18 +49,18 @@ pub async fn run(
     observer: Arc<dyn Observer>,
 ) -> anyhow::Result<Report> {
     let dir = client.state_dir().context("the client has no state directory")?;
-    let files: Vec<Named> = job.files.iter().map(|file| Named::new(file)).collect();
+    let files: Vec<InputFile> = job.files.iter().map(|file| InputFile::new(file)).collect();
     let key = ImportKey::read(&job.key_file)?;
-    let known = Known::open(dir, client, job.import.submitter, key.clone(), &*observer).await?;
+    let cache = Cache::open(dir, client, job.import.submitter, key.clone(), &*observer).await?;
     key_check::accept(dir, client, job.import.submitter, &key)?;
     observer.progress(Progress::Reading(0));
-    let events = known.read(client, |records| observer.progress(Progress::Reading(records))).await?;
+    let events = cache.read(client, |records| observer.progress(Progress::Reading(records))).await?;
     let taken_over = taken_over::read(client, &job, owners, &key).await?;
 
     let making = || format!("create files in {}", dir.display());
     let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).with_context(making)?;
     let (problems, strict) = (Arc::new(Mutex::new(problems)), job.strict);
-    let (records, prepared) = mpsc::channel(AHEAD / TOGETHER);
+    let (records, prepared) = mpsc::channel(READ_AHEAD_ROWS / BATCH_RECORDS);
     let (sent, sent_rows) = std::sync::mpsc::channel();
     let reader = Reader {
         client: client.clone(),
@@ -71,7 +71,7 @@ pub async fn run(
         bytes: (0, files.iter().map(|file| file.bytes).sum()),
         problems: Arc::clone(&problems),
         records,
-        together: Vec::new(),
+        batch: Vec::new(),
         sent,
         spool: Spool::new(dir),
         counts: Counts::default(),
@@ -81,16 +81,16 @@ pub async fn run(
     let (counts, mut recogniser) = reading.await.context("the row reader stopped early")??;
     let problems = Arc::into_inner(problems).context("the row reader is still running")?;
     let mut problems = problems.into_inner().unwrap_or_else(PoisonError::into_inner);
-    // Where the import ended early, the file for rejects stays as it was: it may be what was imported.
+    // If the import ended early, leave the rejects file unchanged, because it may be the input.
     let mut written = written?;
-    let found = read_back(client, &*observer, &known, &mut recogniser, &problems).await;
-    // What was imported may be in no other file.
+    let found = read_back(client, &*observer, &cache, &mut recogniser, &problems).await;
+    // The rows of an imported rejects file may be in no other file.
     let finished = problems.finish(matches!(found, Ok(ReadBack { missing: 0, .. })));
     let ReadBack { missing, doubled } = found?;
-    written.lose(missing, &mut problems)?;
+    written.subtract_missing(missing, &mut problems)?;
     finished?;
     let Written { appended, duplicates, flagged, unordered, first_leaf, last_leaf, .. } = written;
-    let Problems { unreadable, refused, doubtful, files: bad_files, .. } = problems;
+    let Problems { unreadable, refused, ambiguous: doubtful, files: bad_files, .. } = problems;
     Ok(Report {
         counts,
         appended,
@@ -107,7 +107,7 @@ pub async fn run(
     })
 }
 
-/// Writes records as they come, and names those that the ledger does not take.
+/// Writes records as they arrive, and reports those that the ledger refuses.
 async fn write(
     client: &Client,
     prepared: mpsc::Receiver<Vec<Prepared>>,
@@ -115,22 +115,22 @@ async fn write(
     strict: bool,
     problems: &Mutex<Problems>,
 ) -> anyhow::Result<Written> {
-    // Another import may write the same rows: what they became is read back at the end, all at once.
+    // Another import may write the same rows. All outcomes are read back together at the end.
     let options = StreamOptions { wait_for: Level::Committed, skip_refused: !strict, leave_unplaced: true };
-    let mut answers = std::pin::pin!(client.submit_stream(prepared.flat_map(stream::iter), options));
+    let mut responses = std::pin::pin!(client.submit_stream(prepared.flat_map(stream::iter), options));
     let mut written = Written::default();
-    while let Some(answer) = answers.next().await {
-        let Answered { result, .. } = answer.context(STOPPED)?;
-        let Sent { source, at, text, remark } =
+    while let Some(response) = responses.next().await {
+        let Answered { result, .. } = response.context(STOPPED)?;
+        let Sent { source, at, text, position_line: remark } =
             sent.try_recv().context("received a result without a matching row")?;
         let why = match result {
             Ok(submitted) => {
-                written.take(&submitted);
+                written.count(&submitted);
                 continue;
             }
-            // Whether it is there is not known, and nothing after it was written.
+            // The outcome of this row is unknown, and no later row was written.
             Err(error) if error.class() == Class::Unavailable => return Err(error).context(STOPPED),
-            // It would be the same with each further row.
+            // Every further row would fail the same way.
             Err(error) if error.class() == Class::NotPermitted => {
                 return Err(error).context("the import stopped early");
             }
@@ -138,8 +138,8 @@ async fn write(
         };
         let mut problems = problems.lock().unwrap_or_else(PoisonError::into_inner);
         problems.refused += 1;
-        problems.say(format_args!("{}: {at}: {why}", source.file.display()))?;
-        problems.keep(&source, &remark, text.as_ref())?;
+        problems.report(format_args!("{}: {at}: {why}", source.file.display()))?;
+        problems.save_reject(&source, &remark, text.as_ref())?;
     }
     Ok(written)
 }
@@ -147,25 +147,25 @@ async fn write(
 /// The context of an error that stops an import.
 const STOPPED: &str = "the import stopped early, without saving rejected rows";
 
-/// Reads back what was written: that every row is in the ledger is for the ledger to say. Missing are those that are not, though it
-/// acknowledged them.
+/// Checks against the ledger that every written row is there. A row is missing if the ledger acknowledged it
+/// but does not list it.
 async fn read_back(
     client: &Client,
     observer: &dyn Observer,
-    known: &Known,
+    cache: &Cache,
     recogniser: &mut Recogniser,
     problems: &Problems,
 ) -> anyhow::Result<ReadBack> {
-    let events = known.read(client, |records| observer.progress(Progress::Verifying(records))).await?;
+    let events = cache.read(client, |records| observer.progress(Progress::Verifying(records))).await?;
     let mut found = recogniser.end_import(&events).context("verify the imported rows")?;
-    // Those that it refused are not there, and were named.
+    // Refused rows are absent too, but were already reported.
     found.missing = found.missing.saturating_sub(problems.refused);
     Ok(found)
 }
 
 impl Written {
-    /// Counts a row. Of one that another import wrote, its leaf and flags are that one's.
-    fn take(&mut self, submitted: &Submitted) {
+    /// Counts a row. A duplicate's leaf and flags belong to the import that wrote it.
+    fn count(&mut self, submitted: &Submitted) {
         if submitted.duplicate {
             self.duplicates += 1;
         } else {
@@ -180,8 +180,8 @@ impl Written {
         }
     }
 
-    /// Takes rows back that the ledger does not list.
-    fn lose(&mut self, lost: u64, problems: &mut Problems) -> anyhow::Result<()> {
+    /// Corrects the totals for rows that the ledger does not list.
+    fn subtract_missing(&mut self, lost: u64, problems: &mut Problems) -> anyhow::Result<()> {
         if lost > self.unplaced {
             return Err(anyhow!(
                 "the ledger acknowledged {lost} rows that it does not list: notify the operators"
@@ -190,7 +190,7 @@ impl Written {
         if lost > 0 {
             self.duplicates -= lost;
             problems.refused += lost;
-            problems.say(format_args!(
+            problems.report(format_args!(
                 "{lost} rows are not in the ledger because a concurrent import took their stream positions: \
                  import the same files again"
             ))?;

@@ -1,5 +1,5 @@
-//! The bytes that name the server of a mapping. The stored identity of every row without an ID depends on them, so
-//! they must never change.
+//! The bytes that name the server of a mapping. The stored identity of every row without an ID depends on
+//! them, so they must never change.
 //!
 //! They are a map in braces, such as `{"provider": "\"org:a\"", "side": "\"provider\""}`.
 
@@ -13,22 +13,22 @@ pub(crate) fn encode(constants: &BTreeMap<&str, String>) -> Vec<u8> {
 }
 
 fn quoted(text: &str) -> String {
-    let escape = |sign: char| match sign {
+    let escape = |c: char| match c {
         '\0' => r"\0".to_owned(),
         '\t' => r"\t".to_owned(),
         '\n' => r"\n".to_owned(),
         '\r' => r"\r".to_owned(),
-        '"' | '\\' => format!("\\{sign}"),
-        _ if sign.is_ascii_control() || ESCAPED.partition_point(|bound| *bound <= sign.into()) % 2 == 1 => {
-            format!("\\u{{{:x}}}", u32::from(sign))
+        '"' | '\\' => format!("\\{c}"),
+        _ if c.is_ascii_control() || ESCAPED.partition_point(|bound| *bound <= c.into()) % 2 == 1 => {
+            format!("\\u{{{:x}}}", u32::from(c))
         }
-        _ => sign.to_string(),
+        _ => c.to_string(),
     };
     format!("\"{}\"", text.chars().map(escape).collect::<String>())
 }
 
-/// Where ranges of escaped code points start and end, in turn: those beyond ASCII that are invisible, combining or
-/// unassigned in Unicode 17. Later versions of Unicode do not apply.
+/// The alternating starts and ends of the ranges of escaped code points: those beyond ASCII that are
+/// invisible, combining or unassigned in Unicode 17. Later versions of Unicode do not apply.
 #[rustfmt::skip]
 const ESCAPED: &[u32] = &[
     0x80, 0xa1, 0xad, 0xae, 0x300, 0x370, 0x378, 0x37a, 0x380, 0x384, 0x38b, 0x38c, 0x38d, 0x38e, 0x3a2,

@@ -1,7 +1,8 @@
-//! The texts of rows, kept until it is certain that they are not rejected.
+//! Buffers the texts of rows until it is certain that they are not rejected.
 //!
-//! Some thousand rows wait at any time: for the rows beside them, or for the ledger's answer. Each may have megabytes, so only short
-//! ones wait in memory. The others wait in files without names, of which each is gone when its last text is.
+//! A few thousand rows are pending at any time, waiting for their neighbours or for the ledger's response.
+//! Each may have megabytes, so only short ones stay in memory. The others go to unnamed files, each of which
+//! is deleted with its last text.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -10,14 +11,14 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Bytes of a text that waits in memory, at most.
+/// The longest text that stays in memory.
 const SHORT_BYTES_MAX: usize = 1_024;
-/// Texts that share a file: few files are open, and none grows with the log.
+/// The number of texts per file, so that few files are open and none grows with the log.
 const FILE_TEXTS: u64 = 1_024;
 /// Bytes that are copied at once.
 const COPY_BYTES: usize = 64 * 1024;
 
-/// Where texts wait.
+/// The buffer of pending texts.
 pub(crate) struct Spool {
     dir: PathBuf,
     /// The file that takes the next long text, and its length.
@@ -75,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_come_back_whole_and_a_file_goes_with_its_last_one() {
+    fn texts_are_read_back_whole_and_a_file_is_deleted_with_its_last_text() {
         let dir = tempfile::tempdir().unwrap();
         let mut spool = Spool::new(dir.path());
         let lengths = [COPY_BYTES, COPY_BYTES + 1].into_iter().chain(0..2_100);

@@ -1,4 +1,5 @@
-//! The catalogue entries and authorisations that other bureaus recorded in names that the importing bureau owns.
+//! The catalogue entries and authorisations that other bureaus recorded in names that the importing bureau
+//! owns.
 //!
 //! They are read for each import and never cached, because names change hands.
 
@@ -9,11 +10,11 @@ use muniment_client::{Client, Error, ListOptions};
 use muniment_core::v1::record::Body;
 use muniment_proto::v1::RecordFilter;
 
+use crate::cache::PAGE_SIZE;
 use crate::key::{ImportKey, Name};
-use crate::known::PAGE_SIZE;
 use crate::{Job, Owners};
 
-/// The events of those that the job's mapping could make again.
+/// Returns the event names of those records that the job's mapping could write again.
 pub(crate) async fn read(
     client: &Client,
     job: &Job,

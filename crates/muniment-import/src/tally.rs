@@ -1,7 +1,7 @@
-//! Numbers by name in a file: a hash table that takes little memory, however many names it has.
+//! An on-disk hash table from names to counters, which uses little memory however many names it has.
 //!
-//! Changes wait in memory and are written together in the order of the file, where many of them share a page. A process that is killed
-//! loses them, and leaves a file without its mark, which nobody opens again.
+//! Changes are buffered and written together in file order, so that many share a page. A killed process loses
+//! them, and leaves a file without its mark, which is never opened again.
 
 use std::cell::RefCell;
 use std::fs::{self, File, OpenOptions};
@@ -17,35 +17,37 @@ use crate::key::Name;
 /// First bytes of the file; the last is the format's version.
 const MAGIC: &[u8; 8] = b"munimp\0\x04";
 const HEAD_BYTES: usize = 64;
-/// Bytes that are read and written together. The first page has the head, each further one as many slots as fit.
+/// The unit of reading and writing. The first page has the header, and each further page as many slots as
+/// fit.
 const PAGE_BYTES: usize = 4_096;
-/// Pages with slots of a new table.
+/// The number of slot pages in a new table.
 const PAGES: u64 = 16;
-/// Words of bits that say which names are in the file, at most: 4 MiB.
-const HINTS_MAX: u64 = 1 << 19;
-/// Changes that wait at most: what a `HashMap` of 2^16 buckets holds before it doubles.
-const WAITING_MAX: usize = (1 << 16) / 8 * 7;
+/// The most words in `filter`: 4 MiB.
+const FILTER_WORDS_MAX: u64 = 1 << 19;
+/// The most buffered changes: what a `HashMap` of 2^16 buckets holds before it doubles.
+const PENDING_MAX: usize = (1 << 16) / 8 * 7;
 const NAME_BYTES: usize = size_of::<Name>();
 
 type Page = [u8; PAGE_BYTES];
 
-/// `N` numbers for each name; a name whose numbers are all 0 is not there.
+/// Maps each name to `N` numbers. A name whose numbers are all 0 is absent.
 pub(crate) struct Tally<const N: usize> {
     file: File,
-    /// Where it is kept; none = gone with the process.
+    /// The file's path, or `None` for a temporary table.
     path: Option<PathBuf>,
     dir: PathBuf,
-    /// Pages with slots.
+    /// The number of slot pages.
     pages: u64,
-    /// Names in the file.
+    /// The number of names in the file.
     used: u64,
-    /// The sum of all names in the file with their numbers: by it damage is found.
+    /// A checksum over all names in the file and their numbers, to detect damage.
     sum: u128,
-    /// What is not in the file yet.
-    waiting: HashMap<Name, [u32; N]>,
-    /// A bit for each of many names, set if one of them is in the file: most names that are asked for are new, and cost no read.
-    hints: Vec<u64>,
-    /// The page that a name was last looked for in, with its number: names that are asked for in their order share pages.
+    /// The changes that are not in the file yet.
+    pending: HashMap<Name, [u32; N]>,
+    /// A Bloom filter of the names in the file, with one bit per name. Most requested names are new, and then
+    /// need no read.
+    filter: Vec<u64>,
+    /// The page that was searched last, with its number. Names that are requested in order share pages.
     last: RefCell<(Option<u64>, Box<Page>)>,
 }
 
@@ -67,7 +69,7 @@ impl<const N: usize> Tally<N> {
         let file = match &path {
             None => tempfile::tempfile_in(dir)?,
             Some(path) => {
-                // Whoever has the old one open goes on with it.
+                // Replace the file by a rename, so that open handles keep the old one.
                 let draft = path.with_extension("new");
                 let file =
                     OpenOptions::new().read(true).write(true).create(true).truncate(true).open(&draft)?;
@@ -75,21 +77,32 @@ impl<const N: usize> Tally<N> {
                 file
             }
         };
-        file.set_len(place(pages))?;
-        Ok(Self::of(file, path, dir, pages))
+        file.set_len(page_offset(pages))?;
+        Ok(Self::from_file(file, path, dir, pages))
     }
 
-    /// A table in a file of so many pages, about whose names nothing is known.
-    fn of(file: File, path: Option<PathBuf>, dir: &Path, pages: u64) -> Self {
+    /// Wraps a file with this many pages, without reading its names.
+    fn from_file(file: File, path: Option<PathBuf>, dir: &Path, pages: u64) -> Self {
         // 8 to 16 bits for each name.
-        let hints = (pages * Self::PAGE_SLOTS / 8).next_power_of_two().min(HINTS_MAX);
-        let hints = vec![0; usize::try_from(hints).unwrap_or_default()];
+        let filter = (pages * Self::PAGE_SLOTS / 8).next_power_of_two().min(FILTER_WORDS_MAX);
+        let filter = vec![0; usize::try_from(filter).unwrap_or_default()];
         let last = RefCell::new((None, Box::new([0; PAGE_BYTES])));
-        Self { file, path, dir: dir.to_owned(), pages, used: 0, sum: 0, waiting: HashMap::new(), hints, last }
+        Self {
+            file,
+            path,
+            dir: dir.to_owned(),
+            pages,
+            used: 0,
+            sum: 0,
+            pending: HashMap::new(),
+            filter,
+            last,
+        }
     }
 
-    /// Opens a table that [`Self::finish`] left with this mark, and takes the mark away until it is finished again. Answers the
-    /// number it was left with, too; none where there is no such table, or it is damaged.
+    /// Opens a table that [`Self::finish`] left with this mark, and clears the mark until it is finished
+    /// again. Also returns the cursor that was stored with it. Returns `None` if there is no such table, or
+    /// it is damaged.
     pub(crate) fn open(path: &Path, dir: &Path, mark: &Name) -> io::Result<Option<(Self, u64)>> {
         let file = match OpenOptions::new().read(true).write(true).open(path) {
             Ok(file) => file,
@@ -101,57 +114,58 @@ impl<const N: usize> Tally<N> {
             return Ok(None);
         }
         let number = |at: usize| head[at..at + 8].iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte));
-        let (pages, used, with) = (number(24), number(32), number(40));
+        let (pages, used, cursor) = (number(24), number(32), number(40));
         let bytes = file.metadata()?.len();
-        if pages == 0 || pages > bytes || bytes != place(pages) {
+        if pages == 0 || pages > bytes || bytes != page_offset(pages) {
             return Ok(None);
         }
-        let mut table = Self::of(file, Some(path.to_owned()), dir, pages);
-        let (mut sum, mut hints): (u128, _) = (0, std::mem::take(&mut table.hints));
+        let mut table = Self::from_file(file, Some(path.to_owned()), dir, pages);
+        let (mut sum, mut filter): (u128, _) = (0, std::mem::take(&mut table.filter));
         table.each(|name, numbers| {
-            sum = sum.wrapping_add(term(name, numbers));
-            let (word, bit) = hint(name, hints.len());
-            hints[word] |= bit;
+            sum = sum.wrapping_add(checksum_term(name, numbers));
+            let (word, bit) = filter_bit(name, filter.len());
+            filter[word] |= bit;
             Ok(())
         })?;
-        (table.used, table.sum, table.hints) = (used, sum, hints);
-        if head[..] != table.head(mark, with) {
+        (table.used, table.sum, table.filter) = (used, sum, filter);
+        if head[..] != table.head(mark, cursor) {
             return Ok(None);
         }
         table.file.write_all_at(&[0; HEAD_BYTES], 0)?;
-        Ok(Some((table, with)))
+        Ok(Some((table, cursor)))
     }
 
-    /// Marks the table as whole, once it is on disk. What a crash leaves has no mark and is not opened again.
-    pub(crate) fn finish(&mut self, mark: &Name, with: u64) -> io::Result<()> {
+    /// Flushes the table and then marks it as complete. A crash before that leaves no mark, so the file is
+    /// not opened again.
+    pub(crate) fn finish(&mut self, mark: &Name, cursor: u64) -> io::Result<()> {
         self.write()?;
-        self.waiting = HashMap::new();
+        self.pending = HashMap::new();
         self.file.sync_data()?;
-        self.file.write_all_at(&self.head(mark, with), 0)?;
+        self.file.write_all_at(&self.head(mark, cursor), 0)?;
         self.file.sync_data()
     }
 
-    /// What the file of a whole table begins with.
-    fn head(&self, mark: &Name, with: u64) -> Vec<u8> {
-        let numbers = [self.pages, self.used, with].map(u64::to_be_bytes).concat();
-        let seal = Suite::Blake3.hash(&[&self.sum.to_be_bytes(), &numbers]);
-        [&MAGIC[..], mark, &numbers, &seal.0[..16]].concat()
+    /// The header of a complete table.
+    fn head(&self, mark: &Name, cursor: u64) -> Vec<u8> {
+        let numbers = [self.pages, self.used, cursor].map(u64::to_be_bytes).concat();
+        let checksum = Suite::Blake3.hash(&[&self.sum.to_be_bytes(), &numbers]);
+        [&MAGIC[..], mark, &numbers, &checksum.0[..16]].concat()
     }
 
     /// The numbers of a name.
     pub(crate) fn get(&self, name: &Name) -> io::Result<[u32; N]> {
-        if let Some(numbers) = self.waiting.get(name) {
+        if let Some(numbers) = self.pending.get(name) {
             return Ok(*numbers);
         }
-        let (word, bit) = hint(name, self.hints.len());
-        if self.hints[word] & bit == 0 {
+        let (word, bit) = filter_bit(name, self.filter.len());
+        if self.filter[word] & bit == 0 {
             return Ok([0; N]);
         }
         let (held, page) = &mut *self.last.borrow_mut();
         let mut number = self.page_of(name);
         loop {
             if held.take() != Some(number) {
-                self.file.read_exact_at(&mut page[..], place(number))?;
+                self.file.read_exact_at(&mut page[..], page_offset(number))?;
             }
             *held = Some(number);
             match find(page, name) {
@@ -163,11 +177,11 @@ impl<const N: usize> Tally<N> {
 
     /// Sets the numbers of a name.
     pub(crate) fn set(&mut self, name: &Name, numbers: [u32; N]) -> io::Result<()> {
-        self.waiting.insert(*name, numbers);
-        if self.waiting.len() < WAITING_MAX { Ok(()) } else { self.write() }
+        self.pending.insert(*name, numbers);
+        if self.pending.len() < PENDING_MAX { Ok(()) } else { self.write() }
     }
 
-    /// Sets the numbers of a name that is not there; else answers those that it has.
+    /// Sets the numbers of an absent name. Otherwise returns its existing numbers.
     pub(crate) fn set_once(&mut self, name: &Name, numbers: [u32; N]) -> io::Result<Option<[u32; N]>> {
         match self.get(name)? {
             none if none == [0; N] => self.set(name, numbers).map(|()| None),
@@ -183,7 +197,7 @@ impl<const N: usize> Tally<N> {
         self.write()?;
         let mut page = [0; PAGE_BYTES];
         for number in 0..self.pages {
-            self.file.read_exact_at(&mut page, place(number))?;
+            self.file.read_exact_at(&mut page, page_offset(number))?;
             for (name, numbers) in slots(&page).filter(|(_, numbers)| *numbers != [0; N]) {
                 visit(&name, numbers)?;
             }
@@ -191,27 +205,27 @@ impl<const N: usize> Tally<N> {
         Ok(())
     }
 
-    /// Writes what waits.
+    /// Writes the buffered changes.
     fn write(&mut self) -> io::Result<()> {
-        if self.waiting.is_empty() {
+        if self.pending.is_empty() {
             return Ok(());
         }
         self.last.get_mut().0 = None;
-        let mut waiting: Vec<_> = self.waiting.drain().collect();
-        waiting.sort_unstable_by_key(|(name, _)| u128::from_be_bytes(*name));
-        let needed = self.used + waiting.len() as u64;
-        if needed > self.room() {
+        let mut pending: Vec<_> = self.pending.drain().collect();
+        pending.sort_unstable_by_key(|(name, _)| u128::from_be_bytes(*name));
+        let needed = self.used + pending.len() as u64;
+        if needed > self.capacity() {
             self.grow(needed)?;
         }
         let (mut page, mut number) = ([0; PAGE_BYTES], None);
-        for (name, numbers) in waiting {
+        for (name, numbers) in pending {
             let mut wanted = self.page_of(&name);
             let (at, before) = loop {
                 if number != Some(wanted) {
                     if let Some(number) = number {
-                        self.file.write_all_at(&page, place(number))?;
+                        self.file.write_all_at(&page, page_offset(number))?;
                     }
-                    self.file.read_exact_at(&mut page, place(wanted))?;
+                    self.file.read_exact_at(&mut page, page_offset(wanted))?;
                     number = Some(wanted);
                 }
                 match find(&page, &name) {
@@ -222,16 +236,20 @@ impl<const N: usize> Tally<N> {
             let (slot_name, slot_numbers) = page[at..at + Self::SLOT_BYTES].split_at_mut(NAME_BYTES);
             slot_name.copy_from_slice(&name);
             slot_numbers.copy_from_slice(numbers.map(u32::to_be_bytes).as_flattened());
-            let (word, bit) = hint(&name, self.hints.len());
-            self.hints[word] |= bit;
+            let (word, bit) = filter_bit(&name, self.filter.len());
+            self.filter[word] |= bit;
             self.used += u64::from(before == [0; N]);
-            self.sum = self.sum.wrapping_add(term(&name, numbers)).wrapping_sub(term(&name, before));
+            self.sum = self
+                .sum
+                .wrapping_add(checksum_term(&name, numbers))
+                .wrapping_sub(checksum_term(&name, before));
         }
-        number.map_or(Ok(()), |number| self.file.write_all_at(&page, place(number)))
+        number.map_or(Ok(()), |number| self.file.write_all_at(&page, page_offset(number)))
     }
 
-    /// Names that the file may have: a quarter of all slots stays free, so that a name is nearly always in its own page.
-    const fn room(&self) -> u64 {
+    /// The most names that the file may hold. A quarter of the slots stay free, so that a name is nearly
+    /// always in its own page.
+    const fn capacity(&self) -> u64 {
         self.pages * Self::PAGE_SLOTS / 4 * 3
     }
 
@@ -247,28 +265,31 @@ impl<const N: usize> Tally<N> {
         Ok(())
     }
 
-    /// The page of a name; where that is full, it is in the next. Names are hashes, and stand in the file in their order.
+    /// The page of a name. If that is full, the name is in the next. Names are hashes, and the pages are in
+    /// their order.
     fn page_of(&self, name: &Name) -> u64 {
         let hash = name[..4].iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte));
         (hash * self.pages) >> 32
     }
 }
 
-/// Which of so many words, a power of two, has a name's bit, and the bit. By other bytes of the name than those that say where it is.
-fn hint(name: &Name, words: usize) -> (usize, u64) {
+/// Returns the word and the bit for a name in a filter of `words` words, a power of two. It uses other bytes
+/// of the name than its position does.
+fn filter_bit(name: &Name, words: usize) -> (usize, u64) {
     let hash = name[8..].iter().fold(0, |sum, byte| sum << 8 | usize::from(*byte));
     ((hash >> 6) & (words - 1), 1 << (hash & 63))
 }
 
-/// Where a page is.
-const fn place(number: u64) -> u64 {
+/// The offset of a slot page in the file.
+const fn page_offset(number: u64) -> u64 {
     (number + 1) * PAGE_BYTES as u64
 }
 
-/// Where in a page a name is, or would be, with its numbers; none where all slots are others'.
+/// Returns the offset and numbers of a name's slot in a page, or of the free slot that it would take. Returns
+/// `None` if other names fill the page.
 fn find<const N: usize>(page: &Page, name: &Name) -> Option<(usize, [u32; N])> {
     let (slot_bytes, slots) = (Tally::<N>::SLOT_BYTES, PAGE_BYTES / Tally::<N>::SLOT_BYTES);
-    // Other bytes of the name than those that say which page it is.
+    // Use other bytes of the name than those that choose the page.
     let first = usize::from(u16::from_be_bytes([name[4], name[5]])) % slots;
     (first..slots).chain(0..first).find_map(|slot| {
         let at = slot * slot_bytes;
@@ -278,8 +299,9 @@ fn find<const N: usize>(page: &Page, name: &Name) -> Option<(usize, [u32; N])> {
     })
 }
 
-/// What a name with its numbers adds to a table's sum. Names are hashes, so that no other damage is likely to add the same.
-fn term<const N: usize>(name: &Name, numbers: [u32; N]) -> u128 {
+/// What a name and its numbers add to the checksum. Names are hashes, so damage is unlikely to give the same
+/// sum.
+fn checksum_term<const N: usize>(name: &Name, numbers: [u32; N]) -> u128 {
     let numbers = numbers.iter().fold(0, |all: u128, number| all << 32 | u128::from(*number));
     u128::from_be_bytes(*name).wrapping_mul(numbers)
 }
@@ -335,8 +357,8 @@ mod tests {
         drop(tally);
 
         assert!(Tally::<1>::open(&path, dir.path(), &[8; 16]).unwrap().is_none(), "another mark");
-        let (mut tally, with) = Tally::<1>::open(&path, dir.path(), &mark).unwrap().expect("it is whole");
-        assert_eq!(with, 99);
+        let (mut tally, cursor) = Tally::<1>::open(&path, dir.path(), &mark).unwrap().expect("it is whole");
+        assert_eq!(cursor, 99);
         for number in 1..20_000 {
             let expected = if number == 5 { 6 } else { number };
             assert_eq!(tally.get(&name(number)).unwrap(), [expected], "{number}");

@@ -1,41 +1,42 @@
-//! UTF-16 in which a byte was lost, as where a disk was full within a sign.
+//! Realigns UTF-16 text that has lost a byte, for example because the disk filled up mid-character.
 //!
-//! From there on every sign is made of halves of two others, line ends too, and a decoder finds no further row. But the bytes of a line end stand
-//! beside each other wherever they are: a line that has half a sign is told by them, and the next one begins with a whole one.
+//! After the lost byte, every code unit is made of halves of two others, so a decoder finds no further line
+//! ending. But the two bytes of a line ending are still adjacent. They reveal a line of odd length, which is
+//! padded so that the next line starts on a whole code unit.
 
 use std::io::{self, BufRead, Read};
 
 use encoding_rs::{Encoding, UTF_16BE};
 
-/// The same bytes, but for those that make whole signs of halves.
+/// A reader that pads each UTF-16 line of odd length.
 pub(crate) struct Aligned {
     input: Box<dyn BufRead + Send>,
-    /// The two bytes of a line end.
+    /// The two bytes of a line ending.
     line_end: [u8; 2],
-    /// What stands behind half a sign, so that it and a lost sign are read.
-    filling: &'static [u8],
-    /// Bytes of the line at hand up to now.
+    /// The bytes added to a line of odd length, so that it is aligned and decodes with U+FFFD.
+    padding: &'static [u8],
+    /// The number of bytes in the current line so far.
     length: usize,
-    /// The last one, which is not handed out yet.
+    /// The last byte read, which is not in `ready` yet.
     last: Option<u8>,
-    /// What is to be handed out next, from `at` on.
+    /// The bytes to return next, from `at` on.
     ready: Vec<u8>,
     at: usize,
 }
 
 impl Aligned {
     pub(crate) fn new(input: Box<dyn BufRead + Send>, encoding: &'static Encoding) -> Self {
-        let is_big = encoding == UTF_16BE;
-        let line_end = if is_big { [0, b'\n'] } else { [b'\n', 0] };
-        // Half of a pair of signs, which stands for none.
-        let filling: &[u8] = if is_big { &[0, 0xdc, 0] } else { &[0xdc] };
-        Self { input, line_end, filling, length: 0, last: None, ready: Vec::new(), at: 0 }
+        let is_big_endian = encoding == UTF_16BE;
+        let line_end = if is_big_endian { [0, b'\n'] } else { [b'\n', 0] };
+        // A lone surrogate, which is not a valid character.
+        let padding: &[u8] = if is_big_endian { &[0, 0xdc, 0] } else { &[0xdc] };
+        Self { input, line_end, padding, length: 0, last: None, ready: Vec::new(), at: 0 }
     }
 
-    fn take(&mut self, byte: u8) {
+    fn push_byte(&mut self, byte: u8) {
         let is_end = self.last.is_some_and(|last| [last, byte] == self.line_end);
         if is_end && self.length.is_multiple_of(2) {
-            self.ready.extend_from_slice(self.filling);
+            self.ready.extend_from_slice(self.padding);
         }
         self.ready.extend(self.last.replace(byte));
         self.length = if is_end { 0 } else { self.length + 1 };
@@ -54,7 +55,7 @@ impl Read for Aligned {
                     return Ok(0);
                 }
             }
-            chunk.iter().for_each(|byte| self.take(*byte));
+            chunk.iter().for_each(|byte| self.push_byte(*byte));
             self.input.consume(chunk.len());
         }
         let read = (&self.ready[self.at..]).read(buffer)?;
@@ -72,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lost_byte_costs_its_line_only() {
+    fn a_lost_byte_damages_only_its_line() {
         let text = "\u{feff}one\r\n二二\r\nthree\n\nfour";
         let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();

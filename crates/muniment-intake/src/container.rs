@@ -1,12 +1,12 @@
-//! Lines as container runtimes write them: Kubernetes' (`<time> <stdout|stderr> <P|F> <part of a line>`) and Docker by itself
-//! (`{"log":"<part of a line>","stream":"<stdout|stderr>","time":"<time>"}`, its `json-file`).
+//! Parses the log lines of container runtimes: Kubernetes (`<time> <stdout|stderr> <P|F> <part of a line>`)
+//! and Docker's `json-file` (`{"log":"<part of a line>","stream":"<stdout|stderr>","time":"<time>"}`).
 
 use std::borrow::Cow;
 
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-/// Where a container writes.
+/// A container's output stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Stream {
@@ -14,63 +14,65 @@ pub(crate) enum Stream {
     Stderr,
 }
 
-/// A line of a container's log.
+/// One line of a container log: all or part of a line that the container wrote.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Part<'a> {
     pub(crate) stream: Stream,
-    /// Whether its line goes on in the next part of the same stream.
-    pub(crate) goes_on: bool,
-    /// What the container wrote.
+    /// Whether the line continues in the next part of the same stream.
+    pub(crate) continues: bool,
+    /// The container's output.
     pub(crate) text: Cow<'a, [u8]>,
 }
 
-/// How many of a log's lines a runtime wrote.
+/// The share of a log's lines that a container runtime wrote.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Share {
-    /// None, or so few that people may have sent what looks so.
+    /// None, or so few that they may be text from callers that looks like a runtime's line.
     #[default]
     None,
-    /// Some, as where two logs were joined.
+    /// Some, for example because two logs were concatenated.
     Some,
-    /// All but what is damaged.
+    /// All except damaged lines.
     All,
 }
 
 /// Counts the lines of a log that look like a runtime's.
 #[derive(Default)]
 pub(crate) struct Count {
-    runtime_s: u64,
+    wrapped: u64,
     others: u64,
 }
 
 impl Count {
-    pub(crate) fn take(&mut self, line: &[u8], have_log: bool) {
-        match unwrapped(line, have_log) {
-            Some(_) => self.runtime_s += 1,
+    pub(crate) fn take(&mut self, line: &[u8], has_log_field: bool) {
+        match unwrap_line(line, has_log_field) {
+            Some(_) => self.wrapped += 1,
             None if line.trim_ascii().is_empty() => {}
             None => self.others += 1,
         }
     }
 
-    /// One further line of the other kind must not matter for [`Share::All`]: of fewer than ten lines one caller may have sent each.
+    /// [`Share::All`] must still apply with one more ordinary line, because in a log of fewer than ten lines
+    /// one caller may have sent them all.
     pub(crate) const fn share(&self) -> Share {
-        match (self.runtime_s, self.others) {
+        match (self.wrapped, self.others) {
             (0, _) => Share::None,
-            (runtime_s, others) if 9 * runtime_s < others => Share::None,
-            (runtime_s, others) if runtime_s > 9 * (others + 1) => Share::All,
+            (wrapped, others) if 9 * wrapped < others => Share::None,
+            (wrapped, others) if wrapped > 9 * (others + 1) => Share::All,
             _ => Share::Some,
         }
     }
 }
 
-/// Takes off what a runtime wrote around a line; none where the line is no runtime's. Where a log's own rows have a text `log` (`have_log`), one
-/// that Docker wrapped has an object there.
-pub(crate) fn unwrapped(line: &[u8], have_log: bool) -> Option<Part<'_>> {
-    let is_dockers = |part: &Part<'_>| !have_log || part.goes_on || part.text.starts_with(b"{");
-    kubernetes(line).or_else(|| docker(line).filter(is_dockers))
+/// Removes a container runtime's wrapping from a line, or returns `None` if there is none. If the log's own
+/// rows have a `log` string (`has_log_field`), a line counts as Docker's only if that string starts a JSON
+/// object or continues.
+pub(crate) fn unwrap_line(line: &[u8], has_log_field: bool) -> Option<Part<'_>> {
+    let is_docker = |part: &Part<'_>| !has_log_field || part.continues || part.text.starts_with(b"{");
+    kubernetes(line).or_else(|| docker(line).filter(is_docker))
 }
 
-/// Takes off what a runtime on a Kubernetes node wrote before a line; none where the line is no runtime's.
+/// Removes the prefix that a Kubernetes runtime adds to a line, or returns `None` if there is none.
 pub(crate) fn kubernetes(line: &[u8]) -> Option<Part<'_>> {
     let mut words = line.splitn(4, |byte| *byte == b' ');
     let (time, stream, tag) = (words.next()?, words.next()?, words.next()?);
@@ -79,45 +81,45 @@ pub(crate) fn kubernetes(line: &[u8]) -> Option<Part<'_>> {
         b"stderr" => Stream::Stderr,
         _ => return None,
     };
-    let goes_on = match tag.split(|byte| *byte == b':').next()? {
+    let continues = match tag.split(|byte| *byte == b':').next()? {
         b"P" => true,
         b"F" => false,
         _ => return None,
     };
-    is_time(time).then_some(Part { stream, goes_on, text: words.next().unwrap_or_default().into() })
+    is_time(time).then_some(Part { stream, continues, text: words.next().unwrap_or_default().into() })
 }
 
-/// What Docker writes of a line, and nothing else.
+/// A line of Docker's `json-file` log. An object with other fields does not match.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Wrapped<'a> {
+struct DockerLine<'a> {
     #[serde(borrow)]
     log: Cow<'a, str>,
     stream: Stream,
     time: &'a str,
-    /// The container's labels, where Docker was told to write them.
+    /// The container's labels, if Docker is configured to log them.
     #[serde(default, rename = "attrs")]
     _attrs: IgnoredAny,
 }
 
-/// Bytes of a part that Docker takes out of a longer line, at least.
+/// The minimum size of the parts into which Docker splits a long line.
 const DOCKER_PART_BYTES: usize = 16 * 1024;
 
-/// Takes a line out of the object that Docker makes of it; none where the line is no such object.
+/// Extracts a line from Docker's JSON object, or returns `None` if the line is not such an object.
 pub(crate) fn docker(line: &[u8]) -> Option<Part<'_>> {
-    // Said before a parser makes an error of each line of any other log.
+    // Return early, so that the parser does not build an error for every line of other logs.
     if !line.trim_ascii_start().starts_with(b"{") {
         return None;
     }
-    let Wrapped { log, stream, time, .. } = serde_json::from_slice(line).ok()?;
+    let DockerLine { log, stream, time, .. } = serde_json::from_slice(line).ok()?;
     let text = bytes(log);
-    // Only the last part has the line's end. A short one without it is the last line of a program that ended, and another program's
-    // follows.
-    let goes_on = !text.ends_with(b"\n") && text.len() >= DOCKER_PART_BYTES;
-    is_time(time.as_bytes()).then_some(Part { stream, goes_on, text })
+    // Only the last part has the line ending. A short part without one is the last line of a program that
+    // exited, and the next line belongs to another program.
+    let continues = !text.ends_with(b"\n") && text.len() >= DOCKER_PART_BYTES;
+    is_time(time.as_bytes()).then_some(Part { stream, continues, text })
 }
 
-/// A text's bytes.
+/// Converts a string to bytes without copying.
 pub(crate) fn bytes(text: Cow<'_, str>) -> Cow<'_, [u8]> {
     match text {
         Cow::Borrowed(text) => Cow::Borrowed(text.as_bytes()),
@@ -133,12 +135,12 @@ fn is_time(text: &[u8]) -> bool {
 mod tests {
     use super::*;
 
-    fn check(found: Option<Part<'_>>, stream: Stream, goes_on: bool, text: &str) {
-        assert_eq!(found, Some(Part { stream, goes_on, text: text.as_bytes().into() }));
+    fn check(found: Option<Part<'_>>, stream: Stream, continues: bool, text: &str) {
+        assert_eq!(found, Some(Part { stream, continues, text: text.as_bytes().into() }));
     }
 
     #[test]
-    fn only_a_runtimes_line_is_taken_apart() {
+    fn only_kubernetes_lines_are_unwrapped() {
         let line = b"2026-12-16T01:30:01.200000002Z stdout P {\"id\": 1";
         check(kubernetes(line), Stream::Stdout, true, "{\"id\": 1");
         check(kubernetes(b"2026-12-16T01:30:01.2+08:00 stderr F"), Stream::Stderr, false, "");
@@ -148,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn only_dockers_own_object_is_taken_apart() {
+    fn only_docker_objects_are_unwrapped() {
         let line = |log: &str, more: &str| {
             format!(r#"{{"log":"{log}","stream":"stderr"{more},"time":"2026-12-16T01:30:01.2Z"}}"#)
         };

@@ -1,58 +1,60 @@
-//! Digests of a file up to a row: by them whoever imports knows its rows again.
+//! Digests of a file up to each row. The importer recognises rows by them.
 //!
-//! A container's log may have been rotated within a row, and its files joined again. Then the ledger may know the rows behind the cut from
-//! the second file alone, which begins with the parts of the row that stood there. Nobody knows where the cut was, so it is looked for
-//! behind each part.
+//! A container log may have been rotated within a row, and its files concatenated later. The ledger may then
+//! know the rows after the split from the second file alone, which starts with the remaining parts of that
+//! row. The split position is unknown, so one candidate digest is started after each part.
 
 use std::borrow::Cow;
 
 use muniment_core::{Hash, Suite};
 
-use crate::container::unwrapped;
+use crate::container::unwrap_line;
 use crate::lines::without_end;
-use crate::texts::{Cut, Texts};
+use crate::texts::{RowReader, SplitPoint};
 
-/// Second files that are thought of at once, and rows after which one is given up: by then the ledger would have had one of them.
+/// The most candidate second files tracked at once, and the number of rows after which one is dropped. If the
+/// ledger had that file, one of those rows would have matched.
 const FILES_MAX: usize = 16;
 const ROWS_MAX: usize = 16;
 
-/// A text without what the runtimes of containers write around lines: only when a log has grown it may show that one wrote it.
-fn bare(mut text: &[u8]) -> Cow<'_, [u8]> {
+/// Removes any container runtime's wrapping. A log may be detected as a container log only after it has
+/// grown, and its digests must not change then.
+fn without_wrapping(mut text: &[u8]) -> Cow<'_, [u8]> {
     loop {
-        match unwrapped(text, false).map(|part| part.text) {
+        match unwrap_line(text, false).map(|part| part.text) {
             None => return Cow::Borrowed(text),
             Some(Cow::Borrowed(inner)) => text = without_end(inner),
-            // Docker's wrapping escapes the one within it, so that there are few.
-            Some(Cow::Owned(inner)) => return Cow::Owned(bare(without_end(&inner)).into_owned()),
+            // Each Docker wrapping escapes the one inside it, so the recursion is shallow.
+            Some(Cow::Owned(inner)) => return Cow::Owned(without_wrapping(without_end(&inner)).into_owned()),
         }
     }
 }
 
-/// The digests of a file, and of those that it may have been joined from.
+/// The digests of a file, and of the rotated files that it may have been concatenated from.
 pub(crate) struct Digests {
-    file: UpTo,
-    second: Vec<UpTo>,
+    file: PrefixDigest,
+    rotated: Vec<PrefixDigest>,
 }
 
-/// A file up to a row.
+/// The digest of a file up to a row.
 #[derive(Clone, Copy)]
-struct UpTo {
+struct PrefixDigest {
     digest: Hash,
-    /// What the file before it has of the lines that went on.
-    cut: Cut,
+    /// The bytes of each stream's unfinished line that are in the previous file.
+    cut: SplitPoint,
     rows: usize,
 }
 
-impl UpTo {
-    const fn new(cut: Cut) -> Self {
+impl PrefixDigest {
+    const fn new(cut: SplitPoint) -> Self {
         Self { digest: Hash([0; 32]), cut, rows: 0 }
     }
 
-    fn take(&mut self, texts: &Texts) {
-        let before = std::mem::take(&mut self.cut[texts.written.stream.map_or(0, |stream| stream as usize)]);
+    fn add_row(&mut self, texts: &RowReader) {
+        let before = std::mem::take(&mut self.cut[texts.origin.stream.map_or(0, |stream| stream as usize)]);
         let text = without_end(texts.raw.get(before..).unwrap_or_default());
         if !text.trim_ascii().is_empty() {
-            self.digest = Suite::Blake3.hash(&[&self.digest.0, &bare(text)]);
+            self.digest = Suite::Blake3.hash(&[&self.digest.0, &without_wrapping(text)]);
         }
         self.rows += 1;
     }
@@ -60,32 +62,32 @@ impl UpTo {
 
 impl Digests {
     pub(crate) const fn new() -> Self {
-        Self { file: UpTo::new([0; 2]), second: Vec::new() }
+        Self { file: PrefixDigest::new([0; 2]), rotated: Vec::new() }
     }
 
-    /// Takes the row read last.
-    pub(crate) fn take(&mut self, texts: &Texts) {
-        self.file.take(texts);
-        self.second.retain(|second| second.rows < ROWS_MAX);
-        self.second.extend(texts.cuts.iter().copied().map(UpTo::new));
-        self.second.drain(..self.second.len().saturating_sub(FILES_MAX));
-        self.second.iter_mut().for_each(|second| second.take(texts));
+    /// Adds the current row.
+    pub(crate) fn add_row(&mut self, texts: &RowReader) {
+        self.file.add_row(texts);
+        self.rotated.retain(|second| second.rows < ROWS_MAX);
+        self.rotated.extend(texts.splits.iter().copied().map(PrefixDigest::new));
+        self.rotated.drain(..self.rotated.len().saturating_sub(FILES_MAX));
+        self.rotated.iter_mut().for_each(|second| second.add_row(texts));
     }
 
-    /// Up to the row taken last.
+    /// The digest up to the last row added.
     pub(crate) const fn digest(&self) -> Hash {
         self.file.digest
     }
 
-    /// The same in each second file that there may have been.
+    /// The digest up to the last row added, for each candidate second file.
     pub(crate) fn if_rotated(&self) -> impl Iterator<Item = Hash> {
-        self.second.iter().map(|second| second.digest)
+        self.rotated.iter().map(|second| second.digest)
     }
 
-    /// Goes on as the second file that has this digest.
-    pub(crate) fn go_on_as(&mut self, digest: Hash) {
-        if let Some(found) = self.second.iter().position(|second| second.digest == digest) {
-            self.file = self.second.remove(found);
+    /// Continues as the candidate second file that has this digest.
+    pub(crate) fn continue_as(&mut self, digest: Hash) {
+        if let Some(found) = self.rotated.iter().position(|second| second.digest == digest) {
+            self.file = self.rotated.remove(found);
         }
     }
 }

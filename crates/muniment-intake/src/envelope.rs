@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use crate::fields::{find, member};
 use crate::objects::sign;
 
-/// How deep in an object a list of rows is looked for.
+/// The maximum nesting depth at which a list of rows is searched for.
 const DEPTH_MAX: usize = 3;
 
 /// The rows of an envelope that are still to be read.
@@ -17,12 +17,12 @@ const DEPTH_MAX: usize = 3;
 pub(crate) struct Envelope {
     text: Vec<u8>,
     rows: std::vec::IntoIter<Range<usize>>,
-    /// Where the last row began, and the file's line there.
+    /// The offset of the last row in `text`, and its line number in the file.
     at: (usize, u64),
 }
 
 impl Envelope {
-    /// Takes the object in `text`, which begins on `line`, if it has a list at `path`.
+    /// Takes the object out of `text`, which starts on `line`, if it has a list at `path`.
     pub(crate) fn open(
         text: &mut Vec<u8>,
         line: u64,
@@ -40,7 +40,7 @@ impl Envelope {
                 &masked
             }
         };
-        // Most objects are rows, and are not parsed twice.
+        // Most objects are rows, so avoid parsing them twice.
         if !json.contains(&format!("\"{}", path.split('.').next()?)) {
             return None;
         }
@@ -63,8 +63,8 @@ impl Envelope {
     }
 }
 
-/// The rows at a path that leads to or through a list. An item that lacks the rest of the path is a row itself, so that
-/// it is reported or counted.
+/// The rows at a path that leads to or through a list. An item that lacks the rest of the path is a row
+/// itself, so that it is reported or counted.
 fn rows_at<'a>(json: &'a str, path: &str) -> Option<Vec<&'a str>> {
     if !json.starts_with('[') {
         let (value, rest) = member(json, path)?;
@@ -81,7 +81,7 @@ fn rows_at<'a>(json: &'a str, path: &str) -> Option<Vec<&'a str>> {
     Some(serde_json::from_str::<Vec<&RawValue>>(json).ok()?.into_iter().map(row).collect())
 }
 
-/// The path of a list in an object whose first item has one of these fields, if the object itself has none.
+/// Returns the path of a list whose first item has one of `fields`, unless the object itself has one.
 pub(crate) fn list_with(object: &[u8], fields: &[String]) -> Option<String> {
     fn below(value: &Value, fields: &[String], is_in_list: bool, depth: usize) -> Option<Vec<String>> {
         match value {

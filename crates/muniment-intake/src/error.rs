@@ -1,4 +1,4 @@
-//! What can go wrong while a file is read: one row, or the file itself.
+//! Errors in a row or in a whole file.
 
 use std::{fmt, io};
 
@@ -6,13 +6,13 @@ use thiserror::Error;
 
 use crate::texts::TITLE_ROWS_MAX;
 
-/// Why a row, or the rest of a file, became no record. Nothing is written by reading.
+/// Why a row, or the rest of a file, produced no record. Reading writes nothing.
 #[derive(Debug, Error)]
 pub enum IntakeError {
-    /// One row is bad; the rows after it follow.
+    /// One row is bad. Reading continues with the next.
     #[error(transparent)]
     Row(#[from] RowError),
-    /// The file can't be read on; no row follows.
+    /// The rest of the file cannot be read.
     #[error(transparent)]
     File(#[from] FileError),
 }
@@ -22,7 +22,7 @@ pub enum IntakeError {
 pub struct Position {
     /// Its first line, from 1.
     pub line: u64,
-    /// Events that begin on that line before it: a whole JSON list may be one line.
+    /// The number of earlier events that begin on that line. A whole JSON list may be on one line.
     pub events_before: u64,
 }
 
@@ -35,22 +35,22 @@ impl fmt::Display for Position {
     }
 }
 
-/// One row that became no record.
+/// A row that produced no record.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{file}: {at}{}: {fault}", .field.as_ref().map(|field| format!(", field `{field}`")).unwrap_or_default())]
 pub struct RowError {
-    /// The file, as it was named.
+    /// The file's path, as given.
     pub file: String,
-    /// Where the row begins in it.
+    /// Where the row begins.
     pub at: Position,
-    /// The row's field, or the record's when the record is refused. `None` when the whole row can't be read.
+    /// The row's field, or the record's if the record is refused. `None` if the whole row is unreadable.
     pub field: Option<String>,
     /// What is wrong.
     pub fault: RowFault,
 }
 
 impl RowError {
-    /// Says that the rest of a row may still be to come.
+    /// The error for a row that may still be being written.
     #[must_use]
     pub fn unfinished(file: &str, at: Position) -> Self {
         Self { file: file.to_owned(), at, field: None, fault: RowFault::Unfinished }
@@ -60,84 +60,85 @@ impl RowError {
 /// What is wrong with a row.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RowFault {
-    /// More bytes than a row may have.
+    /// The row is longer than the mapping allows.
     #[error(
         "longer than {bytes_max} bytes; split the row or raise `row_bytes_max` in the mapping (or set `rows`, for a \
          JSON object with a list of rows)"
     )]
     TooLarge {
-        /// The bound.
+        /// The limit.
         bytes_max: usize,
     },
-    /// More bytes than any mapping lets a row have; those behind them were dropped.
+    /// The row is longer than any mapping allows. The excess bytes were dropped.
     #[error(
         "longer than 16 MiB, the limit for any mapping; import a copy without the unmapped fields (for a \
          Kubernetes audit log: `jq -c 'del(.requestObject, .responseObject)' LOG`, and log at `level: \
          Metadata`), or with the rows of an envelope on lines of their own"
     )]
     FarTooLarge,
-    /// The last row of a file that somebody may still write.
+    /// The last row of a file that may still be being written.
     #[error(
         "the last row has no line ending; import the file again once the row is finished, or pass \
          --complete if the file is complete"
     )]
     Unfinished,
-    /// A row that a container wrote in parts, without its last ones.
+    /// A container wrote the row in parts, and the last parts are missing.
     #[error(
         "the container's line is incomplete; import the file again once the line is finished. If the log \
          was rotated within the line, join it with the next file of the same container run. If the run \
          ended there (`0.log`, with the next run in `1.log`), the rest was never written: import a copy \
          without that line"
     )]
-    Cut,
-    /// What a container wrote first in a file, where it may be the last part of a row.
+    IncompleteLine,
+    /// The first line of a container's stream in this file may be the last part of a row.
     #[error(
         "may be the end of a row that starts in the previous log file; join the two files and import the \
          result"
     )]
-    Rest,
-    /// Zeros within a row: other rows may stand behind them.
+    MayBeTail,
+    /// The row contains NUL bytes, which other rows may follow.
     #[error(
         "contains NUL bytes, from a power failure or UTF-16 text, and more rows may follow them; remove the \
          NUL bytes and put each row on its own line"
     )]
-    Zeros,
-    /// A row behind zeros on the same line, whose beginning may be lost.
+    NulBytes,
+    /// The row follows NUL bytes on its line, so its start may be lost.
     #[error(
         "follows NUL bytes on its line, so a power failure may have cut off its start; compare it with the \
          neighbouring rows, and import it from the `--rejects` file if it is complete"
     )]
-    BehindZeros,
-    /// A table that reads differently by doubled quotes and by such behind backslashes, and nothing tells which is right.
+    AfterNulBytes,
+    /// The CSV file reads differently with doubled and with backslash-escaped quotes, and nothing shows which
+    /// is right.
     #[error(
         "ambiguous quoting: a backslash may or may not escape a quote here, so text inside a cell could be \
          read as rows; in the mapping, set `quotes = \"escaped\"` if the writer escapes quotes and \
          backslashes, or `quotes = \"doubled\"` if it doubles quotes. Otherwise, configure the writer to do \
          one of these"
     )]
-    UnclearQuotes,
-    /// Lines in ASCII in a file that is in UTF-16, which are one row there.
+    AmbiguousQuotes,
+    /// A UTF-16 file contains ASCII lines, which decode as one row.
     #[error(
         "contains ASCII lines in a UTF-16 file, so the following rows may have been merged; split the file \
          here and import both parts"
     )]
     AsciiInUtf16,
-    /// Bytes that are no text.
+    /// The row is not valid UTF-8.
     #[error(
         "not UTF-8; set `encoding` in the mapping (\"gb18030\" for Chinese Excel files), or set \
          `encoding_is_certain = true` and `refused` if it is UTF-8 with invalid bytes from user input"
     )]
     NotUtf8,
-    /// Bytes that the encoding which the mapping names does not have.
+    /// The row is not valid in the mapping's encoding.
     #[error(
         "not valid {encoding}, the mapping's encoding; correct `encoding`, or set `encoding_is_certain = \
          true` if only unmapped columns are damaged"
     )]
-    NotIn {
+    InvalidEncoding {
         /// The encoding.
         encoding: &'static str,
     },
-    /// Text that would become other text in the encoding which the mapping names.
+    /// The row looks like UTF-8, and would be garbled in the mapping's encoding.
     #[error(
         "looks like UTF-8, but the mapping specifies {encoding}; remove `encoding`, or set \
          `encoding_is_certain = true` if it is correct"
@@ -146,93 +147,93 @@ pub enum RowFault {
         /// The encoding.
         encoding: &'static str,
     },
-    /// Text in a file that is in another encoding than the mapping names, though it can be read in that.
+    /// The row is valid in the mapping's encoding, but the file looks like another encoding.
     #[error(
         "the file looks like {other}, but the mapping specifies {encoding}; correct `encoding`, or set \
          `encoding_is_certain = true` if it is correct"
     )]
     LooksLikeOther {
-        /// What it is written in, most likely.
+        /// The most likely encoding.
         other: &'static str,
         /// The encoding that the mapping names.
         encoding: &'static str,
     },
-    /// Text that would become other text in UTF-8.
+    /// The row is valid UTF-8, but is probably in another encoding.
     #[error(
         "valid as UTF-8, but probably in another encoding; set `encoding` in the mapping, or \
          `encoding_is_certain = true` if it is UTF-8"
     )]
     LooksUnlikeUtf8,
-    /// A character that a conversion did not know.
+    /// The row contains U+FFFD, the mark of a character that a conversion lost.
     #[error("contains U+FFFD, which marks a lost character; check `encoding` in the mapping")]
     LostCharacter,
-    /// A quote in a CSV file that nobody closes.
+    /// A quote in a CSV file is never closed.
     #[error(
         "unclosed quote; double the quotes within a cell, or raise `row_bytes_max` in the mapping for \
          longer cells"
     )]
     OpenQuote,
-    /// A row that is longer than people write, of which nothing is read.
+    /// A CSV row is implausibly long, and none of it is read.
     #[error(
         "a row of more than 4 MiB starts here and spans {lines} lines, none of which was read; if a quote \
          is unclosed, close it and import the log again"
     )]
     LongRow {
-        /// Lines from this one on.
+        /// The number of lines that the row spans.
         lines: u64,
     },
-    /// A quote that is not closed up to the end of a file that somebody may still write.
+    /// A quote is still open at the end of a file that may still be being written.
     #[error(
         "a quote is still open at the end of the file, so this row and the following lines were not \
          imported; import the file again once the row is finished, close the quote if it is a mistake, or \
          pass --complete if the file is complete"
     )]
     OpenQuoteAtEnd,
-    /// A cell over several lines, of which one may be a row.
+    /// A cell spans several lines, and one of them may be a row.
     #[error(
         "a quoted cell spans a line that looks like a separate row; close the quote, or set `quotes` in the \
          mapping if the writer always closes its quotes"
     )]
     RowInCell,
-    /// A quoted cell that is closed before its end.
+    /// Text follows a cell's closing quote.
     #[error(
         "text follows a cell's closing quote, from an interrupted write or undoubled quotes; put each row \
          on its own line, and double the quotes within cells"
     )]
-    TextBehindQuote,
-    /// Two rows on one line, of which the first has no end.
+    TextAfterQuote,
+    /// A partial row and the next row are on one line.
     #[error(
         "a partial row and the next row share a line, probably from an interrupted write; put each on its \
          own line, and complete the first if you can"
     )]
     Joined,
-    /// A line that may be a row with a caller's text in it, or what the runtime of a container made of another row.
+    /// The line may be a row that contains a caller's text, or another row wrapped by a container runtime.
     #[error(
         "ambiguous line: either a container log line, or a row with text that looks like one; set \
          `container = true` or `container = false` in the mapping. If the file joins two logs, split it and \
          import each"
     )]
-    EitherLine,
-    /// A line that is not what the mapping's `row` describes.
+    AmbiguousLine,
+    /// The line does not match the mapping's `row` pattern.
     #[error(
         "the mapping's `row` pattern does not match the whole line; widen the part that differs, for \
          example to `.*?`, or end the pattern with `.*`"
     )]
     NoMatch,
-    /// A line that is no JSON object.
+    /// The line is not a JSON object.
     #[error("not a JSON object: {what} at column {column}")]
     NotAnObject {
-        /// The parser's finding; shows no value.
+        /// The kind of parse error. It contains no value.
         what: &'static str,
-        /// Column, from 1; 0 where there is none.
+        /// The column, from 1, or 0 if it is unknown.
         column: usize,
     },
-    /// An object that may lie within another one, whose beginning is lost.
+    /// The object may be nested in another one whose start is missing.
     #[error("may be part of an event whose start is missing; import a log that has the whole event")]
     PartOfAnother,
-    /// A line that a container's runtime did not write, of a log that it wrote.
+    /// A line of a container log is not in the runtime's format.
     #[error("not in the container log format of the other lines; part of it may be lost")]
-    UnlikeOthers,
+    NotContainerLine,
     /// A CSV row with more or fewer columns than the header.
     #[error("{found} columns where the header has {expected}")]
     ColumnCount {
@@ -241,7 +242,7 @@ pub enum RowFault {
         /// Columns of the row.
         found: usize,
     },
-    /// A CSV header that is none, or of other files.
+    /// The CSV header has none of the mapping's columns.
     #[error(
         "has none of the mapping's columns; check that the file has a header, and the mapping's column \
          names and `encoding`"
@@ -261,7 +262,7 @@ pub enum RowFault {
         /// The path of the list.
         path: String,
     },
-    /// A field that the mapping needs, with only white space in it.
+    /// A required field contains only white space.
     #[error("only white space; complete the row in the `--rejects` file, or set `refused` in the mapping")]
     Blank,
     /// A CSV header without a column that the mapping needs for every row.
@@ -273,7 +274,7 @@ pub enum RowFault {
         /// The column's name in the mapping.
         name: String,
     },
-    /// A field that the mapping needs.
+    /// A required field is missing.
     #[error(
         "missing; complete the row in the `--rejects` file, or set `optional = true` in the mapping and add \
          a fallback source if the record needs one, as in `[{{ field = \"user\", optional = true }}, {{ \
@@ -294,7 +295,7 @@ pub enum RowFault {
          leaf and map that with `cite`"
     )]
     ChangedHands {
-        /// The one that fits the row best, as far as is known.
+        /// The authorisation that fits the row best, as far as is known.
         leaf: muniment_core::LeafIndex,
     },
     /// A row without the time of its event.
@@ -304,37 +305,37 @@ pub enum RowFault {
          }}]`, which may be a known day: `{{ constant = \"2026-12-16\", offset = \"+08:00\" }}`"
     )]
     MissingTime,
-    /// A value of another type.
+    /// A value has the wrong type.
     #[error("not {expected}")]
     WrongType {
-        /// What the record takes.
+        /// The expected type.
         expected: &'static str,
     },
-    /// A number that the record can't hold.
+    /// A number is outside the range of the record's field.
     #[error("out of range; {expected}")]
     OutOfRange {
-        /// What the record takes.
+        /// The allowed range.
         expected: &'static str,
     },
-    /// A number that may count anything.
+    /// A time is a number, and the mapping gives no unit.
     #[error("a number without a unit; set `unit` in the mapping (s, ms, us or ns)")]
     NoUnit,
-    /// A time that could be meant in any zone.
+    /// A time has no zone, and the mapping gives none.
     #[error("a time without a zone; set `offset` in the mapping, such as \"+08:00\" or \"Europe/Tallinn\"")]
     NoZone,
-    /// A number of which a spreadsheet kept the first digits only.
+    /// A time is a number that a spreadsheet rounded to its first digits.
     #[error(
         "a time that a spreadsheet rounded to its first digits; import the original log, or format the \
          column as a number without decimals and save it again if the spreadsheet still has all digits"
     )]
-    CutTime,
-    /// A local time that no clock showed.
+    RoundedTime,
+    /// A local time that a daylight saving change skipped.
     #[error("a local time that a daylight saving change skipped; check `offset` in the mapping")]
     SkippedTime,
-    /// Words that are no time.
+    /// A time is in no recognised format.
     #[error("unrecognised time format; set `pattern` in the mapping, such as \"%d.%m.%Y %H:%M\"")]
     NoTime,
-    /// A time before any log that is likely, by far the most often a wrong unit.
+    /// A time is implausibly old, nearly always because of a wrong unit.
     #[error(
         "would be in the year {year}; check `unit` in the mapping, or set `unlikely = true` if this is \
          correct"
@@ -343,13 +344,13 @@ pub enum RowFault {
         /// The year in UTC.
         year: i32,
     },
-    /// A time that is still to come, most often of another zone.
+    /// A time is in the future, usually because of a wrong zone.
     #[error(
         "would be {minutes} minutes from now; check this machine's clock and the mapping's `offset` and \
          `unit`, or set `unlikely = true` if this is correct"
     )]
-    StillToCome {
-        /// Minutes after the importer's time.
+    InFuture {
+        /// The minutes by which it is ahead of the importer's clock.
         minutes: u64,
     },
     /// A value that the mapping's table does not list.
@@ -360,25 +361,25 @@ pub enum RowFault {
     Refused(String),
 }
 
-/// Why a file can't be read, or not any further. Rows before it were handed out.
+/// Why a file cannot be read, or not any further. The rows before the error were returned.
 #[derive(Debug, Error)]
 pub enum FileError {
     /// The file can't be opened.
     #[error("{file}: cannot open: {source}")]
     Open {
-        /// The file, as it was named.
+        /// The file's path, as given.
         file: String,
-        /// The system's reason.
+        /// The operating system's error.
         source: io::Error,
     },
     /// A read failed.
     #[error("{file}: read failed after row {after_row}: {source}")]
     Read {
-        /// The file, as it was named.
+        /// The file's path, as given.
         file: String,
-        /// Last row that was handed out; 0 for none.
+        /// The number of the last row returned, or 0.
         after_row: u64,
-        /// The system's reason.
+        /// The operating system's error.
         source: io::Error,
     },
     /// A gzip file that ends before its trailer.
@@ -387,55 +388,56 @@ pub enum FileError {
          it: rows already in the ledger are skipped"
     )]
     TruncatedGzip {
-        /// The file, as it was named.
+        /// The file's path, as given.
         file: String,
-        /// Last row that was handed out; 0 for none.
+        /// The number of the last row returned, or 0.
         after_row: u64,
     },
-    /// A gzip file with damaged content or checksum, of which no row was handed out.
+    /// A gzip file with damaged content or a wrong checksum. No row was returned.
     #[error("{file}: gzip data is damaged, so no row was imported: {source}; fetch the file again")]
     Corrupt {
-        /// The file, as it was named.
+        /// The file's path, as given.
         file: String,
-        /// The decoder's reason.
+        /// The decoder's error.
         source: io::Error,
     },
-    /// Gzip data that can be read only once, with damaged content or checksum; or gzip data that something else follows.
+    /// Gzip data from a pipe has damaged content or a wrong checksum, or gzip data is followed by other
+    /// bytes.
     #[error("{file}: gzip data is damaged after row {after_row}: {source}; fetch the file again")]
     DamagedGzip {
-        /// The file, as it was named.
+        /// The file's path, as given.
         file: String,
-        /// Last row that was handed out; 0 for none.
+        /// The number of the last row returned, or 0.
         after_row: u64,
-        /// The decoder's reason.
+        /// The decoder's error.
         source: io::Error,
     },
-    /// Files of kept rows that were joined, though their first lines say different things of how to read them.
+    /// Rejects files were concatenated although their first lines specify different formats.
     #[error(
         "{file}: line {line}: the encoding or container log format changes here, probably because rejects \
          files were joined; split the file here and import both parts"
     )]
     Joined {
-        /// The file, as it was named.
+        /// The file's path, as given.
         file: String,
-        /// Where the others begin, from 1.
+        /// The line where the second file begins, from 1.
         line: u64,
     },
-    /// Tables were joined whose columns stand in different orders.
+    /// CSV files with different column orders were concatenated.
     #[error(
         "{file}: line {line}: a second header has different columns or a different order; move the rest to \
          its own file and import that"
     )]
     OtherHeader {
-        /// The file, as it was named.
+        /// The file's path, as given.
         file: String,
-        /// Where the header is, from 1.
+        /// The line of the second header, from 1.
         line: u64,
     },
     /// A CSV file without a header, or with a header that can't be used.
     #[error("{file}: header{}: {what}", if found.is_empty() { String::new() } else { format!(" {found:?}") })]
     Header {
-        /// The file, as it was named.
+        /// The file's path, as given.
         file: String,
         /// What is wrong with it.
         what: RowFault,
@@ -445,7 +447,7 @@ pub enum FileError {
     /// The mapping cites an authorisation that the caller did not name.
     #[error("{file}: the mapping cites `{name}`, but no leaf was given for it")]
     Citation {
-        /// The file, as it was named.
+        /// The file's path, as given.
         file: String,
         /// Name of the citation.
         name: String,

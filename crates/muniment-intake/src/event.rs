@@ -1,16 +1,16 @@
-//! What makes a row the event that it is, wherever it is read and whatever its file is called.
+//! The identity of a row's event, which does not depend on the file that the row is in.
 //!
-//! Where a log gives its exchanges ids, two equal rows are one event. Where it gives none, each row is an event of its own, and
-//! needs an id that nobody else gives: the importer makes one that says so by how it begins.
+//! If a log has exchange IDs, two equal rows are one event. Otherwise each row is a separate event and needs
+//! a unique ID, which the importer generates with a reserved prefix.
 
 use muniment_core::v1::{Leaf, Record, record::Body};
 
-/// How the id of an exchange begins that an importer made.
-pub const MADE: &str = "import-row:";
-/// How an id begins that stands for one that the ledger refuses.
+/// The prefix of an exchange ID that the importer generated.
+pub const GENERATED: &str = "import-row:";
+/// The prefix of an ID that replaces one that the ledger refuses.
 pub const WITHHELD: &str = "withheld:";
 
-/// The id of the exchange that a record reports; none for kinds without.
+/// The ID of the exchange that a record reports, or `None` for kinds without one.
 #[must_use]
 pub fn exchange(record: &mut Record) -> Option<&mut String> {
     match &mut record.body {
@@ -20,7 +20,8 @@ pub fn exchange(record: &mut Record) -> Option<&mut String> {
     }
 }
 
-/// Whether a record is a catalogue entry or an authorisation. Its body alone identifies it, whenever it was logged.
+/// Whether a record is a catalogue entry or an authorisation. Its body alone identifies it, whenever it was
+/// logged.
 #[must_use]
 pub const fn is_registered(record: &Record) -> bool {
     matches!(record.body, Some(Body::CataloguePublished(_) | Body::AuthorisationGranted(_)))
@@ -37,73 +38,76 @@ pub fn citation(record: &mut Record) -> Option<&mut Option<Leaf>> {
     }
 }
 
-/// Whether equal records are one event: it reports an exchange by an ID that its log gave, or [`is_registered`].
+/// Whether equal records are one event: the record has an exchange ID from its log, or [`is_registered`].
 #[must_use]
 pub fn has_id(record: &mut Record) -> bool {
-    is_registered(record) || exchange(record).is_some_and(|exchange| !exchange.starts_with(MADE))
+    is_registered(record) || exchange(record).is_some_and(|exchange| !exchange.starts_with(GENERATED))
 }
 
-/// The id that a log gave, if it begins as those that importers make: whoever chose it may want it to pass for one of those.
-pub(crate) fn imitated(record: &mut Record) -> Option<String> {
-    let is_imitated =
-        |id: &&mut String| id.starts_with(WITHHELD) || id.len() > MADE.len() && id.starts_with(MADE);
+/// Returns the log's ID if it has one of the importer's prefixes. A caller may have chosen it to imitate a
+/// generated ID.
+pub(crate) fn imitated_id(record: &mut Record) -> Option<String> {
+    let is_imitated = |id: &&mut String| {
+        id.starts_with(WITHHELD) || id.len() > GENERATED.len() && id.starts_with(GENERATED)
+    };
     exchange(record).filter(is_imitated).cloned()
 }
 
-/// Gives an exchange without an id the beginning of one. Programs write many things for an id that an exchange does not have, and
-/// tracers zeros; where an id is made of several fields, its own part comes last.
-pub(crate) fn name_if_nameless(record: &mut Record) {
-    let says_none = |text: &str| {
-        let word = text.trim_matches(|sign: char| !sign.is_alphanumeric());
+/// Replaces a missing exchange ID by the prefix of generated IDs. Programs write many placeholders for a
+/// missing ID, and tracers write all-zero IDs. In an ID made of several fields, the unique part comes last.
+pub(crate) fn mark_missing_id(record: &mut Record) {
+    let means_absent = |text: &str| {
+        let word = text.trim_matches(|c: char| !c.is_alphanumeric());
         let is_one = |none: &&str| word.eq_ignore_ascii_case(none) || text.eq_ignore_ascii_case(none);
         !text.is_empty() && word.is_empty() || NO_ID.iter().any(is_one)
     };
     let is_none = |id: &String| {
         let last = id.rsplit(['/', ':', '#']).next().unwrap_or_default();
-        says_none(id)
-            || says_none(last)
+        means_absent(id)
+            || means_absent(last)
             || is_rounded(last)
             || SPREADSHEET_ERRORS.iter().any(|error| id.ends_with(error))
             || is_placeholder(last)
-            || id.chars().all(|sign| sign == '0' || !sign.is_alphanumeric())
-            || last.len() >= ZEROS_MIN && last.chars().all(|sign| matches!(sign, '0' | '-'))
+            || id.chars().all(|c| c == '0' || !c.is_alphanumeric())
+            || last.len() >= ZEROS_MIN && last.chars().all(|c| matches!(c, '0' | '-'))
     };
     if let Some(exchange) = exchange(record).filter(|exchange| is_none(exchange)) {
-        MADE.clone_into(exchange);
+        GENERATED.clone_into(exchange);
     }
 }
 
-/// Signs of an id of zeros behind other text, at least: a short one may count from 0, and stand in a time.
+/// The minimum length of an all-zero last part that means "no ID". A shorter one may be a counter or part of
+/// a time.
 const ZEROS_MIN: usize = 8;
 
-/// Whether it is the name of a value that was never put there: `$request_id`, `${request_id}`, `%{request_id}`, `{{id}}`.
+/// Whether the ID is an unexpanded variable: `$request_id`, `${request_id}`, `%{request_id}`, `{{id}}`.
 fn is_placeholder(id: &str) -> bool {
-    let name = id.trim_matches(|sign| "$%{} ".contains(sign));
-    // GUIDs may stand in braces, and texts behind a dollar.
-    let is_plain =
-        || id.starts_with('$') && name.bytes().all(|sign| sign.is_ascii_lowercase() || sign == b'_');
+    let name = id.trim_matches(|c| "$%{} ".contains(c));
+    // Real IDs can look similar: a GUID in braces, or other text after a dollar sign.
+    let is_plain = || id.starts_with('$') && name.bytes().all(|c| c.is_ascii_lowercase() || c == b'_');
     let is_marked = ["${", "%{", "{{"].iter().any(|begin| id.starts_with(begin));
     name.starts_with(char::is_alphabetic) && (is_marked || is_plain())
 }
 
-/// Whether it is a number of which a spreadsheet kept the first digits only, such as `2.02612E+17`: many ids became this one.
+/// Whether the ID is a number that a spreadsheet rounded, such as `2.02612E+17`. Many IDs round to the same
+/// one.
 pub(crate) fn is_rounded(id: &str) -> bool {
     let Some((digits, exponent)) = id.split_once(['E', 'e']) else { return false };
     let (whole, fraction) = digits.split_once(['.', ',']).unwrap_or((digits, ""));
-    let is_number = |text: &str| text.bytes().all(|sign| sign.is_ascii_digit());
-    // Java writes no sign; without a fraction that may be a code.
+    let is_number = |text: &str| text.bytes().all(|c| c.is_ascii_digit());
+    // Java omits the plus sign. Without a plus sign or a fraction, the ID may be an ordinary code.
     let digits = exponent.strip_prefix('+').or((!fraction.is_empty()).then_some(exponent));
     let exponent = digits.and_then(|digits| digits.parse::<usize>().ok());
     whole.len() == 1 && is_number(whole) && is_number(fraction) && exponent > Some(fraction.len())
 }
 
-/// What a spreadsheet shows in place of a value that it could not find.
+/// The error values of spreadsheets.
 const SPREADSHEET_ERRORS: &[&str] = &[
     "#REF!", "#NAME?", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!", "#N/A", "#SPILL!", "#ERROR!", "#NV",
     "#WERT!", "#BEZUG!", "#CALC!",
 ];
 
-/// What stands where there is no id; `\N` is what databases export.
+/// Placeholders for a missing ID. Databases export `\N`.
 const NO_ID: &[&str] = &[
     "null",
     "nil",

@@ -1,4 +1,4 @@
-//! One row as the values that a mapping reads, whatever file format it came in.
+//! The values of one row that a mapping reads, in any file format.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -12,19 +12,19 @@ use serde_json::{Map, Value};
 use crate::error::RowFault;
 use crate::spelling::{Spelling, logged};
 
-/// What an object lacks that is not whole.
-pub(crate) const CUT: &str = "unexpected end of the row";
+/// The error text for a truncated JSON object.
+pub(crate) const UNEXPECTED_END: &str = "unexpected end of the row";
 
 /// The values of one row that a mapping reads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Fields {
     values: Value,
     pub(crate) spelling: Spelling,
-    /// Whether a release would have read other values.
+    /// Whether an earlier release would have read different values.
     pub(crate) is_respelled: bool,
 }
 
-/// Stands for a value of only white space outside CSV. It is absent, but a caller may have chosen it.
+/// Marks a value of only white space outside CSV. It counts as absent, but a caller may have chosen it.
 const BLANK: &str = " ";
 
 impl Fields {
@@ -32,8 +32,8 @@ impl Fields {
         Self { values: Value::Object(values), spelling, is_respelled }
     }
 
-    /// The value at a path such as `user.username`, `agent.0.name` or `agent.requestor=true.name`, unless it is absent: null,
-    /// empty or blank.
+    /// The value at a path such as `user.username`, `agent.0.name` or `agent.requestor=true.name`, unless it
+    /// is absent: null, empty or blank.
     pub(crate) fn get(&self, path: &str) -> Option<&Value> {
         let is_absent = |value: &Value| value.is_null() || value == "" || self.is_blank_value(value);
         find(&self.values, path).filter(|value| !is_absent(value))
@@ -48,8 +48,8 @@ impl Fields {
         self.spelling == Spelling::Current && value == BLANK
     }
 
-    /// The row once for each item of the list at `path`, with that item in the list's place. A value that is no
-    /// list counts as a list of one.
+    /// The row once for each item of the list at `path`, with that item in the list's place. A value that is
+    /// no list counts as a list of one.
     pub(crate) fn each<'a>(&'a self, path: &'a str) -> Result<impl Iterator<Item = Self> + 'a, RowFault> {
         let items = items(self.get(path).ok_or(RowFault::Missing)?)?;
         let others = self.values.as_object().into_iter().flatten().filter(move |(name, _)| *name != path);
@@ -63,12 +63,12 @@ impl Fields {
         }))
     }
 
-    /// Whether the texts at these paths have no sign that was lost.
-    pub(crate) fn are_whole(&self, paths: &[String]) -> bool {
+    /// Whether the texts at these paths contain no U+FFFD.
+    pub(crate) fn are_intact(&self, paths: &[String]) -> bool {
         paths.iter().filter_map(|path| self.get(path)?.as_str()).all(|text| !text.contains(LOST))
     }
 
-    /// Whether the texts at these paths are the same in almost every encoding.
+    /// Whether the texts at these paths are ASCII, and so the same in almost every encoding.
     pub(crate) fn are_ascii(&self, paths: &[String]) -> bool {
         paths.iter().filter_map(|path| self.get(path)?.as_str()).all(str::is_ascii)
     }
@@ -84,7 +84,7 @@ pub(crate) fn items(value: &Value) -> Result<&[Value], RowFault> {
     }
 }
 
-/// What a decoder puts in the place of signs that it can't read.
+/// The character that a decoder substitutes for invalid bytes.
 const LOST: char = '\u{fffd}';
 
 impl FromIterator<(String, Value)> for Fields {
@@ -93,27 +93,28 @@ impl FromIterator<(String, Value)> for Fields {
     }
 }
 
-/// Follows a path. Names may hold dots themselves (`app.kubernetes.io/name`): whatever stands there is found.
+/// Follows a path. Names may themselves contain dots (`app.kubernetes.io/name`), so every split is tried.
 pub(crate) fn find<'a>(value: &'a Value, path: &str) -> Option<&'a Value> {
     step(value, path).or_else(|| {
         path.match_indices('.').find_map(|(dot, _)| find(step(value, &path[..dot])?, &path[dot + 1..]))
     })
 }
 
-/// A field of an object, or an item of a list: by its position from 0, or the first of which a field has a value.
+/// Returns an object's field, or a list's item: by its position from 0, or the first that matches
+/// `field=value`.
 fn step<'a>(value: &'a Value, name: &str) -> Option<&'a Value> {
     match (value, name.split_once('=')) {
         (Value::Object(fields), _) => fields.get(name),
         (Value::Array(items), None) => items.get(name.parse::<usize>().ok()?),
-        (Value::Array(items), Some((field, text))) => {
-            items.iter().find(|item| find(item, field).and_then(plain).is_some_and(|found| found == text))
-        }
+        (Value::Array(items), Some((field, text))) => items
+            .iter()
+            .find(|item| find(item, field).and_then(scalar_text).is_some_and(|found| found == text)),
         _ => None,
     }
 }
 
-/// A plain value as text; none for lists and objects.
-pub(crate) fn plain(value: &Value) -> Option<Cow<'_, str>> {
+/// Returns a scalar as text, or `None` for null, lists and objects.
+pub(crate) fn scalar_text(value: &Value) -> Option<Cow<'_, str>> {
     match value {
         Value::String(text) => Some(Cow::Borrowed(text)),
         Value::Number(number) => Some(Cow::Owned(number.to_string())),
@@ -122,38 +123,39 @@ pub(crate) fn plain(value: &Value) -> Option<Cow<'_, str>> {
     }
 }
 
-/// How deep lists and objects may lie in each other.
+/// The maximum nesting depth of lists and objects.
 const DEPTH_MAX: u8 = 127;
 
-/// What these paths need of a value, with its numbers as texts, digit by digit as they were written: ids may be longer than any number that a
-/// program counts with. None where a text in it is broken, or it is nested too deeply.
-fn below(raw: &RawValue, wanted: &[&str], depth: u8) -> Option<Value> {
+/// Extracts the parts of a value that the `wanted` paths need. Numbers are kept as text, exactly as written,
+/// because an ID may not fit any numeric type. Returns `None` if a string is invalid or the nesting is too
+/// deep.
+fn extract(raw: &RawValue, wanted: &[&str], depth: u8) -> Option<Value> {
     let (text, depth) = (raw.get(), depth.checked_sub(1)?);
     match text.as_bytes().first()? {
         b'{' => {
             let fields: BTreeMap<String, &RawValue> = serde_json::from_str(text).ok()?;
-            let fields = fields.into_iter().map(|(name, raw)| (rests(wanted, &name), name, raw));
+            let fields = fields.into_iter().map(|(name, raw)| (remaining_paths(wanted, &name), name, raw));
             let fields = fields.filter(|(wanted, ..)| !wanted.is_empty());
-            fields.map(|(wanted, name, raw)| Some((name, below(raw, &wanted, depth)?))).collect()
+            fields.map(|(wanted, name, raw)| Some((name, extract(raw, &wanted, depth)?))).collect()
         }
         b'[' => {
             let items: Vec<&RawValue> = serde_json::from_str(text).ok()?;
             // An item is named by its position, or by a field's value; either may be any part of a path.
             let parts = wanted.iter().flat_map(|path| {
-                let rests = path.match_indices('.').map(|(dot, _)| &path[dot + 1..]);
-                let fields = path.match_indices('=').map(|(sign, _)| &path[..sign]);
-                rests.chain(path.split(['.', '='])).chain(fields)
+                let remaining_paths = path.match_indices('.').map(|(dot, _)| &path[dot + 1..]);
+                let fields = path.match_indices('=').map(|(equals, _)| &path[..equals]);
+                remaining_paths.chain(path.split(['.', '='])).chain(fields)
             });
             let wanted: Vec<&str> = parts.collect();
-            items.into_iter().map(|raw| below(raw, &wanted, depth)).collect()
+            items.into_iter().map(|raw| extract(raw, &wanted, depth)).collect()
         }
         b'-' | b'0'..=b'9' => Some(Value::from(text)),
         _ => serde_json::from_str(text).ok(),
     }
 }
 
-/// What is left of the paths that lead through a field.
-fn rests<'a>(paths: &[&'a str], name: &str) -> Vec<&'a str> {
+/// Returns the remainder of each path that leads through the field `name`.
+fn remaining_paths<'a>(paths: &[&'a str], name: &str) -> Vec<&'a str> {
     let rest = |path: &&'a str| match path.strip_prefix(name)? {
         "" => Some(""),
         rest => rest.strip_prefix('.'),
@@ -161,27 +163,28 @@ fn rests<'a>(paths: &[&'a str], name: &str) -> Vec<&'a str> {
     paths.iter().filter_map(rest).collect()
 }
 
-/// Replaces halves of characters (`\ud83d` alone), which JavaScript writes where it cuts a text, by question marks: nothing else could be read of such a line.
-fn without_halves(line: &str) -> Cow<'_, str> {
-    let half = |at: usize| {
+/// Replaces lone surrogates (such as `\ud83d`) by question marks. JavaScript writes them when it truncates a
+/// string, and they would make the whole line unreadable.
+fn without_lone_surrogates(line: &str) -> Cow<'_, str> {
+    let surrogate = |at: usize| {
         let code = line.get(at..at + 6)?.strip_prefix("\\u")?;
         u16::from_str_radix(code, 16).ok().filter(|code| (0xd800..0xe000).contains(code))
     };
-    let (mut at, mut halves) = (0, Vec::new());
+    let (mut at, mut lone) = (0, Vec::new());
     while let Some(escape) = line[at..].find('\\').map(|found| at + found) {
         at = escape + 2;
-        match (half(escape), half(escape + 6)) {
+        match (surrogate(escape), surrogate(escape + 6)) {
             (Some(..0xdc00), Some(0xdc00..)) => at = escape + 12,
-            (Some(_), _) => halves.push(escape),
+            (Some(_), _) => lone.push(escape),
             _ if line.is_char_boundary(at) => {}
             _ => return Cow::Borrowed(line),
         }
     }
-    if halves.is_empty() {
+    if lone.is_empty() {
         return Cow::Borrowed(line);
     }
     let mut whole = line.to_owned();
-    halves.into_iter().for_each(|half| whole.replace_range(half..half + 6, "\\u003f"));
+    lone.into_iter().for_each(|surrogate| whole.replace_range(surrogate..surrogate + 6, "\\u003f"));
     Cow::Owned(whole)
 }
 
@@ -203,11 +206,11 @@ impl<'de> Visitor<'de> for Wanted<'_> {
         f.write_str("a JSON object")
     }
 
-    /// A name that stands twice makes the row ambiguous and is refused.
+    /// Refuses a duplicate field, which makes the row ambiguous.
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
         let mut fields = BTreeMap::new();
         while let Some(name) = map.next_key::<String>()? {
-            if rests(self.0, &name).is_empty() {
+            if remaining_paths(self.0, &name).is_empty() {
                 map.next_value::<IgnoredAny>()?;
             } else if fields.insert(name, map.next_value()?).is_some() {
                 return Err(A::Error::custom("duplicate field"));
@@ -222,20 +225,20 @@ pub(crate) fn member<'json, 'path>(json: &'json str, path: &'path str) -> Option
     let mut reader = serde_json::Deserializer::from_str(json);
     let (name, value) = Wanted(&[path]).deserialize(&mut reader).ok()?.pop_last()?;
     reader.end().ok()?;
-    Some((value.get(), rests(&[path], &name).pop()?))
+    Some((value.get(), remaining_paths(&[path], &name).pop()?))
 }
 
-/// Reads a text as one JSON object. What stands in fields that nobody wants may be anything.
+/// Parses a text as one JSON object. Fields that are not wanted may contain anything.
 pub(crate) fn object(line: &[u8], wanted: &[String], spelling: Spelling) -> Result<Fields, RowFault> {
     let text = String::from_utf8_lossy(line);
-    let text = without_halves(&text);
+    let text = without_lone_surrogates(&text);
     let wanted: Vec<&str> = wanted.iter().map(String::as_str).collect();
     let mut reader = serde_json::Deserializer::from_str(&text);
     let found = Wanted(&wanted).deserialize(&mut reader);
     let found = found.and_then(|found| reader.end().map(|()| found)).map_err(|error| {
-        // Its message may quote the value that it stumbled over.
+        // Do not use the parser's message, which may quote the value.
         let what = match error.classify() {
-            serde_json::error::Category::Eof => CUT,
+            serde_json::error::Category::Eof => UNEXPECTED_END,
             serde_json::error::Category::Data => "another type of JSON value, or a duplicate field",
             serde_json::error::Category::Syntax | serde_json::error::Category::Io => "syntax error",
         };
@@ -244,8 +247,8 @@ pub(crate) fn object(line: &[u8], wanted: &[String], spelling: Spelling) -> Resu
     let value = |(name, raw): (String, &RawValue)| {
         let column = 1 + raw.get().as_ptr().addr() - text.as_ptr().addr();
         let what = "an unreadable value";
-        let rests = rests(&wanted, &name);
-        Ok((name, below(raw, &rests, DEPTH_MAX).ok_or(RowFault::NotAnObject { what, column })?))
+        let remaining_paths = remaining_paths(&wanted, &name);
+        Ok((name, extract(raw, &remaining_paths, DEPTH_MAX).ok_or(RowFault::NotAnObject { what, column })?))
     };
     let mut values: Map<String, Value> = found.into_iter().map(value).collect::<Result<_, RowFault>>()?;
     let is_respelled = spelling == Spelling::Current && respell(values.values_mut());
@@ -270,7 +273,7 @@ fn or_blank(text: String) -> String {
     if text.is_empty() { BLANK.to_owned() } else { text }
 }
 
-/// Reads a line by the names in a pattern.
+/// Parses a line by the named groups of a pattern.
 pub(crate) fn captures(pattern: &Regex, line: &[u8], spelling: Spelling) -> Result<Fields, RowFault> {
     let found = pattern.captures(line).ok_or(RowFault::NoMatch)?;
     let (mut values, mut is_respelled) = (Map::new(), false);
@@ -317,9 +320,9 @@ mod tests {
             ("user.id", Some("7")),
             ("user.username.first", None),
         ] {
-            assert_eq!(row.get(path).and_then(plain).as_deref(), expected, "{path}");
+            assert_eq!(row.get(path).and_then(scalar_text).as_deref(), expected, "{path}");
             let read = object(values.to_string().as_bytes(), &[path.to_owned()], Spelling::Current).unwrap();
-            assert_eq!(read.get(path).and_then(plain).as_deref(), expected, "{path} alone");
+            assert_eq!(read.get(path).and_then(scalar_text).as_deref(), expected, "{path} alone");
         }
     }
 }

@@ -1,16 +1,17 @@
-//! Made-up traffic of the size and shape of one province's, with the truth about it.
+//! Synthetic traffic of the size and shape of one province's, with a list of its violations.
 //!
-//! Sixteen cities with twenty departments each publish data sets, apply for each other's, grant, and read them; a few data
-//! sets carry most of the traffic (Zipf), along a working day's curve. Violations are injected and listed, so that
-//! detection can be scored. Everything follows from [`Options`]: equal options, equal records.
+//! Sixteen cities with twenty departments each publish data sets, apply for each other's, grant access, and
+//! read them. A few data sets get most of the traffic (Zipf), which follows a working day's curve. Violations
+//! are injected and listed, so that detection can be scored. Equal [`Options`] give equal records.
 //!
-//! Grants cite applications, and accesses cite grants, by leaf index, which only the ledger gives. So the records come in
-//! four steps, each told the leaves of the one before: [`Traffic::catalogue`], [`Traffic::applications`],
-//! [`Traffic::grants`], [`Traffic::accesses`]. Two more steps add the [`Traffic::cases`] of rules version 2.
+//! Grants cite applications, and accesses cite grants, by leaf index, which only the ledger assigns. So the
+//! records come in four steps, each given the leaves of the one before: [`Traffic::catalogue`],
+//! [`Traffic::applications`], [`Traffic::grants`], [`Traffic::accesses`]. Two more steps add the
+//! [`Traffic::cases`] of rules version 2.
 
 mod cases;
+mod cities;
 mod clock;
-mod place;
 mod plan;
 mod reports;
 mod sample;
@@ -22,35 +23,37 @@ use muniment_core::{BureauNumber, LeafIndex, LedgerId, UnixMillis};
 
 use crate::random::Random;
 pub use cases::Case;
+pub use cities::{CITIES, City, credit_code};
 use clock::{SPAN_HOURS, WorkingHours};
-pub use place::{CITIES, City, credit_code};
 use plan::Plan;
 use reports::{Cited, Report};
 pub use sample::{Omission, Sample};
 pub use violation::{Injected, Violation};
 
-/// What the traffic follows from.
+/// The parameters that determine the traffic.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Seed of everything that is drawn.
+    /// The random seed.
     pub seed: u64,
     /// The ledger that the records are for.
     pub ledger_id: LedgerId,
-    /// Bureaus of the ledger, from 1; the cities are shared out among them, each with its own stream.
+    /// The number of bureaus, at least 1. The cities are divided among them, and each city has its own
+    /// stream.
     pub bureaus: u32,
-    /// Data sets in the catalogue, from 1.
+    /// The number of data sets in the catalogue, at least 1.
     pub data_sets: u32,
     /// Exchanges between departments; each is reported by both sides.
     pub exchanges: u32,
-    /// Violations of each sort. The exchanges must be about twenty times as many, else fewer are injected.
+    /// The number of violations of each type. Fewer are injected unless there are about twenty times as many
+    /// exchanges.
     pub violations: u32,
-    /// End of the traffic, which fills the 20 hours before. When submitted by then or within four hours after, only the
-    /// violations injected are late.
+    /// The end of the traffic, which covers the 20 hours before. If it is submitted by then or within four
+    /// hours after, only the injected violations are late.
     pub until: UnixMillis,
 }
 
 impl Options {
-    /// A traffic that a laptop carries in seconds.
+    /// Options for traffic that a laptop processes in seconds.
     #[must_use]
     pub fn small(seed: u64, ledger_id: LedgerId, bureaus: u32, until: UnixMillis) -> Self {
         Self { seed, ledger_id, bureaus, data_sets: 48, exchanges: 1_500, violations: 5, until }
@@ -66,7 +69,7 @@ pub struct Submission {
     pub record: Record,
 }
 
-/// A made-up province and its traffic.
+/// A synthetic province and its traffic.
 #[derive(Clone, Debug)]
 pub struct Traffic {
     options: Options,
@@ -78,7 +81,7 @@ pub struct Traffic {
 }
 
 impl Traffic {
-    /// Makes up the traffic.
+    /// Generates the traffic.
     #[must_use]
     pub fn new(options: Options) -> Self {
         let (mut random, hours) =
@@ -90,7 +93,7 @@ impl Traffic {
         Self { options, plan, reports, injected, bureaus }
     }
 
-    /// What was injected, in no particular order. No other access breaks a rule.
+    /// The injected violations, in no particular order. No other access breaks a rule.
     #[must_use]
     pub fn injected(&self) -> &[Injected] {
         &self.injected
@@ -119,8 +122,8 @@ impl Traffic {
         })
     }
 
-    /// Step 4: the accesses as both sides report them, by time, each stream in its order. `grants` are the leaves of step
-    /// 3, in order; an access whose grant is missing there cites none.
+    /// Step 4: the accesses as both sides report them, by time, each stream in its order. `grants` are the
+    /// leaves of step 3, in order; an access whose grant is missing there cites none.
     pub fn accesses(&self, grants: &[LeafIndex]) -> impl Iterator<Item = Submission> {
         self.reports.iter().map(|report| {
             let mut access = self.access(report);
@@ -159,7 +162,7 @@ impl Traffic {
         }
     }
 
-    /// What the data was used for: as the grant says that is cited, if there is one.
+    /// The purpose of an access: that of the cited grant, if there is one.
     fn purpose(&self, report: &Report) -> &'static str {
         let grant = match report.cited {
             Cited::Grant(grant) => self.plan.grants.get(grant),
@@ -176,7 +179,7 @@ impl Traffic {
         }
     }
 
-    /// A decision or fact of a city, dated to before the traffic unless it is dated later on.
+    /// Builds a city's record, dated at `until` unless the caller changes that.
     fn submission(&self, city: usize, body: Body) -> Submission {
         let bureau = self.bureaus[city];
         let record = Record {
@@ -192,10 +195,10 @@ impl Traffic {
     }
 }
 
-/// A leaf that no ledger reaches: cited where an unknown authorisation is meant.
+/// A leaf index that no ledger reaches. Reports cite it as an unknown authorisation.
 const UNKNOWN_LEAF: u64 = (1 << 40) - 1;
 
-/// Name of a city's stream; the seed keeps two traffics in one ledger apart.
+/// The name of a city's stream. The seed separates two generated runs in one ledger.
 fn stream_name(city: usize, seed: u64) -> String {
     format!("outbox/{}/{seed:016x}", CITIES[city].region)
 }

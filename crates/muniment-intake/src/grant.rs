@@ -1,4 +1,4 @@
-//! Which of a grantee's authorisations a row cites.
+//! Chooses which of a grantee's authorisations a row cites.
 
 use std::ops::Range;
 
@@ -15,21 +15,22 @@ pub struct Grant {
     leaf: LeafIndex,
     /// The terms as granted, and each amendment's.
     versions: Vec<Terms>,
-    /// Ascending. One that was not resumed has no end.
+    /// In ascending order. A suspension that was not resumed has no end.
     suspensions: Vec<Range<u64>>,
     revoked_from: u64,
     foreign: Option<Foreign>,
 }
 
-/// What limits the use of an authorisation whose grantor another bureau owns.
+/// The limits on citing an authorisation whose grantor another bureau owns.
 ///
-/// A citation opens the record to the authorisation's parties. That bureau chooses them, so it may do so only for
-/// rows that it can read anyway, as their provider.
+/// A citation opens the record to the authorisation's parties, which that bureau chooses. So a row may cite
+/// it only if that bureau can read the row anyway, as its provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Foreign {
     /// All names of the grantor.
     pub grantor: Vec<String>,
-    /// Whether the importing bureau recorded it. Rows for the data sets that it granted then need no such provider.
+    /// Whether the importing bureau recorded it. Rows for the data sets that it granted may then have any
+    /// provider.
     pub has_changed_hands: bool,
     /// Whether the importing bureau can read its amendments, suspensions and revocation.
     pub is_readable: bool,
@@ -38,7 +39,7 @@ pub struct Foreign {
 #[derive(Clone, Debug, PartialEq)]
 struct Terms {
     accepted_at: u64,
-    /// When they are valid, and not replaced.
+    /// The period in which the terms are valid and not yet replaced.
     valid: Range<u64>,
     data_sets: Vec<String>,
     purposes: Vec<String>,
@@ -83,14 +84,14 @@ impl Grant {
         Self { leaf, versions, suspensions: Vec::new(), revoked_from: u64::MAX, foreign: None }
     }
 
-    /// The same, where another bureau owns the grantor.
+    /// Marks the authorisation as one whose grantor another bureau owns.
     #[must_use]
     pub fn foreign(self, foreign: Foreign) -> Self {
         Self { foreign: Some(foreign), ..self }
     }
 
-    /// Applies the next amendment, suspension, resumption or revocation that the ledger accepted. None of them ends
-    /// anything before it was accepted.
+    /// Applies the next amendment, suspension, resumption or revocation that the ledger accepted. None of
+    /// them ends anything before it was accepted.
     pub fn change(&mut self, change: &Body, accepted_at: UnixMillis) {
         let from = |effective_ms: u64| effective_ms.max(accepted_at.0);
         match change {
@@ -114,8 +115,8 @@ impl Grant {
         }
     }
 
-    /// The newest of those that a record may cite and that fit it best. It fails if there is none, or if one whose
-    /// state is unknown might fit better.
+    /// Returns the newest of the best-fitting grants that a record may cite. Fails if there is none, or if
+    /// one whose state is unknown might fit better.
     pub(crate) fn cited_by(grants: &[Self], record: &Record) -> Result<(Fit, LeafIndex), RowFault> {
         let citable = grants.iter().filter(|grant| grant.is_citable_by(record));
         let is_readable = |grant: &&Self| grant.foreign.as_ref().is_none_or(|foreign| foreign.is_readable);

@@ -1,4 +1,4 @@
-//! Gzip data: members one after another, with zeros behind them, with which tapes fill their blocks.
+//! Reads concatenated gzip members, and skips the NUL bytes with which tapes pad their blocks.
 
 use std::io::{self, BufRead, Read};
 
@@ -7,27 +7,27 @@ use flate2::bufread::GzDecoder;
 /// First bytes of a member (RFC 1952 2.3.1).
 pub(crate) const MAGIC: [u8; 2] = [0x1f, 0x8b];
 
-/// The unpacked text of all members.
+/// A reader of the decompressed content of all members.
 pub(crate) struct Members<R> {
-    /// The one that is read; none after the last.
+    /// The current member, or `None` after the last.
     member: Option<GzDecoder<R>>,
-    /// Why nothing can be read any more: whoever reads on is told again.
+    /// The error that ended reading. Every later read returns it again.
     fault: Option<(io::ErrorKind, String)>,
 }
 
 impl<R: BufRead> Members<R> {
-    pub(crate) fn new(packed: R) -> Self {
-        Self { member: Some(GzDecoder::new(packed)), fault: None }
+    pub(crate) fn new(compressed: R) -> Self {
+        Self { member: Some(GzDecoder::new(compressed)), fault: None }
     }
 
-    fn read_on(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+    fn read_members(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         while let Some(member) = &mut self.member {
             let read = member.read(buffer)?;
             if read > 0 || buffer.is_empty() {
                 return Ok(read);
             }
             if let Some(ended) = self.member.take() {
-                self.member = next(ended.into_inner())?;
+                self.member = next_member(ended.into_inner())?;
             }
         }
         Ok(0)
@@ -39,21 +39,21 @@ impl<R: BufRead> Read for Members<R> {
         if let Some((kind, what)) = &self.fault {
             return Err(io::Error::new(*kind, what.clone()));
         }
-        let read = self.read_on(buffer);
+        let read = self.read_members(buffer);
         let fault = read.as_ref().err().filter(|error| error.kind() != io::ErrorKind::Interrupted);
         self.fault = fault.map(|error| (error.kind(), error.to_string()));
         read
     }
 }
 
-/// The member that follows another one; none where nothing but zeros does.
-fn next<R: BufRead>(mut packed: R) -> io::Result<Option<GzDecoder<R>>> {
+/// Returns the next member, or `None` if only NUL bytes follow.
+fn next_member<R: BufRead>(mut compressed: R) -> io::Result<Option<GzDecoder<R>>> {
     loop {
-        let rest = packed.fill_buf()?;
+        let rest = compressed.fill_buf()?;
         match rest.iter().position(|byte| *byte != 0) {
-            Some(zeros) if rest[zeros] == MAGIC[0] => {
-                packed.consume(zeros);
-                return Ok(Some(GzDecoder::new(packed)));
+            Some(padding) if rest[padding] == MAGIC[0] => {
+                compressed.consume(padding);
+                return Ok(Some(GzDecoder::new(compressed)));
             }
             Some(_) => {
                 let what = "trailing bytes are neither gzip data nor NUL bytes";
@@ -61,8 +61,8 @@ fn next<R: BufRead>(mut packed: R) -> io::Result<Option<GzDecoder<R>>> {
             }
             None if rest.is_empty() => return Ok(None),
             None => {
-                let zeros = rest.len();
-                packed.consume(zeros);
+                let padding = rest.len();
+                compressed.consume(padding);
             }
         }
     }

@@ -1,18 +1,21 @@
-//! Where records come from: foreign rows read through a mapping file, and made-up traffic whose violations are known.
+//! Sources of records: log rows read through a mapping file, and synthetic traffic with known violations.
 //!
-//! Owns: the mapping language (`mappings/*.toml`), the readers of CSV, JSON and lines of text (plain or gzip, in any encoding),
-//! and the generator of Anhui-shaped traffic with its list of injected violations, and of specimens of every kind of record.
+//! Owns: the mapping language (`mappings/*.toml`), the readers of CSV, JSON and text logs (plain or gzip, in
+//! any encoding), the generator of traffic modelled on Anhui province with its list of injected violations,
+//! and specimens of every kind of record.
 //!
-//! Promises: a file is streamed with bounded memory; each row becomes one record or one typed error that names file, line
-//! and field; a bad row costs no other row; equal input gives equal records, the generator's included.
+//! Guarantees: a file is streamed with bounded memory; each row becomes one record or one typed error that
+//! names the file, line and field; a bad row affects no other row; equal input gives equal records, also in
+//! the generator.
 //!
-//! Must never: talk to a network, know the rules by which records are judged, read a clock, or show a field's value in
-//! an error (rows may hold personal data that the ledger would refuse). Only the row that was taken for a table's header is shown.
+//! Must never: use the network, know the rules by which records are judged, read a clock, or show a field's
+//! value in an error (rows may hold personal data that the ledger would refuse). The only row shown is the
+//! one that was read as a CSV header.
 
 mod aligned;
 mod container;
+mod csv_parser;
 mod digests;
-mod ending;
 mod envelope;
 mod error;
 pub mod event;
@@ -30,7 +33,7 @@ mod random;
 mod rows;
 pub mod specimen;
 mod spelling;
-mod table;
+mod suffix;
 mod target;
 mod texts;
 
@@ -38,4 +41,4 @@ pub use error::{FileError, IntakeError, Position, RowError, RowFault};
 pub use grant::{Foreign, Grant};
 pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
 pub use mapping::{Mapping, MappingError, MappingFault};
-pub use rows::{Former, Import, PLACE, Row, Rows};
+pub use rows::{Former, Import, POSITION_PREFIX, Row, Rows};

@@ -1,24 +1,26 @@
-//! What text is written in, by its bytes alone: whether it is UTF-8, as text in other encodings may pass for it, and whether it is in the
-//! encoding that somebody says.
+//! Detects a text's encoding from its bytes: whether it is UTF-8, which text in other encodings can resemble,
+//! and whether it is in the declared encoding.
 
 use std::collections::HashSet;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::Encoding;
 
-/// What bytes say of the encoding that they are written in.
+/// What a text's bytes suggest about its encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Looks {
-    /// Nothing: ASCII is the same in almost all.
+    /// ASCII, which is the same in almost all encodings.
     Ascii,
-    /// It is UTF-8, with several signs of three bytes or more. Of 110,000 Chinese words in GBK none has even one, and 8 of 10,000 have one in
-    /// traditional signs.
+    /// UTF-8 with several characters of three bytes or more. Of 110,000 Chinese words in GBK, none decodes to
+    /// even one such character. Of those in traditional characters, 8 in 10,000 decode to one.
     Utf8,
-    /// It may be UTF-8, as accents are, or letters of other alphabets: 3 of 1,000 such words pass for that.
+    /// Plausible UTF-8, such as accents or letters of other alphabets. 3 in 1,000 of those GBK words look
+    /// like this.
     LikeUtf8,
-    /// It may be UTF-8, but of signs that nobody writes: 2 of 100 such words pass for that, "system" and "hospital" among them.
+    /// Valid UTF-8, but with very unusual characters. 2 in 100 of those GBK words look like this, including
+    /// "system" and "hospital".
     UnlikeUtf8,
-    /// It is something else.
+    /// Not valid UTF-8.
     Other,
 }
 
@@ -27,16 +29,16 @@ impl Looks {
         if text.is_ascii() {
             return Self::Ascii;
         }
-        let Ok(signs) = str::from_utf8(text) else { return Self::Other };
-        // GBK has none of the bytes up to A0 in simplified signs, and UTF-8 begins Latin, Greek and Cyrillic letters with these others.
-        let is_common =
-            |sign: char| matches!(sign, '\0'..'\u{180}' | '\u{380}'..'\u{3c0}' | '\u{400}'..'\u{440}');
-        let wide = signs.chars().filter(|sign| *sign >= '\u{800}').count();
+        let Ok(chars) = str::from_utf8(text) else { return Self::Other };
+        // Simplified characters in GBK use no bytes from 80 to A0. Without those bytes, only these common
+        // Latin, Greek and Cyrillic letters are plausible UTF-8.
+        let is_common = |c: char| matches!(c, '\0'..'\u{180}' | '\u{380}'..'\u{3c0}' | '\u{400}'..'\u{440}');
+        let wide = chars.chars().filter(|c| *c >= '\u{800}').count();
         if wide > 1 {
             Self::Utf8
         } else if wide == 1
             || text.iter().any(|byte| matches!(byte, 0x80..=0xa0))
-            || signs.chars().all(is_common)
+            || chars.chars().all(is_common)
         {
             Self::LikeUtf8
         } else {
@@ -45,50 +47,52 @@ impl Looks {
     }
 }
 
-/// Signs beside each other that ASCII makes where it is read as UTF-16, with a line end among them. Of texts with 30 Chinese signs hardly
-/// one in a million has as many.
-const PAIRS: usize = 10;
+/// The shortest run of UTF-16 characters made of two ASCII bytes each, including a line feed, that counts as
+/// ASCII lines. Hardly one in a million texts of 30 Chinese characters has such a run.
+const ASCII_PAIRS_MIN: usize = 10;
 
-/// Whether lines of ASCII stand in a text that was read as UTF-16: they are no lines there, but signs of one.
+/// Whether a text that was decoded as UTF-16 contains ASCII lines, which then appear as characters within one
+/// line.
 pub(crate) fn has_ascii_as_utf16(text: &[u8]) -> bool {
-    let pair = |sign: char| u16::try_from(u32::from(sign)).unwrap_or_default().to_be_bytes();
-    let is_ascii = |sign| pair(sign).iter().all(|byte| matches!(byte, b' '..=b'~' | b'\t' | b'\r' | b'\n'));
-    let signs = str::from_utf8(text).unwrap_or_default();
-    signs.split(|sign| !is_ascii(sign)).any(|stretch| {
-        stretch.chars().count() >= PAIRS && stretch.chars().any(|sign| pair(sign).contains(&b'\n'))
-    })
+    let pair = |c: char| u16::try_from(u32::from(c)).unwrap_or_default().to_be_bytes();
+    let is_ascii = |c| pair(c).iter().all(|byte| matches!(byte, b' '..=b'~' | b'\t' | b'\r' | b'\n'));
+    let chars = str::from_utf8(text).unwrap_or_default();
+    chars
+        .split(|c| !is_ascii(c))
+        .any(|run| run.chars().count() >= ASCII_PAIRS_MIN && run.chars().any(|c| pair(c).contains(&b'\n')))
 }
 
-/// Whether the bytes of a text that are no UTF-8 are no signs of another encoding either: those of several bytes a sign have no FF, and in the
-/// others no word is that alone. Whoever sends a request may put it there, so that it tells nothing of what a log is written in.
+/// Whether a text's invalid UTF-8 consists only of FF bytes, which are not text in another encoding either:
+/// multi-byte encodings have no FF, and in single-byte ones it is not a word. Any caller can send it, so it
+/// is no evidence of the log's encoding.
 pub(crate) fn is_noise(text: &[u8]) -> bool {
-    let is_noise =
-        |stretch: &[u8]| str::from_utf8(stretch).is_ok() || stretch.iter().all(|byte| *byte == 0xff);
+    let is_noise = |run: &[u8]| str::from_utf8(run).is_ok() || run.iter().all(|byte| *byte == 0xff);
     text.split(u8::is_ascii).all(is_noise)
 }
 
-/// Different texts by which their encoding is told. Of 5,000 logs with so many Chinese words, and as many with French, German, Russian or
-/// Arabic ones, none was taken for one in another encoding.
-const TEXTS: usize = 30;
+/// The number of distinct texts in a sample. With this many, none of 5,000 logs of Chinese words was
+/// misdetected, nor any of as many in French, German, Russian or Arabic.
+const SAMPLE_TEXTS: usize = 30;
 
-/// Finds out whether texts are in an encoding, though most can be read in it: they may in others, too. People choose some of them, so that one
-/// sample is not enough: others are taken up to the end, ever further apart because that is slow, and each speaks for the texts since the one before.
+/// Checks that texts are in the declared encoding, since texts in another one often decode without error too.
+/// Callers choose some of the texts, so one sample is not enough. Samples are taken until the end, at growing
+/// intervals because detection is slow, and each counts for all texts since the previous one.
 pub(crate) struct Doubt {
-    said: &'static Encoding,
+    declared: &'static Encoding,
     sample: Sample,
-    /// Texts up to now, and those up to the end of the last whole sample.
+    /// The number of texts so far, and the number at the end of the last full sample.
     count: u64,
     judged: u64,
-    /// Texts that are in the encoding that was said, and in others, as samples tell.
+    /// The numbers of texts that the samples attribute to the declared encoding and to others.
     right: u64,
     wrong: u64,
-    /// The last of these others.
+    /// The other encoding that was detected last.
     other: Option<&'static Encoding>,
 }
 
 /// Texts that are judged together.
 struct Sample {
-    /// The texts without their ASCII signs, and how many can't be read.
+    /// The texts without their ASCII characters, and the number that are invalid in the declared encoding.
     texts: HashSet<Vec<u8>>,
     unreadable: usize,
     all: EncodingDetector,
@@ -96,8 +100,8 @@ struct Sample {
 }
 
 impl Doubt {
-    pub(crate) fn new(said: &'static Encoding) -> Self {
-        Self { said, sample: Sample::new(), count: 0, judged: 0, right: 0, wrong: 0, other: None }
+    pub(crate) fn new(declared: &'static Encoding) -> Self {
+        Self { declared, sample: Sample::new(), count: 0, judged: 0, right: 0, wrong: 0, other: None }
     }
 
     pub(crate) fn take(&mut self, text: &[u8]) {
@@ -105,13 +109,13 @@ impl Doubt {
         if self.count <= self.judged + self.judged / 8 {
             return;
         }
-        self.sample.take(text, self.said);
-        if self.sample.texts.len() == TEXTS {
+        self.sample.add(text, self.declared);
+        if self.sample.texts.len() == SAMPLE_TEXTS {
             self.judge();
         }
     }
 
-    /// Ends the last sample, which may never fill where the same few people send most texts.
+    /// Judges the last sample, which may never fill up if a few callers send most texts.
     pub(crate) fn end(&mut self) {
         if self.judged > 0 {
             self.judge();
@@ -120,22 +124,22 @@ impl Doubt {
 
     fn judge(&mut self) {
         let texts = self.count - self.judged;
-        match std::mem::replace(&mut self.sample, Sample::new()).other(self.said, self.other) {
+        match std::mem::replace(&mut self.sample, Sample::new()).other(self.declared, self.other) {
             None => self.right += texts,
             found => (self.wrong, self.other) = (self.wrong + texts, found),
         }
         self.judged = self.count;
     }
 
-    /// The other encoding that the texts are in, most likely.
+    /// The most likely encoding of the texts, if it is not the declared one.
     pub(crate) fn other(&self) -> Option<&'static Encoding> {
         match self.judged {
-            0 => self.sample.other(self.said, None),
+            0 => self.sample.other(self.declared, None),
             _ => self.other.filter(|_| self.wrong > self.right),
         }
     }
 
-    /// Whether there are enough texts to tell that they are in the encoding that was said.
+    /// Whether enough texts confirm the declared encoding.
     pub(crate) const fn is_settled(&self) -> bool {
         self.right > self.wrong
     }
@@ -147,15 +151,15 @@ impl Sample {
         Self { texts: HashSet::new(), unreadable: 0, all, readable }
     }
 
-    fn take(&mut self, text: &[u8], said: &'static Encoding) {
-        let read = said.decode_without_bom_handling_and_without_replacement(text);
-        // What is misread has such signs beside each other. Where there are none, as in numbers of full width or in names of which one sign is
-        // left, too little is known of how it is written.
-        let tells = |sign: char| matches!(sign, '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{d7a3}' | '\u{e000}'..='\u{faff}' | '\u{20000}'..);
-        if !said.is_single_byte()
+    fn add(&mut self, text: &[u8], declared: &'static Encoding) {
+        let read = declared.decode_without_bom_handling_and_without_replacement(text);
+        // Misread text has runs of CJK or private-use characters. A text without such a run, such as
+        // full-width digits or a name masked to one character, is too little evidence.
+        let is_cjk = |c: char| matches!(c, '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{d7a3}' | '\u{e000}'..='\u{faff}' | '\u{20000}'..);
+        if !declared.is_single_byte()
             && read
                 .as_ref()
-                .is_some_and(|signs| !signs.split(|sign| !tells(sign)).any(|word| word.chars().count() > 1))
+                .is_some_and(|chars| !chars.split(|c| !is_cjk(c)).any(|word| word.chars().count() > 1))
         {
             return;
         }
@@ -170,25 +174,30 @@ impl Sample {
         }
     }
 
-    /// The encoding that the texts are in, most likely, if it is another one than was said. Few texts don't show which: they speak for the one
-    /// that samples before them showed (`known`).
-    fn other(&self, said: &'static Encoding, known: Option<&'static Encoding>) -> Option<&'static Encoding> {
-        // There are two guesses: from all texts, and from those alone that can be read in the encoding that was said. A few that can't, as where a
-        // name was cut within a sign, don't matter. Where more than a tenth can't, all texts are asked, unless their answer tells nothing: an
-        // encoding of one byte a sign can read anything, so that it must also fit the readable texts, or most must be unreadable.
+    /// Returns the most likely encoding of the texts, if it is not the declared one. A small sample cannot
+    /// identify the encoding, so it counts for the one that earlier samples found (`known`).
+    fn other(
+        &self,
+        declared: &'static Encoding,
+        known: Option<&'static Encoding>,
+    ) -> Option<&'static Encoding> {
+        // There are two guesses: from all texts, and from those that are valid in the declared encoding. A
+        // few invalid ones, such as names truncated mid-character, are ignored. If more than a tenth are
+        // invalid, use the guess from all texts. But a single-byte encoding can decode anything, so such a
+        // guess counts only if the valid texts also suggest another encoding, or if most texts are invalid.
         let guess = |detector: &EncodingDetector| detector.guess(None, Utf8Detection::Deny);
-        let is_other = |found: &&'static Encoding| family(found) != family(said);
+        let is_other = |found: &&'static Encoding| family(found) != family(declared);
         let (all, readable) = (guess(&self.all), guess(&self.readable));
         let (count, unreadable) = (self.texts.len(), self.unreadable);
         let is_sure = !all.is_single_byte() || is_other(&readable) || 2 * unreadable > count;
         let is_unreadable = 10 * unreadable > count && is_sure;
-        let is_enough = count == TEXTS || is_unreadable && unreadable > 2;
+        let is_enough = count == SAMPLE_TEXTS || is_unreadable && unreadable > 2;
         let found = Some(if is_unreadable { all } else { readable }).filter(is_other);
         if is_enough { found } else { found.and(known) }
     }
 }
 
-/// One name for encodings that are alike, or hard to tell from each other, as all those of Latin letters are.
+/// Returns one name for encodings that are similar or hard to distinguish, such as all Latin ones.
 fn family(encoding: &'static Encoding) -> &'static str {
     match encoding.name() {
         "gb18030" => "GBK",

@@ -1,7 +1,8 @@
-//! The mapping language: how a foreign row becomes a record, as data (`mappings/README.md`).
+//! The mapping language, which describes how a log row becomes a record (`mappings/README.md`).
 //!
-//! `[record]` fills the envelope, `[body]` the body of the kind named. A field has one source or a list of them, of which
-//! the first that applies is taken. Stream and sequence are never mapped: the importer gives them.
+//! `[record]` fills the envelope, and `[body]` the body of the mapping's kind. A field has one source or a
+//! list of them, and the first that applies is used. Stream and sequence number are never mapped: the
+//! importer assigns them.
 
 mod error;
 mod reader;
@@ -33,22 +34,23 @@ use crate::rows::Import;
 use crate::spelling;
 use crate::target::{EXCHANGE, Slot, TERMINAL, empty_body};
 
-/// Bytes of a row unless the mapping says otherwise: more than web servers take of a request, so that nobody stays out of a log by a long one.
+/// The default size limit of a row. It exceeds the request limits of web servers, so that a caller cannot
+/// evade the import with a long request.
 pub(crate) const ROW_BYTES_MAX: usize = 1024 * 1024;
 
 /// The largest mapping file, in bytes.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// How rows stand in a file.
+/// The format of a log file.
 #[derive(Clone, Debug)]
 pub(crate) enum Format {
-    /// One JSON object a line.
+    /// One JSON object per line.
     JsonLines,
     /// JSON objects in any layout.
     Json,
     /// RFC 4180 with a header.
     Csv,
-    /// Lines that this describes; its groups name the fields.
+    /// Lines that match this pattern. Its named groups are the fields.
     Text(Regex),
 }
 
@@ -62,45 +64,47 @@ pub struct Mapping {
     historic: bool,
     needs_terminal: bool,
     pub(crate) row_bytes_max: usize,
-    /// What files without a byte order mark are written in; none = UTF-8.
+    /// The encoding of files without a byte order mark. `None` means UTF-8.
     pub(crate) encoding: Option<&'static Encoding>,
-    /// Whether they are, whatever they look like.
+    /// Whether to use that encoding even if a file looks like another one.
     pub(crate) encoding_is_certain: bool,
-    /// Whether the runtime of a container writes the log; none = as its lines tell.
+    /// Whether the log is a container log. If `None`, this is detected from its lines.
     pub(crate) container: Option<bool>,
-    /// Where a container writes its rows; none = wherever it writes lines that look like rows.
+    /// The container stream that has the rows. If `None`, lines that look like rows are read from both.
     pub(crate) stream: Option<Stream>,
-    /// How a table's quotes are written; none = as the table tells.
+    /// How quotes are escaped in CSV. If `None`, this is detected from the file.
     pub(crate) quotes: Option<Quotes>,
-    /// Lines that are no rows.
+    /// Matches lines that are not rows.
     pub(crate) remark: Option<Regex>,
-    /// Lines that are half a row and another one.
+    /// Matches lines that hold a partial row followed by another row.
     joined: Option<Regex>,
-    /// Which rows are meant: those of which one holds; none = all.
+    /// Selects the rows to import: those that meet any of these conditions, or all if there are none.
     only: Vec<Condition>,
     /// The path of the list of rows in an object that is an envelope.
     pub(crate) rows: Option<String>,
-    /// A list of which it reads one item as if that were the row, such as `Records` by `Records.0.time`.
+    /// A list of which the mapping reads one item as if it were the row, such as `Records` in
+    /// `Records.0.time`.
     pub(crate) numbered_list: Option<String>,
-    /// The list for each of whose items a row gives a record.
+    /// The path of a list whose items each give one record.
     pub(crate) each: Option<String>,
     rules: Vec<Rule>,
     fields: Vec<String>,
-    /// What is said in the place of a text that the ledger refuses, where its source says nothing that it takes.
+    /// The default substitute for a text that the ledger refuses. It is used if the source has no substitute
+    /// that the ledger accepts.
     refused: Option<Template>,
     /// Whether the texts that it compares values with are the same in every spelling.
     pub(crate) compares_plain_texts: bool,
     /// The mapping with its `former` sources, newest first.
     pub(crate) formers: Vec<Self>,
-    /// Of one of those: the fields whose sources differ from those of the next newer one.
+    /// In a former mapping, the fields whose sources differ from those of the next newer one.
     changed: Vec<&'static str>,
 }
 
 impl Mapping {
-    /// Reads a mapping file's text; `file` names it in errors.
+    /// Parses a mapping file's text. `file` names it in errors.
     ///
     /// # Errors
-    /// [`MappingError::Faulty`] with the line for anything that is not exactly understood.
+    /// [`MappingError::Faulty`], with the line, for anything invalid or unknown.
     pub fn parse(file: &str, text: &str) -> Result<Self, MappingError> {
         reader::read(file, text)
     }
@@ -124,7 +128,7 @@ impl Mapping {
         }
     }
 
-    /// Fills in what follows from the rules.
+    /// Computes the fields that are derived from the rules.
     fn completed(mut self) -> Self {
         let sources = self.rules.iter().flat_map(|rule| &rule.sources);
         let of_only = self.only.iter().flat_map(|condition| &condition.equals);
@@ -152,27 +156,27 @@ impl Mapping {
         self.digest
     }
 
-    /// Whether a line is no row.
+    /// Whether a line matches `remark`, and so is not a row.
     pub(crate) fn is_remark(&self, line: &[u8]) -> bool {
         self.remark.as_ref().is_some_and(|remark| remark.is_match(line))
     }
 
-    /// Whether a line is half a row, which nobody finished, and the next one behind it.
+    /// Whether a line holds an unfinished row followed by the next one.
     pub(crate) fn is_joined(&self, line: &[u8]) -> bool {
         self.joined.as_ref().is_some_and(|joined| joined.is_match(line))
     }
 
-    /// The same mapping for the logs of one server, which every record names as its `actor.terminal`.
+    /// Returns the mapping for one server's logs. Every record gets `name` as its `actor.terminal`.
     #[must_use]
-    pub fn of_terminal(mut self, name: &str) -> Self {
+    pub fn with_terminal(mut self, name: &str) -> Self {
         self.rules.retain(|rule| rule.target.path != TERMINAL.path);
         self.rules.push(Rule::constant(TERMINAL, name));
         self.needs_terminal = false;
-        self.formers = self.formers.into_iter().map(|former| former.of_terminal(name)).collect();
+        self.formers = self.formers.into_iter().map(|former| former.with_terminal(name)).collect();
         self
     }
 
-    /// Whether nothing in a log tells whose it is, so that whoever imports it must say so ([`Self::of_terminal`]).
+    /// Whether the log does not identify its server, so that the user must name it ([`Self::with_terminal`]).
     #[must_use]
     pub const fn needs_terminal(&self) -> bool {
         self.needs_terminal
@@ -215,8 +219,8 @@ impl Mapping {
         matches!(self.kind, Kind::CataloguePublished | Kind::AuthorisationGranted)
     }
 
-    /// Whether this former mapping certainly fills its changed fields from a row as the next `newer` one does, in any
-    /// spelling of a field. That is much cheaper to find out than its whole record.
+    /// Whether this former mapping certainly fills its changed fields from a row as the next `newer` one
+    /// does, in any spelling of a field. That is much cheaper to find out than its whole record.
     pub(crate) fn agrees_with(&self, newer: &Self, fields: &Fields, import: &Import) -> bool {
         let changed_part = |mapping: &Self| {
             let mut record = Record { body: empty_body(self.kind), ..Record::default() };
@@ -233,7 +237,7 @@ impl Mapping {
         self.each.is_none() && changed_part(self).is_some_and(|part| changed_part(newer) == Some(part))
     }
 
-    /// The citations without which no file is read.
+    /// The citations that must be given before a file can be read.
     pub(crate) fn required_citations(&self) -> impl Iterator<Item = &str> {
         let sources = self.rules.iter().flat_map(|rule| &rule.sources).filter(|source| !source.optional);
         sources.filter_map(
@@ -241,8 +245,8 @@ impl Mapping {
         )
     }
 
-    /// What it says of every row by itself, by the record's field: by this the logs of two servers differ that read alike.
-    /// Stored rows depend on it, so it is taken from the oldest sources.
+    /// The constant text that the mapping puts in every record, by field. It distinguishes the logs of two
+    /// servers whose rows are equal. Stored rows depend on it, so it is taken from the oldest sources.
     #[must_use]
     pub fn constants(&self) -> BTreeMap<&'static str, String> {
         let of_rule = |rule: &Rule| {
@@ -257,33 +261,33 @@ impl Mapping {
         self.formers.last().unwrap_or(self).rules.iter().filter_map(of_rule).collect()
     }
 
-    /// The rows' fields that it reads: no other is decoded.
+    /// The row fields that the mapping reads. No other field is decoded.
     pub(crate) fn fields(&self) -> &[String] {
         &self.fields
     }
 
-    /// Whether rows are objects with a text `log`, as those are that Docker makes of lines.
+    /// Whether rows are objects with a `log` string, like the lines of a Docker log.
     pub(crate) fn have_log(&self) -> bool {
         matches!(self.format, Format::JsonLines | Format::Json)
             && self.fields.iter().any(|field| field == "log")
     }
 
-    /// Whether a row is one of those that are meant.
-    pub(crate) fn is_meant(&self, fields: &Fields) -> bool {
-        self.only.is_empty() || self.only.iter().any(|only| only.holds(fields))
+    /// Whether `only` selects a row.
+    pub(crate) fn selects(&self, fields: &Fields) -> bool {
+        self.only.is_empty() || self.only.iter().any(|only| only.matches(fields))
     }
 
-    /// Whether the texts by which rows are known that are meant have no sign that was lost.
-    pub(crate) fn is_meant_by_whole(&self, fields: &Fields) -> bool {
-        self.only.iter().all(|only| fields.are_whole(std::slice::from_ref(&only.field)))
+    /// Whether the fields that `only` tests contain no U+FFFD.
+    pub(crate) fn selectors_are_intact(&self, fields: &Fields) -> bool {
+        self.only.iter().all(|only| fields.are_intact(std::slice::from_ref(&only.field)))
     }
 
-    /// Whether a row has the field that says so first.
-    pub(crate) fn can_tell(&self, fields: &Fields) -> bool {
+    /// Whether a row has the field that the first `only` condition tests.
+    pub(crate) fn has_selector(&self, fields: &Fields) -> bool {
         self.only.first().is_none_or(|only| fields.get(&only.field).is_some())
     }
 
-    /// A field that no row has, though the mapping needs it, where these are all that rows have.
+    /// Returns a required field that every row would lack if rows had only these fields.
     pub(crate) fn missing(&self, fields: &Fields, import: &Import) -> Option<String> {
         self.rules.iter().find_map(|rule| rule.missing(fields, import))
     }
@@ -296,8 +300,9 @@ impl Mapping {
         })
     }
 
-    /// Whether something is said in the place of a field's value that the ledger refused in `record`, as it did those in `refused` before.
-    /// Nothing is where the mapping's own words are at fault: they would hide every row's text.
+    /// Whether there is another substitute for a field that the ledger refused in `record`. `refused` lists
+    /// the earlier refusals. There is none if the mapping's own text causes the refusal, because the value of
+    /// every row would then be withheld.
     pub(crate) fn has_substitute(
         &self,
         field: &str,
@@ -313,7 +318,8 @@ impl Mapping {
         })
     }
 
-    /// The id that a row gives its exchange, if the ledger refused it. Where signs of it are lost, the whole row tells it from others.
+    /// Returns the row's exchange ID if the ledger refused it. If the ID cannot be read, returns the whole
+    /// row, which then distinguishes the exchange.
     pub(crate) fn refused_id(
         &self,
         refused: &[String],
@@ -329,7 +335,7 @@ impl Mapping {
         }
     }
 
-    /// How many fields have something else in the place of their values, where these were refused.
+    /// The number of fields whose values were replaced, given these refusals.
     pub(crate) fn withheld(&self, refused: &[String]) -> u64 {
         self.rules.iter().map(|rule| u64::from(rule.refusals(refused) > 0)).sum()
     }
@@ -346,10 +352,9 @@ impl Mapping {
         rules.try_for_each(|rule| rule.apply(fields, import, None, record, notes))
     }
 
-    /// Makes the record of a row, without its citation and what only the caller knows (ledger, submitter, stream).
-    /// `refused` names the fields whose values
-    /// the ledger refused, as often as it did, and gets those that it would refuse.
-    /// `is_garbled` says that signs are lost because somebody sent bytes that are none.
+    /// Builds a row's record, without its citation, ledger, submitter and stream. `refused` names a field
+    /// once for each time that the ledger refused its value, and fields that it would refuse are added.
+    /// `is_garbled` means that a caller sent bytes that could not be decoded.
     pub(crate) fn record(
         &self,
         fields: &Fields,
@@ -363,7 +368,8 @@ impl Mapping {
             body: empty_body(self.kind),
             ..Record::default()
         };
-        // Senders may have an object say something else than a text, or half a sign: what stands for refused texts stands for that, too.
+        // In JSON, a caller can send a value that is not a string, or half a character. Such values get the
+        // same substitute as refused texts.
         let is_sent = is_garbled || matches!(self.format, Format::JsonLines | Format::Json);
         let default = self.refused.as_ref();
         let mut notes = Notes::default();

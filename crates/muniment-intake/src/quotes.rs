@@ -1,128 +1,139 @@
-//! How a table's program writes quotes that are text: twice, as in RFC 4180, or behind a backslash, as Spark and Python may.
+//! Detects how a CSV file escapes quotes: by doubling, as in RFC 4180, or with a backslash, as Spark and
+//! Python may.
 //!
-//! Nothing in a row says so, and read in the wrong way a cell ends early: whoever wrote it writes the next row. So the whole file is looked at
-//! before. What was written in one way mostly breaks when it is read in the other; where both are possible, or neither is, and rows would end
-//! elsewhere, the mapping has to say it.
+//! A single row does not show which. If it is read the wrong way, a cell ends early and its author can forge
+//! the next row. So the whole file is scanned first. A file written one way is usually malformed when read
+//! the other way. If both readings or neither are valid, and rows would end in different places, the mapping
+//! must set `quotes`.
 
 use crate::input::MARK;
 
-/// What stands before a quote that is text.
+/// How a quote inside a cell is escaped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Quotes {
-    /// Another quote.
+    /// By another quote.
     #[default]
     Doubled,
-    /// A backslash, or another quote.
+    /// By a backslash or another quote.
     Escaped,
 }
 
-/// Where the text of a row stands.
+/// The parser's state within a row.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum At {
+pub(crate) enum QuoteState {
     /// At a cell's beginning, or after only spaces there.
     #[default]
     Start,
-    /// In a cell.
+    /// In an unquoted cell.
     Plain,
-    /// There, behind a backslash.
+    /// In an unquoted cell, after a backslash.
     PlainEscaped,
-    /// In a quoted one.
+    /// In a quoted cell.
     Quoted,
-    /// There, behind a backslash.
+    /// In a quoted cell, after a backslash.
     QuotedEscaped,
-    /// Behind a quote there, which may be its end.
+    /// In a quoted cell, after a quote that may close it.
     Quote,
 }
 
-/// What no program writes.
+/// Malformed quoting.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Break {
-    /// A quote in a cell without quotes around it. Some do write that.
+pub(crate) enum QuoteFault {
+    /// A quote in an unquoted cell. Some programs do write that.
     Stray,
-    /// Text behind the quote that ends a cell.
-    TextBehind,
+    /// Text after a cell's closing quote.
+    TextAfter,
 }
 
 impl Quotes {
-    /// Goes on by a sign, which may end a cell.
-    pub(crate) const fn step(self, at: At, sign: u8, ends_cell: bool) -> (At, Option<Break>) {
-        match (at, sign) {
-            (At::Quoted, b'\\') if matches!(self, Self::Escaped) => (At::QuotedEscaped, None),
-            (At::Start | At::Plain, b'\\') if matches!(self, Self::Escaped) => (At::PlainEscaped, None),
-            (At::Quoted, b'"') => (At::Quote, None),
-            (At::Quoted | At::QuotedEscaped, _) | (At::Start | At::Quote, b'"') => (At::Quoted, None),
-            (At::Start, b' ') => (At::Start, None),
-            _ if ends_cell => (At::Start, None),
-            (At::Quote, _) => (At::Plain, Some(Break::TextBehind)),
-            (At::Plain, b'"') => (At::Plain, Some(Break::Stray)),
-            (At::Start | At::Plain | At::PlainEscaped, _) => (At::Plain, None),
-        }
-    }
-
-    /// Goes on through a text, and says whether it ends within a cell.
-    pub(crate) fn is_open_after(self, at: &mut At, text: &[u8], separator: u8) -> bool {
-        for sign in text {
-            (*at, _) = self.step(*at, *sign, *sign == separator || is_line_end(*sign));
-        }
-        matches!(at, At::Quoted | At::QuotedEscaped)
-    }
-
-    /// Of each cell of a row, whether it stands there without quotes.
-    pub(crate) fn bare_cells(self, row: &[u8], separator: u8) -> Vec<bool> {
-        let is_bare = |at: usize| !opens_quote(&row[at..]);
-        let (mut at, mut bare) = (At::Start, vec![is_bare(0)]);
-        for (position, sign) in row.iter().enumerate() {
-            let is_separator = *sign == separator;
-            (at, _) = self.step(at, *sign, is_separator || is_line_end(*sign));
-            if is_separator && at == At::Start {
-                bare.push(is_bare(position + 1));
+    /// Advances the state by one byte, which may end a cell.
+    pub(crate) const fn step(
+        self,
+        at: QuoteState,
+        byte: u8,
+        ends_cell: bool,
+    ) -> (QuoteState, Option<QuoteFault>) {
+        match (at, byte) {
+            (QuoteState::Quoted, b'\\') if matches!(self, Self::Escaped) => (QuoteState::QuotedEscaped, None),
+            (QuoteState::Start | QuoteState::Plain, b'\\') if matches!(self, Self::Escaped) => {
+                (QuoteState::PlainEscaped, None)
+            }
+            (QuoteState::Quoted, b'"') => (QuoteState::Quote, None),
+            (QuoteState::Quoted | QuoteState::QuotedEscaped, _)
+            | (QuoteState::Start | QuoteState::Quote, b'"') => (QuoteState::Quoted, None),
+            (QuoteState::Start, b' ') => (QuoteState::Start, None),
+            _ if ends_cell => (QuoteState::Start, None),
+            (QuoteState::Quote, _) => (QuoteState::Plain, Some(QuoteFault::TextAfter)),
+            (QuoteState::Plain, b'"') => (QuoteState::Plain, Some(QuoteFault::Stray)),
+            (QuoteState::Start | QuoteState::Plain | QuoteState::PlainEscaped, _) => {
+                (QuoteState::Plain, None)
             }
         }
-        bare
     }
 
-    /// Whether each quote that opens a cell of a row is closed where the cell ends, and not by one that stands before more text than what fills
-    /// a cell up.
+    /// Advances the state through a text, and returns whether it ends inside a quoted cell.
+    pub(crate) fn is_open_after(self, at: &mut QuoteState, text: &[u8], separator: u8) -> bool {
+        for byte in text {
+            (*at, _) = self.step(*at, *byte, *byte == separator || is_line_end(*byte));
+        }
+        matches!(at, QuoteState::Quoted | QuoteState::QuotedEscaped)
+    }
+
+    /// Returns, for each cell of a row, whether it is unquoted.
+    pub(crate) fn unquoted_cells(self, row: &[u8], separator: u8) -> Vec<bool> {
+        let is_unquoted = |at: usize| !opens_quote(&row[at..]);
+        let (mut at, mut unquoted) = (QuoteState::Start, vec![is_unquoted(0)]);
+        for (position, byte) in row.iter().enumerate() {
+            let is_separator = *byte == separator;
+            (at, _) = self.step(at, *byte, is_separator || is_line_end(*byte));
+            if is_separator && at == QuoteState::Start {
+                unquoted.push(is_unquoted(position + 1));
+            }
+        }
+        unquoted
+    }
+
+    /// Whether only padding follows each closing quote in a row, up to the end of its cell.
     pub(crate) fn are_closed(self, mut row: impl Iterator<Item = u8>, separator: u8) -> bool {
-        let (mut at, mut is_behind) = (At::Start, false);
-        row.all(|sign| {
-            let ends_cell = sign == separator || is_line_end(sign);
-            let (next, fault) = self.step(at, sign, ends_cell);
+        let (mut at, mut is_after_quote) = (QuoteState::Start, false);
+        row.all(|byte| {
+            let ends_cell = byte == separator || is_line_end(byte);
+            let (next, fault) = self.step(at, byte, ends_cell);
             at = next;
-            is_behind = !ends_cell && (is_behind || fault == Some(Break::TextBehind));
-            !is_behind || matches!(sign, 0 | b' ' | b'\t')
+            is_after_quote = !ends_cell && (is_after_quote || fault == Some(QuoteFault::TextAfter));
+            !is_after_quote || matches!(byte, 0 | b' ' | b'\t')
         })
     }
 }
 
-/// Whether a cell that begins so is quoted. Spaces may stand before its quote.
+/// Whether a cell is quoted. Spaces may precede its quote.
 fn opens_quote(cell: &[u8]) -> bool {
     cell.iter().find(|byte| **byte != b' ') == Some(&b'"')
 }
 
-/// A table as it reads in both ways.
+/// Scans a CSV file under both ways of escaping quotes.
 #[derive(Default)]
 pub(crate) struct Survey {
     doubled: Reading,
     escaped: Reading,
-    /// Whether a backslash stands before a quote anywhere: else there is nothing to tell.
+    /// Whether any quote follows a backslash. Otherwise there is nothing to decide.
     pub(crate) has_escapes: bool,
-    /// Whether a row ends elsewhere in the other reading.
+    /// Whether the two readings end a row in different places.
     differs: bool,
-    /// Whether a quote stands behind a backslash in a cell without quotes around it. So Python writes, which before version 3.10 leaves backslashes alone
-    /// that are text: somebody who writes one at a cell's end ends the cell.
+    /// Whether a quote follows a backslash in an unquoted cell. Python writes that, and before version 3.10
+    /// it does not escape backslashes, so a caller can end a cell early with a trailing one.
     has_plain_escapes: bool,
 }
 
 #[derive(Default)]
 struct Reading {
-    at: At,
-    /// Whether something stands there that no program writes so, and that is nothing strange in the other reading.
+    at: QuoteState,
+    /// Whether the file is malformed in this reading at a place where it is valid in the other.
     is_broken: bool,
 }
 
 impl Survey {
-    /// Takes the next line, with its end.
+    /// Scans the next line, with its ending.
     pub(crate) fn take(&mut self, mut line: &[u8]) {
         while let Some(rest) = line.strip_prefix(MARK) {
             line = rest;
@@ -132,21 +143,21 @@ impl Survey {
             return;
         }
         self.has_escapes |= line.windows(2).any(|pair| pair == br#"\""#);
-        for sign in line {
-            let ends_cell = matches!(sign, b',' | b';' | b'\t' | b'|') || is_line_end(*sign);
-            let (at, fault) = Quotes::Doubled.step(doubled.at, *sign, ends_cell);
-            let (other_at, other_fault) = Quotes::Escaped.step(escaped.at, *sign, ends_cell);
+        for byte in line {
+            let ends_cell = matches!(byte, b',' | b';' | b'\t' | b'|') || is_line_end(*byte);
+            let (at, fault) = Quotes::Doubled.step(doubled.at, *byte, ends_cell);
+            let (other_at, other_fault) = Quotes::Escaped.step(escaped.at, *byte, ends_cell);
             let escaped_before = escaped.at;
             (doubled.at, escaped.at) = (at, other_at);
-            self.has_plain_escapes |= escaped_before == At::PlainEscaped && *sign == b'"';
+            self.has_plain_escapes |= escaped_before == QuoteState::PlainEscaped && *byte == b'"';
             doubled.is_broken |= fault.is_some() && other_fault.is_none();
             escaped.is_broken |= other_fault.is_some() && fault.is_none();
         }
         self.differs |= doubled.is_open() != escaped.is_open();
     }
 
-    /// How the table was written, once all of it was taken; none where nothing tells. That a quote is open at the end tells nothing: the last row
-    /// may still be written.
+    /// Returns how quotes are escaped, once the whole file is scanned, or `None` if that is ambiguous. An
+    /// open quote at the end is no evidence, because the last row may still be being written.
     pub(crate) const fn quotes(&self) -> Option<Quotes> {
         match (self.doubled.is_broken, self.escaped.is_broken) {
             _ if !self.has_escapes => Some(Quotes::Doubled),
@@ -160,10 +171,10 @@ impl Survey {
 
 impl Reading {
     const fn is_open(&self) -> bool {
-        matches!(self.at, At::Quoted | At::QuotedEscaped)
+        matches!(self.at, QuoteState::Quoted | QuoteState::QuotedEscaped)
     }
 }
 
-pub(crate) const fn is_line_end(sign: u8) -> bool {
-    matches!(sign, b'\r' | b'\n')
+pub(crate) const fn is_line_end(byte: u8) -> bool {
+    matches!(byte, b'\r' | b'\n')
 }

@@ -17,26 +17,27 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number below `bound`, which is not 0; evenly but for less than one part in 2^32 of small bounds.
+    /// Draws a number below `bound`, which must not be 0. For small bounds the bias is less than one part in
+    /// 2^32.
     pub(crate) fn below(&mut self, bound: u64) -> u64 {
         let product = u128::from(self.next()) * u128::from(bound);
         u64::try_from(product >> 64).expect("the high half of a 128-bit product has 64 bits")
     }
 
-    /// An index of a list of this length, which is not 0.
+    /// Draws an index below `length`, which must not be 0.
     pub(crate) fn index(&mut self, length: usize) -> usize {
         let bound = u64::try_from(length).expect("a list's length has at most 64 bits");
         usize::try_from(self.below(bound)).expect("below a length of this machine")
     }
 
-    /// An index by its weight, given the running sums of the weights.
+    /// Draws an index by its weight, given the running sums of the weights.
     pub(crate) fn weighted(&mut self, running_sums: &[u64]) -> usize {
         let total = running_sums.last().copied().unwrap_or(1);
         let drawn = self.below(total.max(1));
         running_sums.partition_point(|sum| *sum <= drawn)
     }
 
-    /// Brings a list into random order (Fisher-Yates).
+    /// Shuffles a list (Fisher-Yates).
     pub(crate) fn shuffle<T>(&mut self, list: &mut [T]) {
         for last in (1..list.len()).rev() {
             list.swap(last, self.index(last + 1));

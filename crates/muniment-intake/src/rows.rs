@@ -1,6 +1,6 @@
 //! One file as a stream of records.
 
-mod doubts;
+mod checks;
 mod header;
 mod reading;
 mod values;
@@ -18,7 +18,7 @@ use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, RulesVersion, UnixM
 
 use self::header::Header;
 use self::reading::Reading;
-use crate::container::{Share, unwrapped};
+use crate::container::{Share, unwrap_line};
 use crate::digests::Digests;
 use crate::error::{FileError, IntakeError, Position, RowError, RowFault};
 use crate::fields::Fields;
@@ -27,9 +27,9 @@ use crate::input::{self, Kept, Opened, Writing};
 use crate::lines::without_end;
 use crate::mapping::{Fault, Format, Mapping};
 use crate::spelling::column_name;
-use crate::texts::Texts;
+use crate::texts::RowReader;
 
-/// What an import is told besides the file and the mapping.
+/// The parameters of an import, besides the file and the mapping.
 #[derive(Clone, Debug)]
 pub struct Import {
     /// The ledger that the records are for.
@@ -42,7 +42,8 @@ pub struct Import {
     pub rules: RulesVersion,
     /// The authorisations that rows may cite, by each name of their grantee.
     pub grants: BTreeMap<String, Vec<Grant>>,
-    /// The importer's clock: what lies ahead of it is questioned. It is read for each row, since an import may run for days.
+    /// The importer's clock, for rejecting times in the future. It is read for each row, since an import may
+    /// run for days.
     pub now: fn() -> UnixMillis,
 }
 
@@ -59,34 +60,38 @@ impl Import {
     }
 }
 
-/// How a line begins that is no row, in a file of kept rows: 32 letters from a to p follow, which say where the next row stood.
-pub const PLACE: &str = "# Where the next row stood in its log: ";
+/// The prefix of a position line in a rejects file. 32 letters from a to p follow, which encode the next
+/// row's position in its log.
+pub const POSITION_PREFIX: &str = "# Where the next row stood in its log: ";
 
-/// What stands before a row that looks like a runtime's line itself, in a file of rows that a container's log had.
+/// The prefix that the rejects file of a container log gives to a row that itself looks like a runtime's
+/// line.
 const WRAPPING: &[u8] = b"0000-01-01T00:00:00Z stdout F ";
 
-/// One row's record, which passed every check that needs no ledger state. It has no place in a stream yet.
+/// One row's record, which passed every check that needs no ledger state. It has no stream or sequence number
+/// yet.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
     /// Number of the row, from 1.
     pub number: u64,
     /// Where it begins in the file.
     pub at: Position,
-    /// Whether the rest of it may still be to come.
+    /// Whether the row may still be being written.
     pub is_unfinished: bool,
     /// The record.
     pub record: Record,
-    /// The id that the log gives its exchange, if the ledger refuses it, or if it might pass for one that an importer made. What the record has is not to be
-    /// used then.
+    /// The log's exchange ID, if the ledger refuses it or it imitates a generated ID. The ID in `record` must
+    /// then not be used.
     pub refused_id: Option<Vec<u8>>,
-    /// What earlier imports may have made of the row instead, newest first.
+    /// The records that earlier imports may have made of the row, newest first.
     pub formers: Vec<Former>,
-    /// Why it must not be written, if it is unknown what it should cite. It can still be recognised in the ledger.
+    /// Why it must not be written, if it is unknown what it should cite. It can still be recognised in the
+    /// ledger.
     pub unwritable: Option<Box<RowError>>,
 }
 
-/// A row as read with a release's spelling, an earlier rules version or the mapping's `former` sources. A ledger that
-/// has this record has the row.
+/// A row as read with an earlier release's spelling, an earlier rules version or the mapping's `former`
+/// sources. A ledger that has this record has the row.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Former {
     /// The record.
@@ -102,53 +107,52 @@ pub struct Rows {
     file: String,
     import: Import,
     mapping: Mapping,
-    texts: Texts,
-    /// Whether nothing told how a table's quotes are written.
+    texts: RowReader,
+    /// Whether the escaping of CSV quotes is only a guess.
     quotes_are_guessed: bool,
     header: Header,
     digests: Digests,
     bytes_read: Arc<AtomicU64>,
-    /// Whether it was made UTF-8 of UTF-16.
+    /// Whether the file was converted from UTF-16 to UTF-8.
     was_utf16: bool,
-    /// Whether some of its lines can't be UTF-8.
-    has_others: bool,
-    /// What it is written in, most likely, instead of what the mapping says.
-    other: Option<&'static Encoding>,
-    /// Whether enough of its lines are in the encoding that it is read in to tell that all of it is.
+    /// Whether some lines are not valid UTF-8.
+    has_invalid_utf8: bool,
+    /// The file's most likely encoding, if it is not the mapping's.
+    likely_encoding: Option<&'static Encoding>,
+    /// Whether enough lines confirm the encoding that the file is read in.
     is_settled: bool,
     writing: Writing,
-    /// The first line by which its rows were kept for another try, if they were.
+    /// The parsed first line, if this is a rejects file.
     kept: Option<Kept>,
-    /// Whether it is a container's log.
-    is_container_s: bool,
-    /// What the file says of the row read last.
-    remark: Vec<u8>,
-    /// Whether somebody may still write it.
+    is_container_log: bool,
+    /// The position line before the current row, in a rejects file.
+    position_line: Vec<u8>,
+    /// Whether the file may still be being written.
     may_grow: bool,
     /// Whether rows come with [`Row::formers`].
     has_formers: bool,
-    /// Number of the row read last; 0 before the first.
+    /// The number of the current row, or 0 before the first.
     number: u64,
-    passed_over: u64,
-    untold: u64,
+    skipped: u64,
+    without_selector: u64,
     remarks: u64,
-    /// Passed over because the mapping's `remark` matches.
-    told: u64,
-    /// Like rows, and not in the mapping's `stream`.
+    /// The number of lines skipped because the mapping's `remark` matches.
+    declared_remarks: u64,
+    /// The number of lines that look like rows but are not in the mapping's `stream`.
     strays: u64,
     withheld: u64,
     fallbacks: u64,
     serials: u64,
-    /// The further records of the row read last, if the mapping has `each`.
+    /// The remaining records of the current row, if the mapping has `each`.
     further: std::vec::IntoIter<Reading>,
     ended: bool,
 }
 
 impl Rows {
-    /// Opens a file, plain or gzip by its first bytes.
+    /// Opens a file. Gzip is detected from its first bytes.
     ///
     /// # Errors
-    /// [`FileError::Open`], [`FileError::Citation`], and for CSV whatever its header shows.
+    /// [`FileError::Open`], [`FileError::Citation`], and for CSV any error in the header.
     pub fn open(path: &Path, mapping: &Mapping, import: Import) -> Result<Self, FileError> {
         let file = path.display().to_string();
         if let Some(name) = mapping.required_citations().find(|name| !import.citations.contains_key(*name)) {
@@ -156,7 +160,7 @@ impl Rows {
         }
         let bytes_read = Arc::new(AtomicU64::new(0));
         let opened = input::open(path, mapping, &bytes_read).and_then(|mut opened| match mapping.format {
-            // Its pattern may describe lines of markup.
+            // A text pattern may be meant to match lines of markup.
             Format::Text(_) => Ok(opened),
             _ => opened.refuse_markup().map(|()| opened),
         });
@@ -165,11 +169,11 @@ impl Rows {
                 io::ErrorKind::InvalidInput => FileError::Corrupt { file: file.clone(), source },
                 _ => FileError::Open { file: file.clone(), source },
             })?;
-        let texts = Texts::new(text, u64::from(kept.is_some()), (encoding, layout), mapping);
+        let texts = RowReader::new(text, u64::from(kept.is_some()), (encoding, layout), mapping);
         let mut texts = texts.map_err(|source| read_error(file.clone(), 0, source))?;
         let header = match &mapping.format {
             Format::Csv if layout.quotes.is_none() => {
-                return Err(unclear_quotes(file));
+                return Err(ambiguous_quotes(file));
             }
             Format::Csv => Header::read(&file, &mut texts, mapping, &import)?,
             Format::JsonLines | Format::Json | Format::Text(_) => Header::default(),
@@ -186,20 +190,20 @@ impl Rows {
             digests: Digests::new(),
             bytes_read,
             was_utf16,
-            has_others,
-            other,
+            has_invalid_utf8: has_others,
+            likely_encoding: other,
             is_settled,
             writing,
             kept,
-            is_container_s: layout.container == Share::All,
-            remark: Vec::new(),
+            is_container_log: layout.container == Share::All,
+            position_line: Vec::new(),
             may_grow: false,
             has_formers: true,
             number: 0,
-            passed_over: 0,
-            untold: 0,
+            skipped: 0,
+            without_selector: 0,
             remarks: 0,
-            told: 0,
+            declared_remarks: 0,
             strays: 0,
             withheld: 0,
             fallbacks: 0,
@@ -209,144 +213,148 @@ impl Rows {
         })
     }
 
-    /// Takes the file for a log that grows, or was copied or packed while it did: where it ends within a line, the rest may still be to come,
-    /// and the row is unfinished. Files of kept rows don't grow.
+    /// Sets whether the log may still grow, or was copied or compressed while it did. A last line without an
+    /// ending is then an unfinished row. Rejects files never grow.
     #[must_use]
     pub fn growing(mut self, may_grow: bool) -> Self {
         self.may_grow = may_grow && self.kept.is_none();
         self
     }
 
-    /// Saves the work for [`Row::formers`], where rows are not compared with a ledger.
+    /// Skips computing [`Row::formers`], for callers that do not compare rows with a ledger.
     #[must_use]
     pub const fn without_formers(mut self) -> Self {
         self.has_formers = false;
         self
     }
 
-    /// Whether the file says by its first line, [`KEPT`](crate::KEPT) or [`KEPT_AS_IS`](crate::KEPT_AS_IS), that its rows were kept for
-    /// another try: the ledger did not have them.
+    /// Whether the first line, [`KEPT`](crate::KEPT) or [`KEPT_AS_IS`](crate::KEPT_AS_IS), marks this as a
+    /// rejects file, whose rows the ledger did not have.
     #[must_use]
-    pub const fn were_kept(&self) -> bool {
+    pub const fn is_rejects_file(&self) -> bool {
         self.kept.is_some()
     }
 
-    /// Whether it is a container's log, or has rows of one: a file that keeps its rows must say so
-    /// ([`KEPT_OF_CONTAINER`](crate::KEPT_OF_CONTAINER)).
+    /// Whether this is a container log, or has rows from one. Its rejects file must then be marked with
+    /// [`KEPT_OF_CONTAINER`](crate::KEPT_OF_CONTAINER).
     #[must_use]
-    pub const fn is_container_s(&self) -> bool {
-        self.is_container_s
+    pub const fn is_container_log(&self) -> bool {
+        self.is_container_log
     }
 
-    /// What the file's rows are written in.
+    /// The encoding of the file's rows.
     #[must_use]
     pub const fn writing(&self) -> Writing {
         self.writing
     }
 
-    /// Rows up to now, bad ones included.
+    /// The number of rows so far, including bad ones.
     #[must_use]
     pub const fn rows(&self) -> u64 {
         self.number
     }
 
-    /// Rows up to now that the mapping does not mean.
+    /// The number of lines so far that were skipped, because they are not rows or the mapping does not select
+    /// them.
     #[must_use]
-    pub const fn passed_over(&self) -> u64 {
-        self.passed_over
+    pub const fn skipped(&self) -> u64 {
+        self.skipped
     }
 
-    /// Those among them that lack the field by which the mapping tells.
+    /// The number of skipped rows that lack the field that `only` tests.
     #[must_use]
-    pub const fn untold(&self) -> u64 {
-        self.untold
+    pub const fn without_selector(&self) -> u64 {
+        self.without_selector
     }
 
-    /// Those among them that are no rows, but what a container wrote besides, to stderr or elsewhere than its rows.
+    /// The number of skipped lines that are a container's other output, on stderr or outside the mapping's
+    /// `stream`.
     #[must_use]
     pub const fn remarks(&self) -> u64 {
         self.remarks
     }
 
-    /// Whether there is no row up to now, and what was passed over is no reason for it: most likely the mapping is not for this file. That no row had the value
-    /// that `only` asks for, or that a server said nothing but what `remark` names, is what a quiet hour looks like.
+    /// Whether no row was found and the skipped lines do not explain that, so that the mapping is probably
+    /// wrong for this file. It is normal in a quiet hour that no row has the value that `only` selects, or
+    /// that all lines match `remark`.
     #[must_use]
     pub const fn lacks_rows(&self) -> bool {
-        let suspect = self.untold + self.remarks;
+        let suspect = self.without_selector + self.remarks;
         self.number == 0
             && suspect > 0
-            && suspect + self.told == self.passed_over
-            && (self.told == 0 || self.untold > 0 || self.strays > 0)
+            && suspect + self.declared_remarks == self.skipped
+            && (self.declared_remarks == 0 || self.without_selector > 0 || self.strays > 0)
     }
 
-    /// Values up to now that the ledger refuses, and in whose place the mapping says something else.
+    /// The number of values so far that the ledger refuses and the mapping replaced.
     #[must_use]
     pub const fn withheld(&self) -> u64 {
         self.withheld
     }
 
-    /// Rows up to now of which a field took a constant, because they lack its optional source.
+    /// The number of rows so far in which a field took a constant, because they lack its optional source.
     #[must_use]
     pub const fn fallbacks(&self) -> u64 {
         self.fallbacks
     }
 
-    /// Exchange IDs up to now that were withheld, and that rules version 3 would take as they are.
+    /// The number of exchange IDs so far that were withheld, and that rules version 3 would accept.
     #[must_use]
     pub const fn serials(&self) -> u64 {
         self.serials
     }
 
-    /// Stretches of zeros up to now that stand in place of rows.
+    /// The number of runs of NUL bytes found so far in place of rows.
     #[must_use]
     pub const fn holes(&self) -> u64 {
         self.texts.holes.count
     }
 
-    /// Bytes of the file read up to now, as they lie on disk: for a progress bar.
+    /// The number of bytes read so far, before decompression, for a progress bar.
     #[must_use]
     pub fn bytes_read(&self) -> u64 {
         self.bytes_read.load(Ordering::Relaxed)
     }
 
-    /// The row that came last as the file has it, without its line end.
+    /// The current row as it is in the file, without its line ending.
     #[must_use]
     pub fn raw(&self) -> &[u8] {
         without_end(&self.texts.raw)
     }
 
-    /// The same for a file that keeps it for another try. Of a container's log it is what stood in its runtime's line: where somebody sent
-    /// what looks like such a line itself, it gets another one around it, which is taken off when it is read.
+    /// The current row as a rejects file stores it, without a container runtime's wrapping. If a row of a
+    /// container log itself looks wrapped, it is wrapped once more, because reading it removes one layer.
     #[must_use]
-    pub fn to_keep(&self) -> Cow<'_, [u8]> {
-        let looks_wrapped = self.is_container_s && unwrapped(self.raw(), false).is_some();
+    pub fn for_rejects(&self) -> Cow<'_, [u8]> {
+        let looks_wrapped = self.is_container_log && unwrap_line(self.raw(), false).is_some();
         if looks_wrapped { [WRAPPING, self.raw()].concat().into() } else { self.raw().into() }
     }
 
-    /// The line in which a file of kept rows says where the row that came last stood ([`PLACE`]). Empty where there is none.
+    /// The line of a rejects file that gives the current row's position in its log ([`POSITION_PREFIX`]).
+    /// Empty if there is none.
     #[must_use]
-    pub fn remark(&self) -> &[u8] {
-        &self.remark
+    pub fn position_line(&self) -> &[u8] {
+        &self.position_line
     }
 
-    /// Digest of the texts of all rows up to the one that came last, whatever the mapping makes of them.
+    /// The digest of the text of all rows up to the current one. It does not depend on their records.
     #[must_use]
     pub const fn digest(&self) -> Hash {
         self.digests.digest()
     }
 
-    /// The same digest in each file that may begin within a row that a container wrote in parts a few rows ago: there is one, where the
-    /// log was rotated there and its files were joined here.
+    /// The same digest for each file that could have started within a recent multi-part row of a container
+    /// log. Such a file existed if the log was rotated there and this file is the concatenation.
     pub fn digests_if_rotated(&self) -> impl Iterator<Item = Hash> {
         self.digests.if_rotated()
     }
 
-    /// Goes on as the file that has this digest, from the row that came last.
-    pub fn go_on_as_rotated(&mut self, digest: Hash) {
-        self.digests.go_on_as(digest);
+    /// Continues from the current row as the rotated file that has this digest.
+    pub fn continue_as_rotated(&mut self, digest: Hash) {
+        self.digests.continue_as(digest);
     }
 
-    /// The text of a CSV file's header, which its rows mean nothing without; empty for others.
+    /// The header of a CSV file, which is needed to read its rows. Empty for other formats.
     #[must_use]
     pub fn header(&self) -> &[u8] {
         &self.header.text
@@ -355,76 +363,76 @@ impl Rows {
     /// What the user should know about a file that was read to its end, although no row was lost.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        let is_empty = self.number + self.passed_over == 0 && !self.were_kept();
+        let is_empty = self.number + self.skipped == 0 && !self.is_rejects_file();
         let warnings =
             self.header.warnings.iter().map(String::as_str).chain(is_empty.then_some("it has no rows"));
         warnings.map(|warning| format!("{}: warning: {warning}", self.file)).collect()
     }
 
-    /// Of a table's row that names most columns which the mapping reads, and so says how those behind it are to be read: whether that is as
-    /// before. Of an empty one, too.
-    fn header_again(&self) -> Option<bool> {
+    /// If the current CSV row is another header, with most of the mapped columns, returns whether its columns
+    /// are as before. An empty row gives `Some(true)` too.
+    fn repeated_header(&self) -> Option<bool> {
         if self.is_empty() || !self.header.text.is_empty() && self.header.text == self.raw() {
             return Some(true);
         }
         let cells: Vec<&[u8]> = self.texts.columns()?.collect();
         let names = self.header.names.iter().enumerate().filter(|(_, name)| !name.is_empty());
-        let is_there = |name: &str| {
+        let is_present = |name: &str| {
             cells.iter().any(|cell| cell.trim_ascii().eq_ignore_ascii_case(name.as_bytes().trim_ascii()))
         };
-        let found = names.clone().filter(|(_, name)| is_there(name)).count();
-        // Some names may be others by now, or stand behind a row without its end.
+        let found = names.clone().filter(|(_, name)| is_present(name)).count();
+        // Some columns may have been renamed, or the header may follow an unfinished row on its line.
         let is_header =
             2 * found > names.clone().count() && !self.header.is_row(&cells, &self.mapping, &self.import);
         let has_moved = |(column, name): (usize, &String)| column_name(cells[column]) != column_name(name);
         is_header.then(|| cells.len() == self.header.names.len() && !names.clone().any(has_moved))
     }
 
-    /// Reads no further, because of what stands at this line.
+    /// Ends reading with an error about the current line.
     fn stop(&mut self, fault: impl FnOnce(String, u64) -> FileError) -> IntakeError {
         self.ended = true;
         fault(self.file.clone(), self.texts.at.line).into()
     }
 
-    /// Whether it is a table's row of empty cells.
+    /// Whether the current row is a CSV row of empty cells.
     fn is_empty(&self) -> bool {
         let is_empty = |cell: &[u8]| cell.trim_ascii().is_empty();
         !self.texts.is_open && self.texts.columns().is_some_and(|mut cells| cells.all(is_empty))
     }
 
-    /// Whether it is no row, but what a server says besides: then it is counted as that.
-    fn is_no_row(&mut self, is_rest: bool) -> bool {
-        let is_told = self.is_told_remark();
-        let is_elsewhere = !is_told && self.is_elsewhere();
-        if !(is_told || is_elsewhere || !is_rest && self.is_remark()) {
+    /// Counts the current line as skipped and returns true, if it is other server output and not a row.
+    fn skip_if_not_row(&mut self, may_be_tail: bool) -> bool {
+        let is_declared = self.is_declared_remark();
+        let is_elsewhere = !is_declared && self.is_in_other_stream();
+        if !(is_declared || is_elsewhere || !may_be_tail && self.is_remark()) {
             return false;
         }
-        self.passed_over += 1;
-        self.told += u64::from(is_told);
-        self.remarks += u64::from(!is_told);
-        self.strays += u64::from(is_elsewhere && self.is_like_row());
+        self.skipped += 1;
+        self.declared_remarks += u64::from(is_declared);
+        self.remarks += u64::from(!is_declared);
+        self.strays += u64::from(is_elsewhere && self.looks_like_row());
         true
     }
 
-    /// The row's record; none where the mapping passes it over.
+    /// Returns the row's record, or `None` if the mapping does not select the row.
     fn record(&mut self) -> Result<Option<Reading>, Fault> {
-        let (fields, misread) = (self.fields(), self.misread());
-        let is_sound = |fields: &Fields| {
+        let (fields, misread) = (self.fields(), self.encoding_fault());
+        let is_usable = |fields: &Fields| {
             let paths = self.mapping.fields();
-            // Behind a byte that is none of UTF-8 the next sign is found again; in others it may be made of halves. Some words in GBK are
-            // UTF-8, too, so that the rest of the file must tell.
+            // UTF-8 resynchronises after an invalid byte, but other encodings may not. Some GBK words are
+            // also valid UTF-8, so the rest of the file must confirm the encoding.
             let is_certain =
                 self.mapping.encoding_is_certain || self.is_settled && misread == Some(RowFault::NotUtf8);
-            fields.are_ascii(paths) || is_certain && fields.are_whole(paths)
+            fields.are_ascii(paths) || is_certain && fields.are_intact(paths)
         };
-        let Some(fault) = misread.clone().filter(|_| !fields.as_ref().is_ok_and(is_sound)) else {
+        let Some(fault) = misread.clone().filter(|_| !fields.as_ref().is_ok_and(is_usable)) else {
             return self.record_of(&fields.map_err(|fault| (None, fault))?, false);
         };
         match fields {
-            Ok(fields) if self.may_be_sent(&fault, &fields) => {
+            Ok(fields) if self.may_be_from_caller(&fault, &fields) => {
                 let is_certain = self.mapping.encoding_is_certain;
                 self.record_of(&fields, true).map_err(|found| match found.1 {
-                    // Where there is no doubt of the encoding, something else is wrong, too.
+                    // If the encoding is certain, report the row's other fault.
                     ref other if is_certain && *other != RowFault::LostCharacter => found,
                     _ => (None, fault),
                 })
@@ -433,17 +441,18 @@ impl Rows {
         }
     }
 
-    /// The record of a row with these values; none where the mapping passes it over. Some may be garbled.
+    /// Returns the record for these values, which may be garbled, or `None` if the mapping does not select
+    /// the row.
     fn record_of(&mut self, fields: &Fields, is_garbled: bool) -> Result<Option<Reading>, Fault> {
-        if !self.mapping.is_meant(fields) {
-            let is_untold = !self.mapping.can_tell(fields);
-            if is_untold && self.texts.written.is_of_none {
-                return Err((None, RowFault::UnlikeOthers));
+        if !self.mapping.selects(fields) {
+            let lacks_selector = !self.mapping.has_selector(fields);
+            if lacks_selector && self.texts.origin.is_unwrapped {
+                return Err((None, RowFault::NotContainerLine));
             }
-            if is_untold {
-                self.is_no_envelope().map_err(|fault| (None, fault))?;
+            if lacks_selector {
+                self.check_not_envelope().map_err(|fault| (None, fault))?;
             }
-            self.untold += u64::from(is_untold);
+            self.without_selector += u64::from(lacks_selector);
             return Ok(None);
         }
         if let Some(path) = &self.mapping.numbered_list
@@ -453,7 +462,7 @@ impl Rows {
         }
         let readings = self.readings(fields, is_garbled).map_err(|fault| match fault.1 {
             RowFault::Missing | RowFault::MissingTime => {
-                self.is_no_envelope().err().map_or(fault, |it| (None, it))
+                self.check_not_envelope().err().map_or(fault, |it| (None, it))
             }
             _ => fault,
         })?;
@@ -472,10 +481,10 @@ impl Iterator for Rows {
 
     fn next(&mut self) -> Option<Self::Item> {
         if let Some(reading) = self.further.next() {
-            // No row is read behind an unfinished one.
+            // Reading ends at an unfinished row, so `ended` shows whether this row is one.
             return Some(Ok(self.row(reading, self.number, self.ended)));
         }
-        let mut remark = Vec::new();
+        let mut position_line = Vec::new();
         while !self.ended {
             let found = match self.texts.advance() {
                 Ok(Some(found)) => found,
@@ -485,45 +494,46 @@ impl Iterator for Rows {
                     return Some(Err(read_error(self.file.clone(), self.number, source).into()));
                 }
             };
-            // Written since the file was looked at, or behind the beginning of what comes through a pipe.
+            // The initial scan missed this escape: it was written later, or lies beyond the scanned start of
+            // a pipe.
             if self.quotes_are_guessed && self.texts.text().windows(2).any(|pair| pair == br#"\""#) {
-                return Some(Err(self.stop(|file, _| unclear_quotes(file))));
+                return Some(Err(self.stop(|file, _| ambiguous_quotes(file))));
             }
-            // Files of kept rows may have been joined.
-            match Kept::of(self.raw()).filter(|_| self.were_kept()) {
+            // Rejects files may have been concatenated.
+            match Kept::of(self.raw()).filter(|_| self.is_rejects_file()) {
                 None => {}
                 same if same == self.kept => continue,
                 Some(_) => return Some(Err(self.stop(|file, line| FileError::Joined { file, line }))),
             }
-            // Tables were joined with their headers; spreadsheets leave empty rows behind.
-            match found.is_ok().then(|| self.header_again()).flatten() {
+            // Concatenated CSV files repeat their headers, and spreadsheets leave empty rows.
+            match found.is_ok().then(|| self.repeated_header()).flatten() {
                 None => {}
                 Some(true) => continue,
                 Some(false) => {
                     return Some(Err(self.stop(|file, line| FileError::OtherHeader { file, line })));
                 }
             }
-            if self.were_kept() && is_place(self.raw()) {
-                remark = self.raw().to_vec();
+            if self.is_rejects_file() && is_position_line(self.raw()) {
+                position_line = self.raw().to_vec();
                 continue;
             }
-            self.remark = std::mem::take(&mut remark);
-            self.digests.take(&self.texts);
+            self.position_line = std::mem::take(&mut position_line);
+            self.digests.add_row(&self.texts);
             let (number, at, is_unfinished) = (self.number + 1, self.texts.at, self.is_unfinished());
-            // What is written meanwhile is the rest of this row, and not another one.
+            // Stop here, because anything written meanwhile is the rest of this row and not a new one.
             self.ended = is_unfinished;
-            let is_rest = self.is_rest();
-            if !is_unfinished && self.is_no_row(is_rest) {
+            let may_be_tail = self.may_be_tail();
+            if !is_unfinished && self.skip_if_not_row(may_be_tail) {
                 continue;
             }
-            let found = match self.texts.written.is_cut {
-                // Of an object nothing can follow but the line's end, which a program that died did not write.
-                true if !self.is_whole_object() => Err(RowFault::Cut),
-                _ if self.texts.written.is_either => Err(RowFault::EitherLine),
-                _ if is_rest => Err(RowFault::Rest),
-                _ if found.is_ok() && self.may_lack_beginning() => Err(RowFault::BehindZeros),
+            let found = match self.texts.origin.is_incomplete {
+                // A complete JSON object can lack only its line ending, because the program crashed.
+                true if !self.is_whole_object() => Err(RowFault::IncompleteLine),
+                _ if self.texts.origin.is_ambiguous => Err(RowFault::AmbiguousLine),
+                _ if may_be_tail => Err(RowFault::MayBeTail),
+                _ if found.is_ok() && self.may_lack_beginning() => Err(RowFault::AfterNulBytes),
                 _ if is_unfinished && found == Err(RowFault::OpenQuote) => Err(RowFault::OpenQuoteAtEnd),
-                _ => found.and_then(|()| self.is_one_row()),
+                _ => found.and_then(|()| self.check_one_row()),
             };
             let row = match found.map_err(|fault| (None, fault)).and_then(|()| self.record()) {
                 Ok(Some(reading)) => Ok(self.row(reading, number, is_unfinished)),
@@ -532,7 +542,7 @@ impl Iterator for Rows {
                 }
                 _ if is_unfinished => Err(RowError::unfinished(&self.file, at).into()),
                 Ok(None) => {
-                    self.passed_over += 1;
+                    self.skipped += 1;
                     continue;
                 }
                 Err((field, fault)) => Err(RowError { file: self.file.clone(), at, field, fault }.into()),
@@ -545,23 +555,23 @@ impl Iterator for Rows {
     }
 }
 
-/// A text without the zeros behind it.
+/// Strips trailing NUL bytes.
 fn without_padding(text: &[u8]) -> &[u8] {
     let end = text.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
     &text[..end]
 }
 
-const fn unclear_quotes(file: String) -> FileError {
-    FileError::Header { file, what: RowFault::UnclearQuotes, found: String::new() }
+const fn ambiguous_quotes(file: String) -> FileError {
+    FileError::Header { file, what: RowFault::AmbiguousQuotes, found: String::new() }
 }
 
-fn is_place(line: &[u8]) -> bool {
-    let letters = line.strip_prefix(PLACE.as_bytes()).unwrap_or_default();
+fn is_position_line(line: &[u8]) -> bool {
+    let letters = line.strip_prefix(POSITION_PREFIX.as_bytes()).unwrap_or_default();
     letters.len() == 32 && letters.iter().all(|letter| (b'a'..=b'p').contains(letter))
 }
 
 fn read_error(file: String, after_row: u64, source: io::Error) -> FileError {
-    // flate2 answers these two; a plain file's read never does.
+    // Only flate2 returns these kinds of error. Reading a plain file never does.
     match source.kind() {
         io::ErrorKind::UnexpectedEof => FileError::TruncatedGzip { file, after_row },
         io::ErrorKind::InvalidInput | io::ErrorKind::InvalidData => {

@@ -1,7 +1,8 @@
-//! Valid records of every kind, drawn from a string of bytes: what tests of the record codec make up and shrink, and what
-//! `muniment generate` hands to implementations in other languages.
+//! Valid records of every kind, drawn from a byte string. Tests of the record codec generate and shrink them,
+//! and `muniment generate` exports them for implementations in other languages.
 //!
-//! A specimen is valid and means nothing: no rule was asked. Made-up traffic that means something: [`crate::generator`].
+//! A specimen is well-formed but meaningless, and is not checked against the rules. For realistic traffic,
+//! see [`crate::generator`].
 
 mod body;
 
@@ -12,12 +13,12 @@ use muniment_core::{Kind, LedgerId, record};
 
 use crate::random::Random;
 
-/// Bytes that a specimen is drawn from, at most.
+/// The most bytes that a specimen is drawn from.
 const BYTES_MAX: usize = 400;
-/// The last millisecond that a record can name: that of the year 9999.
+/// The latest time in a record: the last millisecond of the year 9999.
 const TIME_MS_MAX: u64 = 253_402_300_799_999;
 
-/// The ledger that specimens are for: none.
+/// The ledger ID of specimens. No real ledger has it.
 pub const LEDGER: LedgerId = LedgerId([7; 32]);
 
 /// Kinds that submitters write, ascending.
@@ -26,15 +27,16 @@ pub fn submitted_kinds() -> Vec<Kind> {
     Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted()).collect()
 }
 
-/// One valid record of a kind that submitters write, with most optional fields present: the same on every run.
+/// One valid record of a kind that submitters write, with most optional fields present: the same on every
+/// run.
 #[must_use]
 pub fn example(kind: Kind) -> Record {
     let bytes = (0..400_u32).map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes()[0] | 1).collect();
     Draw::new(bytes).record(kind)
 }
 
-/// Specimens without end: [`example`] of each kind, ascending, then drawn ones, the kinds in turn. Equal seeds, equal
-/// specimens.
+/// An endless iterator of specimens: the [`example`] of each kind, ascending, then random ones of each kind
+/// in turn. Equal seeds give equal specimens.
 #[derive(Clone, Debug)]
 pub struct Specimens {
     kinds: Vec<Kind>,
@@ -43,7 +45,7 @@ pub struct Specimens {
 }
 
 impl Specimens {
-    /// What follows from a seed.
+    /// Returns the specimens for a seed.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self { kinds: submitted_kinds(), random: Random::new(seed), given: 0 }
@@ -60,7 +62,7 @@ impl Iterator for Specimens {
         if is_example {
             return Some(example(kind));
         }
-        // Short ones show what an absent field looks like, long ones what many values do.
+        // Short byte strings give absent fields, and long ones give many values.
         let length = self.random.index(BYTES_MAX);
         let mut bytes: Vec<u8> =
             (0..length.div_ceil(8)).flat_map(|_| self.random.next().to_be_bytes()).collect();
@@ -76,7 +78,7 @@ pub struct Draw {
 }
 
 impl Draw {
-    /// Draws from these.
+    /// Draws from these bytes.
     #[must_use]
     pub fn new(bytes: Vec<u8>) -> Self {
         Self { bytes: bytes.into_iter() }
@@ -90,7 +92,7 @@ impl Draw {
         self.byte() & 1 == 1
     }
 
-    /// From 0 to `most`; both ends are likely.
+    /// Draws a number from 0 to `most`. Both ends are likely.
     fn up_to(&mut self, most: usize) -> usize {
         match self.byte() {
             byte @ 0..=223 => usize::from(byte) % (most.min(12) + 1),
@@ -124,7 +126,7 @@ impl Draw {
         values
     }
 
-    /// Text of `least` to `most` bytes, without digits enough to look like anybody's number.
+    /// Draws a text of `least` to `most` bytes, with no digits that could look like a personal number.
     fn text(&mut self, least: usize, most: usize) -> String {
         let length = self.up_to(most).max(least);
         let mut text = String::new();
@@ -219,10 +221,10 @@ impl Draw {
         self.list(0, 5, |draw| draw.pick(&[1, 2, 3, 4, 5]))
     }
 
-    /// The next record, of a kind that submitters write; of another kind: panics.
+    /// Draws the next record. Panics unless submitters write this kind.
     pub fn record(&mut self, kind: Kind) -> Record {
         let confidential = self.byte() % 4 == 3;
-        // 0 and 1 are two ways to say the same: exact.
+        // Lengths 0 and 1 both mean an exact time.
         let length = self.pick(&[0, 1, 1_000, 86_400_000, CLAIMED_TIME_MS]);
         let from_ms = self.time_ms().min(TIME_MS_MAX - length);
         let until_ms = if length == 0 { 0 } else { from_ms + length };

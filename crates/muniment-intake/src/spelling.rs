@@ -5,23 +5,24 @@ use std::borrow::Cow;
 use muniment_core::spelling;
 use unicode_normalization::UnicodeNormalization as _;
 
-/// What some databases fill values up with.
+/// The character with which some databases pad values.
 const PADDING: char = '\0';
 
-/// A way to spell values. Those of releases are frozen, because the rows that they imported are recognised by them.
+/// A way to spell values. Those of earlier releases must not change, because the rows that they imported are
+/// recognised by them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Spelling {
-    /// The one that queries use too.
+    /// The current spelling, which queries use too.
     #[default]
     Current,
     /// CSV cells in release 0.2.0: trimmed and in Unicode normal form C.
     Trimmed,
-    /// As the file has them: everything in release 0.1.0, and all but CSV in 0.2.0.
+    /// Unchanged: all formats in release 0.1.0, and all but CSV in 0.2.0.
     Verbatim,
 }
 
 impl Spelling {
-    /// A value of a row. One that starts with a slash is a path.
+    /// Spells a row's value. One that starts with a slash is a path.
     pub(crate) fn value(self, raw: &str) -> Cow<'_, str> {
         match self {
             Self::Current => match spelling::text(raw.trim_end_matches(PADDING)) {
@@ -67,7 +68,8 @@ pub(crate) fn logged(raw: &str, follows_slash: bool) -> String {
     spelling::text(&if is_path { decode_path(&text) } else { Cow::Borrowed(&*text) }).into_owned()
 }
 
-/// Decodes `\xE7`, `\"` and `\\`, as nginx and Apache write them. Any other backslash shows that the value has no escapes.
+/// Decodes `\xE7`, `\"` and `\\`, as nginx and Apache write them. Any other backslash shows that the value
+/// has no escapes.
 fn unescape(raw: &str) -> Cow<'_, str> {
     let escape = |rest: &[u8]| match rest {
         [b'x', digits @ ..] => Some((hexadecimal(digits)?, 3)),
@@ -81,8 +83,9 @@ fn decode_path(raw: &str) -> Cow<'_, str> {
     decode(raw, b'%', |rest| Some((hexadecimal(rest)?, 2))).map_or(raw.into(), Cow::Owned)
 }
 
-/// Replaces each `marker`, and the bytes after it that `escape` counts, by the byte that it returns. `None` if there is no
-/// marker, or if decoding would lose something: an escape is invalid, or the result is not text.
+/// Replaces each `marker`, and the bytes after it that `escape` counts, by the byte that it returns. `None`
+/// if there is no marker, or if decoding would lose something: an escape is invalid, or the result is not
+/// text.
 fn decode(raw: &str, marker: u8, escape: impl Fn(&[u8]) -> Option<(u8, usize)>) -> Option<String> {
     let mut rest = Some(raw.as_bytes()).filter(|raw| raw.contains(&marker))?;
     let mut bytes = Vec::with_capacity(rest.len());
@@ -99,7 +102,7 @@ fn hexadecimal(digits: &[u8]) -> Option<u8> {
     u8::try_from(digit(0)? << 4 | digit(1)?).ok()
 }
 
-/// What all spellings of a column's name have in common.
+/// Normalises a column name for comparison.
 pub(crate) fn column_name(text: impl AsRef<[u8]>) -> String {
     spelling::text(&String::from_utf8_lossy(text.as_ref())).to_lowercase()
 }

@@ -15,7 +15,7 @@ pub(crate) enum Slot {
     Text(fn(&mut Record, String)),
     /// Texts, ascending and each once.
     Texts(fn(&mut Record, Vec<String>)),
-    /// A whole number from 0.
+    /// A non-negative integer.
     Number(fn(&mut Record, u64)),
     /// A time.
     Time(fn(&mut Record, Time)),
@@ -98,7 +98,7 @@ pub(crate) const ENVELOPE: &[Target] = &[
     TERMINAL,
 ];
 
-/// Path of the field with an exchange's id.
+/// The path of the exchange ID field.
 pub(crate) const EXCHANGE: &str = "exchange";
 
 /// The machine that an exchange ran on.

@@ -1,4 +1,5 @@
-//! A file as the texts of its rows, with the line where each begins: they are kept for whoever wants to try a row again.
+//! Splits a file into the texts of its rows, with the line where each begins. The raw bytes are kept for
+//! rejects files.
 
 use std::borrow::Cow;
 use std::io::{self, BufRead};
@@ -6,83 +7,91 @@ use std::io::{self, BufRead};
 use encoding_rs::{Decoder, Encoding, UTF_8};
 use regex::bytes::Regex;
 
-use crate::container::{Part, Share, Stream, bytes, docker, unwrapped};
+use crate::container::{Part, Share, Stream, bytes, docker, unwrap_line};
+use crate::csv_parser::CsvParser;
 use crate::envelope::Envelope;
 use crate::error::{Position, RowFault};
 use crate::input::{FileLayout, MARK};
 use crate::lines::{Line, Lines, TEXT_BYTES_MAX, without_end};
 use crate::mapping::{Format, Mapping};
 use crate::objects::Objects;
-use crate::quotes::At;
-use crate::table::Table;
+use crate::quotes::QuoteState;
 
-/// The most rows above a table's header.
+/// The most rows above a CSV header.
 pub(crate) const TITLE_ROWS_MAX: usize = 20;
 
-/// The parts of a line that goes on.
+/// The parts read so far of a container's line.
 #[derive(Default)]
-struct Begun {
-    /// Number of the line where the first one is.
+struct PartialLine {
+    /// The line number of the first part.
     line: u64,
     text: Vec<u8>,
-    /// Whether another line was whole before.
+    /// Whether a complete line came earlier in this stream.
     follows_whole: bool,
 }
 
-/// The container whose log it may be.
+/// The state for unwrapping a container log.
 struct Container {
-    /// What it wrote of lines that go on, to stdout and to stderr.
-    begun: [Begun; 2],
-    /// Whether a line followed that is none of these lines' next part.
-    is_cut: bool,
-    /// How many of the file's lines its runtime wrote.
+    /// The unfinished lines of stdout and stderr.
+    partial: [PartialLine; 2],
+    /// Whether an unwrapped line followed, so that the unfinished lines will not continue.
+    is_interrupted: bool,
+    /// The share of the file's lines that the runtime wrote.
     share: Share,
-    /// Whether the log's own rows are objects with a text `log`, as those are that Docker makes of lines.
-    have_log: bool,
-    /// Whether nothing but these objects' fields is read of the log's own rows, so that they may be such.
-    may_be_alike: bool,
-    /// What describes the log's own rows, if it is text, and what they are written in.
+    /// Whether the log's own rows are objects with a `log` string, like Docker's lines.
+    has_log_field: bool,
+    /// Whether the mapping reads only fields that Docker's lines have too, so that such a line may be a row.
+    may_look_like_docker: bool,
+    /// The row pattern and the encoding, for a text log.
     row: Option<(Regex, &'static Encoding)>,
 }
 
 impl Container {
     fn of(mapping: &Mapping, encoding: &'static Encoding, share: Share) -> Self {
-        let is_dockers = |field: &String| matches!(field.as_str(), "log" | "stream" | "time");
-        let (may_be_alike, row) = match &mapping.format {
+        let is_docker_field = |field: &String| matches!(field.as_str(), "log" | "stream" | "time");
+        let (may_look_like_docker, row) = match &mapping.format {
             Format::Text(row) => (false, Some((row.clone(), encoding))),
-            Format::JsonLines | Format::Json => (mapping.fields().iter().all(is_dockers), None),
+            Format::JsonLines | Format::Json => (mapping.fields().iter().all(is_docker_field), None),
             Format::Csv => (false, None),
         };
-        let have_log = mapping.have_log();
-        Self { begun: Default::default(), is_cut: false, share, have_log, may_be_alike, row }
-    }
-
-    /// Whether a line is a row of the log's own as it stands.
-    fn is_row(&self, line: &[u8]) -> bool {
-        self.may_be_alike && docker(line).is_some()
-            || self.row.as_ref().is_some_and(|(row, encoding)| row.is_match(&decode(encoding, line)))
-    }
-
-    /// Takes off what a runtime added to a line; none where the line is no runtime's.
-    fn part<'a>(&self, line: &'a [u8]) -> Option<Part<'a>> {
-        match self.share {
-            Share::None => None,
-            // An object that goes on does not begin again.
-            Share::Some => {
-                unwrapped(line, self.have_log && self.begun.iter().all(|begun| begun.text.is_empty()))
-            }
-            Share::All => unwrapped(line, false),
+        let has_log_field = mapping.have_log();
+        Self {
+            partial: Default::default(),
+            is_interrupted: false,
+            share,
+            has_log_field,
+            may_look_like_docker,
+            row,
         }
     }
 
-    /// The number of a line of which the last parts are not in the file. Its text is what there is.
-    fn cut(&mut self, text: &mut Vec<u8>, written: &mut Written) -> Option<(u64, End)> {
-        for (begun, stream) in self.begun.iter_mut().zip([Stream::Stdout, Stream::Stderr]) {
-            let parts = std::mem::take(&mut begun.text);
+    /// Whether a line is a valid row without being unwrapped.
+    fn is_row(&self, line: &[u8]) -> bool {
+        self.may_look_like_docker && docker(line).is_some()
+            || self.row.as_ref().is_some_and(|(row, encoding)| row.is_match(&decode(encoding, line)))
+    }
+
+    /// Removes the runtime's wrapping from a line, or returns `None` if there is none.
+    fn part<'a>(&self, line: &'a [u8]) -> Option<Part<'a>> {
+        match self.share {
+            Share::None => None,
+            // The later parts of an object do not start with a brace.
+            Share::Some => unwrap_line(
+                line,
+                self.has_log_field && self.partial.iter().all(|partial| partial.text.is_empty()),
+            ),
+            Share::All => unwrap_line(line, false),
+        }
+    }
+
+    /// Moves a line whose last parts are missing into `text`, and returns its number.
+    fn take_incomplete(&mut self, text: &mut Vec<u8>, origin: &mut LineOrigin) -> Option<(u64, End)> {
+        for (partial, stream) in self.partial.iter_mut().zip([Stream::Stdout, Stream::Stderr]) {
+            let parts = std::mem::take(&mut partial.text);
             if !parts.trim_ascii().is_empty() {
                 *text = parts;
-                *written = Written { stream: Some(stream), is_cut: true, ..Written::default() };
-                return Some((begun.line, End::File));
+                *origin = LineOrigin { stream: Some(stream), is_incomplete: true, ..LineOrigin::default() };
+                return Some((partial.line, End::File));
             }
         }
         text.clear();
@@ -93,17 +102,17 @@ impl Container {
 /// How a row ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum End {
-    /// With its line.
+    /// With a line ending.
     Line,
-    /// With the file, in the middle of a line.
+    /// At the end of the file, without a line ending.
     File,
-    /// Not: a quote is open.
+    /// With an unclosed quote.
     Quote,
-    /// After so many lines, with a cell that is longer than any may be: of these only the beginning is kept.
+    /// After this many lines, with an overlong cell. Only the row's start is kept.
     TooLong(u64),
-    /// Not: a quote is open where the file ends.
+    /// At the end of the file, inside a quote.
     FileInQuote,
-    /// Within another row, whose beginning is lost.
+    /// Inside another row whose start is missing.
     Part,
 }
 
@@ -113,76 +122,78 @@ impl End {
     }
 }
 
-/// The texts of a file's rows, one after another.
-pub(crate) struct Texts {
+/// Reads the texts of a file's rows in order.
+pub(crate) struct RowReader {
     layout: Layout,
     pub(crate) encoding: &'static Encoding,
     bytes_max: usize,
     /// The path of the list of rows in an envelope, and the envelope that is being read.
     rows: Option<String>,
     envelope: Envelope,
-    /// Whether the mapping says how a table's quotes are written: then a cell ends where they say.
-    has_sure_quotes: bool,
-    /// The row read last, as the file has it.
+    /// Whether the mapping sets `quotes`, so that quotes alone decide where a cell ends.
+    has_declared_quotes: bool,
+    /// The current row as it is in the file.
     pub(crate) raw: Vec<u8>,
-    /// The row read last, where it is no UTF-8 as it stands.
+    /// The current row in UTF-8, if that differs from `raw`.
     decoded: Option<Vec<u8>>,
-    /// Whether some of its bytes are no signs in its encoding.
+    /// Whether the row has bytes that are invalid in its encoding.
     pub(crate) is_garbled: bool,
-    /// Where it begins.
+    /// Where the row begins.
     pub(crate) at: Position,
     /// Whether the file ends before the row does.
     pub(crate) is_open: bool,
-    /// How a container wrote it, if one did.
-    pub(crate) written: Written,
-    /// Where the log may have been rotated within a line since the row before: what there was by then of the lines that go on.
-    pub(crate) cuts: Vec<Cut>,
-    /// Stretches of zeros up to now, which a crash leaves in place of rows.
+    /// How a container wrote the row, if one did.
+    pub(crate) origin: LineOrigin,
+    /// The points since the previous row at which the log may have been rotated within a line.
+    pub(crate) splits: Vec<SplitPoint>,
+    /// The runs of NUL bytes so far, which a crash leaves in place of rows.
     pub(crate) holes: Holes,
 }
 
-/// Stretches of zeros that stand where rows begin.
+/// Runs of NUL bytes at the start of rows.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Holes {
     pub(crate) count: u64,
-    /// Whether one stands before the text read last, on its line: the beginning of that may be lost with what stood there.
+    /// Whether a run precedes the current text on its line, so that the text's start may be lost.
     pub(crate) is_before: bool,
 }
 
-/// Bytes of a line that stand before a cut, to stdout and to stderr.
-pub(crate) type Cut = [usize; 2];
+/// The number of bytes of the unfinished stdout and stderr lines before a possible rotation.
+pub(crate) type SplitPoint = [usize; 2];
 
 /// How a container wrote a row.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Written {
-    /// Where, if a container did. What goes to stderr may be no row but a remark.
+pub(crate) struct LineOrigin {
+    /// The stream, if a container wrote the row. Lines on stderr may be other output and not rows.
     pub(crate) stream: Option<Stream>,
-    /// In parts, of which the last ones are not in the file.
-    pub(crate) is_cut: bool,
-    /// Not as the other lines of its file, which a runtime wrote: it may have lost a part.
-    pub(crate) is_of_none: bool,
-    /// As its runtime's lines are, and as a row is by itself: people may have sent it so.
-    pub(crate) is_either: bool,
-    /// First of all to stdout or stderr, as far as the file tells: the one before may have its first parts.
+    /// The row was written in parts, and the last ones are not in the file.
+    pub(crate) is_incomplete: bool,
+    /// The line lacks the wrapping of the file's other lines, so part of it may be lost.
+    pub(crate) is_unwrapped: bool,
+    /// The line is valid both as a runtime's line and as a row, so a caller may have forged it.
+    pub(crate) is_ambiguous: bool,
+    /// The line is the first of its stream in this file, so its first parts may be in the previous file.
     pub(crate) is_first: bool,
 }
 
-/// Bytes of a long text that are decoded at once, and of room that is kept from one row to the next.
+/// The number of bytes of a long text that are decoded at once, and the buffer capacity that is kept between
+/// rows.
 const PIECE_BYTES: usize = 64 * 1024;
-/// Lines of a table's header by which its line ends are told, at most.
+/// The most lines of a CSV header that are read to detect the file's line ending.
 const HEADER_LINES_MAX: usize = 64;
 
 enum Layout {
     Lines { lines: Lines, container: Container },
-    Table { lines: Lines, table: Box<Table> },
+    Table { lines: Lines, table: Box<CsvParser> },
     Objects(Box<Objects>),
 }
 
-impl Texts {
-    /// The rows of an input in this encoding, before which the file has so many other lines. Of a table the first is the header.
+impl RowReader {
+    /// Creates a reader for an input in this encoding, which follows `lines_before` other lines of the file.
+    /// In CSV, the first row is the header.
     ///
     /// # Errors
-    /// Whatever the input answers.
+    /// If reading the input fails.
     pub(crate) fn new(
         input: Box<dyn BufRead + Send>,
         lines_before: u64,
@@ -203,9 +214,9 @@ impl Texts {
                 let (mut read, mut header) = (Vec::new(), Vec::new());
                 // The header is the first row that names a column. If none does, the first row is reported.
                 for number in 0..=TITLE_ROWS_MAX {
-                    let row = first_table_row(&mut lines, &mut read)?;
+                    let row = first_csv_row(&mut lines, &mut read)?;
                     let text = decode(encoding, &row[..row.len().min(mapping.row_bytes_max)]);
-                    let is_header = Table::names_any(&text, mapping.fields());
+                    let is_header = CsvParser::names_any(&text, mapping.fields());
                     let is_last =
                         is_header || row.is_empty() || read.len() > mapping.row_bytes_max.max(PIECE_BYTES);
                     if number == 0 || is_header {
@@ -215,15 +226,16 @@ impl Texts {
                         break;
                     }
                 }
-                // A carriage return alone ends rows where it ends the header. Elsewhere somebody wrote it into a cell.
-                let return_ends = header.ends_with(b"\r");
-                let table = Box::new(Table::new(
+                // A carriage return alone ends rows only if it ends the header. Otherwise it is text in a
+                // cell.
+                let cr_ends_row = header.ends_with(b"\r");
+                let table = Box::new(CsvParser::new(
                     &decode(encoding, &header[..header.len().min(mapping.row_bytes_max)]),
-                    return_ends,
+                    cr_ends_row,
                     file.quotes.unwrap_or_default(),
                 ));
-                lines.give_back(&read);
-                (lines.return_ends, lines.in_parts) = (return_ends, mapping.quotes.is_some());
+                lines.push_back(&read);
+                (lines.cr_ends_line, lines.in_parts) = (cr_ends_row, mapping.quotes.is_some());
                 Layout::Table { lines, table }
             }
         };
@@ -233,27 +245,28 @@ impl Texts {
             bytes_max: mapping.row_bytes_max,
             rows: mapping.rows.clone(),
             envelope: Envelope::default(),
-            has_sure_quotes: mapping.quotes.is_some(),
+            has_declared_quotes: mapping.quotes.is_some(),
             raw: Vec::new(),
             decoded: None,
             is_garbled: false,
             at: Position::default(),
             is_open: false,
-            written: Written::default(),
-            cuts: Vec::new(),
+            origin: LineOrigin::default(),
+            splits: Vec::new(),
             holes: Holes::default(),
         })
     }
 
-    /// Goes to the next row; none after the last. After a fault the next row follows.
+    /// Advances to the next row, or returns `None` after the last. Reading can continue after a fault.
     ///
     /// # Errors
-    /// Whatever the input answers.
+    /// If reading the input fails.
     pub(crate) fn advance(&mut self) -> io::Result<Option<Result<(), RowFault>>> {
         self.raw.clear();
-        // It takes turns with a container's texts, each of which would keep the room of the longest row.
+        // This buffer is swapped with the container's buffers, so each of them would keep the capacity of the
+        // longest row.
         self.raw.shrink_to(PIECE_BYTES);
-        self.cuts.clear();
+        self.splits.clear();
         let Some((line, end)) = self.next_row()? else { return Ok(None) };
         let bytes_max = self.bytes_max;
         let events_before = if line == self.at.line { self.at.events_before + 1 } else { 0 };
@@ -261,7 +274,7 @@ impl Texts {
         self.is_open = matches!(end, End::File | End::FileInQuote);
         (self.decoded, self.is_garbled) = (None, false);
         let is_too_large = without_end(&self.raw).len() > bytes_max;
-        // In UTF-8 a row may take three times the room, and nobody reads one that is too long.
+        // Do not decode an overlong row. It is never parsed, and may be three times as large in UTF-8.
         if !is_too_large {
             let (text, is_garbled) = self.encoding.decode_without_bom_handling(&self.raw);
             self.is_garbled = is_garbled;
@@ -303,7 +316,7 @@ impl Texts {
         let bytes_max = if self.rows.is_some() { TEXT_BYTES_MAX - 1 } else { self.bytes_max };
         match &mut self.layout {
             Layout::Lines { lines, container } => {
-                next_line(lines, container, raw, holes, &mut self.written, &mut self.cuts)
+                next_line(lines, container, raw, holes, &mut self.origin, &mut self.splits)
             }
             Layout::Objects(objects) => loop {
                 let found = objects.next(raw, bytes_max)?;
@@ -314,23 +327,23 @@ impl Texts {
                 }
             },
             Layout::Table { lines, table } => {
-                next_table_row(lines, table, raw, holes, (self.encoding, self.has_sure_quotes, bytes_max))
+                next_csv_row(lines, table, raw, holes, (self.encoding, self.has_declared_quotes, bytes_max))
             }
         }
     }
 
-    /// The row read last in UTF-8, without its line end.
+    /// The current row in UTF-8, without its line ending.
     pub(crate) fn text(&self) -> &[u8] {
         without_end(self.decoded.as_ref().unwrap_or(&self.raw))
     }
 
-    /// The columns of the row read last, of a table.
+    /// The cells of the current row, for CSV.
     pub(crate) fn columns(&self) -> Option<impl ExactSizeIterator<Item = &[u8]>> {
-        self.table().map(Table::columns)
+        self.table().map(CsvParser::columns)
     }
 
-    /// What takes a table's rows apart.
-    pub(crate) fn table(&self) -> Option<&Table> {
+    /// The parser, for CSV.
+    pub(crate) fn table(&self) -> Option<&CsvParser> {
         match &self.layout {
             Layout::Table { table, .. } => Some(table),
             Layout::Lines { .. } | Layout::Objects(_) => None,
@@ -338,12 +351,12 @@ impl Texts {
     }
 }
 
-/// A text in UTF-8.
+/// Decodes a text to UTF-8.
 fn decode<'a>(encoding: &'static Encoding, text: &'a [u8]) -> Cow<'a, [u8]> {
     bytes(encoding.decode_without_bom_handling(text).0)
 }
 
-/// A long text in UTF-8, piece by piece: at once it may take three times its room.
+/// Decodes a long text to UTF-8 in pieces, because the whole result may be three times as large.
 fn pieces(decoder: &mut Decoder, text: &[u8]) -> impl Iterator<Item = Vec<u8>> {
     text.chunks(PIECE_BYTES).map(|piece| {
         let mut decoded =
@@ -354,35 +367,35 @@ fn pieces(decoder: &mut Decoder, text: &[u8]) -> impl Iterator<Item = Vec<u8>> {
     })
 }
 
-/// Takes off a row what is none of it: the mark of UTF-8, which stands before the first one of each file that was joined to others, and
-/// zeros, which stand where a log was emptied while it was written, where a crash left them in place of rows, and where a program took
-/// room ahead. They are counted as a hole, except a single one, which ends the texts of some programs.
+/// Strips byte order marks and NUL bytes from the start of a row. Each of several concatenated files may
+/// start with a mark. NUL bytes come from truncation during writing, a crash, or preallocation. They count as
+/// a hole, except a single one, with which some programs end a text.
 pub(crate) fn take_marks_off(text: &mut Vec<u8>, holes: &mut Holes) {
     let marks = text.chunks(MARK.len()).take_while(|chunk| *chunk == MARK).count();
     text.drain(..marks * MARK.len());
-    let is_nothing = |byte: &u8| *byte == 0 || byte.is_ascii_whitespace();
-    let nothing = text.iter().position(|byte| !is_nothing(byte)).unwrap_or(text.len());
+    let is_padding = |byte: &u8| *byte == 0 || byte.is_ascii_whitespace();
+    let padding = text.iter().position(|byte| !is_padding(byte)).unwrap_or(text.len());
     holes.is_before = false;
-    if let Some(last) = text[..nothing].iter().rposition(|byte| *byte == 0) {
+    if let Some(last) = text[..padding].iter().rposition(|byte| *byte == 0) {
         holes.is_before = text[..last].contains(&0);
         holes.count += u64::from(holes.is_before);
         text.drain(..=last);
     }
 }
 
-/// The next row of a table whose separator is not known yet; empty at the file's end. `read` gets the lines that
-/// are to be read again.
-fn first_table_row(lines: &mut Lines, read: &mut Vec<u8>) -> io::Result<Vec<u8>> {
+/// Reads the next CSV row before the separator is known. It is empty at the end of the file. The lines to
+/// read again are appended to `read`.
+fn first_csv_row(lines: &mut Lines, read: &mut Vec<u8>) -> io::Result<Vec<u8>> {
     let mut row = Vec::new();
     while row.trim_ascii().is_empty() && lines.append(&mut row)? != Line::End {
         take_marks_off(&mut row, &mut Holes::default());
     }
     if read.is_empty() && row.starts_with(b"sep=") {
-        // What Excel says to itself; the header follows.
+        // Skip Excel's separator hint. The header follows.
         row.clear();
         lines.append(&mut row)?;
     }
-    // A quoted cell may go on over lines.
+    // A quoted cell may span lines.
     for _ in 0..HEADER_LINES_MAX {
         let is_open = row.iter().filter(|byte| **byte == b'"').count() % 2 == 1;
         if !is_open || lines.append(&mut row)? == Line::End {
@@ -393,70 +406,70 @@ fn first_table_row(lines: &mut Lines, read: &mut Vec<u8>) -> io::Result<Vec<u8>>
     Ok(row)
 }
 
-/// The next line that is not blank, its number, and how it ended. What a container wrote in parts is joined.
+/// Reads the next line that is not blank, joining a container's parts. Returns its number and how it ended.
 fn next_line(
     lines: &mut Lines,
     container: &mut Container,
     text: &mut Vec<u8>,
     holes: &mut Holes,
-    written: &mut Written,
-    cuts: &mut Vec<Cut>,
+    origin: &mut LineOrigin,
+    splits: &mut Vec<SplitPoint>,
 ) -> io::Result<Option<(u64, End)>> {
-    if std::mem::take(&mut container.is_cut)
-        && let Some(cut) = container.cut(text, written)
+    if std::mem::take(&mut container.is_interrupted)
+        && let Some(cut) = container.take_incomplete(text, origin)
     {
-        // The other stream may have one, too.
-        container.is_cut = true;
+        // The other stream may have an incomplete line too.
+        container.is_interrupted = true;
         return Ok(Some(cut));
     }
     while lines.append(text)? != Line::End {
-        *written = Written { is_of_none: container.share != Share::None, ..Written::default() };
+        *origin = LineOrigin { is_unwrapped: container.share != Share::None, ..LineOrigin::default() };
         take_marks_off(text, holes);
         let (mut line, end) = (lines.count, End::of(text));
         let part = container.part(without_end(text));
-        written.is_either =
+        origin.is_ambiguous =
             part.is_some() && container.share == Share::Some && container.is_row(without_end(text));
-        if let Some(part) = part.filter(|_| !written.is_either) {
-            let begun = &mut container.begun[part.stream as usize];
-            if begun.text.is_empty() {
-                begun.line = line;
+        if let Some(part) = part.filter(|_| !origin.is_ambiguous) {
+            let partial = &mut container.partial[part.stream as usize];
+            if partial.text.is_empty() {
+                partial.line = line;
             }
-            let room = TEXT_BYTES_MAX.saturating_sub(begun.text.len());
-            begun.text.extend_from_slice(&part.text[..part.text.len().min(room)]);
-            let goes_on = part.goes_on;
-            *written = Written { stream: Some(part.stream), ..Written::default() };
+            let room = TEXT_BYTES_MAX.saturating_sub(partial.text.len());
+            partial.text.extend_from_slice(&part.text[..part.text.len().min(room)]);
+            let continues = part.continues;
+            *origin = LineOrigin { stream: Some(part.stream), ..LineOrigin::default() };
             text.clear();
-            if goes_on {
-                cuts.push(container.begun.each_ref().map(|begun| begun.text.len()));
+            if continues {
+                splits.push(container.partial.each_ref().map(|partial| partial.text.len()));
                 continue;
             }
-            line = begun.line;
-            written.is_first = !std::mem::replace(&mut begun.follows_whole, true);
-            std::mem::swap(text, &mut begun.text);
+            line = partial.line;
+            origin.is_first = !std::mem::replace(&mut partial.follows_whole, true);
+            std::mem::swap(text, &mut partial.text);
             take_marks_off(text, holes);
         } else if !text.trim_ascii().is_empty() {
-            // What a container began to write does not go on behind another line: it is named next.
-            container.is_cut = true;
+            // A container's unfinished line cannot continue after an unwrapped one, so report it next.
+            container.is_interrupted = true;
         }
         if !text.trim_ascii().is_empty() {
             return Ok(Some((line, end)));
         }
         text.clear();
     }
-    // A log that was cut in the middle of a line.
-    Ok(container.cut(text, written))
+    // The log may end in the middle of a container's line.
+    Ok(container.take_incomplete(text, origin))
 }
 
-/// Passes over the rest of a row that is too long, however many lines it takes, and keeps its beginning.
+/// Skips the rest of an overlong row, however many lines it spans, and keeps its start.
 fn skip_row(
     lines: &mut Lines,
-    table: &Table,
+    table: &CsvParser,
     text: &mut Vec<u8>,
     encoding: &'static Encoding,
     mut is_part: bool,
 ) -> io::Result<()> {
-    // A sign may stand in two parts of a line.
-    let (mut at, mut decoder) = (At::default(), encoding.new_decoder_without_bom_handling());
+    // A character may be split across two parts of a line.
+    let (mut at, mut decoder) = (QuoteState::default(), encoding.new_decoder_without_bom_handling());
     let beginning = text[..text.len().min(BEGINNING_BYTES)].to_vec();
     let (mut next, mut is_open) = (std::mem::replace(text, beginning), false);
     loop {
@@ -474,19 +487,21 @@ fn skip_row(
     }
 }
 
-/// Bytes of a row that is too long by which it is known again.
+/// The number of bytes kept of an overlong row, by which it is recognised.
 const BEGINNING_BYTES: usize = 1024;
-/// Bytes of a row whose quote is open, at most: more than people send. Who gave up earlier would read what they sent as rows.
+/// The most bytes to read of a row with an open quote. It is more than callers can send, because giving up
+/// earlier would read their text as rows.
 const CELL_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// The next row of a table, the number of its first line, and how it ended. A quote that nobody closes costs its own
-/// line only. Another row's quote may seem to close it: then text follows that, which no cell allows.
-fn next_table_row(
+/// Reads the next CSV row, and returns its first line's number and how it ended. An unclosed quote loses only
+/// its own line. Another row's quote may seem to close it, but text then follows that quote, which is
+/// invalid.
+fn next_csv_row(
     lines: &mut Lines,
-    table: &mut Table,
+    table: &mut CsvParser,
     text: &mut Vec<u8>,
     holes: &mut Holes,
-    (encoding, has_sure_quotes, bytes_max): (&'static Encoding, bool, usize),
+    (encoding, has_declared_quotes, bytes_max): (&'static Encoding, bool, usize),
 ) -> io::Result<Option<(u64, End)>> {
     let mut found = Line::Whole;
     while text.trim_ascii().is_empty() {
@@ -508,15 +523,15 @@ fn next_table_row(
         let end = End::of(text);
         let decoder = || encoding.new_decoder_without_bom_handling();
         let mut take = |line: &[u8]| match without_end(text).len() > bytes_max {
-            true => pieces(&mut decoder(), line).any(|piece| table.pass_over(&piece)),
-            false => table.take(&decode(encoding, line)),
+            true => pieces(&mut decoder(), line).any(|piece| table.skip(&piece)),
+            false => table.feed(&decode(encoding, line)),
         };
         let is_whole = take(&text[taken..]) || end == End::File && take(b"\n");
         if is_whole && (taken == 0 || table.closes_quotes(pieces(&mut decoder(), text).flatten())) {
             return Ok(Some((line, end)));
         }
         taken = text.len();
-        if !is_whole && taken > CELL_BYTES_MAX && has_sure_quotes {
+        if !is_whole && taken > CELL_BYTES_MAX && has_declared_quotes {
             skip_row(lines, table, text, encoding, false)?;
             return Ok(Some((line, End::TooLong(1 + lines.count - line))));
         }
@@ -525,7 +540,7 @@ fn next_table_row(
             found = lines.append(text)?;
         }
         if is_quote || found == Line::End {
-            lines.give_back(&text[first..]);
+            lines.push_back(&text[first..]);
             text.truncate(first);
             return Ok(Some((line, if is_quote { End::Quote } else { End::FileInQuote })));
         }
@@ -536,13 +551,14 @@ fn next_table_row(
 mod tests {
     use super::*;
 
-    /// Rows of 16 MiB took thrice as much again in UTF-8.
+    /// Decoding a row of 16 MiB could take three times as much memory again.
     #[test]
     fn a_row_that_is_too_long_is_not_decoded() {
         let mapping = include_str!("../../../mappings/nginx.toml");
         let mapping = Mapping::parse("m", &format!("row_bytes_max = 64\n{mapping}")).unwrap();
         let input = Box::new(io::Cursor::new(b"\xbc\xd7".repeat(40)));
-        let mut texts = Texts::new(input, 0, (encoding_rs::GBK, FileLayout::default()), &mapping).unwrap();
+        let mut texts =
+            RowReader::new(input, 0, (encoding_rs::GBK, FileLayout::default()), &mapping).unwrap();
         assert_eq!(texts.advance().unwrap(), Some(Err(RowFault::TooLarge { bytes_max: 64 })));
         assert!(texts.decoded.is_none());
     }

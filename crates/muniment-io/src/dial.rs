@@ -1,4 +1,4 @@
-//! Connects to a name with several addresses, of which some may be silent (RFC 8305).
+//! Connects to a host name with several addresses, some of which may not respond (RFC 8305).
 
 use std::collections::VecDeque;
 use std::io;
@@ -13,7 +13,7 @@ use tokio::time::sleep;
 /// How long an attempt runs before the next one starts beside it (RFC 8305 5).
 const HEAD_START: Duration = Duration::from_millis(250);
 
-/// The first connection that any address of a name accepts. The caller sets the time limit.
+/// Returns the first connection that any address of a name accepts. The caller sets the timeout.
 ///
 /// # Errors
 /// The resolver's error, or that of the last address to fail.

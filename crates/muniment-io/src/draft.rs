@@ -1,8 +1,8 @@
-//! Files that a program writes for somebody else.
+//! Writes output files atomically.
 //!
-//! Who finds a file under its name must find all of it, so it is written beside that name and renamed. A rename replaces whatever
-//! had the name, though: a symbolic link, and for root `/dev/null` itself. So links are followed, and what is no regular file is
-//! written to as it is.
+//! A reader must never see a partial file, so it is written under a temporary name in the same directory and
+//! then renamed. A rename would replace a symbolic link, though, and for root even `/dev/null`. So links are
+//! followed, and anything other than a regular file is written to directly.
 
 use std::fs::{self, File, OpenOptions, Permissions};
 use std::io::{self, Write};
@@ -11,61 +11,61 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{Builder, NamedTempFile};
 
-/// Who may read a new file, before the umask takes its part.
+/// Who may read a new file, before the umask applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Readers {
-    /// This user: it may name persons, or lead to keys.
+    /// Only the owner, for files that may name persons or lead to keys.
     Owner = 0o600,
     /// Anybody.
     All = 0o666,
 }
 
-/// A file that is being written. Dropped before [`Draft::finish`] it leaves what stood in its place.
+/// A file that is being written. If it is dropped before [`Draft::finish`], the previous file stays.
 pub enum Draft {
-    /// A new file, and where it will be.
-    Beside(NamedTempFile, PathBuf),
+    /// A temporary file, and its final path.
+    Temporary(NamedTempFile, PathBuf),
     /// A device or a pipe.
     Direct(File),
 }
 
 impl Draft {
-    /// Begins a file.
+    /// Starts writing a file.
     ///
     /// # Errors
-    /// When nothing can be written there.
+    /// If the path is not writable.
     pub fn create(path: &Path, readers: Readers) -> io::Result<Self> {
-        let place = match fs::metadata(path) {
+        let target = match fs::metadata(path) {
             Ok(found) if found.is_file() => fs::canonicalize(path)?,
             Ok(_) => return Ok(Self::Direct(OpenOptions::new().write(true).open(path)?)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => path.to_owned(),
             Err(error) => return Err(error),
         };
-        let dir = place.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        // Not hidden: after a kill it may have rejected rows that are nowhere else.
+        let dir = target.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        // The name is not hidden, because after a kill the file may hold the only copy of rejected rows.
         let draft = Builder::new()
             .prefix("unfinished-")
             .permissions(Permissions::from_mode(readers as u32))
             .tempfile_in(dir)?;
-        Ok(Self::Beside(draft, place))
+        Ok(Self::Temporary(draft, target))
     }
 
-    /// Puts it in its place, whole and on disk.
+    /// Flushes the file to disk and renames it into place.
     ///
     /// # Errors
-    /// What stood there stands there still.
+    /// If either step fails; the previous file is then unchanged.
     pub fn finish(self) -> io::Result<()> {
-        if let Self::Beside(draft, place) = self {
+        if let Self::Temporary(draft, target) = self {
             draft.as_file().sync_all()?;
-            draft.persist(place)?;
+            draft.persist(target)?;
         }
         Ok(())
     }
 }
 
-/// Writes a file that has no secrets, whole or not at all.
+/// Atomically writes a file that has no secrets.
 ///
 /// # Errors
-/// The system's, with the file's name.
+/// The I/O error, with the file's name.
 pub fn write_public(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let written = Draft::create(path, Readers::All).and_then(|mut draft| {
         draft.write_all(bytes)?;
@@ -77,7 +77,7 @@ pub fn write_public(path: &Path, bytes: &[u8]) -> io::Result<()> {
 impl Write for Draft {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self {
-            Self::Beside(draft, _) => draft.write(bytes),
+            Self::Temporary(draft, _) => draft.write(bytes),
             Self::Direct(file) => file.write(bytes),
         }
     }
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_there_when_it_is_whole_and_nothing_else_is_replaced() {
+    fn a_file_is_replaced_atomically_and_links_and_pipes_are_kept() {
         let dir = tempfile::tempdir().expect("a directory");
         let at = |name: &str| dir.path().join(name);
         write(&at("new"), "one").expect("written");

@@ -1,4 +1,4 @@
-//! What the node, the client and the command line share for files and connections.
+//! File and connection helpers that the node, the client and the command line share.
 //!
 //! It knows nothing of ledgers, TLS sessions or gRPC.
 

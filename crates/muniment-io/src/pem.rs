@@ -1,4 +1,4 @@
-//! Reads certificates and keys from PEM files. Errors are sentences for whoever put the file there.
+//! Reads certificates and keys from PEM files. Errors are messages for the operator.
 
 use std::path::Path;
 
@@ -9,20 +9,20 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 /// The largest file, in bytes.
 const BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// The certificates of a file, at least one.
+/// Reads the certificates of a file, at least one.
 ///
 /// # Errors
-/// What the file has instead.
+/// If the file cannot be read or has no valid certificate. The message says what it contains instead.
 pub fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
     let text = read(file)?;
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
     found.ok().filter(|found| !found.is_empty()).ok_or_else(|| fault(&text, Wanted::Certificate))
 }
 
-/// The first private key of a file.
+/// Reads the first private key of a file.
 ///
 /// # Errors
-/// What the file has instead.
+/// If the file cannot be read or has no valid key. The message says what it contains instead.
 pub fn private_key(file: &Path) -> Result<PrivateKeyDer<'static>, String> {
     let text = read(file)?;
     PrivateKeyDer::from_pem_slice(&text).map_err(|_| fault(&text, Wanted::PrivateKey))

@@ -1,4 +1,5 @@
-//! Reads files that are expected to be small. A log that was named by mistake is refused at once.
+//! Reads files that are expected to be small. A large file given by mistake, such as a log, is refused at
+//! once.
 
 use std::fs::File;
 use std::io::{self, Read as _};
@@ -10,7 +11,7 @@ const TEXT_BYTES_MAX: usize = 1024 * 1024;
 /// Reads a whole file or pipe of at most `bytes_max` bytes.
 ///
 /// # Errors
-/// The system's, or [`io::ErrorKind::FileTooLarge`]. The caller adds the file's name.
+/// The I/O error, or [`io::ErrorKind::FileTooLarge`]. The caller adds the file's name.
 pub fn read_small(path: impl AsRef<Path>, bytes_max: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     File::open(path)?.take((bytes_max as u64).saturating_add(1)).read_to_end(&mut bytes)?;

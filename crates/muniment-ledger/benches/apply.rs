@@ -1,7 +1,7 @@
-//! Verify and apply: CPU per record of 512-byte access records in batches of 256, as one admission each.
+//! Measures the CPU time per record of verify and apply, for 512-byte access records in admissions of 256.
 //!
-//! `apply` here means all that a member does with an entry besides the tree and the disk: decoding, canonical check,
-//! digests, terms, signature, deduplication, rules, stubs. A view is held all the time, as in a node.
+//! This covers all that a member does with an entry except the tree and the disk: decoding, canonical check,
+//! digests, index terms, signature, deduplication, rules and stubs. A view is held throughout, as in a node.
 
 use std::hint::black_box;
 
@@ -20,7 +20,7 @@ use fixture::{BOZHOU, Scene, access, admission_key};
 const RECORDS: u64 = 256;
 const RECORD_BYTES: usize = 512;
 
-/// CPU time of this thread: what the budget counts, whatever else the machine does.
+/// Measures this thread's CPU time, which other load on the machine does not affect.
 struct CpuTime;
 
 impl Measurement for CpuTime {
@@ -55,7 +55,7 @@ impl Measurement for CpuTime {
     }
 }
 
-/// Prints microseconds of CPU time a record.
+/// Prints microseconds of CPU time per record.
 impl ValueFormatter for CpuTime {
     fn scale_values(&self, _typical_value: f64, values: &mut [f64]) -> &'static str {
         values.iter_mut().for_each(|value| *value /= 1_000.0);
@@ -74,18 +74,18 @@ impl ValueFormatter for CpuTime {
     }
 }
 
-/// How records are told apart.
+/// How records are deduplicated.
 #[derive(Clone, Copy)]
 enum Identity {
     /// By one request id for the batch.
     Batch,
     /// By a request id each.
     Single,
-    /// By place in a stream.
+    /// By sequence number in a stream.
     Stream,
 }
 
-/// An access record of exactly [`RECORD_BYTES`] with seven or eight terms besides its flags.
+/// An access record of exactly [`RECORD_BYTES`] with seven or eight index terms besides its flags.
 fn access_record(scene: &Scene, number: u64, authorisation: LeafIndex, identity: Identity) -> Record {
     let mut body = access(&format!("exchange-{number:016}"), Some(authorisation));
     body.items = vec!["birth_date".to_owned(), "vaccine".to_owned()];
@@ -158,7 +158,8 @@ fn apply_batches(criterion: &mut Criterion<CpuTime>) {
     group.finish();
 }
 
-/// What a state with a full window of exchange sides costs in the background, and a view of it on the apply thread.
+/// Measures a state with a full window of exchange sides: the background work, and taking a view on the apply
+/// thread.
 fn views_of_a_full_window(criterion: &mut Criterion<CpuTime>) {
     let mut scene = Scene::new(Suite::Blake3);
     let authorisation = scene.granted();

@@ -1,4 +1,5 @@
-//! What applying one batch answers: leaves for the store, outcomes for the submitters, alarms for the operators.
+//! The result of applying one batch: leaves for the store, outcomes for the submitters and alarms for the
+//! operators.
 
 use std::fmt;
 use std::ops::Deref;
@@ -12,7 +13,7 @@ use muniment_core::{
 };
 use thiserror::Error;
 
-/// Where a batch stands in the Raft log.
+/// A batch's position in the Raft log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryPosition {
     /// Its log index.
@@ -52,7 +53,7 @@ pub struct Leaf {
     pub record_digest: Hash,
     /// Keys of its index terms, flags included, strictly ascending.
     pub term_keys: Vec<Hash>,
-    /// Position in [`Applied::admissions`] of what it came in.
+    /// The index of its admission in [`Applied::admissions`].
     pub admission: u32,
     /// Its position in that admission, from 0.
     pub position: u32,
@@ -64,16 +65,17 @@ pub struct Leaf {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{reason}: {}: {detail}", if field.is_empty() { "record" } else { field })]
 pub struct Rejection {
-    /// The reason on the wire.
+    /// The reason code in the API.
     pub reason: Reason,
-    /// Path of the field; empty when it concerns the record, its admission or its request id as a whole.
+    /// The path of the field; empty if the problem concerns the whole record, its admission or its request
+    /// ID.
     pub field: String,
     /// What is wrong, and what to do. Never personal data.
     pub detail: String,
 }
 
 impl Rejection {
-    /// A rejection.
+    /// Creates a rejection.
     #[must_use]
     pub fn new(reason: Reason, field: impl Into<String>, detail: impl Into<String>) -> Self {
         Self { reason, field: field.into(), detail: detail.into() }
@@ -86,51 +88,53 @@ impl From<RecordError> for Rejection {
     }
 }
 
-/// What became of one record.
+/// The outcome for one record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// It is a new leaf.
     Appended {
         /// The leaf.
         leaf: LeafIndex,
-        /// What the rules found.
+        /// The flags that the rules raised.
         verdict: Verdict,
-        /// I01: the request id was used before with other content. The client gets ALREADY_EXISTS with this leaf.
+        /// I01: the request ID was used before with other content. The client gets ALREADY_EXISTS with this
+        /// leaf.
         reused_request_id: bool,
     },
-    /// It is there already; nothing was appended. Its verdict is in its stub.
+    /// It is already in the ledger, so nothing was appended. Its verdict is in its stub.
     Duplicate {
-        /// The leaf that it is; none for a sequence older than what its stream remembers, taken for a duplicate
-        /// without comparing (`compared = false`).
+        /// The existing leaf. `None` if the sequence number is older than the stream remembers; the record
+        /// then counts as a duplicate without a comparison (`compared = false`).
         leaf: Option<LeafIndex>,
     },
     /// It was refused; nothing was appended.
     Rejected(Rejection),
 }
 
-/// What became of one admission.
+/// The outcome for one admission.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AdmissionOutcome {
-    /// One outcome a record, in order.
+    /// One outcome per record, in order.
     pub outcomes: Vec<Outcome>,
-    /// Why the admission was dropped whole (each record is then rejected for the same reason); none if it holds.
+    /// Why the whole admission was dropped, which rejects each record for the same reason; `None` if it is
+    /// valid.
     pub dropped: Option<Rejection>,
 }
 
-/// Why a derived statement became no leaf.
+/// Why a snapshot statement was not appended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub enum DerivedRefusal {
+pub enum SnapshotRefusal {
     /// Too few current members signed it.
     #[error("state digest at tree size {size}: {held} of {needed} required member signatures are valid")]
     Signatures {
         /// The statement's size.
         size: TreeSize,
-        /// Members whose signature holds.
+        /// The number of members with a valid signature.
         held: u32,
         /// Members needed.
         needed: u32,
     },
-    /// It speaks of a size or log index that the ledger has not reached.
+    /// Its size or log index is ahead of the ledger.
     #[error("state digest at tree size {size}, log index {log_index}: it is ahead of the ledger")]
     Beyond {
         /// The statement's size.
@@ -151,19 +155,19 @@ pub enum DerivedRefusal {
     Fault,
 }
 
-/// What became of one part of a batch.
+/// The outcome for one part of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PartOutcome {
     /// An admission.
     Admission(AdmissionOutcome),
-    /// A derived statement: its leaf, or why there is none.
-    Derived(Result<LeafIndex, DerivedRefusal>),
+    /// A snapshot statement: its leaf, or why it was refused.
+    Derived(Result<LeafIndex, SnapshotRefusal>),
 }
 
 /// Something that an operator should know; the same on every node.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Alarm {
-    /// The entry is no batch: it applied to nothing.
+    /// The entry is not a batch, and had no effect.
     #[error("log index {log_index}: the entry is not a batch and has no effect: {error}")]
     NoBatch {
         /// Its log index.
@@ -171,16 +175,16 @@ pub enum Alarm {
         /// What is wrong with it.
         error: BatchError,
     },
-    /// The entry is of another ledger: it applied to nothing.
+    /// The entry belongs to another ledger, and had no effect.
     #[error("log index {log_index}: the entry belongs to ledger {found} and has no effect")]
     OtherLedger {
         /// Its log index.
         log_index: LogIndex,
-        /// The ledger that it names.
+        /// The ledger ID in the batch.
         found: LedgerId,
     },
-    /// The leader's batch names other rules than those in force; the latter judged it. An honest leader does so only for entries
-    /// that were on their way when a version was raised.
+    /// The batch states a rules version other than the one in force, which was used instead. An honest leader
+    /// causes this only for entries that were in flight when the version was raised.
     #[error(
         "log index {log_index}: the leader of Raft term {raft_term} used rules version {named}, but version \
          {in_force} is in force and was applied; unless the version was just raised, investigate that member"
@@ -188,14 +192,14 @@ pub enum Alarm {
     RulesDiffer {
         /// Its log index.
         log_index: LogIndex,
-        /// The term of the leader that wrote it.
+        /// The Raft term of the leader that wrote it.
         raft_term: RaftTerm,
-        /// The version that the batch names.
+        /// The version in the batch.
         named: RulesVersion,
         /// The version that judged it.
         in_force: RulesVersion,
     },
-    /// An admission does not hold and was dropped whole.
+    /// An invalid admission was dropped whole.
     #[error("log index {log_index}, part {part}: admission dropped: {rejection}")]
     AdmissionDropped {
         /// Its log index.
@@ -218,16 +222,16 @@ pub enum Alarm {
     RuleFault {
         /// The leaf.
         leaf: LeafIndex,
-        /// What the panic said.
+        /// The panic's message.
         message: String,
     },
-    /// A derived statement became no leaf.
+    /// A snapshot statement was refused.
     #[error("log index {log_index}: {refusal}")]
-    DerivedRefused {
+    SnapshotRefused {
         /// Its log index.
         log_index: LogIndex,
         /// Why.
-        refusal: DerivedRefusal,
+        refusal: SnapshotRefusal,
     },
 }
 
@@ -249,20 +253,21 @@ pub enum Halt {
     },
 }
 
-/// What applying one batch answers.
+/// The result of applying one batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
     /// The entry's time: max(previous, proposed_at).
     pub accepted_at: UnixMillis,
-    /// New leaves, in order; the first has the index that the size was before.
+    /// The new leaves, in order. The first one's index is the previous tree size.
     pub leaves: Vec<Leaf>,
-    /// What to keep for ever of the parts that became leaves: encoded [`muniment_core::admission::KeptAdmission`].
+    /// The parts that produced leaves, to be stored permanently: encoded
+    /// [`muniment_core::admission::KeptAdmission`].
     pub admissions: Vec<Vec<u8>>,
-    /// One outcome a part, in order; empty when the batch applied to nothing.
+    /// One outcome per part, in order; empty if the entry had no effect.
     pub parts: Vec<PartOutcome>,
-    /// Whether members sign the tree as it is now.
+    /// Whether the members should sign a checkpoint of the resulting tree.
     pub seal: bool,
-    /// Whether members derive the values of the state as it is now.
+    /// Whether the members should compute the state digest of the resulting state.
     pub derive: bool,
     /// Leaves after this batch.
     pub size: TreeSize,

@@ -1,10 +1,11 @@
-//! Applying one batch: admissions in order, records in order, each deduplicated, judged, committed.
+//! Applies one batch. Admissions and records are processed in order: each record is deduplicated, judged and
+//! committed.
 //!
-//! The only code that changes the world state. What rules answer is carried out mechanically.
+//! This is the only code that changes the state. It applies the rules' effects without further decisions.
 
 mod admission;
 mod commit;
-mod derived;
+mod snapshot;
 
 use muniment_core::batch::{BatchHeader, SealMark};
 use muniment_core::{LogIndex, RaftTerm, TreeSize};
@@ -14,11 +15,11 @@ use crate::Ledger;
 use crate::applied::{Alarm, Applied, EntryPosition, Halt, PartOutcome};
 use crate::verify::{VerifiedBatch, VerifiedContent};
 
-/// A batch whose end crosses a multiple of this many leaves is sealed without the leader's mark.
+/// A batch that crosses a multiple of this many leaves is sealed even if the leader did not request it.
 const SEAL_EVERY_LEAVES: u64 = 65_536;
 
 /// One batch while it is applied.
-struct Run<'a> {
+struct BatchRun<'a> {
     ledger: &'a mut Ledger,
     log_index: LogIndex,
     applied: Applied,
@@ -29,11 +30,11 @@ struct Run<'a> {
 pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatch) -> Result<Applied, Halt> {
     let EntryPosition { log_index, raft_term } = at;
     let known = ledger.rules().version();
-    let needed = ledger.world.head.rules;
+    let needed = ledger.state.head.rules;
     if needed > known {
         return Err(Halt::UnknownRules { log_index, needed, known });
     }
-    let mut run = Run::new(ledger, log_index);
+    let mut run = BatchRun::new(ledger, log_index);
     match &batch.content {
         Err(error) => run.alarm(Alarm::NoBatch { log_index, error: *error }),
         Ok((header, _)) if header.ledger_id != run.ledger.ledger_id() => {
@@ -46,7 +47,9 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
                     VerifiedContent::Admission(admission) => {
                         PartOutcome::Admission(run.admission(part, admission))
                     }
-                    VerifiedContent::Derived(derived) => PartOutcome::Derived(run.derived(part, derived)),
+                    VerifiedContent::Derived(statement) => {
+                        PartOutcome::Derived(run.snapshot_statement(part, statement))
+                    }
                 };
                 run.applied.parts.push(outcome);
             }
@@ -54,14 +57,14 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
             run.end(header);
         }
     }
-    run.ledger.world.head.log_index = log_index;
-    run.ledger.world.head.raft_term = raft_term;
+    run.ledger.state.head.log_index = log_index;
+    run.ledger.state.head.raft_term = raft_term;
     Ok(run.applied)
 }
 
-impl<'a> Run<'a> {
+impl<'a> BatchRun<'a> {
     fn new(ledger: &'a mut Ledger, log_index: LogIndex) -> Self {
-        let head = &ledger.world.head;
+        let head = &ledger.state.head;
         let applied = Applied {
             accepted_at: head.accepted_at,
             leaves: Vec::new(),
@@ -81,29 +84,29 @@ impl<'a> Run<'a> {
     }
 
     fn begin(&mut self, header: &BatchHeader, raft_term: RaftTerm) {
-        let world = &mut self.ledger.world;
-        let in_force = world.head.rules;
-        world.head.accepted_at = world.head.accepted_at.max(header.proposed_at);
-        world.requests.expire(world.head.accepted_at);
-        world.forget_streams();
-        self.applied.accepted_at = world.head.accepted_at;
+        let state = &mut self.ledger.state;
+        let in_force = state.head.rules;
+        state.head.accepted_at = state.head.accepted_at.max(header.proposed_at);
+        state.requests.expire(state.head.accepted_at);
+        state.expire_streams();
+        self.applied.accepted_at = state.head.accepted_at;
         if header.rules != in_force {
             let (log_index, named) = (self.log_index, header.rules);
             self.alarm(Alarm::RulesDiffer { log_index, raft_term, named, in_force });
         }
     }
 
-    /// What waits for the end of the batch: the next epoch, the next rules; and whether members sign here.
+    /// Starts a pending epoch or rules version, and decides whether the members sign here.
     fn end(&mut self, header: &BatchHeader) {
-        let world = &mut self.ledger.world;
-        let TreeSize(size) = world.head.size;
-        if let Some(mut members) = world.next_members.take() {
+        let state = &mut self.ledger.state;
+        let TreeSize(size) = state.head.size;
+        if let Some(mut members) = state.next_members.take() {
             members.from = TreeSize(size);
-            world.begin_epoch(members);
+            state.begin_epoch(members);
             self.applied.members_changed = true;
         }
-        if let Some(rules) = world.next_rules.take() {
-            world.head.rules = rules;
+        if let Some(rules) = state.next_rules.take() {
+            state.head.rules = rules;
         }
         let crosses = self.applied.size.0 / SEAL_EVERY_LEAVES != size / SEAL_EVERY_LEAVES;
         self.applied.seal |= header.seal != SealMark::None || crosses;

@@ -1,8 +1,8 @@
-//! The rules before the fact: which flags an access would get if it were recorded now.
+//! Predicts the flags that an access would get if it were recorded now.
 //!
-//! The very code that judges in apply, over a view. Nothing is written and nothing is promised: what an entry changes a
-//! moment later is not known here. What follows from the exchange's id (S03), from gaps in its stream and from its request id is
-//! not asked.
+//! It runs the same rules as apply, on a view. Nothing is written and nothing is guaranteed, because a later
+//! entry may change the result. Flags that depend on the exchange ID (S03), on gaps in the stream or on the
+//! request ID are not checked.
 
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, RulesVersion, UnixMillis, Verdict, v1};
@@ -11,32 +11,32 @@ use thiserror::Error;
 use crate::applied::Rejection;
 use crate::judge::Candidate;
 use crate::rules::{V1, V2, V3};
-use crate::world::WorldView;
-use crate::world::period::Period;
+use crate::state::StateView;
+use crate::state::period::Period;
 
 /// Why there is no verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum CheckAccessError {
-    /// The rules in force are of a later build.
+    /// The rules in force need a later build.
     #[error("rules version {0} is in force, which this build does not know")]
     UnknownRules(RulesVersion),
-    /// The record could not be recorded.
+    /// The record would be refused.
     #[error(transparent)]
     Rejected(#[from] Rejection),
 }
 
-/// Judges `record` as a fact that `submitter` records at `now`, by the state of `world`. Pure.
+/// Judges `record` against `state`, as a fact that `submitter` records at `now`. Pure.
 ///
 /// # Errors
 /// [`CheckAccessError`].
 pub fn check_access(
-    world: &WorldView,
+    state: &StateView,
     record: &v1::Record,
     body: &Body,
     submitter: BureauNumber,
     now: UnixMillis,
 ) -> Result<Verdict, CheckAccessError> {
-    let rules = world.head().rules;
+    let rules = state.head().rules;
     if rules > RulesVersion::NEWEST {
         return Err(CheckAccessError::UnknownRules(rules));
     }
@@ -46,7 +46,7 @@ pub fn check_access(
         body,
         kind: Kind::of(body),
         submitter,
-        leaf: world.head().size.next_leaf(),
+        leaf: state.head().size.next_leaf(),
         accepted_at: now,
         occurred: Period::claimed(record.occurred_at.as_ref()),
         side: None,
@@ -56,5 +56,5 @@ pub fn check_access(
         RulesVersion::MEMBERSHIP => V2::check_use,
         _ => V3::check_use,
     };
-    Ok(check(world, &candidate)?)
+    Ok(check(state, &candidate)?)
 }

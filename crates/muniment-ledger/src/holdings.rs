@@ -1,4 +1,5 @@
-//! Counts of the objects in force by who decides about them, for those who approve a party list or a removal.
+//! Counts the objects in force by the bureau that controls them, to inform the approval of a party list or a
+//! removal.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,10 +7,10 @@ use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, UnixMillis, canonical, parties, v1};
 
 use crate::rules::proposal_digest;
-use crate::world::WorldView;
-use crate::world::entities::ApplicationState;
-use crate::world::names::PartyList;
-use crate::world::object::{Object, Proposals};
+use crate::state::StateView;
+use crate::state::entities::ApplicationState;
+use crate::state::names::PartyList;
+use crate::state::object::{Object, Proposals};
 
 /// Objects in force, by type.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -29,17 +30,18 @@ struct Held<'a> {
     /// The name in which it was recorded.
     name: &'a str,
     recorded_by: BureauNumber,
-    /// Its type's count.
+    /// Selects the counter for its type.
     count: fn(&mut Holding) -> &mut u64,
 }
 
 impl Holding {
-    /// The objects about which a bureau decides, and those of their names that have no owner. Reads the whole state.
+    /// The objects that a bureau controls, and those of their names that have no owner. Reads the whole
+    /// state.
     #[must_use]
-    pub fn of_bureau(world: &WorldView, bureau: BureauNumber, now: UnixMillis) -> (Self, BTreeSet<&str>) {
+    pub fn of_bureau(state: &StateView, bureau: BureauNumber, now: UnixMillis) -> (Self, BTreeSet<&str>) {
         let (mut holding, mut unowned) = (Self::default(), BTreeSet::new());
-        for held in world.objects().filter_map(|object| Held::of(object, now)) {
-            let owner = world.names().owner(held.name);
+        for held in state.objects().filter_map(|object| Held::of(object, now)) {
+            let owner = state.names().owner(held.name);
             if owner.unwrap_or(held.recorded_by) == bureau {
                 *(held.count)(&mut holding) += 1;
                 unowned.extend(owner.is_none().then_some(held.name));
@@ -50,25 +52,25 @@ impl Holding {
 
     /// The objects that a party list would move, by their old and their new bureau. Reads the whole state.
     ///
-    /// `None` unless the list is a proposal that waits, so that nobody can probe names without leaving a record.
+    /// `None` unless the list is a pending proposal, so that nobody can probe names without leaving a record.
     #[must_use]
     pub fn moved_by(
-        world: &WorldView,
+        state: &StateView,
         list: &v1::VocabularyAdopted,
         now: UnixMillis,
     ) -> Option<BTreeMap<[BureauNumber; 2], Self>> {
         let record = v1::Record { body: Some(Body::VocabularyAdopted(list.clone())), ..Default::default() };
-        let digest = proposal_digest(world.suite(), &canonical::encode(&record));
-        let Proposals(proposals) = world.get::<Proposals>(&())?.clone().recent(now);
+        let digest = proposal_digest(state.suite(), &canonical::encode(&record));
+        let Proposals(proposals) = state.get::<Proposals>(&())?.clone().recent(now);
         proposals.iter().find(|proposal| proposal.digest == digest && proposal.adopted.is_none())?;
-        let mut after = world.names().clone();
+        let mut after = state.names().clone();
         after.set_list(
             parties::bureau_of(&list.name)?,
-            PartyList::of(&list.words, world.head().size.next_leaf()),
+            PartyList::of(&list.words, state.head().size.next_leaf()),
         );
         let mut moved = BTreeMap::new();
-        for held in world.objects().filter_map(|object| Held::of(object, now)) {
-            let bureaus = [world.names(), &after].map(|it| it.owner(held.name).unwrap_or(held.recorded_by));
+        for held in state.objects().filter_map(|object| Held::of(object, now)) {
+            let bureaus = [state.names(), &after].map(|it| it.owner(held.name).unwrap_or(held.recorded_by));
             if bureaus[0] != bureaus[1] {
                 *(held.count)(moved.entry(bureaus).or_default()) += 1;
             }

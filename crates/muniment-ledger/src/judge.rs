@@ -1,4 +1,4 @@
-//! What rules take and answer: a candidate and the world state in, a judgement out. Nothing else.
+//! The interface of the rules: a candidate and the state go in, and a judgement comes out.
 
 use std::fmt;
 
@@ -7,14 +7,14 @@ use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis, Verdict, v1};
 
 use crate::applied::Rejection;
-use crate::world::World;
-use crate::world::entities::Bureau;
-use crate::world::exchanges::SideUse;
-use crate::world::names::Names;
-use crate::world::object::{Entity, Object, encode_key};
-use crate::world::period::Period;
+use crate::state::LedgerState;
+use crate::state::entities::Bureau;
+use crate::state::exchanges::SideReport;
+use crate::state::names::Names;
+use crate::state::object::{Entity, Object, encode_key};
+use crate::state::period::Period;
 
-/// A record as rules see it: checked, attributed, no duplicate.
+/// A record as the rules see it: validated, attributed and not a duplicate.
 #[derive(Clone, Debug)]
 pub struct Candidate<'a> {
     /// The record.
@@ -34,14 +34,14 @@ pub struct Candidate<'a> {
     /// When it happened, as claimed.
     pub occurred: Period,
     /// The side of an exchange that it reports.
-    pub side: Option<SideUse>,
+    pub side: Option<SideReport>,
 }
 
-/// What an accepted record changes in the world state.
+/// What an accepted record changes in the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
     pub(crate) objects: Vec<(Vec<u8>, Object)>,
-    pub(crate) side: Option<SideUse>,
+    pub(crate) side: Option<SideReport>,
     pub(crate) members: Option<MemberList>,
     pub(crate) rules: Option<RulesVersion>,
 }
@@ -66,18 +66,18 @@ impl Effects {
     }
 }
 
-impl World {
+impl LedgerState {
     /// Makes the changes of an accepted record.
-    pub(crate) fn carry_out(&mut self, effects: Effects) {
+    pub(crate) fn apply_effects(&mut self, effects: Effects) {
         let Effects { objects, side, members, rules } = effects;
         for (key, object) in objects {
             let is_bureau = Bureau::of(&object).is_some();
-            Names::note(&mut self.names, &key, &object);
+            Names::update(&mut self.names, &key, &object);
             let is_new = self.objects.put_encoded(key, object);
             self.bureaus += usize::from(is_bureau && is_new);
         }
         if let Some(side) = side {
-            self.exchanges.note(side);
+            self.exchanges.insert(side);
         }
         if members.is_some() {
             self.next_members = members;
@@ -88,19 +88,19 @@ impl World {
     }
 }
 
-/// What rules answer for a record that is appended.
+/// The rules' result for a record that is appended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Accepted {
-    /// The flags that they raise.
+    /// The flags raised.
     pub verdict: Verdict,
-    /// What changes.
+    /// The changes to the state.
     pub effects: Effects,
 }
 
 /// Appended, perhaps with flags, or refused.
 pub type Judgement = Result<Accepted, Rejection>;
 
-/// A frozen set of rules. A build holds every version that it ever had, so that replay gives the old verdicts.
+/// A frozen set of rules. A build includes every earlier version, so that replay gives the old verdicts.
 ///
 /// Pure: the same state and candidate give the same judgement on every node. A panic flags the record X01.
 pub trait Rules: fmt::Debug + Send + Sync {
@@ -111,5 +111,5 @@ pub trait Rules: fmt::Debug + Send + Sync {
     ///
     /// # Errors
     /// A [`Rejection`] for an impossible decision; facts are never refused for being wrong.
-    fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement;
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement;
 }

@@ -2,29 +2,29 @@
 
 use std::sync::Arc;
 
-use muniment_core::derived::Derived;
 use muniment_core::founding::Founding;
+use muniment_core::state_digest::StateDigest;
 use muniment_core::{Hash, LedgerId, terms};
 
 use crate::applied::{Applied, EntryPosition, Halt};
 use crate::apply;
 use crate::judge::Rules;
 use crate::rules::{V1, V2, V3};
+use crate::state::dump::RestoreError;
+use crate::state::{LedgerState, StateView};
 use crate::verify::{VerifiedBatch, VerifyContext};
-use crate::world::dump::RestoreError;
-use crate::world::{World, WorldView};
 
 /// Bits of a verdict.
 const VERDICT_BITS: usize = 64;
 
-/// A ledger's state machine. One thread owns it; views go to everybody else.
+/// A ledger's state machine. One thread owns it, and all others use views.
 #[derive(Clone, Debug)]
 pub struct Ledger {
     context: VerifyContext,
-    pub(crate) world: World,
+    pub(crate) state: LedgerState,
     /// Ascending by version, and never empty.
     versions: Vec<Arc<dyn Rules>>,
-    /// Term key of each flag by its bit.
+    /// The index term key of each flag, by its bit.
     pub(crate) flag_keys: Arc<[Hash; VERDICT_BITS]>,
 }
 
@@ -32,48 +32,49 @@ impl Ledger {
     /// A ledger before its first entry.
     #[must_use]
     pub fn found(founding: &Founding) -> Self {
-        Self::with_world(founding, World::found(founding))
+        Self::with_state(founding, LedgerState::found(founding))
     }
 
-    /// A ledger as a world dump left it.
+    /// Restores a ledger from a state dump.
     ///
     /// # Errors
     /// [`RestoreError`]: nothing was changed; restore another dump, or replay the log from the start.
     pub fn restore(founding: &Founding, dump: &[u8]) -> Result<Self, RestoreError> {
-        Ok(Self::with_world(founding, World::restore(founding, dump)?))
+        Ok(Self::with_state(founding, LedgerState::restore(founding, dump)?))
     }
 
-    /// A ledger as another member's world dump left it, if that is the state of which members derived these values. Other bytes are only hashed.
+    /// Restores a ledger from another member's state dump, if it matches the signed state digest. A dump with
+    /// another hash is not decoded.
     ///
     /// # Errors
-    /// [`RestoreError::NotDerived`] if it is another state, else as [`Ledger::restore`].
-    pub fn restore_derived(
+    /// [`RestoreError::DigestMismatch`] if it is another state; otherwise as [`Ledger::restore`].
+    pub fn restore_certified(
         founding: &Founding,
         dump: &[u8],
-        derived: &Derived,
+        state_digest: &StateDigest,
     ) -> Result<Self, RestoreError> {
-        if World::digest_of_dump(founding, dump)? != derived.world_digest {
-            return Err(RestoreError::NotDerived("the world state"));
+        if LedgerState::digest_of_dump(founding, dump)? != state_digest.state_digest {
+            return Err(RestoreError::DigestMismatch("the world state"));
         }
         let ledger = Self::restore(founding, dump)?;
-        let world = ledger.view();
-        if world.members().digest(founding.suite) != derived.members_digest {
-            return Err(RestoreError::NotDerived("the member list"));
+        let state = ledger.view();
+        if state.members().digest(founding.suite) != state_digest.members_digest {
+            return Err(RestoreError::DigestMismatch("the member list"));
         }
-        if world.head().rules != derived.rules {
-            return Err(RestoreError::NotDerived("the rules version"));
+        if state.head().rules != state_digest.rules {
+            return Err(RestoreError::DigestMismatch("the rules version"));
         }
         Ok(ledger)
     }
 
-    /// This ledger under other rules than this build's own: an auditor's what-if, and tests of rules that fail.
+    /// Replaces this build's rules, for an auditor's what-if analysis and for tests of failing rules.
     #[must_use]
     pub fn judged_by(mut self, rules: Arc<dyn Rules>) -> Self {
         self.versions = vec![rules];
         self
     }
 
-    fn with_world(founding: &Founding, world: World) -> Self {
+    fn with_state(founding: &Founding, state: LedgerState) -> Self {
         let suite = founding.suite;
         let flag_keys = std::array::from_fn(|bit| {
             let bit = u8::try_from(bit).expect("a verdict has 64 bits");
@@ -83,12 +84,12 @@ impl Ledger {
             VerifyContext { suite, origin: founding.origin.as_str().into(), ledger_id: founding.ledger_id() };
         let versions: Vec<Arc<dyn Rules>> =
             vec![Arc::new(V1), Arc::new(V2::new(founding)), Arc::new(V3::new(founding))];
-        Self { context, world, versions, flag_keys: Arc::new(flag_keys) }
+        Self { context, state, versions, flag_keys: Arc::new(flag_keys) }
     }
 
     /// The rules of the version in force, or the newest if this build lacks that version.
     pub(crate) fn rules(&self) -> &dyn Rules {
-        let earlier = self.versions.partition_point(|rules| rules.version() < self.world.head.rules);
+        let earlier = self.versions.partition_point(|rules| rules.version() < self.state.head.rules);
         &*self.versions[earlier.min(self.versions.len() - 1)]
     }
 
@@ -98,25 +99,25 @@ impl Ledger {
         self.context.clone()
     }
 
-    /// The ledger.
+    /// The ledger's ID.
     #[must_use]
     pub const fn ledger_id(&self) -> LedgerId {
         self.context.ledger_id
     }
 
-    /// The world state.
+    /// The current state.
     #[must_use]
-    pub const fn world(&self) -> &World {
-        &self.world
+    pub const fn state(&self) -> &LedgerState {
+        &self.state
     }
 
-    /// A view of the world state that later entries don't reach.
+    /// A view of the state, which later entries do not change.
     #[must_use]
-    pub fn view(&self) -> WorldView {
-        self.world.view()
+    pub fn view(&self) -> StateView {
+        self.state.view()
     }
 
-    /// Applies the next entry. Deterministic: it reads the entry and the world state only.
+    /// Applies the next entry. Deterministic: it reads only the entry and the state.
     ///
     /// # Errors
     /// [`Halt`]: nothing of the entry was applied, and no later one may be.

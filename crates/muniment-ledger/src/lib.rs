@@ -1,14 +1,14 @@
-//! What a committed batch *does*: the deterministic state machine of a Muniment ledger.
+//! The deterministic state machine of a Muniment ledger, which applies committed batches.
 //!
-//! Owns: the verify stage, the world state with its digest and dump, deduplication, the rules and their verdicts, and
-//! the leaves that follow.
+//! Owns: the verify stage, the state with its digest and dump, deduplication, the rules and their verdicts,
+//! and the resulting leaves.
 //!
-//! Promises: the same entries in the same order give the same leaves, outcomes, alarms and world state on every node, at
-//! every time, whatever views are held; bad input is a typed refusal; a rule that fails flags its record and stops
-//! nothing.
+//! Guarantees: the same entries in the same order give the same leaves, outcomes, alarms and state on every
+//! node, at any time, whatever views are held. Bad input is a typed refusal. A rule that fails flags its
+//! record and stops nothing.
 //!
-//! Must never: do I/O, read a clock, the environment or configuration, make random numbers, run async code, or let the
-//! order of a hash map, the number of threads or a float reach a result.
+//! Must never: do I/O, read a clock, the environment or configuration, make random numbers, run async code,
+//! or let the order of a hash map, the number of threads or a float affect a result.
 
 mod applied;
 mod apply;
@@ -20,18 +20,18 @@ mod may_read;
 pub mod replay;
 pub mod rules;
 mod side;
+pub mod state;
 mod verify;
-pub mod world;
 
 pub use applied::{
-    AdmissionOutcome, Alarm, Applied, DerivedRefusal, EntryPosition, Halt, Leaf, Outcome, PartOutcome,
-    RecordBytes, Rejection,
+    AdmissionOutcome, Alarm, Applied, EntryPosition, Halt, Leaf, Outcome, PartOutcome, RecordBytes,
+    Rejection, SnapshotRefusal,
 };
 pub use apply::untimely;
 pub use check_access::{CheckAccessError, check_access};
 pub use holdings::Holding;
 pub use ledger::Ledger;
 pub use may_read::{MayAsk, MayRead, may_ask, may_read, may_read_authorisation};
+pub use state::dump::RestoreError;
+pub use state::{LedgerState, StateView};
 pub use verify::{DecodedBatch, VerifiedBatch, VerifiedPart, VerifyContext, verify_batch};
-pub use world::dump::RestoreError;
-pub use world::{World, WorldView};

@@ -1,24 +1,26 @@
-//! Who may read a record's body: one answer for get, list, watch and evidence.
+//! Decides who may read a record's body. Get, list, watch and evidence all use this.
 //!
-//! The readers are the record's submitter and supervisor, the owners of the names in it, the parties of the objects that it
-//! refers to, and auditors and supervisors. Decisions about the ledger itself concern every bureau, and handovers show
-//! them to every verifier anyway. All others get the stub and the proof, which still verify. A bureau's correction of
-//! its own earlier record also has that record's readers, unless the correction is confidential.
+//! The readers are the record's submitter and supervisor, the owners of the names in it, the parties of the
+//! objects that it refers to, and auditors and supervisors. Decisions about the ledger itself concern every
+//! bureau, and handovers show them to every verifier anyway. All others get the stub and the proof, which
+//! still verify. A bureau's correction of its own earlier record also has that record's readers, unless the
+//! correction is confidential.
 //!
-//! A bureau can record objects alone, so two limits keep it from recording its way into others' records:
+//! A bureau can record objects alone, so two limits keep it from gaining access to others' records that way:
 //!
 //! - An object counts only for records that come after it.
-//! - Having recorded an object gives no right to a confidential record. The bureau must be named. The exception is an
-//!   authorisation: the record's submitter chose to cite it, and its grantor could name any bureau as processor.
+//! - Having recorded an object gives no right to a confidential record. The bureau must be named. The
+//!   exception is an authorisation: the record's submitter chose to cite it, and its grantor could name any
+//!   bureau as processor.
 
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, record, v1};
 
-use crate::world::WorldView;
-use crate::world::entities::{
+use crate::state::StateView;
+use crate::state::entities::{
     Application, Authorisation, Bureau, CatalogueEntry, Dispute, Licence, Objection,
 };
-use crate::world::object::{Case, Entity, Hold};
+use crate::state::object::{Case, Entity, Hold};
 
 /// Whether a bureau may read a record's body.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -40,20 +42,21 @@ pub enum MayAsk {
     Yes,
     /// It may not.
     No,
-    /// It may unless a record that it may not read cited one of the question's authorisations before the grant.
+    /// It may unless a record that it may not read cited one of the question's authorisations before the
+    /// grant.
     IfNotCitedEarly,
 }
 
-/// Whether the bureau `caller` may read the body of `record` at `leaf`, by the state of `world`. Pure.
+/// Whether the bureau `caller` may read the body of `record` at `leaf`, according to `state`. Pure.
 #[must_use]
 pub fn may_read<'a>(
     record: &'a v1::Record,
     leaf: LeafIndex,
     caller: BureauNumber,
-    world: &WorldView,
+    state: &StateView,
 ) -> MayRead<'a> {
-    let reader = Reader { caller, world, leaf, is_confidential: record::is_confidential(record) };
-    let Some(bureau) = world.get::<Bureau>(&caller) else { return MayRead::No };
+    let reader = Reader { caller, state, leaf, is_confidential: record::is_confidential(record) };
+    let Some(bureau) = state.get::<Bureau>(&caller) else { return MayRead::No };
     if record.submitter == caller.0 || record.supervisor == caller.0 || is_overseer(bureau) {
         return MayRead::Yes;
     }
@@ -76,25 +79,25 @@ pub fn may_read<'a>(
 pub fn may_read_authorisation(
     authorisation: &Authorisation,
     caller: BureauNumber,
-    world: &WorldView,
+    state: &StateView,
 ) -> bool {
-    let Some(bureau) = world.get::<Bureau>(&caller) else { return false };
-    is_overseer(bureau) || Reader::of_state(caller, world).is_party_of(authorisation)
+    let Some(bureau) = state.get::<Bureau>(&caller) else { return false };
+    is_overseer(bureau) || Reader::of_state(caller, state).is_party_of(authorisation)
 }
 
 /// Whether the bureau `caller` may ask a question: it may read every match, or matching looks only at stubs.
 /// Verifiers rely on that, and reject any other answer with a withheld record.
 #[must_use]
-pub fn may_ask(question: &v1::Question, caller: BureauNumber, world: &WorldView) -> MayAsk {
+pub fn may_ask(question: &v1::Question, caller: BureauNumber, state: &StateView) -> MayAsk {
     fn only<T>(values: &[T], is_own: impl Fn(&T) -> bool) -> bool {
         !values.is_empty() && values.iter().all(is_own)
     }
-    let reader = Reader::of_state(caller, world);
+    let reader = Reader::of_state(caller, state);
     if !question.needs_records()
-        || world.get::<Bureau>(&caller).is_some_and(is_overseer)
+        || state.get::<Bureau>(&caller).is_some_and(is_overseer)
         || only(&question.submitters, |bureau| *bureau == caller.0)
-        || only(&question.providers, |name| reader.is_me(name))
-        || only(&question.consumers, |name| reader.is_me(name))
+        || only(&question.providers, |name| reader.owns(name))
+        || only(&question.consumers, |name| reader.owns(name))
     {
         return MayAsk::Yes;
     }
@@ -112,20 +115,21 @@ fn is_overseer(bureau: &Bureau) -> bool {
 #[derive(Clone, Copy)]
 struct Reader<'a> {
     caller: BureauNumber,
-    world: &'a WorldView,
+    state: &'a StateView,
     leaf: LeafIndex,
     is_confidential: bool,
 }
 
 impl<'a> Reader<'a> {
-    /// A reader of the current state, which has the rights to an open record after all others.
-    const fn of_state(caller: BureauNumber, world: &'a WorldView) -> Self {
-        Self { caller, world, leaf: LeafIndex(u64::MAX), is_confidential: false }
+    /// A reader of the current state. It has the same rights as for a non-confidential record that follows
+    /// all others.
+    const fn of_state(caller: BureauNumber, state: &'a StateView) -> Self {
+        Self { caller, state, leaf: LeafIndex(u64::MAX), is_confidential: false }
     }
 
-    /// The object that the record refers to by its leaf, if that comes first. A fact can cite any leaf.
+    /// The object at a leaf that the record cites, if that leaf is earlier. A fact can cite any leaf.
     fn cited<T: Entity<Key = LeafIndex>>(&self, leaf: Option<&v1::Leaf>) -> Option<&'a T> {
-        self.world.get(&leaf.map(|leaf| LeafIndex(leaf.index)).filter(|leaf| *leaf < self.leaf)?)
+        self.state.get(&leaf.map(|leaf| LeafIndex(leaf.index)).filter(|leaf| *leaf < self.leaf)?)
     }
 
     /// Whether the caller has a right as the `submitter` of an object.
@@ -133,38 +137,38 @@ impl<'a> Reader<'a> {
         submitter == self.caller && !self.is_confidential
     }
 
-    /// The same for an object in somebody's name. The right ends when that name gets an owner.
+    /// As `recorded`, for an object in another party's name. The right ends when that name gets an owner.
     fn recorded_for(&self, name: &str, submitter: BureauNumber) -> bool {
-        self.recorded(submitter) && self.world.names().owner(name).is_none()
+        self.recorded(submitter) && self.state.names().owner(name).is_none()
     }
 
     /// Whether the caller owns a name: as its own, or by its party list.
-    fn is_me(&self, identifier: &str) -> bool {
-        self.world.names().owner(identifier) == Some(self.caller)
+    fn owns(&self, identifier: &str) -> bool {
+        self.state.names().owner(identifier) == Some(self.caller)
     }
 
     /// Whether the caller owns one of several names.
-    fn am_among(&self, identifiers: &[&String]) -> bool {
-        identifiers.iter().any(|identifier| self.is_me(identifier))
+    fn owns_any(&self, identifiers: &[&String]) -> bool {
+        identifiers.iter().any(|identifier| self.owns(identifier))
     }
 
     /// Whether the body names the caller as a party, by itself or through what it refers to.
     fn is_party(&self, body: &Body) -> bool {
         match body {
-            Body::CataloguePublished(body) => self.is_me(&body.provider),
+            Body::CataloguePublished(body) => self.owns(&body.provider),
             Body::CatalogueUpdated(body) => {
-                body.entry.as_ref().is_some_and(|entry| self.is_me(&entry.provider))
+                body.entry.as_ref().is_some_and(|entry| self.owns(&entry.provider))
             }
             Body::CatalogueWithdrawn(body) => self.provides(&body.data_set),
             Body::SharingApplied(body) => {
-                self.is_me(&body.applicant) || body.data_sets.iter().any(|data_set| self.provides(data_set))
+                self.owns(&body.applicant) || body.data_sets.iter().any(|data_set| self.provides(data_set))
             }
             Body::ApplicationWithdrawn(body) => self.is_party_of_application(body.application.as_ref()),
             Body::AuthorisationGranted(body) => {
                 self.is_party_of_terms(body) || self.is_party_of_application(body.application.as_ref())
             }
             Body::AuthorisationDenied(body) => {
-                self.is_me(&body.grantor) || self.is_party_of_application(body.application.as_ref())
+                self.owns(&body.grantor) || self.is_party_of_application(body.application.as_ref())
             }
             Body::AuthorisationAmended(body) => {
                 let terms = body.terms.as_ref();
@@ -178,32 +182,32 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// As [`Reader::is_party`], for what is reported, for licences and for oversight. Exhaustive, so that a new kind is
-    /// decided about and not forgotten.
+    /// As [`Reader::is_party`], for facts, licences and oversight. The match is exhaustive, so that each new
+    /// kind needs a decision here.
     fn is_party_of_fact(&self, body: &Body) -> bool {
         let under = |leaf: Option<&v1::Leaf>| self.is_party_of_leaf(leaf);
         match body {
             Body::AccessExecuted(body) => {
-                self.am_among(&[&body.provider, &body.consumer]) || under(body.authorisation.as_ref())
+                self.owns_any(&[&body.provider, &body.consumer]) || under(body.authorisation.as_ref())
             }
             Body::DataDelivered(body) => {
-                self.am_among(&[&body.provider, &body.consumer]) || under(body.authorisation.as_ref())
+                self.owns_any(&[&body.provider, &body.consumer]) || under(body.authorisation.as_ref())
             }
-            Body::DeliveryAcknowledged(body) => self.am_among(&[&body.provider, &body.consumer]),
-            Body::LicenceIssued(body) => self.is_me(&body.issuer),
-            Body::LicenceChanged(body) => self.is_me(&body.issuer),
-            Body::LicenceSuspended(body) => self.is_me(&body.issuer),
-            Body::LicenceRevoked(body) => self.is_me(&body.issuer),
+            Body::DeliveryAcknowledged(body) => self.owns_any(&[&body.provider, &body.consumer]),
+            Body::LicenceIssued(body) => self.owns(&body.issuer),
+            Body::LicenceChanged(body) => self.owns(&body.issuer),
+            Body::LicenceSuspended(body) => self.owns(&body.issuer),
+            Body::LicenceRevoked(body) => self.owns(&body.issuer),
             Body::LicenceUsed(body) => {
-                self.am_among(&[&body.issuer, &body.relying]) || under(body.authorisation.as_ref())
+                self.owns_any(&[&body.issuer, &body.relying]) || under(body.authorisation.as_ref())
             }
-            Body::UsageReported(body) => self.is_me(&body.consumer) || under(body.authorisation.as_ref()),
+            Body::UsageReported(body) => self.owns(&body.consumer) || under(body.authorisation.as_ref()),
             Body::OnwardTransferConsented(body) => {
-                self.am_among(&[&body.provider, &body.recipient]) || under(body.authorisation.as_ref())
+                self.owns_any(&[&body.provider, &body.recipient]) || under(body.authorisation.as_ref())
             }
-            Body::DataRecalled(body) => self.is_me(&body.provider) || under(body.authorisation.as_ref()),
-            Body::DataDestroyed(body) => self.is_me(&body.consumer) || under(body.authorisation.as_ref()),
-            Body::ObjectionRaised(body) => self.is_me(&body.provider),
+            Body::DataRecalled(body) => self.owns(&body.provider) || under(body.authorisation.as_ref()),
+            Body::DataDestroyed(body) => self.owns(&body.consumer) || under(body.authorisation.as_ref()),
+            Body::ObjectionRaised(body) => self.owns(&body.provider),
             Body::ObjectionAnswered(body) => self.is_party_of_objection(body.objection.as_ref()),
             Body::DisputeOpened(body) => self.is_party_of_objection(body.objection.as_ref()),
             Body::DisputeEscalated(body) => self.is_party_of_dispute(body.dispute.as_ref()),
@@ -218,10 +222,10 @@ impl<'a> Reader<'a> {
             Body::LegalHoldLifted(body) => {
                 self.cited(body.hold.as_ref()).is_some_and(|Hold(hold)| self.recorded(hold.submitter))
             }
-            Body::LedgerRead(body) => self.is_me(&body.reader),
-            // Receipts of what its key signed show it to everybody.
+            Body::LedgerRead(body) => self.owns(&body.reader),
+            // Receipts for records that its key signed show it to everybody.
             Body::CertificateBound(_) => true,
-            // Of another bureau, which has no member: those that have one have to approve it.
+            // This revokes for a bureau without a member, so the member bureaus must read it to approve it.
             Body::CertificateRevoked(body) => body.bureau != 0,
             // They name nobody but their submitter.
             Body::SubjectsListed(_)
@@ -231,7 +235,7 @@ impl<'a> Reader<'a> {
             | Body::SubjectKeyDestroyed(_)
             | Body::Disclosed(_)
             | Body::Anchor(_) => false,
-            // Decided by their nature, above.
+            // These are governance records, which `may_read` allows first.
             Body::BureauRegistered(_)
             | Body::BureauUpdated(_)
             | Body::BureauSuspended(_)
@@ -260,49 +264,50 @@ impl<'a> Reader<'a> {
     }
 
     fn is_party_of_terms(&self, terms: &v1::AuthorisationGranted) -> bool {
-        self.am_among(&[&terms.grantor, &terms.grantee, &terms.processor])
+        self.owns_any(&[&terms.grantor, &terms.grantee, &terms.processor])
     }
 
     fn is_party_of(&self, authorisation: &Authorisation) -> bool {
         let open = Self { is_confidential: false, ..*self };
-        self.am_among(&[&authorisation.grantor, &authorisation.grantee])
-            || authorisation.versions.iter().any(|version| self.is_me(&version.processor))
+        self.owns_any(&[&authorisation.grantor, &authorisation.grantee])
+            || authorisation.versions.iter().any(|version| self.owns(&version.processor))
             || open.recorded_for(&authorisation.grantor, authorisation.submitter)
             || authorisation.applicant.is_some_and(|bureau| open.recorded_for(&authorisation.grantee, bureau))
     }
 
-    /// Parties of the authorisation at a leaf.
+    /// Whether the caller is a party of the authorisation at a leaf.
     fn is_party_of_leaf(&self, leaf: Option<&v1::Leaf>) -> bool {
         self.cited(leaf).is_some_and(|authorisation| self.is_party_of(authorisation))
     }
 
-    /// The applicant, and the providers of what was applied for: they decide.
+    /// An application's parties are the applicant and the providers of its data sets, who decide on it.
     fn is_party_of_application(&self, leaf: Option<&v1::Leaf>) -> bool {
         self.cited(leaf).is_some_and(|application: &Application| {
-            self.is_me(&application.applicant)
+            self.owns(&application.applicant)
                 || self.recorded_for(&application.applicant, application.submitter)
                 || application.data_sets.iter().any(|data_set| self.provides(data_set))
         })
     }
 
-    /// Whether the caller provides a data set that was in the catalogue by then, or published it for its provider.
+    /// Whether the caller provides a data set that was in the catalogue by then, or published it for its
+    /// provider.
     fn provides(&self, data_set: &String) -> bool {
         let is_earlier =
             |entry: &&CatalogueEntry| entry.versions.first().is_some_and(|it| it.leaf < self.leaf);
-        let entry = self.world.get::<CatalogueEntry>(data_set).filter(is_earlier);
+        let entry = self.state.get::<CatalogueEntry>(data_set).filter(is_earlier);
         entry.is_some_and(|entry| {
-            self.is_me(&entry.provider) || self.recorded_for(&entry.provider, entry.submitter)
+            self.owns(&entry.provider) || self.recorded_for(&entry.provider, entry.submitter)
         })
     }
 
     /// Whether the caller recorded the issue of a licence, at any time.
     fn recorded_licence(&self, used: &v1::LicenceUsed) -> bool {
-        let licence = self.world.get::<Licence>(&(used.issuer.clone(), used.licence.clone()));
+        let licence = self.state.get::<Licence>(&(used.issuer.clone(), used.licence.clone()));
         licence.is_some_and(|licence| self.recorded_for(&licence.issuer, licence.submitter))
     }
 
     fn is_party_of_objection(&self, leaf: Option<&v1::Leaf>) -> bool {
-        self.cited(leaf).is_some_and(|it: &Objection| self.recorded(it.submitter) || self.is_me(&it.provider))
+        self.cited(leaf).is_some_and(|it: &Objection| self.recorded(it.submitter) || self.owns(&it.provider))
     }
 
     fn is_party_of_dispute(&self, leaf: Option<&v1::Leaf>) -> bool {

@@ -1,5 +1,5 @@
-//! The rules, one frozen set a version. A version that judged a leaf stays in the binary for ever: replay gives the old
-//! verdicts.
+//! The rules, as one frozen set per version. A version that has judged a leaf stays in the binary
+//! permanently, so that replay gives the old verdicts.
 
 mod v1;
 mod v2;

@@ -1,24 +1,25 @@
-//! Which side of which exchange a record reports, and what it says of it (S03).
+//! Identifies the side of an exchange that a record reports, and the content of that report (S03).
 
 use muniment_core::v1::record::Body;
 use muniment_core::{Hash, HashInputs, Kind, v1};
 
-use crate::world::exchanges::SideUse;
-use crate::world::stream::short_digest;
+use crate::state::exchanges::SideReport;
+use crate::state::stream::short_digest;
 
-/// Number of the first body field of `muniment.v1.Record`; envelope fields lie below.
+/// The number of the first body field of `muniment.v1.Record`. Envelope fields have lower numbers.
 const FIRST_BODY_FIELD: u64 = 20;
-/// Label of a side's name; 00 ends it.
+/// The domain separator of a side's name.
 const NAME: &[u8] = b"muniment/v1/exchange\0";
-/// Label of a side's content; 00 ends it.
+/// The domain separator of a side's content.
 const CONTENT: &[u8] = b"muniment/v1/exchange content\0";
 
-/// Adds the inputs of the name and of the content of the side that a record with these bytes reports; answers whether it
+/// Adds the hash inputs for the name and the content of the side that a record reports. Returns whether it
 /// reports one.
 ///
-/// Named by submitter, kind, side and exchange: nobody's report contradicts another bureau's here, or a false one could flag the
-/// honest one that follows it; and an access and a delivery of one exchange are two reports. The
-/// content is the claimed time and the body: the same body at another time is another event.
+/// The name covers the submitter, kind, side and exchange. The submitter is included so that one bureau's
+/// false report cannot flag another's later honest one. The kind is included because an access and a delivery
+/// of one exchange are two reports. The content is the claimed time and the body: the same body at another
+/// time is another event.
 pub(crate) fn push_side(inputs: &mut HashInputs, record: &v1::Record, bytes: &[u8]) -> bool {
     let Some(body) = &record.body else { return false };
     let (side, exchange) = match body {
@@ -37,11 +38,11 @@ pub(crate) fn push_side(inputs: &mut HashInputs, record: &v1::Record, bytes: &[u
 }
 
 /// The side whose name and content were hashed.
-pub(crate) fn side_of(name: &Hash, content: &Hash) -> SideUse {
-    SideUse { name: short_digest(name), content: short_digest(content) }
+pub(crate) fn side_of(name: &Hash, content: &Hash) -> SideReport {
+    SideReport { name: short_digest(name), content: short_digest(content) }
 }
 
-/// The body with its field's number: the rest after the envelope, since fields ascend in canonical bytes.
+/// The body field, with its tag. It is everything after the envelope, since fields ascend in canonical bytes.
 pub(crate) fn body_bytes(bytes: &[u8]) -> &[u8] {
     &bytes[body_offset(bytes)..]
 }

@@ -1,7 +1,8 @@
 //! The verify stage, before apply: everything that needs the bytes but not the state.
 //!
-//! Decoding, canonical form, digests, terms and signatures, each part by itself, so that a node may spread parts over
-//! its cores. Pure: the same bytes give the same result on every node. A panic is a refusal, the same on every node.
+//! It covers decoding, canonical form, digests, index terms and signatures. Parts are independent, so a node
+//! can spread them over its cores. Pure: the same bytes give the same result on every node. A panic becomes a
+//! refusal, also the same on every node.
 
 mod sides;
 
@@ -13,17 +14,17 @@ use std::sync::Arc;
 use bytes::Bytes;
 use muniment_core::admission::{Admission, GroupRoots, Submission};
 use muniment_core::batch::{Batch, BatchError, BatchHeader, Part};
-use muniment_core::derived::DerivedStatement;
 use muniment_core::digest::record_digests;
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
-use muniment_core::leaf::TOGETHER;
+use muniment_core::leaf::CHUNK_LEAVES;
+use muniment_core::state_digest::SnapshotStatement;
 use muniment_core::terms::{TermMemo, terms_of};
 use muniment_core::{Blind, Hash, HashInputs, Kind, LedgerId, Reason, RequestId, Suite, Verdict, record, v1};
 
 use self::sides::find_sides;
 use crate::applied::{RecordBytes, Rejection};
-use crate::world::exchanges::SideUse;
-use crate::world::stream::short_digest;
+use crate::state::exchanges::SideReport;
+use crate::state::stream::short_digest;
 
 /// What the verify stage needs to know of the ledger.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,7 +33,7 @@ pub struct VerifyContext {
     pub suite: Suite,
     /// The ledger's origin, which admissions sign.
     pub origin: Arc<str>,
-    /// The ledger, which records name.
+    /// The ledger ID that records must have.
     pub ledger_id: LedgerId,
 }
 
@@ -47,7 +48,7 @@ pub struct DecodedBatch {
 #[derive(Clone, Debug)]
 enum DecodedPart {
     Admission { admission: Admission, records: Vec<(Blind, Range<usize>)> },
-    Derived(DerivedStatement),
+    Derived(SnapshotStatement),
 }
 
 /// A batch after the verify stage.
@@ -63,10 +64,10 @@ pub struct VerifiedPart(pub(crate) VerifiedContent);
 #[derive(Clone, Debug)]
 pub(crate) enum VerifiedContent {
     Admission(VerifiedAdmission),
-    Derived(VerifiedDerived),
+    Derived(VerifiedStatement),
 }
 
-/// An admission whose signature and root hold, unless it says otherwise.
+/// An admission after the verify stage. `content` is an error if its signature or root is invalid.
 #[derive(Clone, Debug)]
 pub(crate) struct VerifiedAdmission {
     pub(crate) admission: Admission,
@@ -75,10 +76,10 @@ pub(crate) struct VerifiedAdmission {
     pub(crate) fault: bool,
 }
 
-/// The records of an admission whose signature and root hold.
+/// The records of an admission whose signature and root are valid.
 #[derive(Clone, Debug)]
 pub(crate) struct SignedRecords {
-    /// What names the admission: see [`muniment_core::admission::AdmissionStatement::name`].
+    /// Identifies the admission: see [`muniment_core::admission::AdmissionStatement::name`].
     pub(crate) name: RequestId,
     pub(crate) records: Vec<VerifiedRecord>,
     /// The roots of their groups.
@@ -93,21 +94,21 @@ pub(crate) struct VerifiedRecord {
     pub(crate) content: Result<Box<CheckedRecord>, Rejection>,
 }
 
-/// A record that its codec accepts, with what follows from its bytes alone.
+/// A valid record, with the values computed from its bytes alone.
 #[derive(Clone, Debug)]
 pub(crate) struct CheckedRecord {
     pub(crate) record: v1::Record,
     pub(crate) kind: Kind,
-    /// Keys of its terms besides flags, strictly ascending.
+    /// The keys of its index terms, without flags, strictly ascending.
     pub(crate) term_keys: Vec<Hash>,
     /// The side of an exchange that it reports.
-    pub(crate) side: Option<SideUse>,
+    pub(crate) side: Option<SideReport>,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct VerifiedDerived {
-    pub(crate) statement: DerivedStatement,
-    /// Keys whose signature holds; `Err` when checking panicked.
+pub(crate) struct VerifiedStatement {
+    pub(crate) statement: SnapshotStatement,
+    /// The keys with a valid signature; `Err` if the check panicked.
     pub(crate) signers: Result<Vec<[u8; PUBLIC_KEY_LENGTH]>, ()>,
 }
 
@@ -126,7 +127,8 @@ pub fn verify_batch(context: &VerifyContext, bytes: Bytes) -> VerifiedBatch {
     }
 }
 
-/// The digest that tells contents of one request id apart: H("muniment/v1/submission" 00 record digests), 16 bytes.
+/// The digest that distinguishes the contents of one request ID: 16 bytes of H("muniment/v1/submission" 00
+/// record digests).
 #[must_use]
 pub(crate) fn submission_digest(suite: Suite, records: &[VerifiedRecord]) -> [u8; 16] {
     let mut input = Vec::with_capacity(23 + 32 * records.len());
@@ -139,7 +141,7 @@ impl DecodedBatch {
     /// Splits a batch into its parts.
     ///
     /// # Errors
-    /// [`BatchError`]: the entry applies to nothing ([`VerifiedBatch::refused`]).
+    /// [`BatchError`]: the entry has no effect ([`VerifiedBatch::refused`]).
     pub fn decode(bytes: Bytes) -> Result<Self, BatchError> {
         let Batch { header, parts } = Batch::decode(&bytes)?;
         let start = bytes.as_ptr().addr();
@@ -147,14 +149,14 @@ impl DecodedBatch {
             let from = record.as_ptr().addr() - start;
             from..from + record.len()
         };
-        let own = |part| match part {
+        let into_owned = |part| match part {
             Part::Admission { admission, records } => {
                 let records = records.iter().map(|record| (record.blind, range(record.bytes))).collect();
                 DecodedPart::Admission { admission, records }
             }
             Part::Derived(statement) => DecodedPart::Derived(statement),
         };
-        let parts = parts.into_iter().map(own).collect();
+        let parts = parts.into_iter().map(into_owned).collect();
         Ok(Self { header, bytes, parts })
     }
 
@@ -181,16 +183,16 @@ impl DecodedBatch {
                 VerifiedContent::Admission(self.verify_admission(context, admission, records, check_record))
             }
             DecodedPart::Derived(statement) => {
-                VerifiedContent::Derived(verify_derived(context, statement.clone()))
+                VerifiedContent::Derived(verify_statement(context, statement.clone()))
             }
         };
         VerifiedPart(content)
     }
 
-    /// Puts the parts together again.
+    /// Reassembles the batch from its verified parts.
     ///
     /// # Panics
-    /// When they are not as many as the batch has.
+    /// If the number of parts differs from the batch's.
     #[must_use]
     pub fn into_verified(self, parts: Vec<VerifiedPart>) -> VerifiedBatch {
         assert_eq!(parts.len(), self.parts.len(), "every part of the batch is verified once");
@@ -225,10 +227,10 @@ impl DecodedBatch {
             VerifiedRecord { blind: *blind, bytes, record_digest, content }
         });
         let (mut records, mut inputs) = (Vec::with_capacity(checked.len()), HashInputs::new());
-        // In steps, so that records are hashed while they are still in the processor's cache.
+        // Work in chunks, so that records are hashed while they are still in the CPU cache.
         while checked.len() > 0 {
             let first = records.len();
-            records.extend(checked.by_ref().take(TOGETHER));
+            records.extend(checked.by_ref().take(CHUNK_LEAVES));
             if guarded(|| find_sides(context.suite, &mut records[first..], &mut inputs)).is_err() {
                 return VerifiedAdmission::dropped(admission, fault(), true);
             }
@@ -239,13 +241,13 @@ impl DecodedBatch {
 }
 
 impl VerifiedBatch {
-    /// An entry that is no batch: it applies to nothing, on every node.
+    /// An entry that is not a batch. It has no effect on any node.
     #[must_use]
     pub const fn refused(error: BatchError) -> Self {
         Self { content: Err(error) }
     }
 
-    /// The batch's header; none when the entry is no batch.
+    /// The batch's header; `None` if the entry is not a batch.
     #[must_use]
     pub fn header(&self) -> Option<&BatchHeader> {
         self.content.as_ref().ok().map(|(header, _)| header)
@@ -257,7 +259,7 @@ impl VerifiedAdmission {
         Self { admission: admission.clone(), content: Err(rejection), fault }
     }
 
-    /// Its submissions, each with the position of its first record and its records' number.
+    /// Its submissions, each with the range of its records' positions.
     pub(crate) fn submissions(&self) -> impl Iterator<Item = (Submission, Range<usize>)> {
         let mut next = 0;
         self.admission.submissions.iter().map(move |submission| {
@@ -290,7 +292,7 @@ fn check_record(
     memo: &mut TermMemo,
     bytes: &[u8],
 ) -> Result<Box<CheckedRecord>, Rejection> {
-    // A record is large, so it is decoded where it stays.
+    // A record is large, so decode it in place instead of moving it.
     let (record, term_keys) = (v1::Record::default(), Vec::new());
     let mut checked = Box::new(CheckedRecord { record, kind: Kind::AccessExecuted, term_keys, side: None });
     record::decode_into(&mut checked.record, bytes, Some(&context.ledger_id))?;
@@ -299,15 +301,15 @@ fn check_record(
     Ok(checked)
 }
 
-fn verify_derived(context: &VerifyContext, statement: DerivedStatement) -> VerifiedDerived {
+fn verify_statement(context: &VerifyContext, statement: SnapshotStatement) -> VerifiedStatement {
     let signers = guarded(|| {
-        let holding = statement
+        let valid = statement
             .signatures
             .iter()
-            .filter(|signature| statement.derived.verify(&context.origin, signature).is_ok());
-        holding.map(|signature| signature.public_key).collect()
+            .filter(|signature| statement.state_digest.verify(&context.origin, signature).is_ok());
+        valid.map(|signature| signature.public_key).collect()
     });
-    VerifiedDerived { statement, signers: signers.map_err(|_| ()) }
+    VerifiedStatement { statement, signers: signers.map_err(|_| ()) }
 }
 
 /// Runs a pure check. Nothing that it touched is used after a panic, so unwinding breaks no invariant.

@@ -22,7 +22,7 @@ use crate::tls::{Guarded, Purpose, Refusal, Trust, handshake_fault};
 
 /// The first pause after a failed dial; each further one doubles it.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
-/// The longest pause: a node that came back is seen within it.
+/// The longest pause. A restarted node is reached within this time.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// A connection to a node.
@@ -49,7 +49,7 @@ pub(crate) enum DialError {
     Pausing(Box<Self>),
 }
 
-/// Dials one address. One for each lane of a peer.
+/// Dials one address. There is one for each lane of a peer.
 #[derive(Debug)]
 pub(crate) struct Dialler {
     address: String,
@@ -57,16 +57,16 @@ pub(crate) struct Dialler {
     config: Arc<ClientConfig>,
     trust: Arc<Trust>,
     limit: Duration,
-    /// What is sent before the server's first frame is awaited.
+    /// The bytes to send before waiting for the server's first frame.
     greeting: &'static [u8],
     failures: Mutex<Failures>,
 }
 
-/// What happened since the last success.
+/// The failures since the last successful dial.
 #[derive(Debug, Default)]
 struct Failures {
     count: u32,
-    /// The last one, and when the next dial may be.
+    /// The last error, and the earliest time of the next dial.
     last: Option<(DialError, Instant)>,
 }
 
@@ -108,12 +108,12 @@ impl Dialler {
         Self { address, server_name, config, trust, limit, greeting: &[], failures: Mutex::default() }
     }
 
-    /// The same for a node's client port.
+    /// Adapts the dialler to a node's client port.
     pub(crate) fn for_client_port(self) -> Self {
         Self { greeting: PREFACE, ..self }
     }
 
-    /// Dials, unless a dial failed a moment ago: then it fails at once, because the caller has its own way to wait.
+    /// Dials, or fails at once during the back-off after a failure, because the caller does its own waiting.
     pub(crate) async fn dial(&self) -> Result<Dialled, DialError> {
         if let Some((error, until)) = &self.failures().last
             && Instant::now() < *until
@@ -121,29 +121,29 @@ impl Dialler {
             return Err(DialError::Pausing(Box::new(error.clone())));
         }
         let dialled = attempt(self.limit, self.connect()).await;
-        self.note(dialled.as_ref().err());
+        self.record_outcome(dialled.as_ref().err());
         dialled
     }
 
-    /// Shows a node the certificate in use, beside the connection that may be open.
-    pub(crate) async fn introduce(&self) -> Result<(), DialError> {
+    /// Opens and closes an extra connection, to test whether the node accepts the current certificate.
+    pub(crate) async fn probe(&self) -> Result<(), DialError> {
         attempt(self.limit, self.connect()).await.map(drop)
     }
 
     async fn connect(&self) -> Result<Dialled, DialError> {
         let stream = muniment_io::dial::connect(&self.address).await?;
         tcp::send_promptly(&stream)?;
-        tcp::notice_dead(&stream)?;
+        tcp::detect_dead_peer(&stream)?;
         let connector = TlsConnector::from(Arc::clone(&self.config));
         let mut stream = connector.connect(self.server_name.clone(), stream).await?;
         if !self.greeting.is_empty() {
-            // If the server has closed the connection, the read below says why.
+            // If the server has closed the connection, the read below reports why.
             stream.write_all(self.greeting).await.ok();
             stream.flush().await.ok();
         }
-        // In TLS 1.3 the caller's handshake is over before the server has seen its certificate. The server's first frame,
-        // which comes unasked (RFC 9113 3.4), says that it is welcome; an alert here is a failed dial, with its reason and
-        // its pause, not a connection that breaks later.
+        // In TLS 1.3, the client's handshake ends before the server has checked its certificate. The server's
+        // unprompted first frame (RFC 9113 3.4) shows that it accepts it. Waiting for that turns an alert
+        // into a failed dial, with a reason and a back-off, instead of a connection that breaks later.
         if stream.fill_buf().await?.is_empty() {
             return Err(DialError::Closed);
         }
@@ -156,8 +156,8 @@ impl Dialler {
         }))
     }
 
-    /// Logs a change between reachable and not, once.
-    fn note(&self, error: Option<&DialError>) {
+    /// Updates the back-off. Of consecutive failures, only the first is logged.
+    fn record_outcome(&self, error: Option<&DialError>) {
         let mut failures = self.failures();
         let before = failures.count;
         let address = &self.address;
@@ -176,13 +176,14 @@ impl Dialler {
         }
     }
 
-    // Held to look and to note, never while dialling.
+    // Held only to read and update the state, never while dialling.
     fn failures(&self) -> std::sync::MutexGuard<'_, Failures> {
         self.failures.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// One dial. A panic ends that dial alone: it runs in the task that tonic keeps for a peer, which nobody would start again.
+/// Runs one dial. A panic fails only that dial, because it runs in tonic's task for the peer, which nothing
+/// would restart.
 async fn attempt<T>(
     limit: Duration,
     connect: impl Future<Output = Result<T, DialError>>,

@@ -1,4 +1,4 @@
-//! Bounded queues, one a lane: what peers may have waiting here.
+//! A bounded queue for each lane, which limits the calls that peers can have pending here.
 
 use std::sync::Arc;
 
@@ -10,14 +10,15 @@ use crate::refused::Refused;
 /// Bytes of one permit of a queue.
 const PERMIT_BYTES: usize = 1024;
 
-/// What may wait for the node at a time.
+/// The limits on calls and streams that are pending at the node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LaneLimits {
-    /// Calls of a lane, at least 1: 1,024.
+    /// The most calls in a lane. At least 1; 1,024 by default.
     pub calls_max: usize,
-    /// Bytes of a lane's calls, at least one message: 64 MiB.
+    /// The most bytes of a lane's calls. At least one message; 64 MiB by default.
     pub bytes_max: usize,
-    /// Streams, at least one a peer: 64. HTTP/2's flow control bounds what waits in each.
+    /// The most streams. At least one per peer; 64 by default. HTTP/2's flow control bounds the data pending
+    /// in each.
     pub streams_max: usize,
 }
 
@@ -39,8 +40,8 @@ struct Queue {
     bytes: Arc<Semaphore>,
 }
 
-/// A place in a queue, free again when dropped.
-pub(crate) struct Place {
+/// A slot in a queue, released when dropped.
+pub(crate) struct LanePermit {
     _permits: [OwnedSemaphorePermit; 2],
 }
 
@@ -53,8 +54,9 @@ impl Lanes {
         Self { urgent: queue(), bulk: queue(), streams: Arc::new(Semaphore::new(limits.streams_max)) }
     }
 
-    /// A place for a call of so many bytes, now or not at all: who waits in a queue of queues is late anyway.
-    pub(crate) fn enter(&self, lane: Lane, bytes: usize) -> Result<Place, Refused> {
+    /// Takes a slot for a call of this size, or fails at once. A call that had to wait for a slot would be
+    /// late anyway.
+    pub(crate) fn enter(&self, lane: Lane, bytes: usize) -> Result<LanePermit, Refused> {
         let queue = match lane {
             Lane::Urgent => &self.urgent,
             Lane::Bulk => &self.bulk,
@@ -63,10 +65,10 @@ impl Lanes {
         let permits = u32::try_from(bytes.div_ceil(PERMIT_BYTES)).unwrap_or(u32::MAX);
         let call = Arc::clone(&queue.calls).try_acquire_owned().map_err(full)?;
         let bytes = Arc::clone(&queue.bytes).try_acquire_many_owned(permits).map_err(full)?;
-        Ok(Place { _permits: [call, bytes] })
+        Ok(LanePermit { _permits: [call, bytes] })
     }
 
-    /// A place for a stream.
+    /// Takes a slot for a stream.
     pub(crate) fn open_stream(&self) -> Result<OwnedSemaphorePermit, Refused> {
         Arc::clone(&self.streams).try_acquire_owned().map_err(|_| Refused::NoStream)
     }

@@ -24,28 +24,30 @@ use tower::Service as _;
 use crate::FRAME_BYTES_MAX;
 use crate::dial::DialError;
 use crate::tls::{Credentials, SpiffeId, Trust};
-use crate::transport::{TransportError, TransportTimings, channel, dialler_of, late, told, with_causes};
+use crate::transport::{
+    TransportError, TransportTimings, channel, description, dialler_of, timed_out, with_causes,
+};
 
 /// How long a feed request may take.
 const CALL_MAX: Duration = Duration::from_secs(30);
 
-/// What a link is made of.
+/// The options of a link.
 pub struct MemberLinkOptions<'a> {
     /// The ledger.
     pub ledger_id: LedgerId,
     /// The bureau's member.
     pub member: &'a NodeEntry,
-    /// Where its client port is reached.
+    /// The address of its client port.
     pub address: &'a str,
-    /// Whom to trust.
+    /// The trusted CAs and revocation lists.
     pub trust: &'a Arc<Trust>,
     /// The certificate of the bureau's replicas, or the member's own.
     pub credentials: &'a Arc<Credentials>,
-    /// Where connections live.
+    /// The runtime that connections run on.
     pub runtime: Handle,
 }
 
-/// Two connections, so that forwarded calls never wait behind a snapshot.
+/// A link to the member. It has two connections, so that forwarded calls never wait behind a snapshot.
 #[derive(Debug)]
 pub struct MemberLink {
     ledger_id: LedgerId,
@@ -67,7 +69,7 @@ pub struct ForwardError {
 }
 
 impl MemberLink {
-    /// No connection is opened yet.
+    /// Creates the link without connecting yet.
     ///
     /// # Errors
     /// If the address is not `host:port`.
@@ -94,7 +96,7 @@ impl MemberLink {
         }))
     }
 
-    /// Sends a gRPC call on to the member as it is, streams included.
+    /// Forwards a gRPC call to the member unchanged, including streams.
     ///
     /// # Errors
     /// [`ForwardError`].
@@ -118,13 +120,13 @@ impl MemberLink {
     }
 }
 
-/// Why a feed request failed. Only an operator can tell a member that is down from one that has moved.
+/// Describes why a feed request failed. Only an operator can know whether the member is down or has moved.
 fn failure(status: &tonic::Status) -> String {
     let mut causes = std::iter::successors(Some(status as &dyn std::error::Error), |error| error.source());
     if causes.any(|cause| cause.downcast_ref().is_some_and(DialError::is_unanswered)) {
-        format!("{}; if it has moved or was replaced, set `member.address`", told(status))
+        format!("{}; if it has moved or was replaced, set `member.address`", description(status))
     } else {
-        told(status)
+        description(status)
     }
 }
 
@@ -133,7 +135,7 @@ impl Feed for MemberLink {
         let request = FetchRequest { ledger_id: Bytes::copy_from_slice(&self.ledger_id.0), payload };
         let (mut feed, address) = (self.feed.clone(), self.address.clone());
         let call = self.runtime.spawn(async move {
-            let response = timeout(CALL_MAX, feed.fetch(request)).await.map_err(|_| late(CALL_MAX))?;
+            let response = timeout(CALL_MAX, feed.fetch(request)).await.map_err(|_| timed_out(CALL_MAX))?;
             response.map(|response| response.into_inner().payload).map_err(|status| failure(&status))
         });
         let response = call.map(|done| done.unwrap_or_else(|error| Err(error.to_string())));

@@ -1,4 +1,4 @@
-//! The nodes of a ledger: where they are reached, and which certificate they show.
+//! The nodes of a ledger, with their addresses and certificate names.
 
 use std::collections::BTreeMap;
 use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
@@ -17,27 +17,27 @@ pub struct Peer {
     pub bureau: BureauNumber,
     /// The name in its certificate: `spiffe://<trust domain>/node/<code>`.
     pub id: SpiffeId,
-    /// Where its peer port is reached: `host:port`. Resolved at each dial.
+    /// The address of its peer port, as `host:port`. It is resolved at each dial.
     pub address: String,
-    /// Where its client port is reached.
+    /// The address of its client port.
     pub client_address: String,
-    /// Where it stands in the roster.
+    /// Its status in the roster.
     pub standing: Standing,
 }
 
-/// The addresses that a node has instead of those in the roster. An empty one has not changed.
+/// The addresses that a node advertises instead of those in the roster. An empty one is unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Advertised {
-    /// Of its peer port.
+    /// The address of its peer port.
     pub peer: String,
-    /// Of its client port.
+    /// The address of its client port.
     pub client: String,
 }
 
 /// All nodes by node ID, this one among them. The transport keeps it current.
 ///
-/// A node's peer address is the first of: the one that this process was configured with, the one that the node
-/// advertises, the one in the roster.
+/// A node's peer address is the first of: the one that this process was configured with, the one that the
+/// node advertises, the one in the roster.
 #[derive(Debug, Default)]
 pub struct Peers {
     configured: BTreeMap<NodeId, String>,
@@ -82,7 +82,7 @@ impl Peers {
         ids.into_iter().filter_map(|id| Some((id, self.get(id)?))).collect()
     }
 
-    /// Notes which addresses a node advertises. One that is not `host:port` is ignored.
+    /// Stores the addresses that a node advertises. They are ignored if one is not `host:port`.
     pub fn advertise(&self, id: NodeId, addresses: Advertised) {
         let is_valid = [&addresses.peer, &addresses.client].iter().all(|it| it.is_empty() || is_address(it));
         if is_valid && self.advertised_by(id) != addresses {
@@ -92,7 +92,7 @@ impl Peers {
         }
     }
 
-    /// What a node advertises.
+    /// The addresses that a node advertises.
     #[must_use]
     pub fn advertised_by(&self, id: NodeId) -> Advertised {
         self.read().advertised.get(&id).cloned().unwrap_or_default()

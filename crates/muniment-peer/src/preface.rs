@@ -1,7 +1,7 @@
 //! Sending HTTP/2's preface ahead of hyper.
 //!
-//! A dial waits for the server's first frame, which shows that it accepts the certificate. The client port also speaks
-//! HTTP/1.1, and so sends nothing until it has read the preface.
+//! A dial waits for the server's first frame, which shows that it accepts the certificate. The client port
+//! also speaks HTTP/1.1, and so sends nothing until it has read the preface.
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;

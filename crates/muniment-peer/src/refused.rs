@@ -1,4 +1,4 @@
-//! Why a call is refused before the node sees it, and as which gRPC status.
+//! The reasons for refusing a call before the node sees it, and their gRPC statuses.
 
 use muniment_core::{LedgerId, NodeId, Reason};
 use muniment_raft::Lane;
@@ -9,13 +9,13 @@ use tonic_types::{ErrorDetails, StatusExt as _};
 use crate::MESSAGE_BYTES_MAX;
 use crate::tls::SpiffeId;
 
-/// A call that goes no further. Nothing of it was read but its route; a caller takes each for "unreachable".
+/// Why a call is refused. Only its route has been read. The caller treats every reason as "unreachable".
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum Refused {
     #[error("the connection has no certificate")]
     Unauthenticated,
     #[error("{id} is not a node")]
-    NoNode { id: SpiffeId },
+    NotNode { id: SpiffeId },
     #[error("the message has no route")]
     NoRoute,
     #[error("the sender has a different founding file: this ledger is {0}")]
@@ -45,7 +45,7 @@ impl Refused {
         match self {
             Self::Unauthenticated => Reason::Unauthenticated,
             Self::OtherLedger(_) => Reason::LedgerIdMismatch,
-            Self::NoNode { .. } | Self::OtherAddressee { .. } | Self::OtherSender { .. } => {
+            Self::NotNode { .. } | Self::OtherAddressee { .. } | Self::OtherSender { .. } => {
                 Reason::NotPermitted
             }
             Self::NoRoute | Self::NoLane | Self::SecondRoute | Self::EmptyStream => Reason::InvalidRequest,
@@ -57,7 +57,7 @@ impl Refused {
     const fn code(&self) -> Code {
         match self {
             Self::Unauthenticated => Code::Unauthenticated,
-            Self::NoNode { .. } | Self::OtherAddressee { .. } | Self::OtherSender { .. } => {
+            Self::NotNode { .. } | Self::OtherAddressee { .. } | Self::OtherSender { .. } => {
                 Code::PermissionDenied
             }
             Self::OtherLedger(_)

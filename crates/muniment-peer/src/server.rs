@@ -1,4 +1,4 @@
-//! Port 7444: lets peers' messages in, each from whom it says.
+//! The server of port 7444, which authenticates peers' messages and passes them to the node.
 
 use std::io;
 use std::net::SocketAddr;
@@ -32,48 +32,50 @@ use crate::tls::{
 };
 use crate::{FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
 
-/// Bytes on their way on one stream.
+/// The most bytes in flight on one stream.
 const STREAM_WINDOW: u32 = 8 * 1024 * 1024;
-/// Bytes on their way on one connection.
+/// The most bytes in flight on one connection.
 const CONNECTION_WINDOW: u32 = 16 * 1024 * 1024;
-/// Calls and streams of one connection at a time.
+/// The most concurrent calls and streams on one connection.
 const CONNECTION_STREAMS_MAX: u32 = 1024;
-/// Bytes of a call's headers.
+/// The maximum size of a call's headers.
 const HEADER_BYTES_MAX: u32 = 16 * 1024;
-/// Streams that a peer took back before they were looked at; more end the connection (CVE-2023-44487, rapid reset).
+/// The most streams that a peer may reset before they are accepted. More end the connection (CVE-2023-44487,
+/// rapid reset).
 const RESETS_PENDING_MAX: usize = 64;
-/// Streams that a peer made this side reset, over a connection's life; more end it (CVE-2025-8671). Without this line tonic
-/// knows no bound.
+/// The most streams that a peer may make this side reset over a connection's life. More end it
+/// (CVE-2025-8671). tonic has no limit by default.
 const STREAM_ERRORS_MAX: usize = 64;
-/// Between HTTP/2 pings.
-const KEEP_ALIVE: Duration = Duration::from_secs(2);
-/// How long one may go unanswered. The answer waits behind the entries that the peer sends; it is the peer who must know soon that
-/// nobody is here.
+/// The interval between HTTP/2 pings.
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2);
+/// How long a ping may go unanswered. It is long because the reply queues behind the peer's entries, and it
+/// is the dialling peer that must detect a failure quickly.
 const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(60);
-/// Longest time of a call, whatever its caller says.
+/// The time limit of a call, whatever deadline its caller sets.
 const CALL_MAX: Duration = Duration::from_secs(60);
-/// How long a stream may be open without its first message: what a member that was away lacks begins with 1 MiB.
-const FIRST_MESSAGE: Duration = CALL_MAX;
+/// How long a stream may be open without its first message. That message can be 1 MiB if this member is
+/// catching up.
+const FIRST_MESSAGE_TIMEOUT: Duration = CALL_MAX;
 
-/// What the server is made of.
+/// The options of the server.
 pub struct PeerServerOptions {
-    /// The ledger that this node is of.
+    /// This node's ledger.
     pub ledger_id: LedgerId,
     /// This node.
     pub me: NodeId,
     /// All nodes.
     pub peers: Arc<Peers>,
-    /// Whom to believe.
+    /// The trusted CAs and revocation lists.
     pub trust: Arc<Trust>,
-    /// What to show.
+    /// This node's certificate and key.
     pub credentials: Arc<Credentials>,
     /// Where to listen; port 0 takes a free one.
     pub listen: SocketAddr,
-    /// What messages go to: `muniment_raft::Handle::service`.
+    /// The receiver of messages: `muniment_raft::Handle::service`.
     pub service: Arc<dyn PeerService>,
-    /// Who starts its tasks: the node.
+    /// The node, which supervises the server's tasks.
     pub supervisor: Arc<dyn Supervisor>,
-    /// Where it runs: [`crate::PeerRuntime::handle`].
+    /// The runtime to run on: [`crate::PeerRuntime::handle`].
     pub runtime: Handle,
     /// Bounds of its accept loop.
     pub accept: AcceptOptions,
@@ -81,18 +83,18 @@ pub struct PeerServerOptions {
     pub lanes: LaneLimits,
 }
 
-/// Why the server does not run.
+/// Why the server could not start.
 #[derive(Debug, Error)]
 pub enum PeerServerError {
-    /// The port can't be had.
+    /// The port cannot be bound.
     #[error("cannot listen on {address}: {error}")]
     Listen {
-        /// Where.
+        /// The address.
         address: SocketAddr,
-        /// Why not.
+        /// The operating system's error.
         error: io::Error,
     },
-    /// rustls takes no such configuration.
+    /// rustls rejects the configuration.
     #[error("TLS configuration: {0}")]
     Tls(#[from] rustls::Error),
     /// The runtime has ended.
@@ -141,7 +143,7 @@ impl PeerServer {
             }
         });
         let lanes = Lanes::new(&options.lanes);
-        let front = Front { ledger_id, me, peers, service, lanes, stopped: stopped.clone() };
+        let handler = Handler { ledger_id, me, peers, service, lanes, stopped: stopped.clone() };
         let server = Server::builder()
             .initial_stream_window_size(STREAM_WINDOW)
             .initial_connection_window_size(CONNECTION_WINDOW)
@@ -149,11 +151,11 @@ impl PeerServer {
             .http2_max_header_list_size(HEADER_BYTES_MAX)
             .http2_max_pending_accept_reset_streams(Some(RESETS_PENDING_MAX))
             .http2_max_local_error_reset_streams(Some(STREAM_ERRORS_MAX))
-            .http2_keepalive_interval(Some(KEEP_ALIVE))
+            .http2_keepalive_interval(Some(KEEP_ALIVE_INTERVAL))
             .http2_keepalive_timeout(Some(KEEP_ALIVE_TIMEOUT))
             .timeout(CALL_MAX)
             .add_service(
-                PeerServiceServer::new(front)
+                PeerServiceServer::new(handler)
                     .max_decoding_message_size(FRAME_BYTES_MAX)
                     .max_encoding_message_size(FRAME_BYTES_MAX),
             );
@@ -167,20 +169,20 @@ impl PeerServer {
         Ok(Self { address, stop, cutters, port, closed, task })
     }
 
-    /// Where it listens.
+    /// The address that the server listens on.
     #[must_use]
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// The connections that it closed by itself, by reason.
+    /// The numbers of connections that the server closed, by reason.
     #[must_use]
     pub const fn closed(&self) -> &ClosedCounts {
         &self.closed
     }
 
-    /// Takes nothing new, ends streams, lets calls finish until `deadline`, then cuts what is left. The port is free when
-    /// this returns.
+    /// Stops accepting, ends streams, lets calls finish until `deadline`, and then cuts the remaining
+    /// connections. The port is free when this returns.
     pub async fn shutdown(self, deadline: Duration) {
         self.stop.send_replace(true);
         let Self { mut task, cutters, port, .. } = self;
@@ -192,19 +194,19 @@ impl PeerServer {
             let cut = open.iter().filter(|connection| connection.cut()).count();
             tracing::warn!(connections = cut, "cancelling peer calls that did not finish in time");
             task.abort();
-            // What it answers is that it was aborted.
+            // The result only says that the task was aborted.
             drop(task.await);
         }
     }
 }
 
 async fn end(mut stopped: watch::Receiver<bool>) {
-    // An error says that the server's owner is gone, which is an end too.
+    // An error means that the server's owner was dropped, which also stops it.
     stopped.wait_for(|stopped| *stopped).await.map(drop).unwrap_or_default();
 }
 
-/// Checks who calls, then calls the node.
-struct Front {
+/// Authenticates each call and passes it to the node.
+struct Handler {
     ledger_id: LedgerId,
     me: NodeId,
     peers: Arc<Peers>,
@@ -213,13 +215,14 @@ struct Front {
     stopped: watch::Receiver<bool>,
 }
 
-impl Front {
-    /// The node whose message this is: of this ledger, meant for this node, from the bearer of the certificate.
+impl Handler {
+    /// Returns the sending node, after checking that the message is for this ledger and this node, and that
+    /// its sender matches the certificate.
     fn sender(&self, bearer: Option<&Identity>, route: Option<&pb::Route>) -> Result<NodeId, Refused> {
         let bearer = bearer.ok_or(Refused::Unauthenticated)?;
         let id = bearer.spiffe_id();
         if bearer.role != Role::Node {
-            return Err(Refused::NoNode { id });
+            return Err(Refused::NotNode { id });
         }
         let route = route.ok_or(Refused::NoRoute)?;
         if route.ledger_id[..] != self.ledger_id.0 {
@@ -230,7 +233,7 @@ impl Front {
             return Err(Refused::OtherAddressee { me: self.me, to });
         }
         let peer = self.peers.get(from).filter(|peer| peer.bureau == bearer.bureau && peer.id == id);
-        // A replaced CA can still issue the name of its bureau's new node.
+        // A replaced CA can still issue a certificate in the name of its bureau's new node.
         if peer.is_none_or(|peer| bearer.is_former && peer.standing != Standing::Removed) {
             return Err(Refused::OtherSender { id, from });
         }
@@ -241,7 +244,7 @@ impl Front {
 
     fn refuse<T>(&self, request: &Request<T>, refused: Refused) -> Status {
         let remote = request.extensions().get::<ConnectionInfo>().map(|info| info.remote_address);
-        // A caller that gives up before it says anything is no fault: over a slow line that happens all the time.
+        // A caller that gives up before its first message is not an error. That is common on a slow link.
         if matches!(refused, Refused::EmptyStream) {
             tracing::debug!(?remote, %refused, "a peer's call ended");
         } else {
@@ -260,7 +263,7 @@ const fn within_limit(payload: &Bytes) -> Result<(), Refused> {
 }
 
 #[tonic::async_trait]
-impl Rpc for Front {
+impl Rpc for Handler {
     async fn call(&self, request: Request<pb::CallRequest>) -> Result<Response<pb::CallResponse>, Status> {
         let message = request.get_ref();
         let admitted = self.sender(bearer(&request).as_deref(), message.route.as_ref()).and_then(|from| {
@@ -272,10 +275,10 @@ impl Rpc for Front {
             };
             Ok((from, self.lanes.enter(lane, message.payload.len())?))
         });
-        let (from, _place) = admitted.map_err(|refused| self.refuse(&request, refused))?;
-        let answer = self.service.answer(from, request.into_inner().payload).await;
-        let answered = answer.is_some();
-        Ok(Response::new(pb::CallResponse { answered, payload: answer.unwrap_or_default() }))
+        let (from, _permit) = admitted.map_err(|refused| self.refuse(&request, refused))?;
+        let response = self.service.respond(from, request.into_inner().payload).await;
+        let answered = response.is_some();
+        Ok(Response::new(pb::CallResponse { answered, payload: response.unwrap_or_default() }))
     }
 
     type AppendStream = BoxStream<'static, Result<pb::AppendResponse, Status>>;
@@ -285,7 +288,7 @@ impl Rpc for Front {
         mut request: Request<Streaming<pb::AppendRequest>>,
     ) -> Result<Response<Self::AppendStream>, Status> {
         let bearer = bearer(&request);
-        let first = timeout(FIRST_MESSAGE, request.get_mut().message()).await.unwrap_or(Ok(None))?;
+        let first = timeout(FIRST_MESSAGE_TIMEOUT, request.get_mut().message()).await.unwrap_or(Ok(None))?;
         let admitted = first.ok_or(Refused::EmptyStream).and_then(|first| {
             let from = self.sender(bearer.as_deref(), first.route.as_ref())?;
             within_limit(&first.payload)?;
@@ -294,21 +297,21 @@ impl Rpc for Front {
             }
             Ok((from, first.payload, self.lanes.open_stream()?))
         });
-        let (from, first, place) = admitted.map_err(|refused| self.refuse(&request, refused))?;
+        let (from, first, permit) = admitted.map_err(|refused| self.refuse(&request, refused))?;
         let fault = Fault::default();
         let rest = later_requests(request.into_inner(), fault.clone());
         let requests = futures::stream::iter([first]).chain(rest).take_until(end(self.stopped.clone()));
-        let answers = self.service.answer_stream(from, requests.boxed());
-        let answers = answers.map(|payload| Ok(pb::AppendResponse { payload }));
+        let responses = self.service.respond_stream(from, requests.boxed());
+        let responses = responses.map(|payload| Ok(pb::AppendResponse { payload }));
         let end = futures::stream::once(async move {
-            drop(place);
+            drop(permit);
             fault.take().map(Err)
         });
-        Ok(Response::new(answers.chain(end.filter_map(std::future::ready)).boxed()))
+        Ok(Response::new(responses.chain(end.filter_map(std::future::ready)).boxed()))
     }
 }
 
-/// Why a stream's requests ended early, told after the last answer.
+/// Why a stream's requests ended early. It is sent after the last response.
 #[derive(Clone, Default)]
 struct Fault(Arc<Mutex<Option<Status>>>);
 
@@ -322,7 +325,7 @@ impl Fault {
     }
 }
 
-/// The requests after the first, up to the first that is none.
+/// Yields the requests after the first, up to the first invalid one.
 fn later_requests(
     messages: Streaming<pb::AppendRequest>,
     fault: Fault,
@@ -335,9 +338,9 @@ fn later_requests(
                 return None;
             }
         };
-        let whole =
+        let checked =
             if message.route.is_some() { Err(Refused::SecondRoute) } else { within_limit(&message.payload) };
-        match whole {
+        match checked {
             Ok(()) => Some((message.payload, (messages, fault))),
             Err(refused) => {
                 fault.set(refused.into());

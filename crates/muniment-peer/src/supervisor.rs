@@ -1,16 +1,16 @@
-//! Who answers for the tasks that run as long as a node.
+//! Supervision of the tasks that run for a node's lifetime.
 
 use futures::future::BoxFuture;
 use muniment_raft::{Environment, Handle, Replica};
 use tokio::task::JoinHandle;
 
-/// Starts the tasks that a node can't do without. A task that serves one connection is none of them.
+/// Starts the tasks that a node cannot run without. Tasks that serve a single connection are not among them.
 pub trait Supervisor: Send + Sync {
     /// Starts a task on the caller's tokio runtime.
     fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) -> JoinHandle<()>;
 }
 
-/// A panic in the task fails the node, which names it.
+/// A panic in the task fails the node, which reports the task's name.
 impl<R: Environment> Supervisor for Handle<R> {
     fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) -> JoinHandle<()> {
         tokio::spawn(self.guard(name, task))

@@ -1,9 +1,10 @@
-//! Who is at the other end: TLS 1.3 with certificates from both sides, each bureau's from its own CA.
+//! Authenticates connections by mutual TLS 1.3, with each bureau's certificates from its own CA.
 //!
-//! A certificate names its bearer by exactly one URI, `spiffe://<trust domain>/{node|client|admin}/<name>` (SPIFFE-ID 2;
-//! X509-SVID 2). [`Trust`] takes the trust domain to choose *one* CA, so that no bureau's CA can make another bureau's
-//! names; the common name says nothing. [`Credentials`] are this process's own certificate and key. [`accept()`] turns a
-//! listener into connections whose bearer is known, and ends them when it no longer is. [`FileWatch`] takes up what changes on disk.
+//! A certificate names its bearer by exactly one URI, `spiffe://<trust domain>/{node|client|admin}/<name>`
+//! (SPIFFE-ID 2; X509-SVID 2). [`Trust`] chooses *one* CA by the trust domain, so that no bureau's CA can
+//! issue another bureau's names. The common name is ignored. [`Credentials`] are this process's own
+//! certificate and key. [`accept()`] turns a listener into authenticated connections, and closes them when
+//! their certificate stops being valid. [`FileWatch`] reloads files that change on disk.
 
 mod accept;
 mod config;
@@ -24,13 +25,13 @@ pub use accept::{AcceptOptions, Incoming, Port, accept};
 pub use config::{ServerPolicy, client_config, server_config};
 pub use connection::{Connection, ConnectionInfo, Guarded};
 pub use connections::{Closed, ClosedCounts};
-pub use credentials::{Credentials, CredentialsError, Holder};
+pub use credentials::{Credentials, CredentialsError, ExpectedIdentity};
 pub use file_watch::FileWatch;
 pub use guard::{Cutter, Guard};
 pub use identity::{Identity, IdentityError, Role, SpiffeId};
 pub use list_files::{ListFiles, ListSetting};
 pub use muniment_io::pem::certificates;
-pub use revocation::{ListTerm, RevocationError, RevocationErrors};
+pub use revocation::{ListValidity, RevocationError, RevocationErrors};
 pub use trust::{KINDS_OF_KEYS, Purpose, Refusal, Trust, TrustError, has_usable_key, out_of_date};
 
 pub(crate) use verifier::handshake_fault;

@@ -1,4 +1,4 @@
-//! The node's way to its peers: `muniment_raft::Transport` over gRPC.
+//! The transport to a node's peers: `muniment_raft::Transport` over gRPC.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -20,58 +20,58 @@ use tokio::time::timeout;
 use tonic::Streaming;
 use tonic::transport::{Channel, Endpoint};
 
+use crate::closable_requests::ClosableRequests;
 use crate::dial::Dialler;
-use crate::introductions::Introductions;
+use crate::peer_probe::PeerProbe;
 use crate::peers::{Advertised, Peer, Peers};
-use crate::request_gate::RequestGate;
 use crate::tls::{Credentials, SpiffeId, Trust, client_config};
 use crate::{FRAME_BYTES_MAX, MESSAGE_BYTES_MAX};
 
-/// Bytes on their way on one bulk stream, so that a link of 100 ms carries 80 MB/s.
+/// The most bytes in flight on one bulk stream. It allows 80 MB/s on a link with a round trip of 100 ms.
 const BULK_STREAM_WINDOW: u32 = 8 * 1024 * 1024;
-/// Bytes on their way on a bulk connection.
+/// The most bytes in flight on a bulk connection.
 const BULK_CONNECTION_WINDOW: u32 = 16 * 1024 * 1024;
-/// Bytes on their way on an urgent connection.
+/// The most bytes in flight on an urgent connection.
 const URGENT_WINDOW: u32 = 1024 * 1024;
 
 type Client = PeerServiceClient<Channel>;
 
-/// What a transport is made of.
+/// The options of a transport.
 #[derive(Clone, Debug)]
 pub struct TransportOptions {
-    /// The ledger that this node is of.
+    /// This node's ledger.
     pub ledger_id: LedgerId,
     /// This node.
     pub me: NodeId,
     /// All nodes.
     pub peers: Arc<Peers>,
-    /// Whom to believe.
+    /// The trusted CAs and revocation lists.
     pub trust: Arc<Trust>,
-    /// What to show.
+    /// This node's certificate and key.
     pub credentials: Arc<Credentials>,
-    /// Where connections live: [`crate::PeerRuntime::handle`].
+    /// The runtime that connections run on: [`crate::PeerRuntime::handle`].
     pub runtime: Handle,
-    /// Times.
+    /// The timeouts and intervals.
     pub timings: TransportTimings,
 }
 
-/// Times of a transport.
+/// The timeouts and intervals of a transport, with their defaults.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransportTimings {
-    /// For TCP and the handshake together: 2 s.
+    /// The timeout of connecting, including the TLS handshake: 2 s.
     pub dial: Duration,
     /// Deadline of an urgent call: 2 s. Raft's own are shorter.
     pub urgent_call: Duration,
-    /// Deadline of a bulk call: 15 s, above the time that a submission is tried.
+    /// Deadline of a bulk call: 15 s, longer than a submission is retried.
     pub bulk_call: Duration,
-    /// How long a stream may take to open, and how long a request of it may go unanswered: 60 s, in which a line of 20 kB/s
-    /// carries 1 MiB of entries.
-    pub stream_answer: Duration,
-    /// Between HTTP/2 pings on each connection, in use or not: 2 s.
+    /// The timeout for opening a stream, and for the response to each of its requests: 60 s, in which a 20
+    /// kB/s link transfers 1 MiB of entries.
+    pub stream_response: Duration,
+    /// The interval between HTTP/2 pings on each connection, busy or idle: 2 s.
     pub keep_alive: Duration,
-    /// How long a ping may go unanswered before an urgent connection is given up: 2 s.
+    /// How long a ping may go unanswered before an urgent connection is closed: 2 s.
     pub keep_alive_timeout: Duration,
-    /// The same for a bulk connection, where a ping waits behind what is on its way: 10 s.
+    /// The same for a bulk connection, where a ping queues behind the data in flight: 10 s.
     pub bulk_keep_alive_timeout: Duration,
 }
 
@@ -82,7 +82,7 @@ impl Default for TransportTimings {
             dial: seconds(2),
             urgent_call: seconds(2),
             bulk_call: seconds(15),
-            stream_answer: seconds(60),
+            stream_response: seconds(60),
             keep_alive: seconds(2),
             keep_alive_timeout: seconds(2),
             bulk_keep_alive_timeout: seconds(10),
@@ -90,24 +90,24 @@ impl Default for TransportTimings {
     }
 }
 
-/// Why no transport can be made.
+/// Why a transport cannot be created.
 #[derive(Debug, Error)]
 pub enum TransportError {
-    /// An address is none.
+    /// An address is invalid.
     #[error("node {node}: {address:?} is not host:port")]
     Address {
-        /// Whose.
+        /// The node with that address.
         node: NodeId,
         /// The address.
         address: String,
     },
-    /// rustls takes no such configuration.
+    /// rustls rejects the configuration.
     #[error("TLS configuration: {0}")]
     Tls(#[from] rustls::Error),
 }
 
-/// Two connections to each peer, dialled when they are first needed and again when they are lost: clocks, signatures and questions
-/// never wait behind entries.
+/// Keeps two connections to each peer, so that urgent calls, such as those for clocks and signatures, never
+/// wait behind entries. Each is dialled when it is first needed, and again when it is lost.
 #[derive(Debug)]
 pub struct GrpcTransport {
     options: TransportOptions,
@@ -116,7 +116,7 @@ pub struct GrpcTransport {
 
 #[derive(Debug)]
 struct Link {
-    /// What the connections dial.
+    /// The address that the connections dial.
     address: String,
     urgent: Client,
     bulk: Client,
@@ -126,16 +126,16 @@ impl GrpcTransport {
     /// Checks the peers' addresses. No connection is opened yet.
     ///
     /// # Errors
-    /// [`TransportError`] names the node whose address is none.
+    /// [`TransportError`] names the node whose address is invalid.
     pub fn new(options: TransportOptions) -> Result<Arc<Self>, TransportError> {
-        Introductions::of(&options)?;
+        PeerProbe::of(&options)?;
         Ok(Arc::new(Self { options, links: Mutex::default() }))
     }
 
-    /// The way to the same peers for new connections.
+    /// Returns a probe that tests new connections to the same peers.
     #[must_use]
-    pub fn introductions(&self) -> Introductions {
-        Introductions::new(self.options.clone())
+    pub fn peer_probe(&self) -> PeerProbe {
+        PeerProbe::new(self.options.clone())
     }
 
     /// A connection to the node's current address.
@@ -145,7 +145,7 @@ impl GrpcTransport {
         let peer = peer.ok_or_else(|| unreachable("it is not a node of this ledger".to_owned()))?;
         let mut links = self.links();
         if links.get(&to).is_none_or(|link| link.address != peer.address) {
-            // tonic spawns each connection's worker where it is made.
+            // tonic spawns each connection's worker on the current runtime.
             let _on_the_peers_runtime = self.options.runtime.enter();
             let connect =
                 |lane| connection(&self.options, to, &peer, lane).map_err(|e| unreachable(e.to_string()));
@@ -175,7 +175,7 @@ impl GrpcTransport {
     }
 }
 
-/// What dials a peer, and the address that it dials.
+/// Creates the endpoint and the dialler for a peer.
 pub(crate) fn dialler(
     options: &TransportOptions,
     id: NodeId,
@@ -185,7 +185,8 @@ pub(crate) fn dialler(
     dialler_of((id, &peer.id, &peer.address), trust, credentials, timings)
 }
 
-/// What dials a node, given its ID, the name in its certificate and its address.
+/// Creates the endpoint and the dialler for a node, given its ID, the name in its certificate and its
+/// address.
 pub(crate) fn dialler_of(
     (node, name, address): (NodeId, &SpiffeId, &str),
     trust: &Arc<Trust>,
@@ -196,7 +197,7 @@ pub(crate) fn dialler_of(
     let endpoint = Endpoint::from_shared(format!("https://{address}")).map_err(|_| fault())?;
     let host = endpoint.uri().host().ok_or_else(fault)?;
     let host = host.trim_start_matches('[').trim_end_matches(']').to_owned();
-    // Goes out as server name indication; who answers is told by the certificate's SPIFFE id, not by it.
+    // The name is only sent as SNI. The server is authenticated by its certificate's SPIFFE ID.
     let server_name = ServerName::try_from(host).map_err(|_| fault())?;
     let config = client_config(trust, credentials, name.clone())?;
     Ok((endpoint, Dialler::new(address.to_owned(), server_name, config, Arc::clone(trust), timings.dial)))
@@ -255,11 +256,11 @@ impl Transport for GrpcTransport {
             let message = pb::CallRequest { route, lane: on_wire.into(), payload: request };
             let mut message = tonic::Request::new(message);
             message.set_timeout(limit);
-            let answer = timeout(limit, client.call(message)).await;
-            let answer = answer.map_err(|_| unreachable(late(limit)))?;
-            let answer = answer.map_err(|status| unreachable(told(&status)))?.into_inner();
-            if answer.answered {
-                Ok(answer.payload)
+            let response = timeout(limit, client.call(message)).await;
+            let response = response.map_err(|_| unreachable(timed_out(limit)))?;
+            let response = response.map_err(|status| unreachable(description(&status)))?.into_inner();
+            if response.answered {
+                Ok(response.payload)
             } else {
                 Err(unreachable("it does not respond".to_owned()))
             }
@@ -273,17 +274,17 @@ impl Transport for GrpcTransport {
         requests: BoxStream<'static, Bytes>,
     ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
         let client = self.client(to, Lane::Bulk);
-        let (route, limit) = (self.route_to(to), self.options.timings.stream_answer);
+        let (route, limit) = (self.route_to(to), self.options.timings.stream_response);
         let opened = async move {
             let mut requests = requests;
-            // Before dialling: a caller's back-off may lie in its first request.
+            // Wait for the first request before dialling, because the caller may delay it as a back-off.
             let Some(first) = requests.next().await else { return futures::stream::empty().boxed() };
-            let gate = RequestGate::new(requests);
-            let answers = open(client, (to, route), first, gate.clone(), limit).await;
-            match answers {
-                Ok(messages) => Answers { to, messages, gate, limit, answered: 0 }.stream(),
+            let pending = ClosableRequests::new(requests);
+            let responses = open(client, (to, route), first, pending.clone(), limit).await;
+            match responses {
+                Ok(messages) => Responses { to, messages, pending, limit, received: 0 }.stream(),
                 Err(error) => {
-                    gate.shut();
+                    pending.close();
                     futures::stream::iter([Err(error)]).boxed()
                 }
             }
@@ -298,93 +299,95 @@ impl Transport for GrpcTransport {
     }
 }
 
-/// Sends the first request of a stream; answers when the peer has taken it.
+/// Sends the first request of a stream, and returns once the peer has accepted it.
 async fn open(
     client: Result<Client, Unreachable>,
     (to, route): (NodeId, pb::Route),
     first: Bytes,
-    gate: RequestGate,
+    pending: ClosableRequests,
     limit: Duration,
 ) -> Result<Streaming<pb::AppendResponse>, Unreachable> {
     let mut client = client?;
     let first = pb::AppendRequest { route: Some(route), payload: first };
-    let rest = gate.map(|payload| pb::AppendRequest { route: None, payload });
+    let rest = pending.map(|payload| pb::AppendRequest { route: None, payload });
     let opened = timeout(limit, client.append(futures::stream::iter([first]).chain(rest))).await;
-    let opened = opened.map_err(|_| Unreachable { to, reason: late(limit) })?;
-    Ok(opened.map_err(|status| Unreachable { to, reason: told(&status) })?.into_inner())
+    let opened = opened.map_err(|_| Unreachable { to, reason: timed_out(limit) })?;
+    Ok(opened.map_err(|status| Unreachable { to, reason: description(&status) })?.into_inner())
 }
 
-/// The answers of one stream. Dropping them lets no further request out.
-struct Answers {
+/// The responses of one stream. Dropping them stops further requests.
+struct Responses {
     to: NodeId,
     messages: Streaming<pb::AppendResponse>,
-    gate: RequestGate,
+    pending: ClosableRequests,
     limit: Duration,
-    answered: u64,
+    received: u64,
 }
 
-impl Drop for Answers {
+impl Drop for Responses {
     fn drop(&mut self) {
-        self.gate.shut();
+        self.pending.close();
     }
 }
 
-impl Answers {
+impl Responses {
     fn stream(self) -> BoxStream<'static, Result<Bytes, Unreachable>> {
-        let answers = futures::stream::unfold(Some(self), |answers| async {
-            let mut answers = answers?;
-            match answers.next().await {
-                Ok(Some(answer)) => Some((Ok(answer), Some(answers))),
+        let responses = futures::stream::unfold(Some(self), |responses| async {
+            let mut responses = responses?;
+            match responses.next().await {
+                Ok(Some(response)) => Some((Ok(response), Some(responses))),
                 Ok(None) => None,
-                // Dropping the answers shuts the gate, before the caller sees the error.
+                // Dropping the responses closes the requests before the caller sees the error.
                 Err(error) => {
-                    drop(answers);
+                    drop(responses);
                     Some((Err(error), None))
                 }
             }
         });
-        answers.boxed()
+        responses.boxed()
     }
 
-    /// The next answer; none when every request has its answer and no further one will come.
+    /// The next response, or `None` once every request has its response and no further one will be sent.
     async fn next(&mut self) -> Result<Option<Bytes>, Unreachable> {
         let unreachable = |reason| Unreachable { to: self.to, reason };
         loop {
-            let sent = self.gate.sent();
+            let sent = self.pending.sent();
             match timeout(self.limit, self.messages.message()).await {
-                Ok(Ok(Some(answer))) => {
-                    self.answered += 1;
-                    return Ok(Some(answer.payload));
+                Ok(Ok(Some(response))) => {
+                    self.received += 1;
+                    return Ok(Some(response.payload));
                 }
-                Ok(Ok(None)) if self.gate.is_shut() && self.answered >= self.gate.sent() => return Ok(None),
+                Ok(Ok(None)) if self.pending.is_closed() && self.received >= self.pending.sent() => {
+                    return Ok(None);
+                }
                 Ok(Ok(None)) => return Err(unreachable("it closed the stream".to_owned())),
-                Ok(Err(status)) => return Err(unreachable(told(&status))),
-                // An idle stream owes nothing; one whose request is older than the limit does.
-                Err(_) if self.answered < sent => return Err(unreachable(late(self.limit))),
+                Ok(Err(status)) => return Err(unreachable(description(&status))),
+                // An idle stream does not time out. One with a request older than the limit does.
+                Err(_) if self.received < sent => return Err(unreachable(timed_out(self.limit))),
                 Err(_) => {}
             }
         }
     }
 }
 
-pub(crate) fn late(limit: Duration) -> String {
+pub(crate) fn timed_out(limit: Duration) -> String {
     format!("no response within {} ms", limit.as_millis())
 }
 
-/// A status with what lies under it: a dial that failed is only in the sources.
-pub(crate) fn told(status: &tonic::Status) -> String {
+/// Describes a status with its causes, because a failed dial appears only in those.
+pub(crate) fn description(status: &tonic::Status) -> String {
     with_causes(status.message().to_owned(), status)
 }
 
 /// A message, followed by those of an error's causes that it does not contain yet.
-pub(crate) fn with_causes(mut told: String, error: &dyn std::error::Error) -> String {
+pub(crate) fn with_causes(mut description: String, error: &dyn std::error::Error) -> String {
     let mut source = error.source();
     while let Some(error) = source {
-        let under = error.to_string();
-        if !told.contains(&under) {
-            told = format!("{told}: {under}");
+        let cause = error.to_string();
+        if !description.contains(&cause) {
+            description = format!("{description}: {cause}");
         }
         source = error.source();
     }
-    told
+    description
 }

@@ -1,29 +1,29 @@
-//! What each reason means on the wire: gRPC code, details, whether a write happened, whether to try again.
+//! Maps each error reason to its gRPC code and details, whether a write happened, and whether to retry.
 //!
-//! `docs/reference/errors.md` is this module as a table; a test holds the two together.
+//! `docs/reference/errors.md` has the same mapping as a table. A test checks that the two agree.
 
 use std::time::Duration;
 
 use muniment_core::Reason;
 use tonic::Code;
 
-/// What an error says about a write.
+/// Whether a failed write took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Written {
     /// Nothing was written, and nothing will be.
     Nothing,
-    /// It may or may not have been written: only the same bytes under the same request id are safe to send.
+    /// The outcome is unknown. It is only safe to send the same bytes with the same request ID.
     Unknown,
-    /// It was written all the same, flagged; the metadata name its leaf.
+    /// The record was written with a flag. The metadata gives its leaf.
     Flagged,
 }
 
 /// Whether a call may be sent again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Retry {
-    /// The same call, to any member, after the delay of RetryInfo.
+    /// Retry at any member, after the delay in RetryInfo.
     Same,
-    /// The same call, to another member at once, or to this one after the delay of RetryInfo.
+    /// Retry at another member at once, or at this one after the delay in RetryInfo.
     Elsewhere,
     /// The same call fails the same way until something else has changed.
     No,
@@ -32,13 +32,13 @@ pub enum Retry {
 /// Which standard message lists what was wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Violations {
-    /// None: the message says all.
+    /// None: the error's message is enough.
     None,
     /// google.rpc.BadRequest: fields of the request.
     BadRequest,
     /// google.rpc.PreconditionFailure: the ledger's state.
     PreconditionFailure,
-    /// google.rpc.QuotaFailure: whose rate limit.
+    /// google.rpc.QuotaFailure: the rate limit that was exceeded.
     QuotaFailure,
 }
 
@@ -81,7 +81,7 @@ pub const fn code_of(reason: Reason) -> Code {
     }
 }
 
-/// What a reason says about a write.
+/// Whether a write that failed for this reason took effect.
 #[must_use]
 pub const fn written_of(reason: Reason) -> Written {
     match reason {
@@ -119,7 +119,7 @@ pub const fn written_of(reason: Reason) -> Written {
     }
 }
 
-/// Whether a call with this answer may be sent again.
+/// Whether a call that failed for this reason may be retried.
 #[must_use]
 pub const fn retry_of(reason: Reason) -> Retry {
     match reason {
@@ -160,7 +160,7 @@ pub const fn retry_of(reason: Reason) -> Retry {
     }
 }
 
-/// Which message lists what was wrong: an answer with this reason always carries it.
+/// The detail message that lists the violations. An error with this reason always includes it.
 #[must_use]
 pub const fn violations_of(reason: Reason) -> Violations {
     match code_of(reason) {
@@ -171,7 +171,7 @@ pub const fn violations_of(reason: Reason) -> Violations {
     }
 }
 
-/// The delay of RetryInfo where whoever answers knows no better; none for what is not retried.
+/// The default delay in RetryInfo, or `None` if the reason is not retried.
 #[must_use]
 pub const fn retry_after_of(reason: Reason) -> Option<Duration> {
     let delay_ms = match (retry_of(reason), reason) {
@@ -191,7 +191,7 @@ mod tests {
 
     const DOCUMENT: &str = include_str!("../../../docs/reference/errors.md");
 
-    /// The cells of the rows of the table below a heading, without its head.
+    /// The cells of the table below a heading, without its header row.
     fn table(heading: &str) -> Vec<Vec<&'static str>> {
         let (_, after) = DOCUMENT.split_once(heading).expect("the heading is there");
         let rows = after.lines().skip_while(|line| !line.starts_with('|'));
@@ -200,7 +200,7 @@ mod tests {
             .collect()
     }
 
-    /// What the document says of a reason, without the last column, which is for people.
+    /// The expected table row for a reason, without the last column, which is prose.
     fn row(reason: Reason) -> [String; 5] {
         let written = match written_of(reason) {
             Written::Nothing => "nothing",
@@ -217,11 +217,11 @@ mod tests {
         let violations = violations_of(reason);
         let name = if violations == Violations::None { "-".to_owned() } else { format!("{violations:?}") };
         let code = format!("{:?}", code_of(reason));
-        [reason.name().to_owned(), screaming(&code), written.to_owned(), retry, name]
+        [reason.name().to_owned(), upper_snake_case(&code), written.to_owned(), retry, name]
     }
 
-    /// "NotFound" as "NOT_FOUND".
-    fn screaming(name: &str) -> String {
+    /// Converts "NotFound" to "NOT_FOUND".
+    fn upper_snake_case(name: &str) -> String {
         let breaks = name.char_indices().flat_map(|(at, letter)| {
             let separator = (at > 0 && letter.is_uppercase()).then_some('_');
             separator.into_iter().chain([letter.to_ascii_uppercase()])
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn the_document_has_every_reason_as_it_is_answered() {
+    fn errors_md_matches_every_reason() {
         let documented = table("## Reasons");
         for (row_found, reason) in documented.iter().zip(Reason::ALL) {
             assert_eq!(row_found[..5], row(*reason), "{reason}");
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn every_reason_is_answered_with_exactly_the_details_of_its_row() {
+    fn every_reason_has_exactly_the_details_of_its_row() {
         for reason in Reason::ALL.iter().copied() {
             let report = ErrorReport::new(reason, "something happened");
             let status = report.clone().into_status();
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_be_sent_again_unchanged_is_what_the_shipped_retry_policies_send_again() {
+    fn unavailable_and_unknown_outcomes_are_retryable() {
         for reason in Reason::ALL.iter().copied() {
             if code_of(reason) == Code::Unavailable {
                 assert_ne!(retry_of(reason), Retry::No, "{reason}: UNAVAILABLE is always safe to retry");

@@ -1,4 +1,4 @@
-//! One error as both ends see it: built by servers, read back by clients.
+//! A structured error, which servers encode and clients decode.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -15,8 +15,8 @@ use crate::metadata;
 
 /// Domain of every ErrorInfo.
 pub const DOMAIN: &str = "muniment";
-/// Violations that one error lists, at most. This bound and those below keep a status under 8 KiB, beyond which
-/// grpc-java by default refuses the answer as a whole; a test holds them to it.
+/// The most violations that one error lists. This limit and those below keep a status under 8 KiB, above
+/// which grpc-java by default rejects the whole response. A test checks the total.
 const VIOLATIONS_MAX: usize = 8;
 /// Bytes of the message, at most.
 const MESSAGE_BYTES_MAX: usize = 384;
@@ -27,49 +27,49 @@ const TEXT_BYTES_MAX: usize = 264;
 /// Bytes of the list of malformed records, at most.
 const MALFORMED_BYTES_MAX: usize = 1_024;
 
-/// One thing that was wrong: a field of the request, a condition of the ledger's state, or whose limit was reached.
+/// One violation: an invalid request field, a failed precondition, or an exceeded limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// What it concerns: a field's path (`records[3].blind`), or a subject.
+    /// A field's path (`records[3].blind`), or another subject of the violation.
     pub subject: String,
     /// What is wrong, and what to do. Never personal data.
     pub description: String,
 }
 
-/// Why a call, or one record of it, was not carried out: reason and details, as `docs/reference/errors.md` has them.
+/// Why a call, or one of its records, failed. `docs/reference/errors.md` lists the reasons and details.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ErrorReport {
     /// The reason; it decides the gRPC code and which details are attached.
     pub reason: Reason,
-    /// For people: what happened and what to do. Never personal data.
+    /// A human-readable description of the error and its remedy. Never personal data.
     pub message: String,
-    /// Values by the keys of [`metadata`].
+    /// Values under the keys in [`metadata`].
     pub metadata: BTreeMap<String, String>,
-    /// What was wrong.
+    /// The violations.
     pub violations: Vec<Violation>,
-    /// When a retry may fare better; none for what is not retried.
+    /// How long to wait before a retry, or `None` if the reason is not retried.
     pub retry_after: Option<Duration>,
 }
 
-/// Why a status is no [`ErrorReport`].
+/// Why a status could not be decoded as an [`ErrorReport`].
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Unreported {
-    /// Not answered by a member: a proxy, the library or the network did, with this code.
+    /// The status came from a proxy, the gRPC library or the network, not from a member.
     #[error("{code:?} without Muniment error details: {message}")]
     Bare {
         /// The code.
         code: Code,
-        /// What it says.
+        /// The status message.
         message: String,
     },
-    /// A reason of a newer build.
+    /// The reason is unknown to this build, so it comes from a newer one.
     #[error("reason {reason} ({code:?}) is unknown to this build: {message}")]
     UnknownReason {
         /// The reason's name.
         reason: String,
         /// The code.
         code: Code,
-        /// What it says.
+        /// The status message.
         message: String,
     },
     /// Details that can't be read, or more than one ErrorInfo.
@@ -78,7 +78,7 @@ pub enum Unreported {
 }
 
 impl ErrorReport {
-    /// An error; the delay of a retry is that of the reason's row.
+    /// Creates an error with the reason's default retry delay.
     #[must_use]
     pub fn new(reason: Reason, message: impl Into<String>) -> Self {
         Self {
@@ -90,21 +90,21 @@ impl ErrorReport {
         }
     }
 
-    /// With a value by one of the keys of [`metadata`].
+    /// Adds a value under one of the keys in [`metadata`].
     #[must_use]
     pub fn with(mut self, key: &str, value: impl Display) -> Self {
         self.metadata.insert(key.to_owned(), value.to_string());
         self
     }
 
-    /// With one thing more that was wrong.
+    /// Adds a violation.
     #[must_use]
     pub fn violating(mut self, subject: impl Into<String>, description: impl Into<String>) -> Self {
         self.violations.push(Violation { subject: subject.into(), description: description.into() });
         self
     }
 
-    /// With a better delay for a retry; nothing changes where the reason is not retried.
+    /// Overrides the retry delay. Has no effect if the reason is not retried.
     #[must_use]
     pub fn retrying_after(mut self, delay: Duration) -> Self {
         self.retry_after = self.retry_after.map(|_| delay);
@@ -117,38 +117,38 @@ impl ErrorReport {
         code_of(self.reason)
     }
 
-    /// The number that the metadata have by this key.
+    /// The metadata value under this key, as a number.
     #[must_use]
     pub fn number(&self, key: &str) -> Option<u64> {
         self.metadata.get(key)?.parse().ok()
     }
 
-    /// The leaf that was written all the same (REQUEST_ID_REUSED).
+    /// The leaf that was written despite the error (REQUEST_ID_REUSED).
     #[must_use]
     pub fn leaf(&self) -> Option<LeafIndex> {
         self.number(metadata::LEAF_INDEX).map(LeafIndex)
     }
 
-    /// The status of a call, within the 8 KiB that clients take.
+    /// Encodes the error as a call's status, within the 8 KiB that clients accept.
     #[must_use]
     pub fn into_status(self) -> tonic::Status {
         let details = self.details();
-        tonic::Status::with_error_details(self.code(), cut(&self.message, MESSAGE_BYTES_MAX), details)
+        tonic::Status::with_error_details(self.code(), truncate(&self.message, MESSAGE_BYTES_MAX), details)
     }
 
-    /// The status of one record of a call.
+    /// Encodes the error as the status of one record of a call.
     #[must_use]
     pub fn into_rpc_status(self) -> tonic_types::Status {
-        let (code, message) = (i32::from(self.code()), cut(&self.message, MESSAGE_BYTES_MAX));
+        let (code, message) = (i32::from(self.code()), truncate(&self.message, MESSAGE_BYTES_MAX));
         let encoded = self.into_status();
         let details = tonic_types::Status::decode(encoded.details()).map(|status| status.details);
         tonic_types::Status { code, message, details: details.unwrap_or_default() }
     }
 
-    /// Reads the status of a call.
+    /// Decodes the status of a call.
     ///
     /// # Errors
-    /// [`Unreported`] if no member's error is in it.
+    /// [`Unreported`] if the status does not contain a member's error.
     pub fn from_status(status: &tonic::Status) -> Result<Self, Unreported> {
         let details = tonic_types::Status::decode(status.details());
         let details = details.map_err(|error| Unreported::Malformed(error.to_string()))?.details;
@@ -156,10 +156,10 @@ impl ErrorReport {
         Self::from_rpc_status(&tonic_types::Status { code, message, details })
     }
 
-    /// Reads the status of one record of a call.
+    /// Decodes the status of one record of a call.
     ///
     /// # Errors
-    /// [`Unreported`] if no member's error is in it.
+    /// [`Unreported`] if the status does not contain a member's error.
     pub fn from_rpc_status(status: &tonic_types::Status) -> Result<Self, Unreported> {
         let details = status.check_error_details_vec();
         let details = details.map_err(|error| Unreported::Malformed(error.to_string()))?;
@@ -177,15 +177,15 @@ impl ErrorReport {
         };
         let metadata = info.metadata.iter().map(|(key, value)| (key.clone(), value.clone())).collect();
         let mut report = Self { reason, message, metadata, violations: Vec::new(), retry_after: None };
-        details.into_iter().for_each(|detail| report.take(detail));
+        details.into_iter().for_each(|detail| report.add_detail(detail));
         Ok(report)
     }
 
-    /// Reads the status of a *write*: what came from no member, and may therefore have happened or not, is
-    /// OUTCOME_UNKNOWN.
+    /// Decodes the status of a write. A transport failure becomes OUTCOME_UNKNOWN, because the write may have
+    /// happened.
     ///
     /// # Errors
-    /// [`Unreported`] for other bare codes (UNIMPLEMENTED, say) and for reasons of a newer build.
+    /// [`Unreported`] for other bare codes, such as UNIMPLEMENTED, and for reasons of a newer build.
     pub fn of_write(status: &tonic::Status) -> Result<Self, Unreported> {
         match Self::from_status(status) {
             Err(Unreported::Bare {
@@ -196,7 +196,7 @@ impl ErrorReport {
         }
     }
 
-    fn take(&mut self, detail: ErrorDetail) {
+    fn add_detail(&mut self, detail: ErrorDetail) {
         let violation = |subject, description| Violation { subject, description };
         match detail {
             ErrorDetail::RetryInfo(info) => self.retry_after = info.retry_delay,
@@ -220,7 +220,7 @@ impl ErrorReport {
         let omitted = self.violations.len().saturating_sub(VIOLATIONS_MAX);
         let metadata = self.metadata.iter().map(|(key, value)| {
             let limit = if key == metadata::MALFORMED { MALFORMED_BYTES_MAX } else { TEXT_BYTES_MAX };
-            (key.clone(), cut(value, limit))
+            (key.clone(), truncate(value, limit))
         });
         let omitted = (omitted > 0).then(|| (metadata::OMITTED.to_owned(), omitted.to_string()));
         let metadata: BTreeMap<String, String> = metadata.chain(omitted).collect();
@@ -235,7 +235,8 @@ impl ErrorReport {
         let unnamed = [Violation { subject: "request".to_owned(), description: self.message.clone() }];
         let violations = if self.violations.is_empty() { &unnamed[..] } else { &self.violations };
         for Violation { subject, description } in violations.iter().take(VIOLATIONS_MAX) {
-            let (subject, description) = (cut(subject, SUBJECT_BYTES_MAX), cut(description, TEXT_BYTES_MAX));
+            let (subject, description) =
+                (truncate(subject, SUBJECT_BYTES_MAX), truncate(description, TEXT_BYTES_MAX));
             match violations_of(self.reason) {
                 Violations::None => {}
                 Violations::BadRequest => {
@@ -265,8 +266,8 @@ pub fn status(reason: Reason, message: impl Into<String>) -> tonic::Status {
     ErrorReport::new(reason, message).into_status()
 }
 
-/// At most so many bytes of a text, whole characters.
-fn cut(text: &str, bytes: usize) -> String {
+/// Truncates a text to at most `bytes` bytes, at a character boundary.
+fn truncate(text: &str, bytes: usize) -> String {
     if text.len() <= bytes {
         return text.to_owned();
     }
@@ -281,7 +282,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_report_survives_a_call_s_status_and_a_record_s() {
+    fn a_report_round_trips_as_call_status_and_record_status() {
         let report = ErrorReport::new(Reason::RateLimited, "bureau 2 is over 500 records/s")
             .with(metadata::LIMIT, 500)
             .violating("bureau 2", "over 500 records/s")
@@ -296,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn the_largest_status_fits_what_clients_take() {
+    fn the_largest_status_fits_in_8_kib() {
         let long = "x".repeat(2_000);
         let filled = metadata::ALL.iter().filter(|key| **key != metadata::OMITTED);
         let report = filled.fold(ErrorReport::new(Reason::RecordTooLarge, &long), |report, key| match *key {
@@ -311,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_member_said_is_not_taken_for_a_member_s_word() {
+    fn a_bare_or_foreign_status_is_not_decoded_as_a_report() {
         let bare = |code| tonic::Status::new(code, "upstream connect error");
         let unknown_outcome = [Code::Unavailable, Code::DeadlineExceeded, Code::Cancelled, Code::Unknown];
         for code in unknown_outcome {
@@ -346,9 +347,9 @@ mod tests {
 
     #[test]
     fn texts_are_cut_between_characters() {
-        assert_eq!(cut("short", 5), "short");
-        assert_eq!(cut("longer", 5), "lo...");
-        assert_eq!(cut("存证存证", 8), "存...");
+        assert_eq!(truncate("short", 5), "short");
+        assert_eq!(truncate("longer", 5), "lo...");
+        assert_eq!(truncate("存证存证", 8), "存...");
         let status =
             pb::Status::decode(ErrorReport::new(Reason::Internal, "存".repeat(900)).into_status().details());
         assert!(status.expect("own details are read").message.len() <= MESSAGE_BYTES_MAX);

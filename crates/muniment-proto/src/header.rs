@@ -1,4 +1,4 @@
-//! The header of every answer, and how fresh a read must be.
+//! The header of every response, and the freshness of reads.
 
 use std::time::Duration;
 
@@ -9,29 +9,30 @@ use crate::field_error::FieldError;
 use crate::identifiers::{ledger_id, node_id};
 use crate::v1;
 
-/// Who answered, and how far that node was.
+/// Identifies the responding node and its progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Header {
     /// The ledger.
     pub ledger_id: LedgerId,
-    /// The node that answered.
+    /// The responding node.
     pub node_id: NodeId,
-    /// Raft's term, as that node knows it.
+    /// The node's current Raft term.
     pub raft_term: RaftTerm,
-    /// Leaves that it has applied; of a read, the size that the answer reflects.
+    /// The number of leaves that the node has applied. For a read, it is the tree size that the response
+    /// reflects.
     pub size: TreeSize,
-    /// Size of the newest checkpoint that q bureaus cosigned, as far as it knows; 0 = none.
+    /// Size of the latest checkpoint that the node knows q bureaus to have cosigned, or 0 if there is none.
     pub cosigned_size: TreeSize,
-    /// Who leads, as far as it knows.
+    /// The leader, if the node knows of one.
     pub leader: Option<Leader>,
 }
 
-/// Where the leader is.
+/// The leader's ID and address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leader {
-    /// Its node id.
+    /// Its node ID.
     pub node_id: NodeId,
-    /// Where services reach it, `host:port`.
+    /// Its address for clients, as `host:port`.
     pub client_address: String,
 }
 
@@ -74,12 +75,12 @@ impl TryFrom<Option<v1::ResponseHeader>> for Header {
 /// How fresh a read must be.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Freshness {
-    /// As fresh as the newest write that was answered before the read began.
+    /// The read reflects every write that was acknowledged before it began.
     #[default]
     Linearizable,
-    /// The asked node's own copy.
+    /// The node may serve the read from its own copy.
     StaleOk {
-        /// How long ago, at most, it last knew that copy to be current; none = any.
+        /// The maximum time since the node last knew its copy to be current. `None` means no limit.
         max_lag: Option<Duration>,
     },
 }
@@ -92,7 +93,7 @@ impl From<Option<v1::StaleOk>> for Freshness {
 }
 
 impl From<Freshness> for Option<v1::StaleOk> {
-    /// A lag below a millisecond is one: 0 would be any.
+    /// Rounds a lag below a millisecond up to one, because 0 would mean no limit.
     fn from(freshness: Freshness) -> Self {
         let Freshness::StaleOk { max_lag } = freshness else { return None };
         let ms = |lag: Duration| u64::try_from(lag.as_millis()).unwrap_or(u64::MAX).max(1);
@@ -105,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_header_survives_the_wire_and_a_broken_one_does_not() {
+    fn a_header_round_trips_and_a_malformed_one_is_refused() {
         let leader = Some(Leader { node_id: NodeId(2), client_address: "bozhou.example:7443".to_owned() });
         let header = Header {
             ledger_id: LedgerId([9; 32]),
@@ -132,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn freshness_survives_the_wire() {
+    fn freshness_round_trips() {
         let lags = [None, Some(Duration::from_millis(1)), Some(Duration::from_secs(5))];
         let stale = lags.map(|max_lag| Freshness::StaleOk { max_lag });
         for freshness in stale.into_iter().chain([Freshness::Linearizable]) {

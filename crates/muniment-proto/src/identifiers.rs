@@ -1,4 +1,4 @@
-//! Identifiers, digests and numbers that have a length or a bound on the wire.
+//! Checks the lengths and bounds of identifiers, digests and numbers in received messages.
 
 use std::ops::Range;
 
@@ -7,10 +7,10 @@ use muniment_core::{Blind, BureauNumber, Hash, LeafIndex, LedgerId, NodeId, Reas
 
 use crate::field_error::FieldError;
 
-/// The request id of a write.
+/// The request ID of a write.
 ///
 /// # Errors
-/// REQUEST_ID_REQUIRED if it is empty or no UUIDv7, INVALID_REQUEST if it is of another length.
+/// REQUEST_ID_REQUIRED if it is empty or not a UUIDv7. INVALID_REQUEST if it has the wrong length.
 pub fn request_id(field: &str, bytes: &[u8]) -> Result<RequestId, FieldError> {
     let required = "is not a UUIDv7: generate one for each submission, and keep it for retries";
     if bytes.is_empty() {
@@ -51,7 +51,7 @@ pub fn path(field: &str, path: &[Bytes], most: usize) -> Result<Vec<Hash>, Field
     numbered.map(|(index, bytes)| hash(&format!("{field}[{index}]"), bytes)).collect()
 }
 
-/// A path as messages have it.
+/// Converts a path to its protobuf form.
 #[must_use]
 pub fn path_bytes(path: &[Hash]) -> Vec<Bytes> {
     path.iter().map(|hash| Bytes::copy_from_slice(&hash.0)).collect()
@@ -81,7 +81,8 @@ pub fn submitter(field: &str, number: u32) -> Result<BureauNumber, FieldError> {
     if number == 0 { Err(FieldError::missing(field)) } else { Ok(BureauNumber(number)) }
 }
 
-/// The leaves `[from, until)` of a tree of `size` leaves; an `until` of 0, or beyond the tree, is its size.
+/// The leaves `[from, until)` of a tree of `size` leaves. An `until` of 0, or beyond the tree, means the
+/// tree's size.
 ///
 /// # Errors
 /// INVALID_REQUEST if `until` is given and not after `from`.
@@ -93,7 +94,7 @@ pub fn leaf_range(from: u64, until: u64, size: TreeSize) -> Result<Range<LeafInd
     Ok(LeafIndex(from.min(until))..LeafIndex(until))
 }
 
-/// Exactly so many bytes.
+/// Converts a slice that must have exactly `N` bytes.
 pub(crate) fn array<const N: usize>(field: &str, bytes: &[u8]) -> Result<[u8; N], FieldError> {
     bytes.try_into().map_err(|_| FieldError::length(field, N, bytes.len()))
 }

@@ -1,13 +1,14 @@
-//! The wire: Muniment's gRPC services as generated from `proto/`, and the checked conversions between their messages and
+//! Muniment's gRPC services, generated from `proto/`, and the checked conversions between their messages and
 //! `muniment_core`'s types.
 //!
-//! Owns: generated clients and servers, the descriptors for reflection, conversions, the mapping of error reasons to gRPC
-//! codes and details.
+//! Owns: the generated clients and servers, the descriptors for reflection, the conversions, and the mapping
+//! of error reasons to gRPC codes and details.
 //!
-//! Promises: what comes from the wire is an error with a field's name or a value within bounds; each
-//! [`muniment_core::Reason`] has one gRPC code; records and evidence are `muniment_core::v1`'s messages, not copies.
+//! Guarantees: converting a received message gives a value within bounds, or an error that names the field.
+//! Each [`muniment_core::Reason`] has one gRPC code. Records and evidence are `muniment_core::v1`'s messages,
+//! not copies.
 //!
-//! Must never: hold logic, open a connection, or know Raft.
+//! Must never: contain business logic, open a connection, or depend on Raft.
 
 pub mod bounds;
 pub mod error_code;
@@ -51,7 +52,7 @@ pub mod admin {
 
 /// Package `muniment.peer`.
 pub mod peer {
-    /// Package `muniment.peer.v1`: what nodes say to each other.
+    /// Package `muniment.peer.v1`: the services between nodes.
     #[expect(
         clippy::allow_attributes_without_reason,
         clippy::missing_errors_doc,
@@ -63,8 +64,8 @@ pub mod peer {
     }
 }
 
-/// Encoded `google.protobuf.FileDescriptorSet` of all services and what they import: for reflection. The descriptors of
-/// error details are `tonic_types::pb::FILE_DESCRIPTOR_SET`.
+/// Encoded `google.protobuf.FileDescriptorSet` of all services and what they import: for reflection. The
+/// descriptors of error details are `tonic_types::pb::FILE_DESCRIPTOR_SET`.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/muniment.descriptors"));
 
 pub use error_code::code_of;

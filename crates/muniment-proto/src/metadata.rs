@@ -1,4 +1,4 @@
-//! Keys of the metadata of google.rpc.ErrorInfo. `docs/reference/errors.md` lists them; a test holds the two together.
+//! The metadata keys of google.rpc.ErrorInfo. A test checks them against `docs/reference/errors.md`.
 
 /// Declares the table of keys.
 macro_rules! keys {
@@ -11,13 +11,13 @@ macro_rules! keys {
 }
 
 keys! {
-    /// Leaf that was written all the same.
+    /// The leaf that was written despite the error.
     LEAF_INDEX "leaf_index",
     /// Position, in a `SubmitStream` call, of the item that ended it.
     POSITION "position",
-    /// The limit that was passed, in the unit that the message names.
+    /// The limit that was exceeded, in the unit that the message names.
     LIMIT "limit",
-    /// What was found instead.
+    /// The actual value.
     FOUND "found",
     /// Indexes of all malformed records of a batch, as ranges: "0,4-7".
     MALFORMED "malformed",
@@ -27,11 +27,11 @@ keys! {
     CLIENT_TIME_MS "client_time_ms",
     /// The ledger's time, milliseconds since 1970 UTC.
     LEDGER_TIME_MS "ledger_time_ms",
-    /// Node id of the leader, as far as known.
+    /// Node ID of the leader, if known.
     LEADER_NODE_ID "leader_node_id",
-    /// Where services reach the leader, `host:port`.
+    /// The leader's address for clients, as `host:port`.
     LEADER_ADDRESS "leader_address",
-    /// Leaves of the tree that the asked node has applied.
+    /// The number of leaves that the responding node has applied.
     TREE_SIZE "tree_size",
     /// Leaf from which to resume.
     NEXT_LEAF "next_leaf",

@@ -8,19 +8,19 @@ use crate::field_error::FieldError;
 use crate::identifiers::{hash, path, path_bytes};
 use crate::v1;
 
-/// Hashes of an inclusion path in a tree of at most 2^62 leaves.
+/// The most hashes of an inclusion path, in a tree of at most 2^62 leaves.
 const INCLUSION_PATH_MAX: usize = 62;
-/// Hashes of a consistency path between such trees: one more on each level, and the first.
+/// The most hashes of a consistency path between such trees: two for each level, plus the first.
 const CONSISTENCY_PATH_MAX: usize = 2 * INCLUSION_PATH_MAX + 1;
-/// Hashes that prove a page of 2,048 leaves in such a tree.
+/// The most hashes in the multiproof of a page of 2,048 leaves.
 const PAGE_HASHES_MAX: usize = 2_048 * INCLUSION_PATH_MAX;
 
-/// A leaf's path in the tree of some size. Nothing is verified: see `muniment_core::tree::TreeAt::verify_inclusion`.
+/// An unverified inclusion proof. See `muniment_core::tree::TreeAt::verify_inclusion`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InclusionProof {
     /// The leaf.
     pub leaf: LeafIndex,
-    /// Leaves of the tree: more than the leaf's index.
+    /// The tree size, which is greater than the leaf's index.
     pub size: TreeSize,
     /// The leaf's hash.
     pub leaf_hash: Hash,
@@ -28,8 +28,7 @@ pub struct InclusionProof {
     pub path: Vec<Hash>,
 }
 
-/// What shows that one tree begins with another. Nothing is verified: see
-/// `muniment_core::tree::TreeAt::verify_consistency`.
+/// An unverified consistency proof. See `muniment_core::tree::TreeAt::verify_consistency`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsistencyProof {
     /// The smaller size, from 1.
@@ -40,7 +39,7 @@ pub struct ConsistencyProof {
     pub path: Vec<Hash>,
 }
 
-/// What shows that the records of a page are in the tree of a checkpoint. Nothing is verified.
+/// An unverified proof that the records of a page are in a checkpoint's tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PageProof {
     /// The checkpoint.
@@ -96,7 +95,7 @@ impl TryFrom<v1::InclusionProof> for InclusionProof {
 }
 
 impl ConsistencyProof {
-    /// The answer that carries it.
+    /// Wraps the proof in a response.
     #[must_use]
     pub fn into_response(self, header: v1::ResponseHeader) -> v1::GetConsistencyProofResponse {
         v1::GetConsistencyProofResponse {
@@ -111,12 +110,12 @@ impl ConsistencyProof {
 impl TryFrom<&v1::GetConsistencyProofResponse> for ConsistencyProof {
     type Error = FieldError;
 
-    fn try_from(answer: &v1::GetConsistencyProofResponse) -> Result<Self, FieldError> {
-        let (from, to) = (TreeSize(answer.from_size), TreeSize(answer.to_size));
+    fn try_from(response: &v1::GetConsistencyProofResponse) -> Result<Self, FieldError> {
+        let (from, to) = (TreeSize(response.from_size), TreeSize(response.to_size));
         if from.0 == 0 || from > to {
             return Err(FieldError::invalid("from_size", "must be between 1 and to_size"));
         }
-        Ok(Self { from, to, path: path("path", &answer.path, CONSISTENCY_PATH_MAX)? })
+        Ok(Self { from, to, path: path("path", &response.path, CONSISTENCY_PATH_MAX)? })
     }
 }
 
@@ -125,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn proofs_survive_the_wire_and_impossible_ones_are_refused() {
+    fn proofs_round_trip_and_impossible_ones_are_refused() {
         let hashes = vec![Hash([2; 32]), Hash([3; 32])];
         let (leaf, size) = (LeafIndex(1), TreeSize(3));
         let proof = InclusionProof { leaf, size, leaf_hash: Hash([1; 32]), path: hashes.clone() };

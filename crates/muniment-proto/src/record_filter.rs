@@ -1,4 +1,4 @@
-//! Which records a read is about: names, filters, pages.
+//! How a read selects records: names, filters and pages.
 
 use std::ops::Range;
 
@@ -13,18 +13,18 @@ use crate::v1;
 use crate::v1::get_record_request::Name;
 use crate::verdict::kind;
 
-/// Records of a page where the request does not say.
+/// The page size if the request sets none.
 pub const PAGE_SIZE_DEFAULT: usize = 100;
-/// Records of a page, at most.
+/// The largest page size.
 pub const PAGE_SIZE_MAX: usize = 1_000;
-/// Kinds of a filter, at most.
+/// The most kinds in a filter.
 const KINDS_MAX: usize = 64;
 /// Bytes of a page token's content: version, pinned size, next leaf, digest of the arguments.
 const TOKEN_LENGTH: usize = 1 + 8 + 8 + 16;
 /// Version of that content.
 const TOKEN_VERSION: u8 = 1;
 
-/// How a record is named.
+/// Identifies one record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RecordName {
     /// By its leaf.
@@ -37,7 +37,7 @@ pub enum RecordName {
         submitter: BureauNumber,
         /// The request id.
         request_id: RequestId,
-        /// The record's position in it, from 0.
+        /// The record's position in the submission, from 0.
         position: u32,
     },
 }
@@ -59,16 +59,16 @@ impl TryFrom<Option<Name>> for RecordName {
     }
 }
 
-/// Which leaves a scan answers: all conditions hold.
+/// Selects the leaves that meet all conditions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordFilter {
-    /// The submitter, 0 = the ledger itself; none = any.
+    /// The submitter, where 0 is the ledger itself. `None` matches any.
     pub submitter: Option<BureauNumber>,
-    /// Kinds, ascending, each once; none = any.
+    /// Kinds, strictly ascending. If empty, any kind matches.
     pub kinds: Vec<Kind>,
-    /// Bits of the verdict of which one must be raised; 0 = any verdict.
+    /// Matches if the verdict has at least one of these bits. 0 matches any verdict.
     pub flags_any: u64,
-    /// When the ledger accepted it.
+    /// The period in which the ledger accepted the record.
     pub accepted_at: Range<UnixMillis>,
 }
 
@@ -113,12 +113,13 @@ impl TryFrom<Option<v1::RecordFilter>> for RecordFilter {
 ///
 /// # Errors
 /// INVALID_REQUEST if it is negative.
-pub fn page_size(asked: i32) -> Result<usize, FieldError> {
-    let asked = usize::try_from(asked).map_err(|_| FieldError::invalid("page_size", "is negative"))?;
-    Ok(if asked == 0 { PAGE_SIZE_DEFAULT } else { asked.min(PAGE_SIZE_MAX) })
+pub fn page_size(requested: i32) -> Result<usize, FieldError> {
+    let requested =
+        usize::try_from(requested).map_err(|_| FieldError::invalid("page_size", "is negative"))?;
+    Ok(if requested == 0 { PAGE_SIZE_DEFAULT } else { requested.min(PAGE_SIZE_MAX) })
 }
 
-/// Where the next page begins. Any member takes it; it does not expire and gives no right to anything.
+/// The start of the next page. Any member accepts the token. It does not expire and grants no access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PageToken {
     /// Tree size that all pages reflect.
@@ -139,10 +140,10 @@ impl PageToken {
         URL_SAFE_NO_PAD.encode(bytes)
     }
 
-    /// The token of a request; none on its first page.
+    /// Decodes a request's token. Returns `None` for the first page.
     ///
     /// # Errors
-    /// INVALID_REQUEST if it is none of ours, or was made for other arguments.
+    /// INVALID_REQUEST if the token is malformed, or was issued for other arguments.
     pub fn of(request: &v1::ListRecordsRequest) -> Result<Option<Self>, FieldError> {
         let field = "page_token";
         if request.page_token.is_empty() {
@@ -172,7 +173,7 @@ impl PageToken {
     }
 }
 
-/// Digest of what may not change between pages.
+/// Digest of the request fields that may not change between pages.
 fn arguments_digest(request: &v1::ListRecordsRequest) -> [u8; 16] {
     let mut arguments = request.clone();
     arguments.page_size = 0;
@@ -237,8 +238,8 @@ mod tests {
     #[test]
     fn page_sizes_have_a_default_and_a_bound() {
         let cases = [(0, 100), (1, 1), (1_000, 1_000), (1_001, 1_000), (i32::MAX, 1_000)];
-        for (asked, given) in cases {
-            assert_eq!(page_size(asked), Ok(given), "{asked}");
+        for (requested, given) in cases {
+            assert_eq!(page_size(requested), Ok(given), "{requested}");
         }
         assert!(page_size(-1).is_err());
     }
@@ -265,7 +266,7 @@ mod tests {
             change(&mut other);
             assert_eq!(PageToken::of(&other).expect_err("it is another request").field, "page_token");
         }
-        // Every single changed byte is refused, or is another position.
+        // A token with any one byte changed is refused, or decodes to another position.
         for position in 0..page_token.len() {
             let mut bytes = page_token.clone().into_bytes();
             bytes[position] = if bytes[position] == b'A' { b'B' } else { b'A' };

@@ -1,4 +1,4 @@
-//! Between whom a message of the peer service goes.
+//! The sender and addressee of a peer message.
 
 use bytes::Bytes;
 use muniment_core::{LedgerId, NodeId, Reason};
@@ -7,24 +7,24 @@ use crate::field_error::FieldError;
 use crate::identifiers::{ledger_id, node_id};
 use crate::peer::v1;
 
-/// The ends of one message, and the ledger that it is about.
+/// The sender, addressee and ledger of one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Route {
     /// The ledger.
     pub ledger_id: LedgerId,
-    /// Who sends.
+    /// The sender.
     pub from: NodeId,
-    /// Who is meant.
+    /// The addressee.
     pub to: NodeId,
 }
 
 impl Route {
-    /// Checks that the message is for this node of this ledger. Whether the certificate speaks for `from` is the
-    /// caller's to check.
+    /// Checks that the message is for this node of this ledger. The caller must check that the certificate
+    /// belongs to the bureau of `from`.
     ///
     /// # Errors
     /// LEDGER_ID_MISMATCH, NOT_PERMITTED.
-    pub fn insist_on(&self, ledger: &LedgerId, me: NodeId) -> Result<(), FieldError> {
+    pub fn check_addressee(&self, ledger: &LedgerId, me: NodeId) -> Result<(), FieldError> {
         if self.ledger_id != *ledger {
             let detail = format!("names ledger {}; this node belongs to {ledger}", self.ledger_id);
             return Err(FieldError::new(Reason::LedgerIdMismatch, "route.ledger_id", detail));
@@ -70,18 +70,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_route_survives_the_wire_and_holds_for_its_addressee_only() {
+    fn a_route_round_trips_and_is_valid_only_at_its_addressee() {
         let ledger = LedgerId([7; 32]);
         let route = Route { ledger_id: ledger, from: NodeId(1), to: NodeId(2) };
         assert_eq!(Route::try_from(Some(v1::Route::from(route))), Ok(route));
         assert_eq!(Route::try_from(None).expect_err("it is missing").field, "route");
         let nobody = v1::Route { from_node_id: 0, ..route.into() };
         assert_eq!(Route::try_from(Some(nobody)).expect_err("ids are from 1").field, "route.from_node_id");
-        assert_eq!(route.insist_on(&ledger, NodeId(2)), Ok(()));
-        let reason = |ledger, me| route.insist_on(&ledger, me).map_err(|error| error.reason);
+        assert_eq!(route.check_addressee(&ledger, NodeId(2)), Ok(()));
+        let reason = |ledger, me| route.check_addressee(&ledger, me).map_err(|error| error.reason);
         assert_eq!(reason(LedgerId([8; 32]), NodeId(2)), Err(Reason::LedgerIdMismatch));
         assert_eq!(reason(ledger, NodeId(3)), Err(Reason::NotPermitted));
         let own = Route { from: NodeId(2), ..route };
-        assert!(own.insist_on(&ledger, NodeId(2)).is_err(), "a node has nothing to say to itself");
+        assert!(own.check_addressee(&ledger, NodeId(2)).is_err(), "a node has nothing to say to itself");
     }
 }

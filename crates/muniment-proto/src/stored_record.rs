@@ -1,4 +1,4 @@
-//! A leaf as reads answer it: stub, and body or digests.
+//! A leaf as reads return it: the stub, and either the body or its digests.
 
 use bytes::Bytes;
 use muniment_core::leaf::Content;
@@ -8,8 +8,8 @@ use crate::field_error::FieldError;
 use crate::identifiers::{array, blind, hash};
 use crate::v1;
 
-/// A leaf out of an answer: its parts have the right shape, and the convenience fields say what the stub says. Whether
-/// the parts belong together, and to the tree, is `muniment_core::leaf`'s to check.
+/// A leaf from a response. Its parts are well formed, and the convenience fields match the stub. Use
+/// `muniment_core::leaf` to check that the parts belong together and to the tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredRecord {
     /// The leaf.
@@ -37,14 +37,14 @@ impl v1::StoredRecord {
         }
     }
 
-    /// With the body, for those who may read it.
+    /// Adds the body, for a caller that may read it.
     #[must_use]
     pub fn with_body(mut self, blind: &Blind, record: Bytes) -> Self {
         self.content = Some(v1::NewRecord { blind: Bytes::copy_from_slice(&blind.0), record });
         self
     }
 
-    /// Without the body: pruned, or not the caller's to read.
+    /// Adds the digests instead of the body, which is pruned or which the caller may not read.
     #[must_use]
     pub fn withheld(mut self, record_digest: &Hash, terms_digest: &Hash) -> Self {
         self.withheld = true;
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn open_and_withheld_leaves_survive_the_wire() {
+    fn open_and_withheld_leaves_round_trip() {
         let open = message().with_body(&Blind([1; 16]), Bytes::from_static(b"record"));
         let read = StoredRecord::try_from(open).expect("own messages are read");
         assert_eq!(read.content, Content::Open { blind: Blind([1; 16]), record: b"record".to_vec() });

@@ -1,5 +1,5 @@
-//! Writes as they come from the wire: ids, blinds, sizes and admissions checked. Record bytes are not looked into: that
-//! is `muniment_core::record::decode`'s, and costs more.
+//! Checks the IDs, blinds, sizes and admissions of received writes. The record bytes are left to
+//! `muniment_core::record::decode`, which costs more.
 
 use bytes::Bytes;
 use muniment_core::admission::{self, Admission};
@@ -11,22 +11,23 @@ use crate::field_error::{FieldError, RequestError};
 use crate::identifiers::{blind, request_id};
 use crate::v1;
 
-/// Bytes of one request's records with what stands around each, at most: they then fit one Raft entry.
+/// The most bytes of one request's records, including their overhead, so that they fit in one Raft entry.
 pub const SUBMISSION_BYTES_MAX: usize = BATCH_BYTES_MAX - 512;
-/// What a record counts besides its bytes: blind and length.
+/// The overhead of a record: its blind and length.
 pub const RECORD_OVERHEAD: usize = 20;
-/// What a submission of its own counts: request id and count.
+/// The overhead of a submission: its request ID and count.
 pub const SUBMISSION_OVERHEAD: usize = 20;
-/// Bytes of an admission, at most: 2,048 submissions need less.
+/// The largest admission. One with 2,048 submissions is smaller.
 pub const ADMISSION_BYTES_MAX: usize = 64 * 1024;
 
-/// How far a written record has come, and what its submitter waits for.
+/// The level of assurance that a written record has reached, or that its submitter waits for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
-    /// Durable on a majority: an acknowledgement. The wire's default; client libraries ask for the other.
+    /// Durable on a majority, which is only an acknowledgement. This is the protocol's default, but the
+    /// client libraries request `Cosigned`.
     #[default]
     Committed,
-    /// Under a cosigned checkpoint: a receipt.
+    /// Covered by a cosigned checkpoint, so the record has a receipt.
     Cosigned,
 }
 
@@ -39,7 +40,8 @@ pub struct Submission {
     pub records: Vec<NewRecord>,
     /// What to wait for.
     pub wait_for: Level,
-    /// The submitter's own admission, of exactly this request id and count. Its signature and root are not checked.
+    /// The submitter's own admission, of exactly this request id and count. Its signature and root are not
+    /// checked.
     pub admission: Option<Admission>,
 }
 
@@ -50,7 +52,7 @@ pub struct StreamMessage {
     pub position: u64,
     /// 1 to 2,048 items that fit one entry.
     pub items: Vec<StreamItem>,
-    /// What to wait for; none = as the first message said.
+    /// The level to wait for. `None` keeps the first message's level.
     pub wait_for: Option<Level>,
     /// The submitter's own admission, of exactly these items. Its signature and root are not checked.
     pub admission: Option<Admission>,
@@ -66,10 +68,10 @@ pub struct StreamItem {
 }
 
 impl Level {
-    /// Reads a level: none if it is unspecified.
+    /// Decodes a level. Returns `None` if it is unspecified.
     ///
     /// # Errors
-    /// INVALID_REQUEST for a number that is no level.
+    /// INVALID_REQUEST for an unknown level.
     pub fn from_wire(field: &str, level: i32) -> Result<Option<Self>, FieldError> {
         match v1::Level::try_from(level) {
             Ok(v1::Level::Unspecified) => Ok(None),
@@ -123,9 +125,9 @@ impl TryFrom<v1::SubmitRequest> for Submission {
 impl TryFrom<v1::SubmitBatchRequest> for Submission {
     type Error = RequestError;
 
-    /// Names every record that is malformed, not only the first.
+    /// Reports every malformed record, not only the first.
     fn try_from(request: v1::SubmitBatchRequest) -> Result<Self, RequestError> {
-        insist_on_count("records", request.records.len())?;
+        check_count("records", request.records.len())?;
         let records = all("records", request.records, NewRecord::try_from)?;
         Self::checked(&request.request_id, records, request.wait_for, &request.admission)
     }
@@ -140,21 +142,22 @@ impl Submission {
     ) -> Result<Self, RequestError> {
         let request_id = request_id("request_id", id)?;
         let wait_for = Level::from_wire("wait_for", wait_for)?.unwrap_or_default();
-        insist_on_size("records", SUBMISSION_OVERHEAD + records.iter().map(weight).sum::<usize>())?;
+        check_size("records", SUBMISSION_OVERHEAD + records.iter().map(weight).sum::<usize>())?;
         let count = u32::try_from(records.len()).expect("at most 2,048 records were let in");
         let admission = admission(signed, &[admission::Submission { request_id, count }])?;
         Ok(Self { request_id, records, wait_for, admission })
     }
 }
 
-/// What a record takes of [`SUBMISSION_BYTES_MAX`].
+/// The bytes that a record counts towards [`SUBMISSION_BYTES_MAX`].
 #[must_use]
 pub fn weight(record: &NewRecord) -> usize {
     RECORD_OVERHEAD + record.bytes.len()
 }
 
-/// Whether an item of a `SubmitStream` call needs an admission of its own, so that nothing after it is appended if it
-/// is refused. Facts are never refused for being wrong, and those of a stream not for their request id.
+/// Whether an item of a `SubmitStream` call needs an admission of its own, so that nothing after it is
+/// appended if it is refused. A fact is never refused for breaking a rule, and a fact in a stream is not
+/// refused for its request ID either.
 #[must_use]
 pub fn goes_alone(record: &muniment_core::v1::Record) -> bool {
     let nature = record.body.as_ref().map(|body| Kind::of(body).row().nature);
@@ -176,12 +179,12 @@ impl TryFrom<v1::StreamItem> for StreamItem {
 impl TryFrom<v1::SubmitStreamRequest> for StreamMessage {
     type Error = RequestError;
 
-    /// Names every item that is malformed, not only the first.
+    /// Reports every malformed item, not only the first.
     fn try_from(message: v1::SubmitStreamRequest) -> Result<Self, RequestError> {
-        insist_on_count("items", message.items.len())?;
+        check_count("items", message.items.len())?;
         let items = all("items", message.items, StreamItem::try_from)?;
         let weights = items.iter().map(|item| SUBMISSION_OVERHEAD + weight(&item.record));
-        insist_on_size("items", weights.sum())?;
+        check_size("items", weights.sum())?;
         let submissions =
             items.iter().map(|item| admission::Submission { request_id: item.request_id, count: 1 });
         let admission = admission(&message.admission, &submissions.collect::<Vec<_>>())?;
@@ -190,7 +193,7 @@ impl TryFrom<v1::SubmitStreamRequest> for StreamMessage {
     }
 }
 
-/// Every value converted, or every error with its index.
+/// Converts every value, or returns every error with its index.
 fn all<W, T>(
     field: &str,
     values: Vec<W>,
@@ -206,7 +209,7 @@ fn all<W, T>(
     RequestError::of(errors).map_or(Ok(converted), Err)
 }
 
-fn insist_on_count(field: &str, found: usize) -> Result<(), FieldError> {
+fn check_count(field: &str, found: usize) -> Result<(), FieldError> {
     match found {
         0 => Err(FieldError::missing(field)),
         1..=BATCH_RECORDS_MAX => Ok(()),
@@ -214,7 +217,7 @@ fn insist_on_count(field: &str, found: usize) -> Result<(), FieldError> {
     }
 }
 
-fn insist_on_size(field: &str, found: usize) -> Result<(), FieldError> {
+fn check_size(field: &str, found: usize) -> Result<(), FieldError> {
     if found > SUBMISSION_BYTES_MAX {
         return Err(too_large(field, "bytes including per-record overhead", found, SUBMISSION_BYTES_MAX));
     }
@@ -226,7 +229,7 @@ fn too_large(field: &str, unit: &str, found: usize, limit: usize) -> FieldError 
     FieldError::new(Reason::RecordTooLarge, field, detail)
 }
 
-/// The submitter's own admission, where there is one: it must name these submissions and nothing else.
+/// Decodes the submitter's own admission, if any. It must list exactly the `expected` submissions.
 fn admission(bytes: &[u8], expected: &[admission::Submission]) -> Result<Option<Admission>, FieldError> {
     let field = "admission";
     if bytes.is_empty() {
@@ -282,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn one_record_becomes_a_submission_that_waits_as_asked() {
+    fn one_record_becomes_a_submission_with_the_requested_level() {
         let request = |wait_for| v1::SubmitRequest {
             request_id: bytes(id(1)),
             record: Some(record(3)),

@@ -1,4 +1,4 @@
-//! What became of a written record, as both ends see it.
+//! The result of submitting a record, and its conversions for servers and clients.
 
 use bytes::Bytes;
 use muniment_core::{LeafIndex, UnixMillis, Verdict};
@@ -12,38 +12,38 @@ use crate::v1::submit_result::Result as Wire;
 /// A record that is in the ledger.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubmittedRecord {
-    /// Where; none for a duplicate that was taken for one without comparing, since its sequence is older than what its
-    /// stream remembers.
+    /// The record's leaf. `None` for a stream record that was assumed to be a duplicate without a comparison,
+    /// because its sequence number is older than those that the ledger retains for the stream.
     pub place: Option<Place>,
     /// The level reached.
     pub level: Level,
-    /// Whether it was there before.
+    /// Whether the record was already in the ledger.
     pub duplicate: bool,
-    /// Text of its receipt; empty where there is none. Nothing is verified.
+    /// The unverified text of its receipt. Empty if there is none.
     pub receipt: Bytes,
 }
 
-/// A record's place in the ledger.
+/// A record's leaf, acceptance time and verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place {
     /// Its leaf.
     pub leaf: LeafIndex,
     /// When the ledger accepted it.
     pub accepted_at: UnixMillis,
-    /// What the rules found.
+    /// The flags that the rules raised.
     pub verdict: Verdict,
 }
 
-/// Why one of several results can't be used.
+/// Why one result of a batch or stream is not a submitted record.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ResultError {
-    /// The record's own error: an answer, not a broken message.
+    /// The server returned a well-formed error for this record.
     #[error("{}: {}", .0.reason, .0.message)]
     Refused(Box<ErrorReport>),
-    /// An error that can't be read.
+    /// The server returned an error that cannot be decoded.
     #[error(transparent)]
     Unreported(#[from] Unreported),
-    /// A broken message.
+    /// The result is malformed.
     #[error(transparent)]
     Field(#[from] FieldError),
 }
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn results_survive_the_wire_leaf_0_and_uncompared_duplicates_included() {
+    fn results_round_trip_including_leaf_0_and_uncompared_duplicates() {
         let receipt = Bytes::from_static(b"muniment/proof@v1 blake3\n");
         let new = SubmittedRecord { place: Some(place()), level: Level::Cosigned, duplicate: false, receipt };
         let again = SubmittedRecord { duplicate: true, level: Level::Committed, ..new.clone() };
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_result_that_says_nothing_or_contradicts_itself_is_refused() {
+    fn an_empty_or_contradictory_result_is_refused() {
         let record = SubmittedRecord {
             place: Some(place()),
             level: Level::Committed,

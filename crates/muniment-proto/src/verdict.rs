@@ -1,4 +1,4 @@
-//! Kinds, flags and verdicts: `muniment_core`'s tables in the schema's enumerations.
+//! Converts kinds, flags and verdicts between `muniment_core`'s types and the schema's.
 
 use muniment_core::{Flag, Kind, Verdict};
 
@@ -6,7 +6,7 @@ use crate::field_error::FieldError;
 use crate::v1;
 
 impl From<Flag> for v1::Flag {
-    /// The flag's bit and one: 0 is kept for "unspecified".
+    /// The flag's bit plus one, because 0 means "unspecified".
     fn from(flag: Flag) -> Self {
         Self::try_from(i32::from(flag.bit()) + 1).unwrap_or(Self::Unspecified)
     }
@@ -22,7 +22,8 @@ impl From<Verdict> for v1::Verdict {
 impl TryFrom<&v1::Verdict> for Verdict {
     type Error = FieldError;
 
-    /// The bits; flags that contradict them are refused, flags that a server did not know may be missing.
+    /// Uses the bits. A listed flag that is not among them is an error. A flag that the server did not know
+    /// may be missing from the list.
     fn try_from(verdict: &v1::Verdict) -> Result<Self, FieldError> {
         let bit = |flag: &i32| u32::try_from(*flag).ok()?.checked_sub(1).filter(|bit| *bit < 64);
         let named = |flag: &i32| bit(flag).is_some_and(|bit| verdict.bits & (1 << bit) != 0);
@@ -40,10 +41,10 @@ impl From<Kind> for v1::Kind {
     }
 }
 
-/// A kind that a request names.
+/// Decodes a kind in a request.
 ///
 /// # Errors
-/// INVALID_REQUEST for a number that is no kind of this build.
+/// INVALID_REQUEST for a kind that this build does not know.
 pub fn kind(field: &str, number: i32) -> Result<Kind, FieldError> {
     let kind = u8::try_from(number).ok().and_then(Kind::from_number);
     kind.ok_or_else(|| FieldError::invalid(field, "is not a kind that this build supports"))
@@ -79,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn a_verdict_survives_with_bits_that_nobody_knows() {
+    fn a_verdict_with_unknown_bits_round_trips() {
         let verdict = Verdict(Verdict::NONE.with(Flag::A03).with(Flag::X01).0 | 1 << 40);
         let message = v1::Verdict::from(verdict);
         assert_eq!(message.flags, [i32::from(v1::Flag::A03), i32::from(v1::Flag::X01)]);

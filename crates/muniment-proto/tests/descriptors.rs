@@ -1,4 +1,4 @@
-//! What reflection hands out is the whole schema, with its comments, and what the server registers beside it adds up.
+//! Tests that the descriptors for reflection contain the whole schema, with its imports and comments.
 
 use std::collections::BTreeSet;
 
@@ -67,7 +67,7 @@ fn the_services_have_the_methods_that_a_server_implements() {
 }
 
 #[test]
-fn every_answer_of_a_public_service_has_the_header_as_its_first_field() {
+fn every_public_response_has_the_header_as_its_first_field() {
     for file in files().iter().filter(|file| matches!(file.package(), "muniment.v1" | "muniment.admin.v1")) {
         for message in file.message_type.iter().filter(|message| message.name().ends_with("Response")) {
             let first = message.field.iter().find(|field| field.number() == 1).expect("it has a field");
@@ -78,7 +78,7 @@ fn every_answer_of_a_public_service_has_the_header_as_its_first_field() {
 }
 
 #[test]
-fn comments_travel_with_the_schema_so_that_reflection_explains_it() {
+fn the_descriptors_include_comments() {
     let files = files();
     let service = files.iter().find(|file| file.name() == "muniment/v1/ledger_service.proto");
     let source = service.expect("it is there").source_code_info.as_ref().expect("comments were kept");

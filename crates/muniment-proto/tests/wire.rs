@@ -1,4 +1,4 @@
-//! A real server and a real client over a socket: messages, and errors with all their details.
+//! Sends messages and detailed errors between a real server and client over a socket.
 
 use std::net::SocketAddr;
 
@@ -16,7 +16,7 @@ use tonic::{Request, Response, Status};
 const LEDGER: LedgerId = LedgerId([7; 32]);
 const ME: NodeId = NodeId(2);
 
-/// Answers what it is asked, or as much of an error as there can be.
+/// Echoes the payload, or returns the largest possible error if it is empty.
 struct Echo;
 
 fn largest_error() -> ErrorReport {
@@ -29,7 +29,7 @@ fn largest_error() -> ErrorReport {
 impl PeerService for Echo {
     async fn call(&self, request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
         let request = request.into_inner();
-        Route::try_from(request.route)?.insist_on(&LEDGER, ME)?;
+        Route::try_from(request.route)?.check_addressee(&LEDGER, ME)?;
         match request.payload.is_empty() {
             true => Err(largest_error().into()),
             false => Ok(Response::new(CallResponse { answered: true, payload: request.payload })),
@@ -62,8 +62,8 @@ fn request(to: NodeId, payload: &'static [u8]) -> CallRequest {
 #[tokio::test]
 async fn payloads_and_the_largest_error_come_through_a_socket_unchanged() {
     let mut client = client().await;
-    let answer = client.call(request(ME, b"payload")).await.expect("it is answered").into_inner();
-    assert_eq!(answer, CallResponse { answered: true, payload: b"payload"[..].into() });
+    let response = client.call(request(ME, b"payload")).await.expect("it is answered").into_inner();
+    assert_eq!(response, CallResponse { answered: true, payload: b"payload"[..].into() });
 
     let status = client.call(request(ME, b"")).await.expect_err("that is refused");
     let read = ErrorReport::from_status(&status).expect("a member said it");

@@ -196,7 +196,7 @@ impl AlarmCode {
             Ledger::RulesDiffer { .. } => Self::RulesMismatch,
             Ledger::AdmissionDropped { .. } => Self::AdmissionDropped,
             Ledger::VerifyFault { .. } | Ledger::RuleFault { .. } => Self::InternalError,
-            Ledger::DerivedRefused { .. } => Self::StateDigestRefused,
+            Ledger::SnapshotRefused { .. } => Self::StateDigestRefused,
         }
     }
 }

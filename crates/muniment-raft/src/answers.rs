@@ -21,20 +21,21 @@ use crate::peers::transport::Lane;
 use crate::shared::core::Core;
 
 /// How long a peer may take for one page. It examines at most 65,536 leaves.
-const PEER_PATIENCE: Duration = Duration::from_secs(10);
+const PEER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why a page has too few signatures.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum Unsigned {
-    /// A quorum would sign a page that ends here: members whose index is behind get less far.
+    /// A quorum would sign a page that ends at this leaf. Members whose index lags evaluate less of the
+    /// range.
     #[error("a quorum got only as far as leaf {0}")]
     Shorter(LeafIndex),
     /// Too few members signed.
     #[error("{needed} bureaus must sign the answer, but {why}")]
     NoQuorum {
-        /// The quorum.
+        /// The number of signatures needed.
         needed: u32,
-        /// What became of those that did not.
+        /// Why each of the other members did not sign.
         why: String,
     },
 }
@@ -44,18 +45,20 @@ pub(crate) async fn collect<R: Environment>(
     core: &Core<R>,
     question: &v1::Question,
     statement: &Statement,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<Vec<v1::AnswerSignature>, Unsigned> {
     let members = core.membership.now();
     let list = members.at(statement.size);
     let mut message = Kind::Question.message();
     message.extend(statement.encode());
     put_block(&mut message, &canonical::encode(question));
-    let (message, patience) = (Bytes::from(message), patience.min(PEER_PATIENCE));
+    let (message, timeout) = (Bytes::from(message), timeout.min(PEER_TIMEOUT));
     let mut replies = FuturesUnordered::new();
     for member in &list.members {
         let message = message.clone();
-        replies.push(async move { (member, ask(core, member, statement, message, patience).await) });
+        replies.push(
+            async move { (member, request_signature(core, member, statement, message, timeout).await) },
+        );
     }
     let (mut signatures, mut shorter, mut failures) = (Vec::new(), Vec::new(), Vec::new());
     while let Some((member, reply)) = replies.next().await {
@@ -86,19 +89,19 @@ pub(crate) async fn collect<R: Environment>(
     }
 }
 
-/// The statement that a member signs when it is asked about this one, with its valid signature.
-async fn ask<R: Environment>(
+/// Sends the query to a member. Returns the statement that the member signed, if its signature is valid.
+async fn request_signature<R: Environment>(
     core: &Core<R>,
     member: &Member,
     statement: &Statement,
     message: Bytes,
-    patience: Duration,
+    timeout: Duration,
 ) -> Option<(Statement, Vec<u8>)> {
     if member.node_id == core.me {
         return Some((statement.clone(), sign(core, statement)?.to_vec()));
     }
     let call = core.transport.call(member.node_id, Lane::Bulk, message);
-    let reply = R::Runtime::timeout(patience, call).await.ok()?.ok()?;
+    let reply = R::Runtime::timeout(timeout, call).await.ok()?.ok()?;
     let mut reader = Reader::new(&reply);
     let (theirs, signature) = (Statement::read(&mut reader).ok()??, &reply[reader.at()..]);
     theirs.is_signed(core.membership.origin(), member, signature).then(|| (theirs, signature.to_vec()))
@@ -115,12 +118,12 @@ pub(crate) async fn respond<R: Environment>(
     from: NodeId,
     reader: &mut Reader<'_>,
 ) -> Result<Option<Bytes>, CodecError> {
-    let Some(asked) = Statement::read(reader)? else { return Ok(None) };
-    // Canonical, so that nobody signs a question that it understands only in part.
+    let Some(requested) = Statement::read(reader)? else { return Ok(None) };
+    // Require the canonical form, so that a member never signs a question that it understands only in part.
     let question = canonical::decode(reader.block()?).ok().filter(|it: &v1::Question| it.check().is_ok());
     let Some(question) = question else { return Ok(None) };
     reader.end()?;
-    Ok(own_statement(core, from, question, &asked).await.and_then(|own| {
+    Ok(own_statement(core, from, question, &requested).await.and_then(|own| {
         let signature = sign(core, &own)?;
         Some([own.encode(), signature.to_vec()].concat().into())
     }))
@@ -130,21 +133,21 @@ async fn own_statement<R: Environment>(
     core: &Core<R>,
     from: NodeId,
     question: v1::Question,
-    asked: &Statement,
+    requested: &Statement,
 ) -> Option<Statement> {
     let (evaluator, permit) = core.answering.admit(from)?;
     let reached =
-        core.published.wait_for(|| Some(core.published.view()).filter(|view| view.size >= asked.size));
+        core.published.wait_for(|| Some(core.published.view()).filter(|view| view.size >= requested.size));
     let view = R::Runtime::timeout(core.timings.peer_call, reached).await.ok()?;
     let suite = core.membership.suite();
-    let is_own = asked.ledger_id == core.membership.now().verifier.trust().ledger_id
-        && asked.root == root_at(suite, asked.size, &view.files).ok()?
-        && asked.question == question.digest(suite)
-        && !asked.range.is_empty()
-        && asked.range.end.0 <= asked.size.0;
+    let is_own = requested.ledger_id == core.membership.now().verifier.trust().ledger_id
+        && requested.root == root_at(suite, requested.size, &view.files).ok()?
+        && requested.question == question.digest(suite)
+        && !requested.range.is_empty()
+        && requested.range.end.0 <= requested.size.0;
     if !is_own {
         return None;
     }
-    let matches = evaluator.evaluate(question, view, asked.range.clone(), permit).await?;
-    Some(asked.with_matches(suite, matches.until, &matches.leaves))
+    let matches = evaluator.evaluate(question, view, requested.range.clone(), permit).await?;
+    Some(requested.with_matches(suite, matches.until, &matches.leaves))
 }

@@ -1,7 +1,8 @@
-//! How much one bureau may write: a token bucket for records, one for bytes, and a bound on what is in flight, so that one
-//! bureau's flood leaves the others their throughput.
+//! Rate limits for each bureau: a token bucket for records, one for bytes, and a limit on submissions in
+//! flight. They keep one bureau's flood from taking the throughput of the others.
 //!
-//! The door of each node counts what its own clients hand in; the leader counts what it proposes, whoever let it pass.
+//! Each node's request validation counts what its own clients submit. The leader counts all that it proposes,
+//! whichever node accepted it.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,30 +10,30 @@ use std::time::Duration;
 
 use muniment_core::BureauNumber;
 
-/// How long a submission waits that finds too many before it.
+/// The retry delay for a submission that finds too many others in flight.
 const IN_FLIGHT_WAIT: Duration = Duration::from_millis(50);
 
-/// What each bureau may write.
+/// The limits on each bureau's writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RateLimits {
-    /// Records a second, at least 1.
+    /// Records per second, at least 1.
     pub records_per_second: u64,
-    /// Bytes of records a second, at least 1.
+    /// Record bytes per second, at least 1.
     pub bytes_per_second: u64,
-    /// Submissions that wait for their outcome at once: calls at a door, where a stream counts as one, and admissions at the
-    /// leader.
+    /// Submissions that may wait for their outcome at once. The receiving node counts calls, and a stream as
+    /// one call. The leader counts admissions.
     pub in_flight_max: usize,
 }
 
 impl Default for RateLimits {
-    /// More records than one group of members carries: a bureau is held back by its configuration, not by surprise. The bytes are
-    /// fewer than a disk takes, since what one bureau writes stays on everybody's for ever.
+    /// The record rate is more than a cluster sustains, so only an explicit setting limits it. The byte rate
+    /// is less than a disk sustains, because what one bureau writes stays on every member's disk permanently.
     fn default() -> Self {
         Self { records_per_second: 200_000, bytes_per_second: 16 * 1024 * 1024, in_flight_max: 8_192 }
     }
 }
 
-/// One of the bounds.
+/// One of the limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Rate {
@@ -44,16 +45,16 @@ pub enum Rate {
     InFlight = 2,
 }
 
-/// A bound that a bureau has reached.
+/// A limit that a bureau has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OverRate {
-    /// Whose.
+    /// The bureau.
     pub bureau: BureauNumber,
-    /// Which.
+    /// Which limit was reached.
     pub rate: Rate,
-    /// The bound.
+    /// The limit's value.
     pub limit: u64,
-    /// When a retry may pass.
+    /// The delay after which a retry may succeed.
     pub retry_after: Duration,
 }
 
@@ -71,8 +72,8 @@ struct Buckets {
     in_flight: usize,
 }
 
-/// A second's worth of tokens at most. It may go below zero by one submission, which the next one waits for: else a batch
-/// larger than the bucket could never pass.
+/// Holds at most one second's worth of tokens. One submission may take it below zero, and the next one then
+/// waits. Otherwise a batch larger than the bucket could never pass.
 #[derive(Clone, Copy, Debug)]
 struct Bucket {
     /// Thousandths of a token.
@@ -81,7 +82,7 @@ struct Bucket {
 }
 
 impl Rate {
-    /// Every bound.
+    /// Every limit.
     pub const ALL: [Self; 3] = [Self::Records, Self::Bytes, Self::InFlight];
 }
 
@@ -106,10 +107,10 @@ impl Bucket {
         Self { level: i128::from(per_second) * 1_000, filled_at: now }
     }
 
-    /// Fills up to now; how long until something may pass, if nothing may.
+    /// Refills the bucket up to `now`. If it is still empty, returns how long to wait.
     fn fill(&mut self, per_second: u64, now: Duration) -> Option<Duration> {
         let micros = now.saturating_sub(self.filled_at).as_micros();
-        // Thousands of years, and a rate has 64 bits: no overflow.
+        // The cap is thousands of years and a rate has 64 bits, so the product cannot overflow.
         let micros = i128::try_from(micros.min(1 << 60)).expect("it has 61 bits at most");
         let full = i128::from(per_second) * 1_000;
         self.level = (self.level + i128::from(per_second) * micros / 1_000).min(full);
@@ -128,14 +129,14 @@ impl Bucket {
 }
 
 impl RateLimiter {
-    /// Full buckets for everybody.
+    /// Starts with full buckets for every bureau.
     #[must_use]
     pub const fn new(limits: RateLimits) -> Self {
         Self { limits, buckets: BTreeMap::new() }
     }
 
-    /// Lets a submission pass and counts it as in flight until [`Self::done`]. `now` is a time that never goes back, from
-    /// whatever beginning.
+    /// Charges a submission and counts it as in flight until [`Self::done`]. `now` is a monotonic time from
+    /// any origin.
     ///
     /// # Errors
     /// [`OverRate`]; nothing was counted.
@@ -154,7 +155,7 @@ impl RateLimiter {
         paid
     }
 
-    /// Lets records pass, without counting them as in flight.
+    /// Charges records without counting them as in flight.
     ///
     /// # Errors
     /// [`OverRate`]; nothing was counted.
@@ -179,7 +180,7 @@ impl RateLimiter {
         Ok(())
     }
 
-    /// Counts a submission that was paid for as in flight until [`Self::done`].
+    /// Counts an already charged submission as in flight until [`Self::done`].
     ///
     /// # Errors
     /// [`OverRate`]; nothing was counted.
@@ -203,7 +204,7 @@ impl RateLimiter {
         })
     }
 
-    /// A submission that passed has its outcome.
+    /// Stops counting a submission as in flight, once it has its outcome.
     pub fn done(&mut self, bureau: BureauNumber) {
         if let Some(buckets) = self.buckets.get_mut(&bureau) {
             buckets.in_flight = buckets.in_flight.saturating_sub(1);
@@ -219,11 +220,11 @@ mod tests {
     const B: BureauNumber = BureauNumber(2);
 
     #[test]
-    fn a_bureau_over_its_rate_waits_as_long_as_it_is_told_and_the_others_do_not() {
+    fn only_the_bureau_over_its_rate_waits_until_retry_after() {
         let limits = RateLimits { records_per_second: 100, bytes_per_second: 1_000_000, in_flight_max: 10 };
         let mut limiter = RateLimiter::new(limits);
         let start = Duration::from_secs(5);
-        // A batch larger than the bucket passes once, and is paid for by what follows.
+        // A batch larger than the bucket passes once, and later submissions wait for it.
         assert_eq!(limiter.admit(A, 300, 10, start), Ok(()), "the bucket is full");
         let over = limiter.admit(A, 1, 10, start).expect_err("it is empty");
         assert_eq!((over.bureau, over.rate, over.limit), (A, Rate::Records, 100));
@@ -238,21 +239,21 @@ mod tests {
         assert_eq!(limiter.admit(A, 1, 10, start + wait), Ok(()), "as it was told");
     }
 
-    /// Only one second of each pause was counted: who was told to wait four seconds waited ten.
+    /// The whole of a pause must count towards the refill, not only its first second.
     #[test]
-    fn a_bureau_that_asks_nothing_while_it_waits_passes_when_it_was_told_to() {
+    fn a_bureau_that_is_idle_until_retry_after_is_admitted() {
         let limits = RateLimits { records_per_second: 100, ..RateLimits::default() };
         let mut limiter = RateLimiter::new(limits);
         assert_eq!(limiter.pay(A, 500, 10, Duration::ZERO), Ok(()));
         let wait = limiter.pay(A, 1, 10, Duration::ZERO).expect_err("it is empty").retry_after;
         assert_eq!(limiter.pay(A, 1, 10, wait), Ok(()));
-        // No pause saves more than a second's worth.
+        // No pause earns more than one second's worth of tokens.
         assert_eq!(limiter.pay(A, 100, 10, Duration::MAX), Ok(()));
         assert!(limiter.pay(A, 1, 10, Duration::MAX).is_err());
     }
 
     #[test]
-    fn bytes_and_what_is_in_flight_have_bounds_of_their_own() {
+    fn bytes_and_submissions_in_flight_have_separate_limits() {
         let limits = RateLimits { records_per_second: 1_000, bytes_per_second: 1_000, in_flight_max: 2 };
         let mut limiter = RateLimiter::new(limits);
         let now = Duration::ZERO;

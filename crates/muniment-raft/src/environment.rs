@@ -1,4 +1,4 @@
-//! What a node takes from the machine it runs on: a runtime, a clock, workers.
+//! The services that a node needs from its machine: a runtime, a clock and workers.
 
 use std::future::Future;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -8,10 +8,10 @@ use openraft::AsyncRuntime;
 use openraft::async_runtime::Instant as _;
 use openraft_rt_tokio::TokioRuntime;
 
-/// The machine under a node: production runs on tokio and OS threads, the simulation on virtual time and tasks.
+/// The machine that a node runs on. Production uses tokio and OS threads; the simulation uses virtual time
+/// and tasks.
 ///
-/// The same [`crate::Node`] runs on both; nothing in this crate names a clock, a thread or a runtime except through
-/// this trait.
+/// The same [`crate::Node`] runs on both. It uses a clock, a thread or a runtime only through this trait.
 pub trait Environment: Clone + Send + Sync + 'static {
     /// The runtime that openraft and the node's tasks run on.
     type Runtime: AsyncRuntime;
@@ -19,7 +19,8 @@ pub trait Environment: Clone + Send + Sync + 'static {
     /// The wall clock. It goes into entry headers and cosignatures, never into `apply`.
     fn now(&self) -> UnixMillis;
 
-    /// Starts a worker that may block on disk or computation: an OS thread in production, a task in simulation.
+    /// Starts a worker that may block on disk or computation: an OS thread in production, a task in
+    /// simulation.
     ///
     /// A worker awaits nothing but channels, so it needs no reactor.
     fn spawn_worker(&self, name: &'static str, work: impl Future<Output = ()> + Send + 'static);
@@ -48,18 +49,18 @@ impl Environment for SystemEnvironment {
     }
 }
 
-/// Milliseconds since a node started, from the runtime's monotonic clock.
-pub(crate) struct LifeClock<R: Environment>(<R::Runtime as AsyncRuntime>::Instant);
+/// Measures the time since a node started, with the runtime's monotonic clock.
+pub(crate) struct UptimeClock<R: Environment>(<R::Runtime as AsyncRuntime>::Instant);
 
-impl<R: Environment> Clone for LifeClock<R> {
+impl<R: Environment> Clone for UptimeClock<R> {
     fn clone(&self) -> Self {
         *self
     }
 }
 
-impl<R: Environment> Copy for LifeClock<R> {}
+impl<R: Environment> Copy for UptimeClock<R> {}
 
-impl<R: Environment> LifeClock<R> {
+impl<R: Environment> UptimeClock<R> {
     pub(crate) fn start() -> Self {
         Self(<R::Runtime as AsyncRuntime>::Instant::now())
     }

@@ -1,4 +1,4 @@
-//! Numbers that back-pressure looks at.
+//! The measurements on which back-pressure is based.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -10,22 +10,22 @@ pub(crate) struct Gauges(Arc<Counters>);
 
 #[derive(Debug, Default)]
 struct Counters {
-    /// Bytes of entries that openraft handed over and the apply worker has not finished.
+    /// Bytes of entries that openraft has delivered and the apply worker has not finished.
     unapplied_bytes: AtomicU64,
-    /// Bytes of submissions accepted here and not yet answered.
+    /// Bytes of submissions that were accepted here and have no outcome yet.
     waiting_bytes: AtomicU64,
-    /// What the last seal took from its mark to the last signature that its checkpoint needs, in microseconds.
+    /// Microseconds from the last seal's mark to the last signature that its checkpoint needed.
     seal_round_us: AtomicU64,
-    /// When the oldest seal mark that is not yet signed was applied, in milliseconds of the node's life; 0 = none.
+    /// The uptime in milliseconds at which the oldest unsigned seal mark was applied; 0 if there is none.
     unsigned_since_ms: AtomicU64,
-    /// Record bytes applied since the newest derived point, in whatever state that is.
-    since_point_bytes: AtomicU64,
-    /// Flushes of the Raft log begun and ended, together: odd while one is under way.
+    /// Record bytes applied since the newest snapshot, certified or not.
+    since_snapshot_bytes: AtomicU64,
+    /// Counts both the starts and the ends of Raft log flushes, so it is odd during a flush.
     flushes: AtomicU64,
-    /// What it took to store the last vote, in milliseconds.
+    /// Milliseconds that it took to store the last vote.
     vote_took_ms: AtomicU64,
-    /// Somebody asked for a derived point that is not marked yet.
-    point_wanted: AtomicBool,
+    /// Whether a snapshot was requested and is not marked in the log yet.
+    snapshot_wanted: AtomicBool,
 }
 
 impl Gauges {
@@ -46,7 +46,7 @@ impl Gauges {
     }
 
     /// Counts `bytes` as waiting until the guard is dropped.
-    pub(crate) fn wait_with(&self, bytes: usize) -> WaitingBytes {
+    pub(crate) fn count_waiting(&self, bytes: usize) -> WaitingBytes {
         let bytes = bytes as u64;
         self.0.waiting_bytes.fetch_add(bytes, Ordering::Relaxed);
         WaitingBytes { gauges: self.clone(), bytes }
@@ -61,7 +61,7 @@ impl Gauges {
         self.0.seal_round_us.store(took, Ordering::Relaxed);
     }
 
-    /// Notes a mark that waits for its signature, unless an older one does.
+    /// Records that a seal mark waits for this node's signature, unless an older one does.
     pub(crate) fn mark_unsigned(&self, now_ms: u64) {
         let unsigned = &self.0.unsigned_since_ms;
         unsigned.compare_exchange(0, now_ms.max(1), Ordering::Relaxed, Ordering::Relaxed).ok();
@@ -71,22 +71,22 @@ impl Gauges {
         self.0.unsigned_since_ms.store(0, Ordering::Relaxed);
     }
 
-    pub(crate) fn since_point_bytes(&self) -> u64 {
-        self.0.since_point_bytes.load(Ordering::Relaxed)
+    pub(crate) fn since_snapshot_bytes(&self) -> u64 {
+        self.0.since_snapshot_bytes.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn set_since_point_bytes(&self, bytes: u64) {
-        self.0.since_point_bytes.store(bytes, Ordering::Relaxed);
+    pub(crate) fn set_since_snapshot_bytes(&self, bytes: u64) {
+        self.0.since_snapshot_bytes.store(bytes, Ordering::Relaxed);
     }
 
-    /// A flush of the Raft log begins, or ends.
-    pub(crate) fn flush_turns(&self) {
+    /// Records the start or the end of a Raft log flush.
+    pub(crate) fn toggle_flush(&self) {
         self.0.flushes.fetch_add(1, Ordering::Relaxed);
     }
 
     /// The number of the flush that is under way.
     pub(crate) fn flush_under_way(&self) -> Option<u64> {
-        Some(self.0.flushes.load(Ordering::Relaxed)).filter(|turns| turns % 2 == 1)
+        Some(self.0.flushes.load(Ordering::Relaxed)).filter(|count| count % 2 == 1)
     }
 
     pub(crate) fn vote_took(&self) -> Duration {
@@ -97,17 +97,16 @@ impl Gauges {
         self.0.vote_took_ms.store(u64::try_from(took.as_millis()).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 
-    pub(crate) fn want_point(&self) {
-        self.0.point_wanted.store(true, Ordering::Relaxed);
+    pub(crate) fn want_snapshot(&self) {
+        self.0.snapshot_wanted.store(true, Ordering::Relaxed);
     }
 
-    /// Whether a derived point is asked for.
-    pub(crate) fn is_point_wanted(&self) -> bool {
-        self.0.point_wanted.load(Ordering::Relaxed)
+    pub(crate) fn is_snapshot_wanted(&self) -> bool {
+        self.0.snapshot_wanted.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn point_marked(&self) {
-        self.0.point_wanted.store(false, Ordering::Relaxed);
+    pub(crate) fn snapshot_marked(&self) {
+        self.0.snapshot_wanted.store(false, Ordering::Relaxed);
     }
 
     /// How long the oldest unsigned mark has waited, in milliseconds.
@@ -119,7 +118,7 @@ impl Gauges {
     }
 }
 
-/// Bytes counted as waiting; no longer once dropped.
+/// A guard that counts bytes as waiting until it is dropped.
 pub(crate) struct WaitingBytes {
     gauges: Gauges,
     bytes: u64,

@@ -1,4 +1,4 @@
-//! What the rest of a process sees of a node.
+//! The API through which the rest of the process uses a node.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -19,11 +19,11 @@ use crate::answers::{self, Unsigned};
 use crate::apply::published::{LedgerView, ReadError};
 use crate::change::obstacles::NodeReport;
 use crate::environment::Environment;
-use crate::health::confirmation::InitializeError;
+use crate::health::rollback_check::InitializeError;
 use crate::health::status::{Role, Status};
 use crate::lifecycle::NodeState;
 use crate::messages::{ApplyCommand, Waiting};
-use crate::peers::carriers::{Accounts, ROUNDS};
+use crate::peers::health_reports::{POLL_ROUNDS, PeerReports};
 use crate::peers::transport::PeerService;
 use crate::seal::admission_proof::ReceiptError;
 use crate::seal::receipt::{ProvenReceipt, prove};
@@ -61,19 +61,20 @@ impl<R: Environment> Handle<R> {
         self.core.membership.peers()
     }
 
-    /// What peers' messages go to.
+    /// The service that handles peers' messages.
     #[must_use]
     pub fn service(&self) -> Arc<dyn PeerService> {
         Arc::new(Service { core: Arc::clone(&self.core) })
     }
 
-    /// Begins the ledger with its founders as voters: once, on one node, by command. Waits until every founder was reached.
+    /// Bootstraps the ledger with its founders as voters. An operator triggers this once, on one node. Waits
+    /// until every founder has been reached.
     ///
     /// # Errors
-    /// [`InitializeError`] if it was begun before, as this node or a member that can be reached knows, or this node has
+    /// [`InitializeError`] if this node or a reachable member knows of an earlier bootstrap, or this node has
     /// stopped.
     pub async fn initialize(&self) -> Result<(), InitializeError> {
-        self.core.insist_on_beginning().await?;
+        self.core.ensure_can_bootstrap().await?;
         let roster = self.roster();
         let members = roster.founding().founders.iter();
         let nodes: std::collections::BTreeMap<u64, _> =
@@ -81,20 +82,21 @@ impl<R: Environment> Handle<R> {
         self.core.raft.initialize(nodes).await.map_err(|error| InitializeError(error.to_string()))
     }
 
-    /// Submits records of this node's own bureau: the node signs the admission. Answers when they are durable on a
-    /// majority and applied here or on the leader.
+    /// Submits records of this node's own bureau, and signs their admission. Returns when they are durable on
+    /// a majority and applied here or on the leader.
     ///
     /// # Errors
-    /// [`SubmitError`] tells a definite failure from an unknown outcome.
+    /// [`SubmitError`] distinguishes a definite failure from an unknown outcome.
     pub async fn submit_local(&self, submission: Submission) -> Result<SubmissionOutcome, SubmitError> {
         self.submit_local_group(vec![submission]).await
     }
 
-    /// As [`Handle::submit_local`], for submissions that keep their order: they go into one admission, which is an
-    /// indivisible part of one entry. Answers the outcomes of all their records, in order.
+    /// As [`Handle::submit_local`], for submissions that must keep their order. They go into one admission,
+    /// which is an indivisible part of one entry. Returns the outcomes of all their records, in order.
     ///
     /// # Errors
-    /// [`SubmitError`] tells a definite failure from an unknown outcome, of all of them.
+    /// [`SubmitError`] distinguishes a definite failure from an unknown outcome. It applies to all the
+    /// submissions.
     pub async fn submit_local_group(
         &self,
         submissions: Vec<Submission>,
@@ -107,13 +109,13 @@ impl<R: Environment> Handle<R> {
         let (done, result) = oneshot::channel();
         let stopped = |_| Refusal::NotRunning(self.core.lifecycle.state().to_string());
         self.core.submissions.send(Waiting { submissions, done }).map_err(stopped)?;
-        Self::answer(result).await
+        Self::outcome(result).await
     }
 
     /// Submits an admission that was signed elsewhere, unchanged.
     ///
     /// # Errors
-    /// [`SubmitError`] tells a definite failure from an unknown outcome.
+    /// [`SubmitError`] distinguishes a definite failure from an unknown outcome.
     pub async fn submit(&self, part: SignedPart) -> Result<SubmissionOutcome, SubmitError> {
         let limit = muniment_core::limits::BATCH_BYTES_MAX - muniment_core::batch::BATCH_HEADER_LENGTH;
         if part.bytes.len() > limit {
@@ -124,7 +126,7 @@ impl<R: Environment> Handle<R> {
         self.core.router.deliver(part).await
     }
 
-    async fn answer(result: oneshot::Receiver<PartResult>) -> Result<SubmissionOutcome, SubmitError> {
+    async fn outcome(result: oneshot::Receiver<PartResult>) -> Result<SubmissionOutcome, SubmitError> {
         let gone = |_| SubmitError::OutcomeUnknown("the node stopped before it responded".to_owned());
         result.await.map_err(gone)?
     }
@@ -132,7 +134,7 @@ impl<R: Environment> Handle<R> {
     /// Waits for a checkpoint of at least `size` leaves that q bureaus cosigned.
     ///
     /// # Errors
-    /// [`ReadError::TimedOut`] after the time of submissions; the leaves are durable all the same.
+    /// [`ReadError::TimedOut`] after the submission timeout. The leaves are still durable.
     pub async fn wait_cosigned(&self, size: TreeSize) -> Result<Arc<Checkpoint>, ReadError> {
         let waited = self.core.timings.submit;
         let wait = self.core.cosigned.wait(size);
@@ -151,7 +153,7 @@ impl<R: Environment> Handle<R> {
     /// The receipt of a leaf under the newest cosigned checkpoint, waiting for one that covers it.
     ///
     /// # Errors
-    /// [`ReceiptError`]; a proof that does not hold is never handed out.
+    /// [`ReceiptError`]. An invalid proof is never returned.
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
         let checkpoint = self.wait_cosigned(muniment_core::TreeSize::after(leaf)).await?;
         let members = self.core.membership.now();
@@ -159,12 +161,13 @@ impl<R: Environment> Handle<R> {
         prove((&members.roster, &members.verifier), &view, leaf, &checkpoint, &self.core.lifecycle)
     }
 
-    /// Sets what evaluates other members' questions. Without one, this node signs none of their answers.
+    /// Sets the evaluator for other members' questions. Without one, this node signs none of their answers.
     pub fn set_evaluator(&self, evaluator: Weak<dyn Evaluator>) {
         self.core.answering.set_evaluator(evaluator);
     }
 
-    /// Has a quorum sign a page that this node has evaluated. Each other member evaluates the question itself.
+    /// Has a quorum sign a page that this node has evaluated. Each other member evaluates the question
+    /// itself.
     ///
     /// # Errors
     /// [`Unsigned`].
@@ -172,9 +175,9 @@ impl<R: Environment> Handle<R> {
         &self,
         question: &v1::Question,
         statement: &Statement,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Vec<v1::AnswerSignature>, Unsigned> {
-        answers::collect(&self.core, question, statement, patience).await
+        answers::collect(&self.core, question, statement, timeout).await
     }
 
     /// The members over time, with the nodes that are invited now.
@@ -183,27 +186,27 @@ impl<R: Environment> Handle<R> {
         Arc::clone(&self.core.membership.now().roster)
     }
 
-    /// How the members, the invited nodes and a leaving node fare, ascending by node ID.
+    /// Reports on the members, the invited nodes and a leaving node, ascending by node ID.
     #[must_use]
     pub fn node_reports(&self) -> Vec<NodeReport> {
         self.core.node_reports()
     }
 
-    /// Why a record about the members must not be submitted now, such as a quorum that the change would lose.
-    /// `None` for any other record.
+    /// Why a membership record must not be submitted now, such as a quorum that the change would lose. `None`
+    /// for any other record.
     #[must_use]
     pub fn objection(&self, body: &Body) -> Option<String> {
         self.core.objection(body)
     }
 
-    /// What a verifier of this ledger's receipts needs, with all proven epochs.
+    /// The trust file for verifying this ledger's receipts, with all proven epochs.
     #[must_use]
     pub fn trust_file(&self) -> TrustFile {
         self.roster().trust_file()
     }
 
-    /// A linearizable view: the leader confirms with a majority that it still leads, then this node waits until it has
-    /// applied what was committed by then (ReadIndex, Raft 6.4). Never by a lease.
+    /// A linearizable view. The leader confirms with a majority that it still leads, then this node waits
+    /// until it has applied what was committed by then (ReadIndex, Raft 6.4). Leases are never used.
     ///
     /// # Errors
     /// [`ReadError`].
@@ -211,32 +214,32 @@ impl<R: Environment> Handle<R> {
         self.read_index_within(self.core.timings.submit).await
     }
 
-    /// As [`Self::read_index`], for who waits no longer than `patience`.
+    /// As [`Self::read_index`], but waits no longer than `timeout`.
     ///
     /// # Errors
     /// [`ReadError`].
-    pub async fn read_index_within(&self, patience: Duration) -> Result<Arc<LedgerView>, ReadError> {
-        self.insist_on_readable()?;
+    pub async fn read_index_within(&self, timeout: Duration) -> Result<Arc<LedgerView>, ReadError> {
+        self.ensure_readable()?;
         if let state @ (NodeState::Halted(_) | NodeState::RolledBack(_)) = self.core.lifecycle.state() {
-            // It takes no part in Raft, and follows no leader.
+            // Such a node takes no part in Raft, and follows no leader.
             return Err(ReadError::NotReadable(state.to_string()));
         }
-        let waited = patience.min(self.core.timings.submit);
+        let waited = timeout.min(self.core.timings.submit);
         let mut confirmed = None;
         let read = async {
             loop {
                 match self.core.router.read_log_index().await {
                     Some(Some(index)) => {
                         confirmed = Some(index);
-                        return self.applied_unless_hindered(index).await;
+                        return self.wait_applied_or_stalled(index).await;
                     }
                     Some(None) => return Ok(self.core.published.view()),
                     None => R::Runtime::sleep(self.core.timings.heartbeat / 4).await,
                 }
             }
         };
-        let answer = R::Runtime::timeout(waited, read).await;
-        answer.map_err(|_| match confirmed {
+        let result = R::Runtime::timeout(waited, read).await;
+        result.map_err(|_| match confirmed {
             None => ReadError::NoQuorum(waited),
             Some(index) => {
                 ReadError::TimedOut { what: format!("committed log index {index} to be applied"), waited }
@@ -244,23 +247,23 @@ impl<R: Environment> Handle<R> {
         })?
     }
 
-    /// Waits until an entry is applied here; in vain while a repair holds up applying, which is said at once, or while the disk
-    /// has no room for it, which is said soon: the first entry of a new leader still comes in.
-    async fn applied_unless_hindered(&self, index: LogIndex) -> Result<Arc<LedgerView>, ReadError> {
+    /// Waits until an entry is applied here. Fails at once while a repair blocks applying. If the disk is too
+    /// full for entries, it waits only briefly, since a new leader's first entry is still accepted.
+    async fn wait_applied_or_stalled(&self, index: LogIndex) -> Result<Arc<LedgerView>, ReadError> {
         let core = &self.core;
-        let look = || {
+        let poll = || {
             let view = core.published.view();
             if view.log_index >= Some(index) {
                 return Some(Ok(view));
             }
             core.damage().map(|what| Err(ReadError::Damaged(what)))
         };
-        let applied = core.published.wait_for(look);
-        match core.space.full().filter(|_| core.space.stands_still()) {
+        let applied = core.published.wait_for(poll);
+        match core.space.full().filter(|_| core.space.is_stalled()) {
             None => applied.await,
             Some(why) => {
                 let soon = R::Runtime::timeout(core.timings.peer_call, applied).await;
-                soon.unwrap_or(Err(ReadError::StandsStill(why)))
+                soon.unwrap_or(Err(ReadError::Stalled(why)))
             }
         }
     }
@@ -268,14 +271,16 @@ impl<R: Environment> Handle<R> {
     /// The newest view of this node, which may lag behind the leader.
     ///
     /// # Errors
-    /// [`ReadError::NotReadable`] while the node recovers: an older view than one that was read before is never shown.
+    /// [`ReadError::NotReadable`] while the node recovers, so that a reader never sees an older view than
+    /// before a restart.
     pub fn view(&self) -> Result<Arc<LedgerView>, ReadError> {
-        self.insist_on_readable()?;
+        self.ensure_readable()?;
         Ok(self.core.published.view())
     }
 
-    /// As [`Self::view`], but a node that cannot finish recovering for lack of a majority shows what it has. That
-    /// includes all that it knows to be cosigned, and may lack later records that it showed before it restarted.
+    /// As [`Self::view`], but a node that cannot finish recovering for lack of a majority shows what it has.
+    /// That includes all that it knows to be cosigned, and may lack later records that it showed before it
+    /// restarted.
     ///
     /// # Errors
     /// As [`Self::view`].
@@ -283,15 +288,15 @@ impl<R: Environment> Handle<R> {
         self.view().or_else(|error| {
             let (core, view) = (&self.core, self.core.published.view());
             let is_stranded = core.lifecycle.is_recovering() && core.quorum_lost().is_some();
-            let is_whole = core.damage().is_none() && (1..=view.size.0).contains(&core.cosigned.size().0);
-            if is_stranded && is_whole { Ok(view) } else { Err(error) }
+            let is_complete = core.damage().is_none() && (1..=view.size.0).contains(&core.cosigned.size().0);
+            if is_stranded && is_complete { Ok(view) } else { Err(error) }
         })
     }
 
     /// Waits until the node has applied the entry at `index`.
     ///
     /// # Errors
-    /// [`ReadError::TimedOut`] after the time of submissions.
+    /// [`ReadError::TimedOut`] after the submission timeout.
     pub async fn wait_applied(&self, index: LogIndex) -> Result<Arc<LedgerView>, ReadError> {
         let waited = self.core.timings.submit;
         let wait = self.core.published.wait_applied(index);
@@ -299,15 +304,15 @@ impl<R: Environment> Handle<R> {
         R::Runtime::timeout(waited, wait).await.map_err(|_| ReadError::TimedOut { what, waited })
     }
 
-    /// Waits until the node runs.
+    /// Waits until the node is running.
     ///
     /// # Errors
-    /// [`ReadError`] if it ends, or does not get there in the time of submissions.
+    /// [`ReadError`] if it stops or halts, or is not running within the submission timeout.
     pub async fn wait_running(&self) -> Result<(), ReadError> {
         let waited = self.core.timings.submit;
         let wait = async {
             while !self.core.lifecycle.is_running() {
-                self.insist_not_over()?;
+                self.ensure_active()?;
                 R::Runtime::sleep(self.core.timings.heartbeat / 4).await;
             }
             Ok(())
@@ -316,13 +321,14 @@ impl<R: Environment> Handle<R> {
         R::Runtime::timeout(waited, wait).await.map_err(late)?
     }
 
-    /// Tells the other members, when they ask next, that this one does not carry the ledger any more: it is about to stop. Nothing else
-    /// changes.
+    /// Makes this node report itself as not healthy to the other members, because it is about to stop.
+    /// Nothing else changes.
     pub fn leave(&self) {
         self.core.lifecycle.leave();
     }
 
-    /// Makes a task one that the node can't do without: a panic in it fails the node, which names it.
+    /// Wraps a task that the node depends on. A panic in it fails the node, with the task's name in the
+    /// reason.
     pub fn guard<F>(&self, name: &'static str, task: F) -> impl Future<Output = ()> + Send + use<R, F>
     where
         F: Future<Output = ()> + Send,
@@ -330,30 +336,31 @@ impl<R: Environment> Handle<R> {
         self.core.lifecycle.clone().guard(name, task)
     }
 
-    /// What the node says about itself.
+    /// The node's status.
     #[must_use]
     pub fn status(&self) -> Status {
-        self.status_by(&self.core.peers.carriers.accounts(self.core.clock.now_ms()))
+        self.status_from(&self.core.peers.reports.reports(self.core.clock.now_ms()))
     }
 
-    /// The same after the members have asked each other, so that what it says of them holds now, and not as of some seconds ago. Takes up to
-    /// 3 s where one does not answer.
+    /// The status after the members have polled each other, so that their reports are current and not some
+    /// seconds old. Takes up to 3 s if one does not respond.
     pub async fn status_now(&self) -> Status {
-        self.status_by(&self.core.accounts(ROUNDS).await)
+        self.status_from(&self.core.peer_reports(POLL_ROUNDS).await)
     }
 
-    fn status_by(&self, others: &Accounts) -> Status {
+    fn status_from(&self, others: &PeerReports) -> Status {
         let core = &self.core;
-        // Cloned at once: a watch that is held blocks openraft's core.
+        // Clone at once: a borrowed watch blocks openraft's core.
         let metrics = core.raft.metrics().borrow_watched().clone();
         let view = core.published.view();
         let voted_term = core.tail.vote().map_or(0, |vote| vote.leader_id.term);
         let (alarms, alarms_raised) = core.lifecycle.alarms();
         let disk_available_bytes = core.space.available_bytes();
-        // A leader that no majority answers hears of no new one, and may have been replaced long ago.
+        // A leader that gets no responses from a majority learns of no successor, and may have been replaced
+        // long ago.
         let lease = 2 * core.timings.election_max;
         let peers = core.membership.peers();
-        let is_unheard = metrics.state == ServerState::Leader
+        let lacks_quorum = metrics.state == ServerState::Leader
             && !peers.is_empty()
             && metrics.last_quorum_acked.is_none_or(|acked| acked.elapsed() > lease);
         Status {
@@ -361,33 +368,36 @@ impl<R: Environment> Handle<R> {
             state: core.lifecycle.state(),
             confirmed: !core.lifecycle.is_unconfirmed(),
             role: match metrics.state {
-                ServerState::Leader if is_unheard => Role::Candidate,
+                ServerState::Leader if lacks_quorum => Role::Candidate,
                 ServerState::Leader => Role::Leader,
                 ServerState::Follower => Role::Follower,
                 ServerState::Candidate => Role::Candidate,
                 ServerState::Learner => Role::Learner,
                 ServerState::Shutdown => Role::Shutdown,
             },
-            // Nor does a member that nobody reaches.
-            leader: metrics.current_leader.map(NodeId).filter(|_| !is_unheard && !core.peers.is_shut()),
-            // Just after a start openraft has not said yet what the log's vote says.
+            // A member that no peer can reach does not learn of a new leader either.
+            leader: metrics
+                .current_leader
+                .map(NodeId)
+                .filter(|_| !lacks_quorum && !core.peers.is_unreachable()),
+            // Just after a start, openraft's metrics do not have the Raft term of the stored vote yet.
             raft_term: RaftTerm(metrics.current_term.max(voted_term)),
             last_log_index: metrics.last_log_index.map(LogIndex),
             committed_index: metrics.local_committed.map(|log_id| LogIndex(log_id.index)),
-            lacks: core.lacks(),
+            missing_leaves: core.missing_leaves(),
             applied_index: view.log_index,
             size: view.size,
-            // A restarted node has not met a mark in its log yet, and knows what was signed.
+            // A restarted node has not applied a seal mark yet, but knows what was cosigned.
             sealed_size: view.sealed_size.max(core.cosigned.size()),
             signed_size: core.cosigned.signed_size(),
             cosigned_size: core.cosigned.size(),
-            sync_point_size: view.files.sync_point().size,
+            recovery_point_size: view.files.recovery_point().size,
             purged_index: core.tail.purged().map(|log_id| LogIndex(log_id.index)),
-            derived_size: view.world.head().derived_size,
-            offered_size: view.files.derived_point().map(|point| point.size),
-            catching_up: core.points.catch_up.progress().filter(|progress| progress.size > view.size),
-            catch_up_fault: core.points.catch_up.fault(metrics.local_committed),
-            repairing: core.points.repair(),
+            derived_size: view.state.head().derived_size,
+            offered_size: view.files.certified_snapshot().map(|snapshot| snapshot.size),
+            catching_up: core.snapshots.catch_up.progress().filter(|progress| progress.size > view.size),
+            catch_up_fault: core.snapshots.catch_up.fault(metrics.local_committed),
+            repairing: core.snapshots.repair(),
             damaged: {
                 let mut damaged = core.lifecycle.damage();
                 let known = |finding: &Finding| damaged.contains(finding);
@@ -401,49 +411,50 @@ impl<R: Environment> Handle<R> {
             clock_unsynced: core.unsynced_ms().is_some(),
             ledger_ahead: core.ledger_ahead(),
             quorum_lost: core.quorum_lost(),
-            unbegun: core.unbegun(),
+            not_bootstrapped: core.not_bootstrapped(),
             awaited: core.awaited_at_start(),
             unreached: core.unreached(),
             silences: core.peers.silences(),
-            carriers: core.carriers(others),
+            healthy_voters: core.healthy_voters(others),
             dispensable: core.dispensable(others),
             silent: peers.iter().copied().filter(|peer| !others.contains_key(peer)).collect(),
-            full: core.space.full().or_else(|| core.crowded_out()),
-            stands_still: core.space.stands_still(),
+            full: core.space.full().or_else(|| core.peer_disks_full()),
+            is_stalled: core.space.is_stalled(),
             disk_available_bytes,
             alarms,
             alarms_raised,
         }
     }
 
-    /// Makes a sync point with a world dump now.
+    /// Makes a recovery point with a state dump now.
     ///
     /// # Errors
-    /// [`ReadError::NotReadable`] if the node has failed, or fails over it.
-    pub async fn trigger_sync_point(&self) -> Result<(), ReadError> {
+    /// [`ReadError::NotReadable`] if the node has failed, or fails while writing it.
+    pub async fn trigger_recovery_point(&self) -> Result<(), ReadError> {
         let (done, made) = oneshot::channel();
-        let over = || ReadError::NotReadable(self.core.lifecycle.state().to_string());
-        self.core.apply.send(ApplyCommand::SyncPoint(done)).map_err(|_| over())?;
+        let stopped = || ReadError::NotReadable(self.core.lifecycle.state().to_string());
+        self.core.apply.send(ApplyCommand::RecoveryPoint(done)).map_err(|_| stopped())?;
         let made = std::pin::pin!(made);
-        let ended = std::pin::pin!(self.core.lifecycle.over());
+        let ended = std::pin::pin!(self.core.lifecycle.stopped());
         match futures::future::select(made, ended).await {
             Either::Left((Ok(Ok(())), _)) => Ok(()),
             Either::Left((Ok(Err(error)), _)) => Err(ReadError::NotReadable(error.to_string())),
-            Either::Left((Err(_), _)) | Either::Right(_) => Err(over()),
+            Either::Left((Err(_), _)) | Either::Right(_) => Err(stopped()),
         }
     }
 
-    /// Asks the leader for a derived point now: where the log marks it, all members derive the values of that size, and
-    /// a statement that q of them sign becomes a leaf of kind 200. Answers when the leader was asked.
+    /// Requests a certified snapshot from the leader. At its mark in the log all members compute the state
+    /// digest, and a statement that q of them sign becomes a leaf of kind 200. Returns when the leader has
+    /// the request.
     ///
     /// # Errors
-    /// [`ReadError::NoQuorum`] if no leader answered.
-    pub async fn derive_point(&self) -> Result<(), ReadError> {
+    /// [`ReadError::NoQuorum`] if no leader responded.
+    pub async fn request_snapshot(&self) -> Result<(), ReadError> {
         let core = &self.core;
-        if core.ask_for_point().await { Ok(()) } else { Err(ReadError::NoQuorum(core.timings.peer_call)) }
+        if core.request_snapshot().await { Ok(()) } else { Err(ReadError::NoQuorum(core.timings.peer_call)) }
     }
 
-    /// Asks this node to hand leadership to another; a hint, carried out by Raft.
+    /// Asks this node to transfer leadership to another. It is only a hint to Raft.
     ///
     /// # Errors
     /// [`ReadError::NotReadable`] if Raft has stopped.
@@ -452,10 +463,10 @@ impl<R: Environment> Handle<R> {
         transfer.map_err(|error| ReadError::NotReadable(error.to_string()))
     }
 
-    /// Stops the node and waits until nothing of it touches the disk: its directory may be opened again.
+    /// Stops the node and waits until it no longer touches the disk. Its directory may then be opened again.
     pub async fn shutdown(&self) {
-        if !self.core.lifecycle.is_over() {
-            self.core.keep_promises().await;
+        if !self.core.lifecycle.has_stopped() {
+            self.core.store_durable_states().await;
         }
         self.core.lifecycle.stop();
         if let Err(error) = self.core.raft.shutdown().await {
@@ -466,7 +477,7 @@ impl<R: Environment> Handle<R> {
         while workers.recv().await.is_some() {}
     }
 
-    fn insist_on_readable(&self) -> Result<(), ReadError> {
+    fn ensure_readable(&self) -> Result<(), ReadError> {
         match self.core.lifecycle.state() {
             NodeState::Running | NodeState::Halted(_) | NodeState::RolledBack(_) => Ok(()),
             state => match self.core.damage() {
@@ -476,7 +487,7 @@ impl<R: Environment> Handle<R> {
         }
     }
 
-    fn insist_not_over(&self) -> Result<(), ReadError> {
+    fn ensure_active(&self) -> Result<(), ReadError> {
         match self.core.lifecycle.state() {
             state @ (NodeState::Failed(_)
             | NodeState::Stopped
@@ -488,7 +499,7 @@ impl<R: Environment> Handle<R> {
 }
 
 impl<R: Environment> Core<R> {
-    /// The first place that waits for a repair.
+    /// The first damage that waits for a repair.
     fn damage(&self) -> Option<String> {
         self.lifecycle.damage().first().map(ToString::to_string)
     }

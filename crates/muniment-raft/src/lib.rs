@@ -1,13 +1,15 @@
-//! Muniment's one order: a Raft log whose entries are batches, applied by the same state machine on every member, and
-//! checkpoints of it that the members cosign.
+//! Orders Muniment's records. The entries of a Raft log are batches, which every member applies to the same
+//! state machine. The members cosign checkpoints of the result.
 //!
-//! Owns: proposing, the Raft log's queue, the apply worker, sync points, seals and cosignatures, what nodes say to each
-//! other. `docs/internals/consensus.md` tells how they work together.
+//! Owns: proposing, the Raft log's queue, the apply worker, recovery points, seals and cosignatures, and the
+//! messages between nodes. `docs/internals/consensus.md` explains how they work together.
 //!
-//! Promises: an acknowledged record is flushed on a majority; every member applies the same entries in the same order;
-//! nothing is signed that this node did not recompute; a failure is definite or says that it is not.
+//! Guarantees: an acknowledged record is flushed on a majority; every member applies the same entries in the
+//! same order; a node signs only what it has recomputed; an error says whether the failure is definite or the
+//! outcome unknown.
 //!
-//! Must never: know users, TLS or gRPC; let anything but entry and state reach `apply`; acknowledge before a flush.
+//! Must never: know about users, TLS or gRPC; give `apply` any input but the entry and the state; acknowledge
+//! before a flush.
 
 mod alarm;
 mod answers;
@@ -57,8 +59,8 @@ pub use copies::salvage::losses::{Gap, Losses, LostPart};
 pub use copies::salvage::{Salvage, Salvaged};
 pub use environment::{Environment, SystemEnvironment};
 pub use handle::Handle;
-pub use health::confirmation::InitializeError;
 pub use health::quorum::QuorumLost;
+pub use health::rollback_check::InitializeError;
 pub use health::status::{Role, Status};
 pub use lifecycle::NodeState;
 pub use log::log_storage::LogStorage;
@@ -72,5 +74,5 @@ pub use peers::transport::{Lane, PeerService, Transport, Unreachable};
 pub use seal::admission_proof::ReceiptError;
 pub use seal::receipt::ProvenReceipt;
 pub use shared::evaluator::{Evaluator, Matches};
-pub use shared::points::CatchUpProgress;
+pub use shared::snapshots::CatchUpProgress;
 pub use submission::{Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError, Wait, off_by};

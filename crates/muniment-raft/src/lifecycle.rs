@@ -1,4 +1,4 @@
-//! Whether a node runs, and if not, why: the first reason is kept and stays readable.
+//! Tracks whether a node runs, and if not, why. The first reason is kept and stays readable.
 
 use std::any::Any;
 use std::fmt;
@@ -13,18 +13,20 @@ use tokio::sync::{Notify, mpsc};
 
 use crate::alarm::{Alarm, AlarmCode};
 
-/// The life of a node, in the order in which states can follow.
+/// The states of a node, in the order in which they can follow each other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeState {
-    /// Opening its files and applying its own log; nothing is read or written through it.
+    /// Opening its files and applying its own log. Nothing is read or written through it.
     Recovering,
     /// Voting, applying, signing.
     Running,
-    /// Reads go on; it neither votes nor signs, because what it holds may contradict what others signed.
+    /// Serves reads, but neither votes nor signs, because its data may contradict what others signed.
     Halted(String),
-    /// Its disk is older than what it acknowledged, voted or signed: reads go on, and it neither votes nor signs until all other members are there (`docs/internals/recovery.md`, "Rejoining after a rollback").
+    /// Its disk is older than what it acknowledged, voted or signed. It serves reads, but neither votes nor
+    /// signs until all other members have responded (`docs/internals/recovery.md`, "Rejoining after a
+    /// rollback").
     RolledBack(String),
-    /// A storage failure or a panic outside the rules: in production the process ends.
+    /// A storage failure, or a panic outside the rules. In production the process exits.
     Failed(String),
     /// Stopped by its owner.
     Stopped,
@@ -43,7 +45,7 @@ impl fmt::Display for NodeState {
     }
 }
 
-/// The state, shared by everything that belongs to one node. Cheap to clone.
+/// The node's state, shared by all its parts. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Lifecycle {
     shared: Arc<Shared>,
@@ -52,31 +54,31 @@ pub(crate) struct Lifecycle {
 struct Shared {
     state: Mutex<NodeState>,
     alarms: Mutex<Alarms>,
-    /// The tree may be wrong: nothing is signed until peers have said what theirs is.
-    doubtful: AtomicBool,
-    /// Members have not yet told what this node promised them before it was started.
+    /// The tree may be wrong, so nothing is signed until the peers have reported their roots.
+    root_disputed: AtomicBool,
+    /// The rollback check at startup has not passed yet.
     unconfirmed: AtomicBool,
     /// The newest evidence files are not yet checked since this start.
     unchecked: AtomicBool,
     /// The node is about to stop.
     leaving: AtomicBool,
-    /// What is damaged and not yet repaired.
+    /// The damage that is not yet repaired.
     damage: Mutex<Vec<Finding>>,
     changed: Notify,
 }
 
-/// What an operator must look at.
+/// The alarms that were raised.
 #[derive(Default)]
 struct Alarms {
     /// The newest [`ALARMS_MAX`], oldest first.
     kept: Vec<Alarm>,
-    /// All since the node started.
+    /// The number raised since the node started.
     raised: u64,
 }
 
-/// Alarms kept for `status`; the oldest go first.
+/// The number of alarms kept for `status`.
 const ALARMS_MAX: usize = 64;
-/// What a finding names that is about the lost Raft log, and about no evidence file.
+/// The Raft log's directory. A finding with this file name reports a lost log, not a damaged evidence file.
 pub(crate) const RAFT_DIR: &str = "raft";
 
 impl fmt::Debug for Lifecycle {
@@ -85,15 +87,15 @@ impl fmt::Debug for Lifecycle {
     }
 }
 
-/// What a panic said.
+/// The message of a panic.
 pub(crate) fn message(panic: &(dyn Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "no message".to_owned())
 }
 
 impl Lifecycle {
-    /// Runs one of the node's workers or tasks. A panic in it fails the node: whatever it did is not done any more, and
-    /// nobody would notice.
+    /// Runs one of the node's workers or tasks. A panic in it fails the node, since its work would otherwise
+    /// stop unnoticed.
     pub(crate) async fn guard(self, name: &'static str, work: impl Future<Output = ()> + Send) {
         if let Err(panic) = AssertUnwindSafe(work).catch_unwind().await {
             self.fail(format!("{name} panicked: {}", message(&*panic)));
@@ -105,7 +107,7 @@ impl Lifecycle {
         let shared = Shared {
             state,
             alarms: Mutex::default(),
-            doubtful: AtomicBool::new(false),
+            root_disputed: AtomicBool::new(false),
             unconfirmed: AtomicBool::new(true),
             unchecked: AtomicBool::new(true),
             leaving: AtomicBool::new(false),
@@ -127,21 +129,21 @@ impl Lifecycle {
         matches!(*self.lock(), NodeState::Recovering)
     }
 
-    /// Whether the node has ended, for whatever reason.
-    pub(crate) fn is_over(&self) -> bool {
+    /// Whether the node has failed or was stopped.
+    pub(crate) fn has_stopped(&self) -> bool {
         matches!(*self.lock(), NodeState::Failed(_) | NodeState::Stopped)
     }
 
-    /// Whether the node may put its name under what it recomputed.
+    /// Whether the node may sign what it has recomputed.
     pub(crate) fn may_sign(&self) -> bool {
         matches!(*self.lock(), NodeState::Recovering | NodeState::Running)
             && !self.is_unconfirmed()
-            && !self.is_doubtful()
+            && !self.is_root_disputed()
             && !self.is_damaged()
             && !self.shared.unchecked.load(Ordering::SeqCst)
     }
 
-    /// Whether the node still asks what it promised: it neither votes, acknowledges nor signs before it knows.
+    /// Whether the rollback check has yet to pass. Until then the node neither votes, acknowledges nor signs.
     pub(crate) fn is_unconfirmed(&self) -> bool {
         self.shared.unconfirmed.load(Ordering::SeqCst)
     }
@@ -154,22 +156,22 @@ impl Lifecycle {
         self.shared.leaving.load(Ordering::Relaxed)
     }
 
-    /// Its disk holds all that it is known to have promised.
+    /// Records that the rollback check passed: the disk has all durable state that the peers reported.
     pub(crate) fn confirm(&self) {
         self.shared.unconfirmed.store(false, Ordering::SeqCst);
     }
 
-    /// Whether the node keeps what it has, and takes no part any more.
+    /// Whether the node has halted: it keeps its data, but takes no part in Raft.
     pub(crate) fn is_halted(&self) -> bool {
         matches!(*self.lock(), NodeState::Halted(_))
     }
 
-    /// Whether the disk was found to be older than what the node promised.
+    /// Whether the disk was found to have lost durable state.
     pub(crate) fn is_rolled_back(&self) -> bool {
         matches!(*self.lock(), NodeState::RolledBack(_))
     }
 
-    /// The newest evidence files hold: this node may sign what it computes from them.
+    /// Records that the newest evidence files are intact, so this node may sign what it computes from them.
     pub(crate) fn set_checked(&self) {
         self.shared.unchecked.store(false, Ordering::SeqCst);
     }
@@ -179,12 +181,12 @@ impl Lifecycle {
         !self.damage().is_empty()
     }
 
-    /// What is damaged and not yet repaired.
+    /// The damage that is not yet repaired.
     pub(crate) fn damage(&self) -> Vec<Finding> {
         self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Says what is damaged. Until it is repaired nothing is signed and nothing of it is read.
+    /// Records damage. Until it is repaired, nothing is signed and the damaged bytes are not read.
     pub(crate) fn set_damage(&self, findings: Vec<Finding>) {
         for finding in &findings {
             if finding.file == RAFT_DIR {
@@ -202,11 +204,11 @@ impl Lifecycle {
         *self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner) = findings;
     }
 
-    /// The files are repaired and open.
+    /// Records that the files are repaired and open.
     pub(crate) fn clear_damage(&self) {
         let was = std::mem::take(&mut *self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner));
         if was.iter().any(|finding| finding.file == RAFT_DIR) {
-            // An alarm, so that it is listed beside the one that reported the loss.
+            // Raise an alarm, so that this is listed beside the one that reported the loss.
             self.alarm(
                 AlarmCode::RaftLogRestored,
                 "this member has fetched what it lost with its Raft log".to_owned(),
@@ -216,7 +218,7 @@ impl Lifecycle {
         }
     }
 
-    /// Why nothing is accepted, if nothing is.
+    /// The node's state as text, unless it is running.
     pub(crate) fn reason(&self) -> Option<String> {
         match &*self.lock() {
             NodeState::Running => None,
@@ -229,13 +231,13 @@ impl Lifecycle {
         if let NodeState::Failed(reason) = &*self.lock() { Some(reason.clone()) } else { None }
     }
 
-    /// Whether signing is suspended because a leader saw another tree.
-    pub(crate) fn is_doubtful(&self) -> bool {
-        self.shared.doubtful.load(Ordering::SeqCst)
+    /// Whether signing is suspended because a leader's root differs from this node's.
+    pub(crate) fn is_root_disputed(&self) -> bool {
+        self.shared.root_disputed.load(Ordering::SeqCst)
     }
 
-    pub(crate) fn set_doubtful(&self, doubtful: bool) {
-        self.shared.doubtful.store(doubtful, Ordering::SeqCst);
+    pub(crate) fn set_root_disputed(&self, root_disputed: bool) {
+        self.shared.root_disputed.store(root_disputed, Ordering::SeqCst);
     }
 
     pub(crate) fn run(&self) {
@@ -256,13 +258,13 @@ impl Lifecycle {
         });
     }
 
-    /// Says more plainly why a node does not take part that has forgotten what it promised.
-    pub(crate) fn tell_rolled_back(&self, reason: String) {
+    /// Replaces the reason shown for a node that is rolled back.
+    pub(crate) fn update_rollback_reason(&self, reason: String) {
         self.change(NodeState::RolledBack(reason), |state| matches!(state, NodeState::RolledBack(_)));
     }
 
     /// Rejoins after a disk rollback. Removes the rollback's alarms, whose advice no longer applies.
-    pub(crate) fn come_back(&self) {
+    pub(crate) fn rejoin(&self) {
         let mut alarms = self.shared.alarms.lock().unwrap_or_else(PoisonError::into_inner);
         alarms.kept.retain(|alarm| alarm.code != AlarmCode::DiskRolledBack);
         drop(alarms);
@@ -280,7 +282,7 @@ impl Lifecycle {
         self.change(NodeState::Stopped, |state| !matches!(state, NodeState::Failed(_)));
     }
 
-    /// Notes something that an operator must look at; the node goes on.
+    /// Raises an alarm. The node keeps running.
     pub(crate) fn alarm(&self, code: AlarmCode, text: String) {
         let alarm = Alarm { code, text };
         tracing::error!(%alarm, "alarm");
@@ -298,11 +300,11 @@ impl Lifecycle {
     }
 
     /// Raises an alarm for each local file that was found damaged when it was opened.
-    pub(crate) fn tell_mended(&self, mended: &[String]) {
-        for mended in mended {
-            match AlarmCode::RaftLogLost.text_of(mended) {
+    pub(crate) fn report_repairs(&self, repaired: &[String]) {
+        for repaired in repaired {
+            match AlarmCode::RaftLogLost.text_of(repaired) {
                 Some(text) => self.alarm(AlarmCode::RaftLogLost, text.to_owned()),
-                None => self.alarm(AlarmCode::LocalFileRecovered, mended.clone()),
+                None => self.alarm(AlarmCode::LocalFileRecovered, repaired.clone()),
             }
         }
     }
@@ -313,24 +315,24 @@ impl Lifecycle {
         (alarms.kept.clone(), alarms.raised)
     }
 
-    /// Ends when the node has ended, for whatever reason.
-    pub(crate) async fn over(&self) {
+    /// Completes when the node has failed or was stopped.
+    pub(crate) async fn stopped(&self) {
         loop {
             let mut changed = std::pin::pin!(self.shared.changed.notified());
-            // Registered before the look, so that a change in between is not missed.
+            // Register before checking, so that a change in between is not missed.
             changed.as_mut().enable();
-            if self.is_over() {
+            if self.has_stopped() {
                 return;
             }
             changed.await;
         }
     }
 
-    /// The next message, until the channel is closed or the node has ended.
+    /// The next message; `None` once the channel is closed or the node has stopped.
     pub(crate) async fn next<T>(&self, receiver: &mut mpsc::UnboundedReceiver<T>) -> Option<T> {
-        let over = std::pin::pin!(self.over());
+        let stopped = std::pin::pin!(self.stopped());
         let message = std::pin::pin!(receiver.recv());
-        match futures::future::select(message, over).await {
+        match futures::future::select(message, stopped).await {
             Either::Left((message, _)) => message,
             Either::Right(((), _)) => None,
         }
@@ -355,7 +357,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_worker_that_panics_fails_the_node_and_is_named() {
+    async fn a_worker_that_panics_fails_the_node_with_its_name_in_the_reason() {
         let lifecycle = Lifecycle::new();
         lifecycle.clone().guard("sync", async {}).await;
         assert_eq!(lifecycle.failure(), None);

@@ -1,15 +1,15 @@
-//! What the workers and tasks of one node tell each other. Who receives a message stands in `queues.rs`.
+//! The messages between the workers and tasks of one node. `queues.rs` lists the receiver of each.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use muniment_core::checkpoint::CheckpointBody;
-use muniment_core::derived::{Derived, DerivedSignature, DerivedStatement};
+use muniment_core::state_digest::{SnapshotSignature, SnapshotStatement, StateDigest};
 use muniment_core::{BureauNumber, LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize};
 use muniment_ledger::{VerifiedBatch, VerifyContext};
 use muniment_store::StorageError;
-use muniment_store::ledger::{BackgroundSync, Checkpoints, SyncPointJob, View};
+use muniment_store::ledger::{BackgroundSync, Checkpoints, RecoveryPointJob, View};
 use openraft::AsyncRuntime;
 use openraft::storage::ApplyResponder;
 use tokio::sync::oneshot;
@@ -19,7 +19,7 @@ use crate::log::type_config::{RaftLogId, RaftMembership, TypeConfig};
 use crate::peers::peer_messages::SignedBody;
 use crate::submission::{PartResult, SignedPart, Submission};
 
-/// Submissions that wait to be signed, all in one admission: alone, or a group whose order must hold.
+/// Submissions that wait to be signed in one admission: a single one, or a group that must keep its order.
 pub(crate) struct Waiting {
     pub(crate) submissions: Vec<Submission>,
     pub(crate) done: oneshot::Sender<PartResult>,
@@ -27,42 +27,44 @@ pub(crate) struct Waiting {
 
 /// A part to propose.
 pub(crate) struct Proposal {
-    /// The node that it came from: parts of different nodes take turns.
+    /// The node that it came from. Parts of different nodes take turns.
     pub(crate) from: NodeId,
     pub(crate) part: SignedPart,
-    /// Among whose submissions in flight it counts, once it was let pass.
+    /// The payer against whose in-flight limit it counts, once the rate limiter has admitted it.
     pub(crate) charged: Option<Payer>,
     pub(crate) done: oneshot::Sender<PartResult>,
 }
 
-/// Among whose submissions a part counts.
+/// The bureau whose rate limits a part counts against.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Payer {
     pub(crate) bureau: BureauNumber,
-    /// Whether another bureau's node brought it. That has an account of its own: anybody who has seen an admission can bring it again,
-    /// for as long as its signature counts, and would use up what the signer's own node may bring.
-    pub(crate) is_carried: bool,
+    /// Whether another bureau's node sent it. Such parts have separate buckets: any node that has seen an
+    /// admission can resend it while its signature is valid, and would use up the rate of the signer's own
+    /// node.
+    pub(crate) is_relayed: bool,
 }
 
-/// What the apply worker is told.
+/// A command for the apply worker.
 pub(crate) enum ApplyCommand<Rt: AsyncRuntime> {
     /// The next committed entry.
     Entry(CommittedEntry<Rt>),
     /// The next committed entries, which are to be read from the log.
     Backlog(Backlog),
-    /// No leader can be reached: apply what the node's own log knows to be committed.
+    /// No leader can be reached. Apply what the node's own log marks as committed.
     KnownCommitted,
-    /// Time has passed: a sync point may be due.
+    /// Time has passed, so a recovery point may be due.
     Tick,
-    /// Make a sync point now, with a world dump.
-    SyncPoint(oneshot::Sender<Result<(), StorageError>>),
-    /// This derived leaf is cosigned: make a sync point, and then offer the point that the leaf speaks of.
+    /// Make a recovery point now, with a state dump.
+    RecoveryPoint(oneshot::Sender<Result<(), StorageError>>),
+    /// This derived leaf is cosigned. Make a recovery point, and then offer the snapshot that the leaf
+    /// certifies.
     Offer(LeafIndex),
-    /// Put another node's sync point in the place of this node's files.
+    /// Install another node's snapshot.
     Install(SnapshotData, oneshot::Sender<Result<(), String>>),
 }
 
-/// An entry that openraft handed over.
+/// An entry that openraft has delivered for applying.
 pub(crate) struct CommittedEntry<Rt: AsyncRuntime> {
     pub(crate) log_id: RaftLogId,
     pub(crate) content: Content,
@@ -70,7 +72,7 @@ pub(crate) struct CommittedEntry<Rt: AsyncRuntime> {
     pub(crate) responder: Option<ApplyResponder<TypeConfig<Rt>>>,
 }
 
-/// What a committed entry carries.
+/// The payload of a committed entry.
 pub(crate) enum Content {
     Blank,
     Membership(RaftMembership),
@@ -81,58 +83,59 @@ pub(crate) enum Content {
     },
 }
 
-/// A batch on its way through the stage.
+/// Where a batch is verified.
 pub(crate) enum Verifying {
-    /// A worker has it.
+    /// A verify worker has it.
     ByWorker(oneshot::Receiver<VerifiedBatch>),
-    /// Whoever waits for it verifies it.
-    ByWaiter(VerifyContext, Bytes),
+    /// The apply worker verifies it itself.
+    Inline(VerifyContext, Bytes),
 }
 
-/// Committed entries that the apply worker is to read from the log. It grows until that begins.
+/// Committed entries that the apply worker is to read from the log. It grows until the worker takes it.
 #[derive(Clone)]
-pub(crate) struct Backlog(Arc<Mutex<Option<Left>>>);
+pub(crate) struct Backlog(Arc<Mutex<Option<BacklogExtent>>>);
 
-/// What is left in the log.
+/// The end and size of a backlog.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Left {
+pub(crate) struct BacklogExtent {
     /// The last entry.
     pub(crate) upto: RaftLogId,
-    /// Bytes of the batches, which count as handed over.
+    /// Bytes of the batches, which already count as unapplied.
     pub(crate) bytes: usize,
 }
 
 impl Backlog {
-    pub(crate) fn begin(left: Left) -> Self {
-        Self(Arc::new(Mutex::new(Some(left))))
+    pub(crate) fn begin(extent: BacklogExtent) -> Self {
+        Self(Arc::new(Mutex::new(Some(extent))))
     }
 
     /// Adds an entry; `false` if the backlog was taken before.
     pub(crate) fn extend(&self, upto: RaftLogId, bytes: usize) -> bool {
-        let mut left = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(left) = &mut *left {
-            *left = Left { upto, bytes: left.bytes + bytes };
+        let mut extent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(extent) = &mut *extent {
+            *extent = BacklogExtent { upto, bytes: extent.bytes + bytes };
         }
-        left.is_some()
+        extent.is_some()
     }
 
-    pub(crate) fn take(&self) -> Option<Left> {
+    pub(crate) fn take(&self) -> Option<BacklogExtent> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 }
 
-/// What the sync worker does.
+/// A task for the sync worker.
 pub(crate) enum SyncTask {
     /// Flushes what was written, so that dirty pages don't pile up.
     Background(BackgroundSync),
-    /// A derived leaf is in the ledger: the point that it speaks of is kept for others, and the log may go behind it.
+    /// A derived leaf is in the ledger. The snapshot that it certifies is kept for others, and the log up to
+    /// it may be purged.
     Confirm { files: View, leaf: LeafIndex },
-    /// Tells when everything before it is done.
+    /// Signals when all earlier tasks are done.
     Barrier(oneshot::Sender<()>),
-    /// Makes a sync point.
-    Point {
-        job: Box<SyncPointJob>,
-        /// Told when it is durable.
+    /// Makes a recovery point.
+    RecoveryPoint {
+        job: Box<RecoveryPointJob>,
+        /// Notified when it is durable.
         done: Option<oneshot::Sender<Result<(), StorageError>>>,
     },
 }
@@ -143,63 +146,64 @@ pub(crate) type RootPrefix = [u8; 8];
 /// A leader and this node disagree about the tree at one size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Divergence {
-    /// The leader is that of this term.
+    /// The Raft term of that leader.
     pub(crate) raft_term: RaftTerm,
     pub(crate) size: TreeSize,
     pub(crate) ours: RootPrefix,
     pub(crate) leaders: RootPrefix,
 }
 
-/// A size that members sign, as the apply worker met it.
+/// A tree size at which the apply worker found a seal mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SealMark {
     pub(crate) size: TreeSize,
-    /// When, in the node's life.
+    /// The node's uptime then.
     pub(crate) at: Duration,
 }
 
-/// What the seal worker is told.
+/// A task for the seal worker.
 pub(crate) enum SealTask {
-    /// The log marks a size.
+    /// The log has a seal mark at this size.
     Mark(SealMark),
-    /// A peer sent lines; the answer is what this node holds.
-    Lines(SignedBody, Option<oneshot::Sender<SignedBody>>),
-    /// What is not cosigned yet is sent again.
+    /// A peer sent signatures. The response has those that this node holds.
+    Signatures(SignedBody, Option<oneshot::Sender<SignedBody>>),
+    /// Resend the signatures that have not led to a checkpoint yet.
     Tick,
-    /// This node signed this body at this time, in seconds since 1970, before it lost its log: others had kept it.
+    /// A peer reported that this node signed this body before it lost its log. The time is in seconds since
+    /// 1970.
     SignedBefore(CheckpointBody, u64),
-    /// The evidence files are others now; told when nothing goes to the old ones any more.
+    /// The evidence files were reopened. The sender is notified once nothing more is written to the old ones.
     Reopened(Checkpoints, oneshot::Sender<()>),
 }
 
-/// What the derive task is told.
+/// A message for the derive task.
 pub(crate) enum DeriveTask {
-    /// This node derived and signed.
-    Own(Derived, DerivedSignature),
-    /// A peer's statement; the answer is this node's own of that size.
-    Heard(DerivedStatement, Option<oneshot::Sender<Option<DerivedStatement>>>),
+    /// This node computed and signed a state digest.
+    Own(StateDigest, SnapshotSignature),
+    /// A peer's statement. The response is this node's own statement for that snapshot.
+    Received(SnapshotStatement, Option<oneshot::Sender<Option<SnapshotStatement>>>),
 }
 
-/// A node to take over from, and the point.
-pub(crate) struct Order {
+/// A request to fetch the snapshot at `log_id` from a node.
+pub(crate) struct FetchRequest {
     pub(crate) from: NodeId,
     pub(crate) log_id: RaftLogId,
 }
 
-/// What keeps a node from using its evidence files.
+/// The data that a node lacks before it can use its evidence files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Missing {
-    /// Bytes of theirs: other members have them.
+    /// Bytes of the files, which other members have.
     Bytes,
-    /// A world state that the Raft log leads on from: another member's derived point takes its place.
+    /// A state from which the Raft log continues. Another member's snapshot replaces it.
     State,
-    /// The Raft log up to this entry, which it lost: the leader sends it again.
+    /// The lost Raft log up to this entry, which the leader resends.
     Log(LogIndex),
 }
 
-/// The apply worker's files are to be repaired; it writes nothing until `done`.
-pub(crate) struct RepairOrder {
+/// A request to repair the apply worker's files. The worker writes nothing until `done`.
+pub(crate) struct RepairRequest {
     pub(crate) missing: Missing,
-    /// Is told whether all files were checked, not only those that were known to be damaged.
+    /// Receives whether all files were checked, not only those known to be damaged.
     pub(crate) done: oneshot::Sender<bool>,
 }

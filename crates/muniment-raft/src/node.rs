@@ -1,5 +1,5 @@
-//! One member of a ledger: starting it. Longer than other files because it is the one
-//! place where every part is joined to the others.
+//! Starts one member of a ledger. This file is long because it is the one place that connects all parts of a
+//! node.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
@@ -17,36 +17,36 @@ use crate::apply::apply_worker::{ApplyOutputs, ApplyWorker};
 use crate::apply::machine::Machine;
 use crate::apply::published::Published;
 use crate::apply::recovery::{Opened, Recovered, recover};
+use crate::apply::recovery_point_schedule::RecoveryPointSchedule;
 use crate::apply::reopening::Reopening;
 use crate::apply::start_error::StartError;
 use crate::apply::state_machine::{RaftOf, StateMachine};
-use crate::apply::sync_pace::SyncPace;
 use crate::apply::sync_worker::SyncWorker;
 use crate::apply::verify_stage::VerifyStage;
 use crate::catch_up::derive::{self, DeriveWorker};
 use crate::catch_up::{fetch, retention};
 use crate::change::{driver, roster_exchange};
-use crate::environment::{Environment, LifeClock, SystemEnvironment};
+use crate::environment::{Environment, SystemEnvironment, UptimeClock};
 use crate::gauges::Gauges;
 use crate::handle::Handle;
-use crate::health::confirmation;
 use crate::health::disk_watch;
 use crate::health::divergence;
-use crate::health::forgotten;
+use crate::health::rejoin;
 use crate::health::repair;
+use crate::health::rollback_check;
 use crate::health::scrub;
 use crate::health::{clocks, quorum};
 use crate::lifecycle::Lifecycle;
 use crate::log::log_queue::{LogQueue, LogWorker, log_queue};
 use crate::log::log_reads::{LogReads, log_reads};
 use crate::log::log_storage::LogStorage;
-use crate::log::snapshot::{CurrentSnapshot, RaftSnapshotMeta, SnapshotPoints};
+use crate::log::snapshot::{CurrentSnapshot, RaftSnapshotMeta, SnapshotMode};
 use crate::options::{Options, Timings};
-use crate::peers::lags::Lags;
+use crate::peers::capacity::PeerCapacities;
+use crate::peers::durable_state::{DurableStates, RollbackCheck};
 use crate::peers::membership::Membership;
 use crate::peers::network::NetworkFactory;
-use crate::peers::point_leases::PointLeases;
-use crate::peers::promises::{Confirmation, Promises};
+use crate::peers::snapshot_leases::SnapshotLeases;
 use crate::queues::Queues;
 use crate::seal::board::{Board, Cosigned};
 use crate::seal::seal_worker::SealWorker;
@@ -56,14 +56,14 @@ use crate::shared::disk_space::DiskSpace;
 use crate::shared::evaluator::Answering;
 use crate::shared::files_worker::{Files, files};
 use crate::shared::peer_health::PeerHealth;
-use crate::shared::points::Points;
 use crate::shared::router::Router;
+use crate::shared::snapshots::Snapshots;
 use crate::tasks;
 use crate::workers::Workers;
 use crate::write::admitter::Admitter;
 use crate::write::proposer::Proposer;
 
-/// What openraft drives: the log, and the door to the apply worker.
+/// The two storages that openraft drives: the log, and the adapter to the apply worker.
 pub type Storages<Rt> = (LogStorage<Rt>, StateMachine<Rt>);
 
 /// One member of a ledger.
@@ -71,34 +71,35 @@ pub type Storages<Rt> = (LogStorage<Rt>, StateMachine<Rt>);
 pub struct Node;
 
 impl Node {
-    /// Opens the node's directory, replays its own log, and takes part in Raft. The node is `Recovering` until a leader
-    /// has confirmed what its log holds; no read is answered before.
+    /// Opens the node's directory, replays its own log, and takes part in Raft. The node is `Recovering`, and
+    /// serves no reads, until a leader has confirmed what its log holds.
     ///
     /// # Errors
-    /// [`StartError`] says what does not fit together; nothing was changed that the next start would miss.
+    /// [`StartError`]. Nothing that the next start needs has been changed.
     pub async fn start<R: Environment>(options: Options<R>) -> Result<Handle<R>, StartError> {
-        let (parts, state_machine, queues) = prepare(options, SnapshotPoints::Derived)?;
+        let (parts, state_machine, queues) = prepare(options, SnapshotMode::Certified)?;
         let raft = parts.start_raft(state_machine).await?;
         Ok(Handle::new(parts.start_tasks(raft, queues)))
     }
 
-    /// [`Self::start`] on this machine, built with this crate: each program that names `start` builds openraft and every task
-    /// of the node for itself, which takes minutes.
+    /// [`Self::start`] for the system environment, compiled once in this crate. Each program that calls the
+    /// generic `start` compiles openraft and every task of the node again, which takes minutes.
     ///
     /// # Errors
     /// As [`Self::start`].
-    pub fn start_here(
+    pub fn start_on_system(
         options: Options<SystemEnvironment>,
     ) -> BoxFuture<'static, Result<Handle<SystemEnvironment>, StartError>> {
         Self::start(options).boxed()
     }
 
-    /// The two storages under openraft, on the node's real files, without a Raft: for openraft's own test suite.
+    /// The two storages under openraft, on the node's real files, without a Raft: for openraft's own test
+    /// suite.
     ///
     /// # Errors
     /// As [`Node::start`].
     pub fn storage<R: Environment>(options: Options<R>) -> Result<Storages<R::Runtime>, StartError> {
-        let (parts, state_machine, ..) = prepare(options, SnapshotPoints::Every)?;
+        let (parts, state_machine, ..) = prepare(options, SnapshotMode::EveryRecoveryPoint)?;
         Ok((LogStorage::new(parts.queue, parts.reads, parts.gauges), state_machine))
     }
 }
@@ -106,22 +107,22 @@ impl Node {
 type Prepared<R> = (Parts<R>, StateMachine<<R as Environment>::Runtime>, Queues<R>);
 
 /// Opens the directory, replays, and starts every worker.
-fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Result<Prepared<R>, StartError> {
+fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Prepared<R>, StartError> {
     let recovered = recover(&options)?;
     let lifecycle = Lifecycle::new();
-    let clock = LifeClock::<R>::start();
+    let clock = UptimeClock::<R>::start();
     let gauges = Gauges::default();
     let mut queues = Queues::<R>::new();
     let (running, ended) = mpsc::channel(1);
     let Recovered { data_dir, log_writer, log_files, tail, opened, checkpoints, log_id, membership, .. } =
         recovered;
-    let current = CurrentSnapshot::new(points, data_dir.disk(), data_dir.ledger_dir());
-    lifecycle.tell_mended(data_dir.mended());
-    lifecycle.tell_mended(opened.files().mended());
+    let current = CurrentSnapshot::new(mode, data_dir.disk(), data_dir.ledger_dir());
+    lifecycle.report_repairs(data_dir.repairs());
+    lifecycle.report_repairs(opened.files().repairs());
     current.open(opened.files())?;
-    if points == SnapshotPoints::Derived {
+    if mode == SnapshotMode::Certified {
         let own = RaftSnapshotMeta { last_log_id: log_id, last_membership: membership.clone() };
-        current.insist_on_start(tail.purged(), own);
+        current.ensure_covers(tail.purged(), own);
     }
     let workers =
         Workers { environment: options.environment.clone(), data_dir, running, lifecycle: lifecycle.clone() };
@@ -140,16 +141,16 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
         current: current.clone(),
         last: log_id,
         membership,
-        handed_over_bytes_max: options.limits.handed_over_bytes_max,
+        queued_bytes_max: options.limits.queued_bytes_max,
         backlog: None,
     };
     let (files, files_worker) = files(&workers.data_dir, lifecycle.clone());
     workers.start("files", files_worker.run());
-    let promises = Promises::restore(workers.data_dir.kept(SideFile::Promises)?.as_deref());
+    let durable_states = DurableStates::restore(workers.data_dir.load(SideFile::DurableStates)?.as_deref());
     let signatures = HeldSignatures::default();
     let members =
         Membership::new(recovered.roster, recovered.own, Arc::clone(&options.transport), signatures.clone());
-    members.follow(&published.view().world).map_err(|error| StartError::Replay(error.to_string()))?;
+    members.update_from(&published.view().state).map_err(|error| StartError::Replay(error.to_string()))?;
     let parts = Parts {
         membership: Arc::new(members),
         options,
@@ -161,12 +162,12 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
         reads,
         current,
         files,
-        leases: PointLeases::default(),
-        lags: Lags::default(),
-        promises,
+        leases: SnapshotLeases::default(),
+        capacities: PeerCapacities::default(),
+        durable_states,
         signatures,
         cosigned: Cosigned::default(),
-        made: Arc::new(Notify::new()),
+        snapshot_made: Arc::new(Notify::new()),
         ended,
     };
     parts.start_sealing(&workers, &mut queues, &checkpoints, log_files.last_intent())?;
@@ -176,32 +177,32 @@ fn prepare<R: Environment>(options: Options<R>, points: SnapshotPoints) -> Resul
     Ok((parts, state_machine, queues))
 }
 
-/// What [`Node::start`] has put together so far.
+/// The parts that [`Node::start`] has put together so far.
 struct Parts<R: Environment> {
     options: Options<R>,
     membership: Arc<Membership>,
     lifecycle: Lifecycle,
-    clock: LifeClock<R>,
+    clock: UptimeClock<R>,
     gauges: Gauges,
     published: Published,
     queue: LogQueue,
     reads: LogReads,
     current: CurrentSnapshot,
     files: Files,
-    leases: PointLeases,
-    lags: Lags,
-    promises: Promises,
-    /// What the board verified, receipts need not verify again.
+    leases: SnapshotLeases,
+    capacities: PeerCapacities,
+    durable_states: DurableStates,
+    /// The signatures that the board has verified, which receipts need not verify again.
     signatures: HeldSignatures,
     cosigned: Cosigned,
-    /// Told after each derived point that others may take over.
-    made: Arc<Notify>,
-    /// Ends when every worker has.
+    /// Notified whenever a new certified snapshot can be offered.
+    snapshot_made: Arc<Notify>,
+    /// Closes when every worker has stopped.
     ended: mpsc::Receiver<()>,
 }
 
 impl<R: Environment> Parts<R> {
-    /// Whether there is anybody to whom this node could have promised anything.
+    /// Whether there is another voter, which could have seen this node's durable state.
     fn has_peers(&self) -> bool {
         !self.membership.now().other_voters().is_empty()
     }
@@ -226,7 +227,7 @@ impl<R: Environment> Parts<R> {
             board: Board::new(
                 Arc::clone(&self.membership),
                 self.cosigned.size(),
-                self.promises.clone(),
+                self.durable_states.clone(),
                 self.signatures.clone(),
             ),
             membership: Arc::clone(&self.membership),
@@ -281,7 +282,7 @@ impl<R: Environment> Parts<R> {
             let (timings, limits) = (self.options.timings.clone(), self.options.limits.clone());
             let (clock, membership) = (self.clock, Arc::clone(&self.membership));
             move |machine: Machine, reopening: Reopening| ApplyWorker {
-                point_bytes: machine.files.derived_point().map_or(0, |point| point.record_bytes),
+                snapshot_bytes: machine.files.certified_snapshot().map_or(0, |point| point.record_bytes),
                 machine,
                 commands,
                 verify_stage,
@@ -294,16 +295,17 @@ impl<R: Environment> Parts<R> {
                 timings,
                 limits,
                 clock,
-                pace: SyncPace::default(),
+                schedule: RecoveryPointSchedule::default(),
                 aborts,
                 build,
                 reopening,
             }
         };
         match opened {
-            Opened::Sound(machine) => workers.start("apply", make(*machine, reopening).run()),
+            Opened::Intact(machine) => workers.start("apply", make(*machine, reopening).run()),
             Opened::Damaged(closed) => {
-                // Before a peer asks: nothing else is fetched until this is repaired.
+                // Record the damage before any peer's request arrives. Nothing else is fetched until it is
+                // repaired.
                 self.lifecycle.set_damage(vec![closed.found]);
                 workers.start("apply", ApplyWorker::run_repaired(reopening, closed.missing, make));
             }
@@ -317,7 +319,7 @@ impl<R: Environment> Parts<R> {
             log: self.queue.clone(),
             current: self.current.clone(),
             lifecycle: self.lifecycle.clone(),
-            made: Arc::clone(&self.made),
+            snapshot_made: Arc::clone(&self.snapshot_made),
         };
         workers.start("sync", sync.run());
     }
@@ -340,8 +342,8 @@ impl<R: Environment> Parts<R> {
         let network = NetworkFactory::<R>::new(
             Arc::clone(&self.options.transport),
             self.leases.clone(),
-            self.lags.clone(),
-            self.promises.clone(),
+            self.capacities.clone(),
+            self.durable_states.clone(),
         );
         let log = LogStorage::new(self.queue.clone(), self.reads.clone(), self.gauges.clone());
         let node_id = self.options.node_id.0;
@@ -352,7 +354,7 @@ impl<R: Environment> Parts<R> {
     fn start_tasks(self, raft: RaftOf<R>, mut queues: Queues<R>) -> Arc<Core<R>> {
         let has_peers = self.has_peers();
         let options = self.options;
-        let points = Points::new(queues.derive.sender(), self.leases, queues.orders.sender());
+        let snapshots = Snapshots::new(queues.derive.sender(), self.leases, queues.fetches.sender());
         let me = options.node_id;
         let router = Router {
             me,
@@ -371,7 +373,7 @@ impl<R: Environment> Parts<R> {
         );
         let core = Arc::new(Core {
             me,
-            peers: PeerHealth::new(Arc::clone(&membership), self.clock, self.lags),
+            peers: PeerHealth::new(Arc::clone(&membership), self.clock, self.capacities),
             membership,
             raft,
             router,
@@ -380,15 +382,15 @@ impl<R: Environment> Parts<R> {
             published: self.published,
             cosigned: self.cosigned,
             gauges: self.gauges,
-            promises: self.promises,
-            confirmation: Confirmation::default(),
+            durable_states: self.durable_states,
+            rollback_check: RollbackCheck::default(),
             environment: options.environment.clone(),
             clock: self.clock,
             timings: options.timings,
             limits: options.limits,
             tail: self.reads.tail,
             current: self.current,
-            points,
+            snapshots,
             files: self.files,
             answering: Answering::new(options.keys.admission.clone()),
             space,
@@ -409,21 +411,21 @@ impl<R: Environment> Parts<R> {
         };
         core.spawn("proposer", proposer.run());
         core.spawn("admitter", admitter.run());
-        let (founding, orders) = (options.roster.founding(), queues.orders.take_receiver());
-        core.spawn("catch-up", fetch::run(Arc::clone(&core), founding.clone(), orders));
+        let (founding, fetches) = (options.roster.founding(), queues.fetches.take_receiver());
+        core.spawn("catch-up", fetch::run(Arc::clone(&core), founding.clone(), fetches));
         core.spawn(
             "repair",
             repair::run(Arc::clone(&core), founding.clone(), queues.repairs.take_receiver()),
         );
-        start_side_tasks(&core, queues, self.made);
+        start_side_tasks(&core, queues, self.snapshot_made);
         core
     }
 }
 
-/// What needs nothing but the core.
-fn start_side_tasks<R: Environment>(core: &Arc<Core<R>>, mut queues: Queues<R>, made: Arc<Notify>) {
+/// Starts the tasks that need only `Core` and their queue.
+fn start_side_tasks<R: Environment>(core: &Arc<Core<R>>, mut queues: Queues<R>, snapshot_made: Arc<Notify>) {
     core.spawn("roster exchange", roster_exchange::fetch(Arc::clone(core)));
-    core.spawn("roster", roster_exchange::keep(Arc::clone(core)));
+    core.spawn("roster", roster_exchange::persist(Arc::clone(core)));
     core.spawn("membership changes", driver::run(Arc::clone(core)));
     core.spawn("scrub", scrub::run(Arc::clone(core)));
     core.spawn("clocks", clocks::run(Arc::clone(core)));
@@ -432,34 +434,35 @@ fn start_side_tasks<R: Environment>(core: &Arc<Core<R>>, mut queues: Queues<R>, 
     core.spawn("gossip", tasks::gossip(Arc::clone(core), queues.gossip.take_receiver()));
     core.spawn("divergence", divergence::run(Arc::clone(core), queues.divergences.take_receiver()));
     core.spawn("derive", derive::run(Arc::clone(core), queues.derive.take_receiver()));
-    core.spawn("confirmation", confirmation::run(Arc::clone(core)));
-    core.spawn("promises", confirmation::keep(Arc::clone(core)));
-    core.spawn("recovery", forgotten::recovery_end(Arc::clone(core)));
+    core.spawn("confirmation", rollback_check::run(Arc::clone(core)));
+    core.spawn("promises", rollback_check::store_periodically(Arc::clone(core)));
+    core.spawn("recovery", rejoin::finish_recovery(Arc::clone(core)));
     core.spawn("ticks", tasks::ticks(Arc::clone(core)));
-    core.spawn("end of Raft", tasks::raft_end(Arc::clone(core)));
-    core.spawn("snapshots", retention::snapshots(Arc::clone(core), made));
+    core.spawn("end of Raft", tasks::watch_raft(Arc::clone(core)));
+    core.spawn("snapshots", retention::announce_snapshots(Arc::clone(core), snapshot_made));
     core.spawn("retention", retention::run(Arc::clone(core)));
 }
 
 /// openraft's settings.
-fn raft_config(timings: &Timings, asks_first: bool) -> Result<Config, openraft::ConfigError> {
+fn raft_config(timings: &Timings, has_peers: bool) -> Result<Config, openraft::ConfigError> {
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let config = Config {
         cluster_name: "muniment".to_owned(),
         heartbeat_interval: millis(timings.heartbeat),
         election_timeout_min: millis(timings.election_min),
         election_timeout_max: millis(timings.election_max),
-        // An answer that was lost is asked for again; installing goes on meanwhile.
+        // If a response is lost, the request is repeated. The installation continues meanwhile.
         install_snapshot_timeout: millis(5 * timings.peer_call),
         max_payload_entries: 64,
         snapshot_policy: SnapshotPolicy::Never,
-        // openraft would purge behind each snapshot; the log is purged behind world dumps, by us.
+        // openraft would purge up to each snapshot. `catch_up/retention.rs` purges instead, up to state
+        // dumps.
         max_in_snapshot_log_to_keep: u64::MAX,
         state_machine_channel_size: Some(65_536),
         quorum_loss_probe_interval: Some(2 * millis(timings.election_max)),
         enable_pre_vote: Some(true),
-        // Campaigns wait until the members have told what this node promised them.
-        enable_elect: !asks_first,
+        // Do not campaign until the rollback check has passed.
+        enable_elect: !has_peers,
         enable_leader_restore: Some(false),
         allow_log_reversion: Some(false),
         ..Config::default()

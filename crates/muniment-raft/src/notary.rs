@@ -1,33 +1,35 @@
-//! When a node signs, and what: formed from its own state, never from a peer's word.
+//! Decides when a node signs, and what. It signs only what it computed from its own state, never what a peer
+//! claims.
 
 use muniment_core::checkpoint::CheckpointBody;
-use muniment_core::derived::Derived;
 use muniment_core::index::root_of_no_runs;
 use muniment_core::members::MemberList;
+use muniment_core::state_digest::StateDigest;
 use muniment_core::tree::{HashReader, ProveError, TreeAt};
 use muniment_core::{Hash, Suite, Tree, TreeSize};
-use muniment_ledger::WorldView;
+use muniment_ledger::StateView;
 use muniment_store::StorageError;
 use muniment_store::ledger::View;
 
-/// The ledger that checkpoints are of.
+/// The ledger that a checkpoint belongs to.
 #[derive(Clone, Debug)]
 pub struct CheckpointContext {
     /// Hash suite.
     pub suite: Suite,
-    /// Members that sign; their list names the origin.
+    /// The members that sign. Their list includes the origin.
     pub members: MemberList,
 }
 
-/// Decides where checkpoints stand and forms them. One node uses one; tests put a dishonest one in its place.
+/// Decides at which sizes checkpoints are made, and forms them. Tests substitute a dishonest implementation.
 pub trait Notary: Send + Sync + 'static {
-    /// Whether the members sign at the size that the entry just applied has led to. `marked` is what the log says.
+    /// Whether the members sign at the size reached by the entry just applied. `marked` is whether it has a
+    /// seal mark.
     fn seals(&self, marked: bool, size: TreeSize) -> bool;
 
     /// The checkpoint's body at `size`, which `files` has reached.
     ///
     /// # Errors
-    /// What reading the tree answers.
+    /// If the tree cannot be read.
     fn body(
         &self,
         context: &CheckpointContext,
@@ -35,9 +37,9 @@ pub trait Notary: Send + Sync + 'static {
         files: &View,
     ) -> Result<CheckpointBody, StorageError>;
 
-    /// The values that this node derives from its own state (leaf kind 200). Costs a hash of the whole state.
-    fn derived(&self, context: &CheckpointContext, world: &WorldView) -> Derived {
-        world.derived(root_of_no_runs(context.suite))
+    /// Computes the digest of this node's own state (leaf kind 200). It hashes the whole state.
+    fn state_digest(&self, context: &CheckpointContext, state: &StateView) -> StateDigest {
+        state.state_digest(root_of_no_runs(context.suite))
     }
 }
 
@@ -67,10 +69,11 @@ impl Notary for OwnState {
     }
 }
 
-/// Root of the ledger's tree at `size`, which `files` has reached.
+/// The root of the ledger's tree at `size`, which `files` has reached.
 ///
 /// # Errors
-/// [`StorageError::Corrupt`] if the tree's hashes don't lead to the root that the files were applied to; else what reading the tree answers.
+/// [`StorageError::Corrupt`] if the stored hashes do not lead to the root computed while applying. Any other
+/// if the tree cannot be read.
 pub(crate) fn root_at(suite: Suite, size: TreeSize, files: &View) -> Result<Hash, StorageError> {
     let (published, root) = files.tree_head();
     if published == size {
@@ -81,16 +84,14 @@ pub(crate) fn root_at(suite: Suite, size: TreeSize, files: &View) -> Result<Hash
         other => StorageError::Refused { what: other.to_string() },
     };
     let found = TreeAt { suite, tree: Tree::Ledger, size }.root(&TreeReader(files)).map_err(unreadable)?;
-    // The head's root was computed leaf by leaf as they were applied. One that was read from the files is believed, and
-    // signed, only if it leads to it: a damaged hash must not become a statement.
+    // The head's root was computed leaf by leaf while applying. A root read from the files is used only if it
+    // is consistent with that one, so that a damaged hash is never signed.
     let head = TreeAt { suite, tree: Tree::Ledger, size: published };
     let path = head.consistency_path(&TreeReader(files), size).map_err(unreadable)?;
     match head.verify_consistency(size, found, &path, root) {
         Ok(()) => Ok(found),
-        Err(error) => {
-            Err(files
-                .tree_is_damaged(format!("its hashes at tree size {size} do not match the root: {error}")))
-        }
+        Err(error) => Err(files
+            .report_tree_damage(format!("its hashes at tree size {size} do not match the root: {error}"))),
     }
 }
 

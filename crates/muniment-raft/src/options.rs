@@ -1,4 +1,4 @@
-//! What a node is started with.
+//! The options with which a node is started.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -16,40 +16,42 @@ use crate::bureau_rates::RateLimits;
 use crate::notary::Notary;
 use crate::peers::transport::Transport;
 
-/// Everything a node is made of.
+/// Everything needed to start a node.
 pub struct Options<R> {
-    /// The machine.
+    /// The runtime, clock and workers.
     pub environment: R,
     /// The disk under `data_dir`.
     pub disk: Arc<dyn Disk>,
-    /// The node's own directory, `<data>`; its identity file says whose it is.
+    /// The node's own directory, `<data>`. Its identity file names the node.
     pub data_dir: PathBuf,
-    /// A roster that has this node: for a founder, the founding file will do. The node adds what it has stored.
+    /// A roster that has this node: for a founder, the founding file will do. The node adds what it has
+    /// stored.
     pub roster: Roster,
     /// This node.
     pub node_id: NodeId,
-    /// Made up when the node's directory was made; another one means another directory.
+    /// Generated when the node's directory was created. A different value means a different directory.
     pub incarnation: u64,
     /// Its keys; they belong to its node id and are never copied.
     pub keys: NodeKeys,
     /// Its side of the network.
     pub transport: Arc<dyn Transport>,
-    /// How checkpoints are formed from the node's state: [`crate::OwnState`], save in tests of what happens otherwise.
+    /// Forms checkpoints from the node's state. It is [`crate::OwnState`], except in tests of a dishonest
+    /// node.
     pub notary: Arc<dyn Notary>,
-    /// Other rules than this build's own: tests of rules that fail.
+    /// Rules that replace this build's own, for tests of rules that fail.
     pub rules: Option<Arc<dyn Rules>>,
-    /// Tells this build from others. An entry that has crashed one build is tried again by another.
+    /// Identifies this build. An entry that has crashed one build is tried again by another.
     pub build: &'static str,
-    /// Times.
+    /// Intervals and timeouts.
     pub timings: Timings,
-    /// Bounds.
+    /// Size and rate limits.
     pub limits: Limits,
 }
 
 /// A node's secret keys.
 #[derive(Clone, Debug)]
 pub struct NodeKeys {
-    /// Signs admissions and derived values.
+    /// Signs admissions and state digests.
     pub admission: SigningKey,
     /// Cosigns checkpoints.
     pub cosigning: CosigningKey,
@@ -57,37 +59,37 @@ pub struct NodeKeys {
     pub log: Option<LogKey>,
 }
 
-/// Times of one node.
+/// The intervals and timeouts of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Timings {
-    /// Between heartbeats; above a round trip and a flush.
+    /// The interval between heartbeats. It must exceed a round trip plus a flush.
     pub heartbeat: Duration,
-    /// Shortest election time-out.
+    /// Shortest election timeout.
     pub election_min: Duration,
-    /// Longest election time-out; also the leader's lease.
+    /// Longest election timeout; also the leader's lease.
     pub election_max: Duration,
-    /// How long a submission is tried and waited for.
+    /// The submission timeout, including all retries.
     pub submit: Duration,
-    /// How long a question to a peer waits.
+    /// The timeout of a request to a peer.
     pub peer_call: Duration,
     /// Longest time between seal marks while the tree grows.
     pub seal_interval: Duration,
-    /// Shortest time between seal marks while somebody waits for COSIGNED.
+    /// Shortest time between seal marks while a submitter waits for `COSIGNED`.
     pub seal_interval_min: Duration,
-    /// Longest time that a change waits for a sync point.
-    pub sync_point: Duration,
-    /// Longest time that a change waits for a world dump.
-    pub world_dump: Duration,
-    /// Between two marks of derived points, if the first one led to no leaf.
+    /// Longest time that a change waits for a recovery point.
+    pub recovery_point: Duration,
+    /// Longest time that a change waits for a state dump.
+    pub state_dump: Duration,
+    /// The delay before another snapshot mark, if the last one led to no derived leaf.
     pub derive_again: Duration,
-    /// In which all evidence files are checked once.
+    /// The period in which all evidence files are checked once.
     pub scrub: Duration,
-    /// How long checkpoint notes are kept: by the time that they state, whatever the node's clock says.
+    /// How long checkpoint notes are kept, measured by their own timestamps and not by the node's clock.
     pub checkpoints: CheckpointAges,
 }
 
 impl Timings {
-    /// Members in one place: heartbeat 100 ms, election 400 to 500 ms.
+    /// For members at one site: heartbeat 100 ms, election 400 to 500 ms.
     #[must_use]
     pub const fn lan() -> Self {
         Self {
@@ -98,11 +100,11 @@ impl Timings {
             peer_call: Duration::from_secs(1),
             seal_interval: Duration::from_millis(200),
             seal_interval_min: Duration::from_millis(5),
-            sync_point: Duration::from_secs(10),
-            world_dump: Duration::from_secs(60),
+            recovery_point: Duration::from_secs(10),
+            state_dump: Duration::from_secs(60),
             derive_again: Duration::from_secs(60),
             scrub: Duration::from_secs(7 * 24 * 60 * 60),
-            checkpoints: CheckpointAges::DESIGN,
+            checkpoints: CheckpointAges::DEFAULT,
         }
     }
 
@@ -118,36 +120,37 @@ impl Timings {
     }
 }
 
-/// Bounds of one node.
+/// The limits of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Bytes of entries committed but not yet applied here, before OVERLOADED.
+    /// Bytes of committed entries not yet applied here, above which submissions get `OVERLOADED`.
     pub unapplied_bytes_max: u64,
-    /// Bytes of entries handed to apply, above which further ones stay in the log until apply gets there.
-    pub handed_over_bytes_max: u64,
-    /// Bytes of submissions waiting here, before OVERLOADED.
+    /// Bytes of entries queued for apply, above which further ones stay in the log until apply reaches them.
+    pub queued_bytes_max: u64,
+    /// Bytes of submissions waiting here, above which further ones get `OVERLOADED`.
     pub waiting_bytes_max: u64,
-    /// How far this node's own signature may lag behind the oldest unsigned seal mark, before OVERLOADED.
+    /// How long the oldest seal mark may wait for this node's signature before submissions get `OVERLOADED`.
     pub seal_lag_max: Duration,
-    /// Bytes of disk that are kept free, before STORAGE_FULL.
+    /// Bytes of disk that are kept free. Below that, submissions get `STORAGE_FULL`.
     pub disk_reserve_bytes: u64,
-    /// Bytes applied between sync points.
-    pub sync_point_bytes: u64,
-    /// Bytes applied between world dumps.
+    /// Bytes applied between recovery points.
+    pub recovery_point_bytes: u64,
+    /// Bytes applied between state dumps.
     pub world_dump_bytes: u64,
-    /// Leaves between derived points.
+    /// Leaves between certified snapshots.
     pub derived_leaves: u64,
-    /// Record bytes between derived points.
+    /// Record bytes between certified snapshots.
     pub derived_bytes: u64,
-    /// Bytes of Raft log kept behind the newest world dump and derived point.
+    /// Bytes of Raft log kept even though the newest state dump and snapshot cover them.
     pub log_keep_bytes: u64,
-    /// Bytes of it that a leader keeps at least while a member is away that would be back sooner by files.
+    /// The least bytes of log that a leader keeps while a member is away that would catch up faster by
+    /// snapshot.
     pub short_log_bytes: u64,
-    /// Bytes of Raft log kept for a member that takes over the derived point before them.
+    /// The most bytes of Raft log kept for a member that is fetching the snapshot before them.
     pub log_keep_for_peer_bytes: u64,
     /// Bytes of one Raft log segment.
     pub log_segment_bytes: u64,
-    /// What each bureau may have proposed while this node leads, before RATE_LIMITED.
+    /// Each bureau's rate limits while this node leads. Above them, submissions get `RATE_LIMITED`.
     pub bureau_rates: RateLimits,
     /// Whether the rollback check at startup needs a response from every other member, instead of a majority.
     pub waits_for_all: bool,
@@ -158,11 +161,11 @@ impl Default for Limits {
         const MIB: u64 = 1024 * 1024;
         Self {
             unapplied_bytes_max: 32 * MIB,
-            handed_over_bytes_max: 64 * MIB,
+            queued_bytes_max: 64 * MIB,
             waiting_bytes_max: 64 * MIB,
             seal_lag_max: Duration::from_secs(10),
             disk_reserve_bytes: 256 * MIB,
-            sync_point_bytes: 64 * MIB,
+            recovery_point_bytes: 64 * MIB,
             world_dump_bytes: 128 * MIB,
             derived_leaves: 1 << 20,
             derived_bytes: 1024 * MIB,

@@ -1,22 +1,22 @@
 //! The queues between the parts of a node.
 
-use muniment_ledger::WorldView;
+use muniment_ledger::StateView;
 use tokio::sync::mpsc;
 
 use crate::environment::Environment;
 use crate::messages::{
-    ApplyCommand, DeriveTask, Divergence, Order, Proposal, RepairOrder, SealTask, SyncTask, Waiting,
+    ApplyCommand, DeriveTask, Divergence, FetchRequest, Proposal, RepairRequest, SealTask, SyncTask, Waiting,
 };
 use crate::peers::peer_messages::SignedBody;
 
-/// Any part may send, one receives.
+/// A queue to which any part may send, and from which one part receives.
 pub(crate) struct Queue<T> {
     sender: mpsc::UnboundedSender<T>,
-    /// Until its part has it.
+    /// `None` once the receiving part has taken it.
     receiver: Option<mpsc::UnboundedReceiver<T>>,
 }
 
-/// All of them, each named after what goes through it.
+/// All queues of a node, each named after what goes through it.
 pub(crate) struct Queues<R: Environment> {
     /// To the apply worker.
     pub(crate) apply: Queue<ApplyCommand<R::Runtime>>,
@@ -24,7 +24,7 @@ pub(crate) struct Queues<R: Environment> {
     pub(crate) seals: Queue<SealTask>,
     /// To the sync worker.
     pub(crate) syncs: Queue<SyncTask>,
-    /// From the apply worker, when a leader has another tree.
+    /// From the apply worker, when a leader's root differs.
     pub(crate) divergences: Queue<Divergence>,
     /// To every other member.
     pub(crate) gossip: Queue<SignedBody>,
@@ -32,14 +32,14 @@ pub(crate) struct Queues<R: Environment> {
     pub(crate) submissions: Queue<Waiting>,
     /// To the proposer.
     pub(crate) proposals: Queue<Proposal>,
-    /// States to derive values of, from the apply worker to the derive worker.
-    pub(crate) views: Queue<WorldView>,
-    /// What this node and others derived.
+    /// States whose digest is to be computed, from the apply worker to the derive worker.
+    pub(crate) views: Queue<StateView>,
+    /// State digests signed by this node and by others.
     pub(crate) derive: Queue<DeriveTask>,
-    /// Points to fetch from a peer.
-    pub(crate) orders: Queue<Order>,
+    /// Snapshots to fetch from a peer.
+    pub(crate) fetches: Queue<FetchRequest>,
     /// From the apply worker, which waits meanwhile.
-    pub(crate) repairs: Queue<RepairOrder>,
+    pub(crate) repairs: Queue<RepairRequest>,
 }
 
 impl<T> Queue<T> {
@@ -70,7 +70,7 @@ impl<R: Environment> Queues<R> {
             proposals: Queue::new(),
             views: Queue::new(),
             derive: Queue::new(),
-            orders: Queue::new(),
+            fetches: Queue::new(),
             repairs: Queue::new(),
         }
     }

@@ -1,4 +1,4 @@
-//! What a node answers its peers.
+//! Responds to the requests of peers.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -7,9 +7,9 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _};
-use muniment_core::derived::DerivedStatement;
 use muniment_core::reader::Reader;
 use muniment_core::roster::Standing;
+use muniment_core::state_digest::SnapshotStatement;
 use muniment_core::{LogIndex, NodeId, TreeSize};
 use openraft::AsyncRuntime as _;
 use openraft::async_runtime::WatchReceiver as _;
@@ -24,13 +24,13 @@ use crate::health::clocks;
 use crate::log::codec::{self, CodecError};
 use crate::messages::{DeriveTask, SealTask};
 use crate::notary::root_at;
-use crate::peers::carriers::ROUNDS;
+use crate::peers::health_reports::POLL_ROUNDS;
 use crate::peers::peer_messages::{self as peer, Kind};
 use crate::peers::raft_messages as raft;
 use crate::peers::transport::PeerService;
 use crate::shared::core::Core;
 use crate::submission::Refusal;
-use crate::write::gate::Append;
+use crate::write::flow_control::Append;
 
 /// The node's side of the peer protocol.
 pub(crate) struct Service<R: Environment> {
@@ -38,15 +38,16 @@ pub(crate) struct Service<R: Environment> {
 }
 
 impl<R: Environment> Service<R> {
-    /// Answers one message; an undecodable one, or one that this node must not answer, gets nothing.
+    /// Responds to one message. One that cannot be decoded, or that this node must not handle, gets no
+    /// response.
     async fn dispatch(core: Arc<Core<R>>, from: NodeId, message: Bytes) -> Option<Bytes> {
         let mut reader = Reader::new(&message);
         let kind = Kind::read(&mut reader);
-        let standing = core.membership.now().roster.standing(from);
-        let answered = match kind {
-            Ok(Kind::Roster) => roster_exchange::answer(&core, &mut reader).map(Some),
+        let state = core.membership.now().roster.standing(from);
+        let result = match kind {
+            Ok(Kind::Roster) => roster_exchange::respond(&core, &mut reader).map(Some),
             // A removed node may only learn that it was removed.
-            Ok(_) if matches!(standing, None | Some(Standing::Removed)) => Ok(None),
+            Ok(_) if matches!(state, None | Some(Standing::Removed)) => Ok(None),
             Ok(kind @ (Kind::Append | Kind::Vote | Kind::PreVote | Kind::TransferLeader)) => {
                 Self::raft_message(&core, kind, from, &mut reader, &message).await
             }
@@ -54,32 +55,32 @@ impl<R: Environment> Service<R> {
             Ok(Kind::Cosignature) => Self::cosignature(&core, &mut reader).await,
             Ok(Kind::RootPrefix) => Self::root_prefix(&core, &mut reader),
             Ok(Kind::Snapshot) => Self::snapshot(&core, from, &mut reader).await,
-            Ok(Kind::Derived) => Self::derived(&core, &mut reader).await,
-            Ok(Kind::Point) => Self::point(&core, from, &mut reader),
+            Ok(Kind::Derived) => Self::state_digest(&core, &mut reader).await,
+            Ok(Kind::Point) => Self::offer(&core, from, &mut reader),
             Ok(Kind::FileRange) => core.file_range(from, &mut reader).await,
             Ok(Kind::DerivePoint) => {
-                core.gauges.want_point();
+                core.gauges.want_snapshot();
                 Ok(Some(Bytes::new()))
             }
             Ok(Kind::Suspect) => peer::read_text(&mut reader).map(|name| {
-                core.points.suspects.add(&name);
+                core.snapshots.suspects.add(&name);
                 Some(Bytes::new())
             }),
             Ok(Kind::Question) => answers::respond(&core, from, &mut reader).await,
-            Ok(Kind::Clock) => Ok(Some(clocks::answer(&core))),
+            Ok(Kind::Clock) => Ok(Some(clocks::response(&core))),
             Ok(Kind::Account) => {
-                // Members of older versions name no number.
-                let rounds = reader.u8().unwrap_or(0).min(ROUNDS - 1);
-                Ok(Some(core.account(&core.accounts(rounds).await).encode()))
+                // Members of older versions send no number of rounds.
+                let rounds = reader.u8().unwrap_or(0).min(POLL_ROUNDS - 1);
+                Ok(Some(core.health_report(&core.peer_reports(rounds).await).encode()))
             }
-            Ok(Kind::Promised) => Ok(Some(core.recollect(from, reader.u8().unwrap_or(0)))),
+            Ok(Kind::Promised) => Ok(Some(core.rollback_response(from, reader.u8().unwrap_or(0)))),
             Ok(Kind::ReadIndex) => {
                 let index = core.router.read_log_index_as_leader().await.flatten();
                 Ok(index.map(|index| Bytes::copy_from_slice(&index.0.to_be_bytes())))
             }
             Err(error) => Err(error),
         };
-        answered.unwrap_or_else(|error| {
+        result.unwrap_or_else(|error| {
             tracing::warn!(from = from.0, %error, "refused a peer's message");
             None
         })
@@ -92,32 +93,32 @@ impl<R: Environment> Service<R> {
         reader: &mut Reader<'_>,
         message: &Bytes,
     ) -> Result<Option<Bytes>, CodecError> {
-        if !core.votes() || !core.hears_in_raft(from) {
+        if !core.votes() || !core.accepts_raft_from(from) {
             return Ok(None);
         }
-        let answer = match kind {
+        let reply = match kind {
             Kind::Append => {
                 let request: Append<R> = raft::read_append(reader, message)?;
                 reader.end()?;
-                let Some(taken) = core.take(from, request) else { return Ok(None) };
-                let last = taken.request.entries.last().map(|entry| entry.log_id);
-                let response = match core.raft.append_entries(taken.request).await {
-                    Ok(AppendEntriesResponse::Success) if !taken.is_whole => {
+                let Some(accepted) = core.filter_append(from, request) else { return Ok(None) };
+                let last = accepted.request.entries.last().map(|entry| entry.log_id);
+                let response = match core.raft.append_entries(accepted.request).await {
+                    Ok(AppendEntriesResponse::Success) if !accepted.is_complete => {
                         AppendEntriesResponse::PartialSuccess(last)
                     }
                     Ok(response) => response,
                     Err(_) => return Ok(None),
                 };
-                Some(core.report().behind(&raft::encode_append_response(&response)))
+                Some(core.capacity().append_to(&raft::encode_append_response(&response)))
             }
             Kind::Vote | Kind::PreVote => {
                 let request = raft::read_vote_request(reader)?;
                 reader.end()?;
-                if !core.believes_term(from, request.vote.leader_id.term) {
+                if !core.is_plausible_term(from, request.vote.leader_id.term) {
                     return Ok(None);
                 }
                 if kind == Kind::Vote && request.vote.leader_id.voted_for == from.0 {
-                    core.promises.note_vote(from, request.vote.leader_id.term);
+                    core.durable_states.note_vote(from, request.vote.leader_id.term);
                 }
                 if !core.may_vote_for(request.last_log_id) {
                     return Ok(None);
@@ -135,7 +136,7 @@ impl<R: Environment> Service<R> {
                 core.raft.handle_transfer_leader(request).await.ok().map(|_| Bytes::new())
             }
         };
-        Ok(answer)
+        Ok(reply)
     }
 
     async fn submit(
@@ -147,32 +148,33 @@ impl<R: Environment> Service<R> {
         let part = peer::read_submit(reader, message)?;
         let result = match core.admit(part.bytes.len()) {
             Ok(_waiting) => core.router.propose(from, part).await,
-            // It does not lead for long, or no more: the sender's next try finds who leads then.
+            // This node has stepped down or is about to. The sender's next try finds the new leader.
             Err(Refusal::ClockUnsynced { .. } | Refusal::RolledBack(_) | Refusal::NoQuorum { .. }) => {
                 Err(Refusal::NotLeader { leader: None }.into())
             }
             Err(refusal) => Err(refusal.into()),
         };
-        Ok(Some(peer::encode_submit_answer(&result)))
+        Ok(Some(peer::encode_submit_response(&result)))
     }
 
     async fn cosignature(core: &Core<R>, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
         let signed = peer::read_signed_body(reader)?;
         reader.end()?;
-        let (sender, answer) = oneshot::channel();
-        if core.seals.send(SealTask::Lines(signed, Some(sender))).is_err() {
+        let (sender, response) = oneshot::channel();
+        if core.seals.send(SealTask::Signatures(signed, Some(sender))).is_err() {
             return Ok(None);
         }
-        Ok(answer.await.ok().map(|signed| {
+        Ok(response.await.ok().map(|signed| {
             let mut bytes = Vec::new();
             peer::put_signed_body(&mut bytes, &signed);
             bytes.into()
         }))
     }
 
-    /// The leader's log no longer reaches back to what this node has: it fetches the leader's point, and installs it when
-    /// it is here. Until then there is no answer, and the leader asks again. Nor is there while this node's own files are repaired: what is fetched
-    /// is put behind those.
+    /// Handles a request to install a snapshot, which the leader sends when its log no longer reaches back to
+    /// this node's. The node fetches the snapshot and then installs it. Until then it does not respond, and
+    /// the leader retries. Nor does it respond while its own files are being repaired, because the fetched
+    /// bytes are appended to those.
     async fn snapshot(
         core: &Arc<Core<R>>,
         from: NodeId,
@@ -180,59 +182,65 @@ impl<R: Environment> Service<R> {
     ) -> Result<Option<Bytes>, CodecError> {
         let (vote, log_id) = raft::read_snapshot_request(reader)?;
         reader.end()?;
-        // The leader pauses before it asks again. So its question waits here for a fetch that is under way, and installing begins when that ends.
-        R::Runtime::timeout(4 * core.timings.peer_call, core.points.catch_up.fetched()).await.ok();
-        // openraft believes whoever installs: only the leader that the vote names may.
+        // The leader pauses before it retries. So hold its request while a fetch is under way, and install as
+        // soon as that ends.
+        R::Runtime::timeout(4 * core.timings.peer_call, core.snapshots.catch_up.fetched()).await.ok();
+        // openraft trusts any sender of a snapshot, so accept only the leader that the vote names.
         let is_leader = vote.committed
             && vote.leader_id.voted_for == from.0
-            && core.believes_term(from, vote.leader_id.term);
-        let is_believed =
-            is_leader && core.hears_in_raft(from) && core.votes() && !core.refuses_term(vote.leader_id.term);
-        if is_believed && core.lifecycle.is_damaged() {
-            core.points.log_is_gone.store(true, Ordering::Relaxed);
+            && core.is_plausible_term(from, vote.leader_id.term);
+        let is_accepted = is_leader
+            && core.accepts_raft_from(from)
+            && core.votes()
+            && !core.refuses_term(vote.leader_id.term);
+        if is_accepted && core.lifecycle.is_damaged() {
+            core.snapshots.log_is_gone.store(true, Ordering::Relaxed);
             return Ok(None);
         }
-        let Some(log_id) = log_id.filter(|_| is_believed) else {
+        let Some(log_id) = log_id.filter(|_| is_accepted) else {
             return Ok(None);
         };
-        // Cloned at once: a watch that is held blocks openraft's core.
+        // Clone at once: a borrowed watch blocks openraft's core.
         let committed = core.raft.metrics().borrow_watched().local_committed;
         if committed >= Some(log_id) {
-            // It is here, and an answer was lost. openraft passes over a snapshot that is no news, and answers.
-            let response = core.raft.install_full_snapshot(vote, core.current.of_nothing()).await;
+            // The snapshot is already installed, and a response was lost. openraft skips a snapshot that is
+            // not newer, and responds.
+            let response = core.raft.install_full_snapshot(vote, core.current.empty()).await;
             return Ok(response.ok().map(|response| codec::encode_vote(&response.vote).into()));
         }
-        let Some(snapshot) = core.points.catch_up.take_or_begin(from, log_id) else { return Ok(None) };
+        let Some(snapshot) = core.snapshots.catch_up.take_or_begin(from, log_id) else { return Ok(None) };
         let (done, installed) = oneshot::channel();
         let node = Arc::clone(core);
-        // On a task of its own: it goes on when who asked gives up.
+        // Use a separate task, so that the installation continues if the sender gives up.
         core.spawn("installation", async move {
             let response = node.raft.install_full_snapshot(vote, snapshot).await;
-            node.points.catch_up.end();
+            node.snapshots.catch_up.end();
             drop(done.send(response));
         });
         let response = installed.await.ok().and_then(Result::ok);
         Ok(response.map(|response| codec::encode_vote(&response.vote).into()))
     }
 
-    /// This node's newest derived point, for a member that has fewer leaves and can use one of this entry or a later one.
-    fn point(core: &Core<R>, from: NodeId, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
+    /// Offers this node's newest snapshot to a member that has fewer leaves and needs one at a given entry or
+    /// later.
+    fn offer(core: &Core<R>, from: NodeId, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
         let (held, from_entry) = (TreeSize(reader.u64()?), LogIndex(reader.u64()?));
         reader.end()?;
         Ok(core.offer(from, held, from_entry))
     }
 
-    /// A peer's derived statement; this node's own is the answer, if it has one of that size.
-    async fn derived(core: &Core<R>, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
-        let Ok(statement) = DerivedStatement::read(reader) else {
+    /// Receives a peer's signed state digest. The response is this node's own for that snapshot, if it has
+    /// one.
+    async fn state_digest(core: &Core<R>, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
+        let Ok(statement) = SnapshotStatement::read(reader) else {
             return Err(CodecError::Unknown { what: "signed state digest of length", found: 0 });
         };
         reader.end()?;
-        let (sender, answer) = oneshot::channel();
-        if core.points.tasks.send(DeriveTask::Heard(statement, Some(sender))).is_err() {
+        let (sender, response) = oneshot::channel();
+        if core.snapshots.tasks.send(DeriveTask::Received(statement, Some(sender))).is_err() {
             return Ok(None);
         }
-        Ok(answer.await.ok().flatten().map(|own| own.encode().into()))
+        Ok(response.await.ok().flatten().map(|own| own.encode().into()))
     }
 
     /// This node's root prefix at a size that it has reached.
@@ -249,37 +257,38 @@ impl<R: Environment> Service<R> {
 }
 
 impl<R: Environment> PeerService for Service<R> {
-    fn answer(&self, from: NodeId, request: Bytes) -> BoxFuture<'static, Option<Bytes>> {
+    fn respond(&self, from: NodeId, request: Bytes) -> BoxFuture<'static, Option<Bytes>> {
         let core = Arc::clone(&self.core);
         async move {
-            if core.lifecycle.is_over() {
+            if core.lifecycle.has_stopped() {
                 return None;
             }
-            core.peers.carriers.note_call(from, core.clock.now_ms());
+            core.peers.reports.note_call(from, core.clock.now_ms());
             Self::dispatch(core, from, request).await
         }
         .boxed()
     }
 
-    fn answer_stream(&self, from: NodeId, requests: BoxStream<'static, Bytes>) -> BoxStream<'static, Bytes> {
+    fn respond_stream(&self, from: NodeId, requests: BoxStream<'static, Bytes>) -> BoxStream<'static, Bytes> {
         let core = Arc::clone(&self.core);
-        let gate = Arc::clone(&core);
-        // What is not taken ends the stream: the leader opens another, and sends it again. Behind a part of a request it ends at once: the
-        // leader may have nothing else to send for hours.
-        let decoded = futures::stream::unfold(Some((requests, gate)), move |open| async move {
-            let (mut requests, gate) = open?;
+        let node = Arc::clone(&core);
+        // A refused request ends the stream, and the leader opens another and resends it. After a partly
+        // accepted request the stream ends at once, because the leader may have nothing else to send for
+        // hours.
+        let decoded = futures::stream::unfold(Some((requests, node)), move |open| async move {
+            let (mut requests, node) = open?;
             let message = requests.next().await?;
             let mut reader = Reader::new(&message);
             let append = Kind::read(&mut reader).is_ok_and(|kind| kind == Kind::Append);
             let request: Option<Append<R>> =
                 append.then(|| raft::read_append(&mut reader, &message).ok()).flatten();
-            let taken = gate.take(from, request?)?;
-            Some((taken.request, taken.is_whole.then_some((requests, gate))))
+            let accepted = node.filter_append(from, request?)?;
+            Some((accepted.request, accepted.is_complete.then_some((requests, node))))
         });
-        let answers = core.raft.stream_append(decoded.boxed());
-        let encoded = answers.scan((), move |(), answer| {
-            let encoded = |result| core.report().behind(&raft::encode_stream_result(&result));
-            std::future::ready(answer.ok().map(encoded))
+        let responses = core.raft.stream_append(decoded.boxed());
+        let encoded = responses.scan((), move |(), response| {
+            let encoded = |result| core.capacity().append_to(&raft::encode_stream_result(&result));
+            std::future::ready(response.ok().map(encoded))
         });
         encoded.boxed()
     }

@@ -1,4 +1,4 @@
-//! What goes into the ledger through a node, and every way in which that can end.
+//! Submissions to the ledger, and all their possible outcomes.
 
 use std::time::Duration;
 
@@ -10,45 +10,45 @@ use thiserror::Error;
 
 use crate::bureau_rates::OverRate;
 
-/// Some records under one request id; they become one run of leaves in one Raft entry, or none does.
+/// Records under one request ID. They become consecutive leaves in one Raft entry, or none does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Submission {
     /// UUIDv7 of the submission; the same for a retry.
     pub request_id: RequestId,
     /// The records, in order, at least one.
     pub records: Vec<NewRecord>,
-    /// What the submitter waits for.
+    /// The stage that the submitter waits for.
     pub wait: Wait,
 }
 
 /// An admission that was signed elsewhere, with its records, as `batch::encode_admission_part` writes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SignedPart {
-    /// The part: indivisible, resent unchanged to a new leader.
+    /// The encoded part. It is indivisible, and is resent unchanged to a new leader.
     pub bytes: Bytes,
     /// Records in it.
     pub records: u32,
-    /// What its submitters wait for.
+    /// The stage that its submitters wait for.
     pub wait: Wait,
 }
 
-/// What a submitter waits for: it decides when the leader marks the next seal.
+/// The stage that a submitter waits for. It decides when the leader marks the next seal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Wait {
-    /// Durable on a majority: an acknowledgement, no evidence.
+    /// Durable on a majority. This gives an acknowledgement, but no evidence yet.
     Committed,
     /// Under a checkpoint that q bureaus cosigned; see [`crate::Handle::wait_cosigned`].
     Cosigned,
 }
 
-/// What became of a submission's records.
+/// The outcome of a submission's records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubmissionOutcome {
-    /// One outcome a record, in order.
+    /// One outcome for each record, in order.
     pub outcomes: Vec<Outcome>,
     /// The ledger's time of the entry.
     pub accepted_at: UnixMillis,
-    /// The entry in which they lie.
+    /// The entry that contains the records.
     pub log_index: LogIndex,
     /// Tree size after that entry: wait for a checkpoint of at least this size to get receipts.
     pub size: TreeSize,
@@ -65,7 +65,7 @@ pub enum SubmitError {
     OutcomeUnknown(String),
 }
 
-/// What becomes of a part.
+/// The result of submitting a part.
 pub(crate) type PartResult = Result<SubmissionOutcome, SubmitError>;
 
 /// Why nothing was written.
@@ -74,12 +74,12 @@ pub enum Refusal {
     /// The admission was refused whole by every member.
     #[error("the admission was refused: {} ({})", .0.detail, .0.reason.name())]
     Rejected(Rejection),
-    /// The submission itself can't be carried.
+    /// The submission exceeds a size limit.
     #[error("{what}: {found} exceeds the limit of {limit}; split the submission")]
     TooLarge {
-        /// What there is too much of.
+        /// The quantity that is too large.
         what: &'static str,
-        /// How much.
+        /// Its value.
         found: usize,
         /// The limit.
         limit: usize,
@@ -90,21 +90,21 @@ pub enum Refusal {
     /// The node can't keep up.
     #[error("overloaded: {what}; retry after {} ms", .retry_after.as_millis())]
     Overloaded {
-        /// What is behind.
+        /// The stage that is behind.
         what: &'static str,
-        /// When a retry may fare better.
+        /// The delay after which a retry may succeed.
         retry_after: Duration,
     },
-    /// The bureau has more proposed by the leader than it may.
+    /// The bureau has exceeded a rate limit at the leader.
     #[error("bureau {} is {} at the leader; retry after {} ms", .0.bureau, .0, .0.retry_after.as_millis())]
     RateLimited(OverRate),
-    /// The leader's disk is at its reserve, or those that a majority needs.
+    /// The leader's disk, or one that a majority needs, is at its reserve.
     #[error("storage full: the disk reserve is reached on nodes {}; free space or grow the disks", nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))]
     StorageFull {
-        /// Whose.
+        /// The nodes whose disks are full.
         nodes: Vec<NodeId>,
     },
-    /// The leader's clock is off; it hands leadership over.
+    /// The leader's clock is wrong, and it is transferring leadership.
     #[error(
         "clock unsynced: this node's clock is {}; use another member", off_by(*.ahead_ms)
     )]
@@ -118,13 +118,13 @@ pub enum Refusal {
         /// How long this node tried.
         waited: Duration,
     },
-    /// Another node leads; answered between nodes, retried inside.
+    /// Another node leads. This is only sent between nodes, and the router retries.
     #[error("this node is not the leader")]
     NotLeader {
-        /// Who leads, as far as it knows.
+        /// The leader, as far as the refusing node knows.
         leader: Option<NodeId>,
     },
-    /// The node's disk is older than what it promised.
+    /// The node's disk has lost durable state.
     #[error("this node does not accept writes: {0}; use another member")]
     RolledBack(String),
     /// The node does not run.
@@ -133,7 +133,7 @@ pub enum Refusal {
 }
 
 impl SubmitError {
-    /// The reason code of the wire.
+    /// The reason code that clients receive.
     #[must_use]
     pub const fn reason(&self) -> Reason {
         match self {
@@ -143,7 +143,7 @@ impl SubmitError {
     }
 }
 
-/// How a clock that is `ahead_ms` ahead of the members' median stands, in words.
+/// Describes a clock that is `ahead_ms` ahead of the members' median.
 #[must_use]
 pub fn off_by(ahead_ms: i64) -> String {
     let side = if ahead_ms < 0 { "behind" } else { "ahead of" };
@@ -151,7 +151,7 @@ pub fn off_by(ahead_ms: i64) -> String {
 }
 
 impl Refusal {
-    /// The reason code of the wire.
+    /// The reason code that clients receive.
     #[must_use]
     pub const fn reason(&self) -> Reason {
         match self {

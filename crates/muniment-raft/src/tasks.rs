@@ -1,4 +1,4 @@
-//! What a node does beside its workers: gossip, the end of Raft, ticks.
+//! Small tasks beside the workers: sending cosignatures, noticing that Raft has stopped, and ticks.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use crate::peers::peer_messages::{Kind, SignedBody, put_signed_body, read_signed
 use crate::peers::transport::Lane;
 use crate::shared::core::Core;
 
-/// Between two looks at whether a sync point or a lost cosignature is due.
-const TICK: Duration = Duration::from_millis(200);
+/// The interval between checks for whether a recovery point is due or a cosignature must be resent.
+const TICK_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Sends cosignatures to every other member; what they answer goes back to the seal worker.
+/// Sends cosignatures to every other member, and passes their responses to the seal worker.
 pub(crate) async fn gossip<R: Environment>(
     core: Arc<Core<R>>,
     mut outgoing: mpsc::UnboundedReceiver<SignedBody>,
@@ -42,20 +42,20 @@ pub(crate) async fn gossip<R: Environment>(
             let call = core.transport.call(peer, Lane::Urgent, message.clone());
             let (call, seals) = (R::Runtime::timeout(core.timings.peer_call, call), core.seals.clone());
             calls.push(async move {
-                if let Ok(Ok(answer)) = call.await
-                    && let Ok(signed) = read_signed_body(&mut muniment_core::reader::Reader::new(&answer))
+                if let Ok(Ok(response)) = call.await
+                    && let Ok(signed) = read_signed_body(&mut muniment_core::reader::Reader::new(&response))
                     && !signed.body.is_empty()
                 {
-                    // A seal worker that is gone belongs to a node that is over.
-                    drop(seals.send(SealTask::Lines(signed, None)));
+                    // Fails only if the node has stopped.
+                    drop(seals.send(SealTask::Signatures(signed, None)));
                 }
             });
         }
     }
 }
 
-/// Fails the node when Raft ends by itself: in a panic of its own, too, of which it tells nobody.
-pub(crate) async fn raft_end<R: Environment>(core: Arc<Core<R>>) {
+/// Fails the node if Raft stops by itself. That includes a panic in openraft, which it does not report.
+pub(crate) async fn watch_raft<R: Environment>(core: Arc<Core<R>>) {
     let mut metrics = core.raft.metrics();
     let reason = loop {
         let state = metrics.borrow_watched().running_state.clone();
@@ -66,17 +66,17 @@ pub(crate) async fn raft_end<R: Environment>(core: Arc<Core<R>>) {
             break "panicked".to_owned();
         }
     };
-    // It ends with a node that is stopped, too.
-    if !core.lifecycle.is_over() {
+    // Raft also stops when the node is shut down.
+    if !core.lifecycle.has_stopped() {
         core.lifecycle.fail(format!("Raft has stopped: {reason}"));
     }
 }
 
-/// Wakes what works by time.
+/// Sends periodic ticks to the apply worker and the seal worker.
 pub(crate) async fn ticks<R: Environment>(core: Arc<Core<R>>) {
-    while !core.lifecycle.is_over() {
-        R::Runtime::sleep(TICK).await;
-        // Workers that are gone belong to a node that is over.
+    while !core.lifecycle.has_stopped() {
+        R::Runtime::sleep(TICK_INTERVAL).await;
+        // Sending fails only if the node has stopped.
         drop(core.apply.send(ApplyCommand::Tick));
         drop(core.seals.send(SealTask::Tick));
     }

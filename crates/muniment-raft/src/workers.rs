@@ -1,4 +1,4 @@
-//! How the workers of a node are started.
+//! Starts the workers of a node.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ impl<R: Environment> Workers<R> {
         let work = self.lifecycle.clone().guard(name, work);
         self.environment.spawn_worker(name, async move {
             work.await;
-            // The directory first: who waits for the last worker opens it next.
+            // Release the directory first: a caller that waits for the last worker opens it next.
             drop(data_dir);
             drop(running);
         });

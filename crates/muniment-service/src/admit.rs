@@ -1,4 +1,4 @@
-//! Admission, the node's part: whose records, in which form, under whose signature.
+//! Validates submitted records: their submitter, their encoding and who signs their admission.
 
 use std::sync::Arc;
 
@@ -22,14 +22,14 @@ use crate::caller::Caller;
 use crate::deadline::Deadline;
 use crate::forward;
 use crate::rate_limit::InFlight;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
 use crate::service::Service;
 
-/// What goes to the node.
+/// Validated records, ready to be passed to the node.
 pub(crate) enum Admitted {
-    /// The node signs, all in one admission.
+    /// The node signs one admission for all of them.
     Own(Vec<Submission>),
-    /// The submitter signed.
+    /// The submitter has signed the admission.
     Signed(SignedPart),
 }
 
@@ -48,10 +48,11 @@ impl Candidates {
     }
 }
 
-/// Decodes a record that the caller submits, and checks that it is the caller's to submit.
+/// Decodes a submitted record, and checks that the caller may submit it.
 ///
 /// # Errors
-/// The record's own reasons; NOT_PERMITTED for another bureau's record, and for a service's that takes an administrator.
+/// If the record is invalid. NOT_PERMITTED for another bureau's record, or if a service submits a record that
+/// needs an administrator.
 pub(crate) fn decode_into(
     record: &mut records::Record,
     service: &Service,
@@ -61,7 +62,7 @@ pub(crate) fn decode_into(
     let decoded = record::decode_into(record, bytes, Some(&service.ledger_id));
     // Apply refuses it too, but only after the record has entered the log.
     let within_rules = |()| {
-        let in_force = || service.node.view().map_or(RulesVersion::FIRST, |view| view.world.head().rules);
+        let in_force = || service.node.view().map_or(RulesVersion::FIRST, |view| view.state.head().rules);
         record::check_rules(record, RulesVersion::FIRST).or_else(|_| record::check_rules(record, in_force()))
     };
     decoded.and_then(within_rules).map_err(|error| FieldError::from(error).within("record"))?;
@@ -84,16 +85,17 @@ pub(crate) fn decode_into(
     Ok(())
 }
 
-/// What a service has no business with, so that its stolen certificate can't do it.
+/// Whether only administrators may submit this kind. This limits what a service's stolen certificate can do.
 fn is_for_administrators(kind: Kind) -> bool {
     kind.row().nature == Nature::Governance
         || matches!(kind, Kind::CertificateBound | Kind::CertificateRevoked)
 }
 
-/// Checks every record of a request, and returns whether any has no stream. `path` names a record by its position.
+/// Checks every record of a request, and returns whether any has no stream. `path` names a record by its
+/// position.
 ///
 /// # Errors
-/// All that are malformed, by their paths.
+/// Lists every malformed record by its path.
 pub(crate) fn decode_all<'a>(
     service: &Service,
     caller: &Caller,
@@ -110,13 +112,15 @@ pub(crate) fn decode_all<'a>(
     RequestError::of(errors).map_or(Ok(lacks_stream), Err)
 }
 
-/// By this node's clock or the ledger's, whichever is later, so that a node whose clock is behind refuses nothing.
+/// The later of this node's clock and the ledger's time, so that a slow clock on this node causes no
+/// refusals.
 fn ledger_time(service: &Service) -> UnixMillis {
-    service.node.view().map_or(Service::now(), |view| view.world.head().accepted_at.max(Service::now()))
+    service.node.view().map_or(Service::now(), |view| view.state.head().accepted_at.max(Service::now()))
 }
 
-/// Refuses at ingress what apply would refuse for the client's clock: an id from the future. Records of a stream are exempt.
-pub(crate) fn check_clock(service: &Service, id: RequestId) -> Answer<()> {
+/// Refuses a request ID from the future early, as apply would refuse it later. Records of a stream are
+/// exempt.
+pub(crate) fn check_clock(service: &Service, id: RequestId) -> ApiResult<()> {
     let ledger_time = ledger_time(service);
     if id.time().0 > ledger_time.0.saturating_add(REQUEST_ID_WINDOW_MS) {
         let detail = "is more than 2 minutes ahead of the ledger's time; fix the client's clock";
@@ -126,16 +130,17 @@ pub(crate) fn check_clock(service: &Service, id: RequestId) -> Answer<()> {
     Ok(())
 }
 
-/// Whether a request id is so old that apply may refuse it, when it gets there.
+/// Whether a request ID is so old that it may have expired by the time it is applied.
 pub(crate) fn may_expire(service: &Service, id: RequestId) -> bool {
     id.time().0.saturating_add(REQUEST_ID_WINDOW_MS / 2) < ledger_time(service).0
 }
 
-/// Whoever signs: the node for clients of its own bureau, others for themselves. The records are decoded already.
+/// Decides who signs the admission: this node for its own bureau's clients, otherwise the client. The records
+/// have already been decoded.
 ///
 /// # Errors
 /// ATTRIBUTION_REQUIRED, BAD_SIGNATURE.
-pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) -> Answer<Admitted> {
+pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) -> ApiResult<Admitted> {
     let wait = match candidates.wait_for {
         Level::Committed => Wait::Committed,
         Level::Cosigned => Wait::Cosigned,
@@ -151,9 +156,9 @@ pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) 
         return Ok(Admitted::Signed(SignedPart { bytes, records, wait }));
     }
     if caller.bureau != service.bureau {
-        let (ours, theirs) = (service.bureau, caller.bureau);
+        let (own_bureau, caller_bureau) = (service.bureau, caller.bureau);
         let message = format!(
-            "this node belongs to bureau {ours} and does not sign for clients of bureau {theirs}; sign an \
+            "this node belongs to bureau {own_bureau} and does not sign for clients of bureau {caller_bureau}; sign an \
              admission with a bound key, or call your own bureau's node"
         );
         return Err(Refused::new(Reason::AttributionRequired, message));
@@ -163,13 +168,13 @@ pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) 
     Ok(Admitted::Own(candidates.submissions.into_iter().map(submission).collect()))
 }
 
-/// Early what apply checks again, by the state of its entry.
+/// Checks the admission's signature early. Apply checks it again, against the state at its entry.
 fn check_signature(
     service: &Service,
     bureau: BureauNumber,
     admission: &Admission,
     candidates: &Candidates,
-) -> Answer<()> {
+) -> ApiResult<()> {
     let bad = |what: String| Refused::from(FieldError::new(Reason::BadSignature, "admission", what));
     let suite = service.suite();
     let signed = admission.verify_signature(suite, &service.founding.origin);
@@ -182,9 +187,9 @@ fn check_signature(
         ));
     }
     let view = service.node.view()?;
-    let now = view.world.head().accepted_at;
+    let now = view.state.head().accepted_at;
     // A key that this node does not know yet may be bound in an entry that it has not applied: apply decides.
-    match view.world.signer(&admission.public_key, now) {
+    match view.state.signer(&admission.public_key, now) {
         Some(signer) if signer != bureau => {
             Err(bad(format!("its key is bound to bureau {signer}, not to the caller's bureau {bureau}")))
         }
@@ -192,27 +197,27 @@ fn check_signature(
     }
 }
 
-/// Hands what was admitted to the node and waits for its outcome until `deadline`.
+/// Submits admitted records to the node and waits for the outcome until `deadline`.
 ///
-/// It goes on in a task of its own: a caller that goes away ends nothing that is under way, and what is in flight is counted
-/// until it is over.
+/// The submission runs in its own task, so it continues if the caller disconnects, and it counts as in flight
+/// until it finishes.
 ///
 /// # Errors
-/// What the node answers; OUTCOME_UNKNOWN when the time is over first.
+/// The node's error, or OUTCOME_UNKNOWN if the deadline passes first.
 pub(crate) async fn deliver(
     service: &Arc<Service>,
     caller: &Caller,
     admitted: Admitted,
     in_flight: InFlight,
     deadline: Deadline,
-) -> Answer<SubmissionOutcome> {
+) -> ApiResult<SubmissionOutcome> {
     let node = service.node.member()?.clone();
     let signed_at = match &admitted {
         Admitted::Own(_) => None,
         Admitted::Signed(part) => Part::signed_at(&part.bytes),
     };
     let forwarded = caller.forwarded.is_some().then(|| caller.clone());
-    let under_way = tokio::spawn(async move {
+    let task = tokio::spawn(async move {
         let outcome = match admitted {
             Admitted::Own(submissions) => node.submit_local_group(submissions).await,
             Admitted::Signed(part) => node.submit(part).await,
@@ -223,7 +228,7 @@ pub(crate) async fn deliver(
         }
         outcome
     });
-    let outcome = match timeout_at(deadline.soft, under_way).await {
+    let outcome = match timeout_at(deadline.soft, task).await {
         Ok(Ok(outcome)) => outcome,
         Ok(Err(_)) => Err(SubmitError::OutcomeUnknown("this node stopped before it responded".to_owned())),
         Err(_) => {
@@ -242,7 +247,7 @@ pub(crate) async fn deliver(
     }
 }
 
-/// The refusal of an I01: it was written all the same.
+/// The error for a reused request ID. The record was still appended, with flag I01.
 pub(crate) fn reused(leaf: muniment_core::LeafIndex) -> Refused {
     let message = format!(
         "the request ID was already used with different content; this record was appended as leaf {leaf}, \

@@ -1,16 +1,16 @@
-//! Who calls, as the connection's certificate says.
+//! The caller's identity, taken from the connection's certificate.
 
 use std::net::SocketAddr;
 
 use muniment_core::{BureauNumber, Hash, Reason};
 use muniment_peer::tls::{ConnectionInfo, Role};
 
-use crate::gate::Identified;
+use crate::request_validator::Identified;
 
-/// A caller whose certificate was issued by the CA of its bureau, as that bureau's trust domain names it.
+/// A caller whose certificate was issued by its bureau's CA, for that bureau's trust domain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Caller {
-    /// The bureau that it speaks for.
+    /// The caller's bureau.
     pub(crate) bureau: BureauNumber,
     /// Its role.
     pub(crate) role: Role,
@@ -32,10 +32,10 @@ pub(crate) struct Forwarded {
 }
 
 impl Caller {
-    /// Why this caller cannot do what needs an administrator: the reason, and the end of a sentence.
+    /// Why this caller cannot act as an administrator: the reason, and the end of the error message.
     pub(crate) fn lacks_admin(&self) -> Option<(Reason, &'static str)> {
         if self.forwarded.as_ref().is_some_and(|forwarded| forwarded.claims_admin) {
-            // Clients of every release go on to their next endpoint for this reason.
+            // With this reason, clients of every release try their next endpoint.
             let detail =
                 "requires an administrator, who must call a member directly and not through a read replica";
             return Some((Reason::Halted, detail));

@@ -1,19 +1,19 @@
-//! `muniment.admin.v1.ClusterService`: how the asked node and its members fare.
+//! `muniment.admin.v1.ClusterService`: the status of this node and of the other members.
 
 use std::sync::Arc;
 
-use muniment_peer::Introduced;
+use muniment_peer::ProbeResult;
 use muniment_proto::admin::v1;
 use muniment_proto::admin::v1::cluster_service_server::ClusterService;
 use muniment_raft::{NodeState, Role, Status as NodeStatus};
 use tonic::{Request, Response, Status};
 
-use crate::ledger_service::{answer, call_of};
+use crate::ledger_service::{call_of, result};
 use crate::members;
-use crate::refused::Answer;
+use crate::refused::ApiResult;
 use crate::service::Service;
 
-/// The operators' service over one node.
+/// Implements the operators' service for one node.
 pub(crate) struct ClusterApi(pub(crate) Arc<Service>);
 
 #[tonic::async_trait]
@@ -25,19 +25,20 @@ impl ClusterService for ClusterApi {
         call_of(&request)?;
         let node = self.0.node.member()?;
         let (status, introduced) = if request.get_ref().ask_members {
-            // In a task of its own: what it reads goes on when the caller hangs up, and so must its turn.
+            // Use a separate task: the check's file reads continue if the caller disconnects, so its lock
+            // must stay held too.
             let service = Arc::clone(&self.0);
-            let look = tokio::spawn(async move { service.restart.look().await });
-            let (status, look) = tokio::join!(node.status_now(), look);
-            let failed = |error: tokio::task::JoinError| Introduced {
-                hindrances: vec![error.to_string()],
-                ..Introduced::default()
+            let check = tokio::spawn(async move { service.restart.check().await });
+            let (status, check) = tokio::join!(node.status_now(), check);
+            let failed = |error: tokio::task::JoinError| ProbeResult {
+                problems: vec![error.to_string()],
+                ..ProbeResult::default()
             };
-            (status, look.unwrap_or_else(failed))
+            (status, check.unwrap_or_else(failed))
         } else {
-            (node.status(), Introduced::default())
+            (node.status(), ProbeResult::default())
         };
-        answer(get_status(&self.0, status, introduced))
+        result(get_status(&self.0, status, introduced))
     }
 
     async fn list_members(
@@ -45,7 +46,7 @@ impl ClusterService for ClusterApi {
         request: Request<v1::ListMembersRequest>,
     ) -> Result<Response<v1::ListMembersResponse>, Status> {
         call_of(&request)?;
-        answer(members::list_members(&self.0))
+        result(members::list_members(&self.0))
     }
 
     async fn draft_invitation(
@@ -53,15 +54,15 @@ impl ClusterService for ClusterApi {
         request: Request<v1::DraftInvitationRequest>,
     ) -> Result<Response<v1::DraftInvitationResponse>, Status> {
         let call = call_of(&request)?;
-        answer(members::draft_invitation(&self.0, &call, request.into_inner()).await)
+        result(members::draft_invitation(&self.0, &call, request.into_inner()).await)
     }
 }
 
 fn get_status(
     service: &Service,
     status: NodeStatus,
-    introduced: Introduced,
-) -> Answer<v1::GetStatusResponse> {
+    introduced: ProbeResult,
+) -> ApiResult<v1::GetStatusResponse> {
     let (view, roster) = (service.node.view().ok(), service.node.roster());
     let members = roster.members();
     let list = v1::MemberList {
@@ -82,8 +83,8 @@ fn get_status(
         suite: service.founding.suite.to_string(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         commit: service.commit.to_owned(),
-        rules: view.map_or(0, |view| u32::from(view.world.head().rules.0)),
-        restart_hindrances: introduced.hindrances,
+        rules: view.map_or(0, |view| u32::from(view.state.head().rules.0)),
+        restart_hindrances: introduced.problems,
         unconnected_node_ids: introduced.failed.iter().map(|node| node.0).collect(),
     })
 }
@@ -111,7 +112,7 @@ fn node_status(status: NodeStatus) -> v1::NodeStatus {
     };
     v1::NodeStatus {
         quorum_lost,
-        carrier_node_ids: status.carriers.iter().map(|node| node.0).collect(),
+        carrier_node_ids: status.healthy_voters.iter().map(|node| node.0).collect(),
         dispensable_node_ids: status.dispensable.iter().map(|node| node.0).collect(),
         silent_node_ids: status.silent.iter().map(|node| node.0).collect(),
         node_id: status.node_id.0,
@@ -127,7 +128,7 @@ fn node_status(status: NodeStatus) -> v1::NodeStatus {
         sealed_size: status.sealed_size.0,
         signed_size: status.signed_size.0,
         cosigned_size: status.cosigned_size.0,
-        sync_point_size: status.sync_point_size.0,
+        sync_point_size: status.recovery_point_size.0,
         alarms: status.alarms.iter().map(ToString::to_string).collect(),
         catch_up: status.catching_up.or(status.repairing).map(|progress| v1::CatchUp {
             tree_size: progress.size.0,

@@ -1,4 +1,4 @@
-//! How long a call may take.
+//! Call deadlines.
 
 use std::time::Duration;
 
@@ -8,40 +8,41 @@ use tokio::time::Instant;
 /// The header with which a client states its deadline (gRPC over HTTP/2, "Timeout").
 const HEADER: &str = "grpc-timeout";
 
-/// When a call must have been answered.
+/// The time by which a call must have its response.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Deadline {
-    /// After 90 % of the time: what has been reached by then is the answer, so that it still arrives.
+    /// 90 % of the way to the deadline. The node responds with what it has by then, so that the response
+    /// arrives in time.
     pub(crate) soft: Instant,
 }
 
-/// A stated deadline of no time at all, or one that is no deadline.
+/// The call's timeout is zero or malformed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct NoTime;
+pub(crate) struct InvalidDeadline;
 
 impl Deadline {
     /// The deadline that a call's headers state, at most `longest` from now.
     ///
     /// # Errors
-    /// [`NoTime`].
-    pub(crate) fn of(headers: &HeaderMap, longest: Duration) -> Result<Self, NoTime> {
+    /// [`InvalidDeadline`].
+    pub(crate) fn of(headers: &HeaderMap, longest: Duration) -> Result<Self, InvalidDeadline> {
         let stated = match headers.get(HEADER) {
             None => None,
-            Some(value) => Some(value.to_str().ok().and_then(timeout).ok_or(NoTime)?),
+            Some(value) => Some(value.to_str().ok().and_then(parse_timeout).ok_or(InvalidDeadline)?),
         };
         let whole = stated.map_or(longest, |stated| stated.min(longest));
         if whole.is_zero() {
-            return Err(NoTime);
+            return Err(InvalidDeadline);
         }
         Ok(Self { soft: Instant::now() + whole * 9 / 10 })
     }
 
-    /// A deadline whose 90 % are over after `time`: for what a stream waits.
+    /// A deadline whose `soft` limit is `time` from now. For waits within a stream.
     pub(crate) fn after(time: Duration) -> Self {
         Self { soft: Instant::now() + time }
     }
 
-    /// The earlier of this deadline and one whose 90 % are over after `time`.
+    /// The earlier of this deadline and one whose `soft` limit is `time` from now.
     pub(crate) fn within(&self, time: Duration) -> Self {
         Self { soft: self.soft.min(Instant::now() + time) }
     }
@@ -52,8 +53,8 @@ impl Deadline {
     }
 }
 
-/// Reads "1500m": at most eight digits and a unit.
-fn timeout(text: &str) -> Option<Duration> {
+/// Parses a timeout such as "1500m": at most eight digits and a unit.
+fn parse_timeout(text: &str) -> Option<Duration> {
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     if digits.is_empty() || digits.len() > 8 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
@@ -75,12 +76,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_unit_of_a_stated_time_is_read_and_nothing_else() {
-        let read = ["1H", "2M", "3S", "1500m", "7u", "99999999n"].map(|text| timeout(text).expect(text));
+    fn timeouts_parse_in_every_unit_and_malformed_ones_do_not() {
+        let read =
+            ["1H", "2M", "3S", "1500m", "7u", "99999999n"].map(|text| parse_timeout(text).expect(text));
         let expected = [3_600_000_000_000, 120_000_000_000, 3_000_000_000, 1_500_000_000, 7_000, 99_999_999];
         assert_eq!(read, expected.map(Duration::from_nanos));
         for text in ["", "S", "1", "-1S", "+1S", "1.5S", "123456789n", "1s", "1h", "S1", "1\u{e9}"] {
-            assert_eq!(timeout(text), None, "{text:?}");
+            assert_eq!(parse_timeout(text), None, "{text:?}");
         }
     }
 
@@ -96,7 +98,7 @@ mod tests {
         let default = Deadline::of(&HeaderMap::new(), Duration::from_secs(1)).expect("the default");
         assert!(default.left() <= Duration::from_millis(900));
         for text in ["0S", "0n", "nonsense"] {
-            assert_eq!(of(text).map(|_| ()), Err(NoTime), "{text}");
+            assert_eq!(of(text).map(|_| ()), Err(InvalidDeadline), "{text}");
         }
     }
 }

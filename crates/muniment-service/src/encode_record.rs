@@ -7,16 +7,16 @@ use muniment_core::{Blind, RequestId};
 use muniment_proto::field_error::FieldError;
 use muniment_proto::{identifiers, v1};
 
-use crate::gate::Call;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
-/// Fills in what is absent of version, ledger and submitter, and encodes.
+/// Fills in the schema version, ledger ID and submitter where they are absent, and encodes the record.
 pub(crate) fn encode_record(
     service: &Service,
     call: &Call,
     request: v1::EncodeRecordRequest,
-) -> Answer<v1::EncodeRecordResponse> {
+) -> ApiResult<v1::EncodeRecordResponse> {
     let mut record = request.record.ok_or_else(|| FieldError::missing("record"))?;
     if record.schema_version == 0 {
         record.schema_version = SCHEMA_VERSION;
@@ -46,7 +46,7 @@ pub(crate) fn encode_record(
     })
 }
 
-fn random<const N: usize>() -> Answer<[u8; N]> {
+fn random<const N: usize>() -> ApiResult<[u8; N]> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes)
         .map_err(|error| Refused::internal(format!("cannot get random bytes: {error}")))?;

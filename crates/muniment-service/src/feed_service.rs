@@ -1,4 +1,4 @@
-//! `muniment.peer.v1.FeedService`: what a member serves to its bureau's replicas and backups.
+//! `muniment.peer.v1.FeedService`: serves a member's data to its bureau's replicas and backups.
 
 use std::sync::Arc;
 
@@ -9,8 +9,8 @@ use muniment_proto::peer::v1::{FetchRequest, FetchResponse};
 use muniment_raft::FeedError;
 use tonic::{Request, Response, Status};
 
-use crate::ledger_service::{answer, call_of};
-use crate::refused::{Answer, Refused};
+use crate::ledger_service::{call_of, result};
+use crate::refused::{ApiResult, Refused};
 use crate::service::Service;
 
 /// The feed of one member.
@@ -20,11 +20,11 @@ pub(crate) struct FeedApi(pub(crate) Arc<Service>);
 impl FeedService for FeedApi {
     async fn fetch(&self, request: Request<FetchRequest>) -> Result<Response<FetchResponse>, Status> {
         call_of(&request)?;
-        answer(fetch(&self.0, request.into_inner()).await)
+        result(fetch(&self.0, request.into_inner()).await)
     }
 }
 
-async fn fetch(service: &Service, request: FetchRequest) -> Answer<FetchResponse> {
+async fn fetch(service: &Service, request: FetchRequest) -> ApiResult<FetchResponse> {
     let feed = service.feed.as_ref().ok_or_else(|| Refused::internal("a replica has no feed"))?;
     if request.ledger_id[..] != service.ledger_id.0 {
         let detail = format!("is not {}: the caller has a different founding file", service.ledger_id);

@@ -1,5 +1,5 @@
-//! A read replica forwards writes and queries for signed answers to its member, in the caller's name. The member
-//! refuses whatever needs an administrator.
+//! A read replica forwards writes and queries for signed answers to its member, in the caller's name. The
+//! member refuses whatever needs an administrator.
 
 use std::sync::Arc;
 
@@ -18,16 +18,18 @@ use prost::Message as _;
 use tonic::Status;
 
 use crate::caller::{Caller, Forwarded};
-use crate::gate::Call;
 use crate::permissions;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 
-/// Names the caller as `BUREAU/ROLE/NAME`. A member believes it only from its own bureau's replicas.
+/// The header that names the caller as `BUREAU/ROLE/NAME`. A member trusts it only from its own bureau's
+/// replicas.
 const HEADER: &str = "muniment-forwarded-for";
 
 /// The caller in whose name a replica has forwarded a request, if it has.
 ///
-/// It has a service's rights at most. Every replica has the key that opened the connection, and could name anyone.
+/// It has a service's rights at most. Every replica has the key that opened the connection, and could name
+/// anyone.
 pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
     let header = request.headers().get(HEADER).filter(|_| permissions::is_forwarded(request.uri().path()))?;
     let mut parts = header.to_str().ok()?.splitn(3, '/');
@@ -60,8 +62,8 @@ pub(crate) fn log_write(caller: &Caller, outcome: &SubmissionOutcome) {
     }
 }
 
-/// A replica's layer behind the gate.
-pub(crate) async fn pass(
+/// A replica's middleware, which forwards the calls that need its member. It runs after request validation.
+pub(crate) async fn middleware(
     State(link): State<Option<Arc<MemberLink>>>,
     mut request: Request,
     next: Next,
@@ -72,7 +74,7 @@ pub(crate) async fn pass(
     if request.uri().path() == permissions::QUERY {
         let (head, body) = request.into_parts();
         let body = axum::body::to_bytes(body, REQUEST_BYTES_MAX).await.unwrap_or_default();
-        // After the five bytes of a gRPC frame. What cannot be decoded is refused here.
+        // Skip the five-byte gRPC frame header. The replica itself refuses a query that cannot be decoded.
         let query = body.get(5..).and_then(|message| v1::QueryRequest::decode(message).ok());
         request = Request::from_parts(head, body.into());
         if query.is_none_or(|query| query.unproven) {
@@ -82,7 +84,7 @@ pub(crate) async fn pass(
     forward(link.as_deref(), request).await.unwrap_or_else(|refused| Status::from(refused).into_http())
 }
 
-async fn forward(link: Option<&MemberLink>, mut request: Request) -> Answer<Response> {
+async fn forward(link: Option<&MemberLink>, mut request: Request) -> ApiResult<Response> {
     let offline = || {
         Refused::new(
             Reason::Halted,
@@ -92,7 +94,7 @@ async fn forward(link: Option<&MemberLink>, mut request: Request) -> Answer<Resp
     let link = link.ok_or_else(offline)?;
     let name = |Call { caller, .. }: &Call| format!("{}/{}/{}", caller.bureau, caller.role, caller.name);
     let name = request.extensions().get().and_then(|call| HeaderValue::try_from(name(call)).ok());
-    // It replaces any that the caller sent.
+    // This replaces the header if the caller sent one.
     request
         .headers_mut()
         .insert(HEADER, name.ok_or_else(|| Refused::internal("the call was not validated"))?);

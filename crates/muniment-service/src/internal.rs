@@ -1,4 +1,5 @@
-//! The port for the machine that runs the node: probes, metrics, health. Plain, and reachable from inside only.
+//! The internal port, for the node's host: probes, metrics and health. It has no TLS and must not be
+//! reachable from outside.
 
 use std::sync::Arc;
 
@@ -11,14 +12,14 @@ use http::header::CONTENT_TYPE;
 use tokio::sync::watch;
 
 use crate::options::{LinesDropped, ObservedPort};
-use crate::pulse::Beat;
-use crate::readiness::{Check, holds, liveness, readiness};
+use crate::readiness::{Check, all_pass, liveness, readiness};
 use crate::service::Service;
+use crate::status_cache::StatusSample;
 
-/// Content type of what `/metrics` answers (OpenMetrics 1.0.0).
+/// The content type of `/metrics` (OpenMetrics 1.0.0).
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// What the internal port looks at.
+/// The state that the internal port's handlers read.
 #[derive(Clone)]
 pub(crate) struct Internal {
     pub(crate) service: Arc<Service>,
@@ -38,24 +39,27 @@ pub(crate) fn routes(internal: Internal) -> Router {
 }
 
 async fn livez(State(internal): State<Internal>, request: Request) -> Response {
-    // Not by the last look: the task that looks may be what has failed.
-    answer(&[liveness(&internal.service.node.status().state)], is_verbose(&request))
+    // Do not use the cached status: the task that refreshes it may be the one that failed.
+    probe_response(&[liveness(&internal.service.node.status().state)], is_verbose(&request))
 }
 
 async fn readyz(State(internal): State<Internal>, request: Request) -> Response {
     let draining = *internal.draining.borrow();
     let service = &internal.service;
-    let shown = &internal.public.credentials;
-    answer(&readiness(&service.pulse.beat(), &service.limits, shown, draining), is_verbose(&request))
+    let credentials = &internal.public.credentials;
+    probe_response(
+        &readiness(&service.status_cache.latest(), &service.limits, credentials, draining),
+        is_verbose(&request),
+    )
 }
 
 async fn metrics(State(internal): State<Internal>) -> Response {
     let service = &internal.service;
-    let Beat { status, following, .. } = service.pulse.beat();
+    let StatusSample { status, following, .. } = service.status_cache.latest();
     service.metrics.copies(following.as_ref(), service.feed.as_ref());
     service.metrics.log_lines_dropped((internal.log_lines_dropped)());
     service.metrics.revocations(&service.restart.trust);
-    let indexed = (service.lookups.size().0, service.lookups.indexed());
+    let indexed = (service.index.size().0, service.index.indexed());
     match service.metrics.text(&status, indexed, &internal.public, internal.peer.as_ref()) {
         Ok(text) => ([(CONTENT_TYPE, OPEN_METRICS)], text).into_response(),
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
@@ -66,9 +70,9 @@ fn is_verbose(request: &Request) -> bool {
     request.uri().query().is_some_and(|query| query.split('&').any(|word| word.starts_with("verbose")))
 }
 
-/// One line a check if asked for, or if one fails; the shape that operators know from Kubernetes.
-fn answer(checks: &[Check], verbose: bool) -> Response {
-    let all = holds(checks);
+/// Formats a probe's response as Kubernetes does: one line per check if `verbose` is set or a check fails.
+fn probe_response(checks: &[Check], verbose: bool) -> Response {
+    let all = all_pass(checks);
     let code = if all { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     if all && !verbose {
         return (code, "ok\n").into_response();

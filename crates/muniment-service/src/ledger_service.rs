@@ -1,4 +1,4 @@
-//! `muniment.v1.LedgerService`: every method of the schema, handed to the file that does it.
+//! `muniment.v1.LedgerService`: dispatches each method to the module that implements it.
 
 use std::sync::Arc;
 
@@ -7,28 +7,28 @@ use muniment_proto::v1;
 use muniment_proto::v1::ledger_service_server::LedgerService;
 use tonic::{Request, Response, Status, Streaming};
 
-use crate::gate::Call;
-use crate::rate_limit::hold_back;
+use crate::rate_limit::delay_if_limited;
 use crate::read::{
     authorisation, bureau, check_access, get_record, list_records, parties, proofs, proposals, query,
     statistics, watch_records,
 };
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 use crate::{encode_record, members, submit, submit_stream};
 
-/// The public service over one node.
+/// Implements the public service for one node.
 pub(crate) struct LedgerApi(pub(crate) Arc<Service>);
 
-/// What the gate said about the call.
+/// The caller and deadline that request validation attached to the request.
 pub(crate) fn call_of<T>(request: &Request<T>) -> Result<Call, Status> {
     let call = request.extensions().get::<Call>().cloned();
     call.ok_or_else(|| Refused::internal("the call was not validated").into())
 }
 
-/// An answer of ours as one of gRPC's.
-pub(crate) fn answer<T>(answer: Answer<T>) -> Result<Response<T>, Status> {
-    Ok(Response::new(answer?))
+/// Converts an `ApiResult` to a gRPC result.
+pub(crate) fn result<T>(result: ApiResult<T>) -> Result<Response<T>, Status> {
+    Ok(Response::new(result?))
 }
 
 #[tonic::async_trait]
@@ -42,7 +42,7 @@ impl LedgerService for LedgerApi {
     ) -> Result<Response<v1::SubmitResponse>, Status> {
         let call = call_of(&request)?;
         let answered = submit::submit(&self.0, &call, request.into_inner()).await;
-        answer(hold_back(answered, call.deadline).await)
+        result(delay_if_limited(answered, call.deadline).await)
     }
 
     async fn submit_batch(
@@ -51,7 +51,7 @@ impl LedgerService for LedgerApi {
     ) -> Result<Response<v1::SubmitBatchResponse>, Status> {
         let call = call_of(&request)?;
         let answered = submit::submit_batch(&self.0, &call, request.into_inner()).await;
-        answer(hold_back(answered, call.deadline).await)
+        result(delay_if_limited(answered, call.deadline).await)
     }
 
     async fn submit_stream(
@@ -61,7 +61,7 @@ impl LedgerService for LedgerApi {
         let call = call_of(&request)?;
         let deadline = call.deadline;
         let answered = submit_stream::submit_stream(&self.0, call, request.into_inner());
-        answer(hold_back(answered, deadline).await)
+        result(delay_if_limited(answered, deadline).await)
     }
 
     async fn check_access(
@@ -69,7 +69,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::CheckAccessRequest>,
     ) -> Result<Response<v1::CheckAccessResponse>, Status> {
         let call = call_of(&request)?;
-        answer(check_access::check_access(&self.0, &call, request.into_inner()).await)
+        result(check_access::check_access(&self.0, &call, request.into_inner()).await)
     }
 
     async fn encode_record(
@@ -77,7 +77,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::EncodeRecordRequest>,
     ) -> Result<Response<v1::EncodeRecordResponse>, Status> {
         let call = call_of(&request)?;
-        answer(encode_record::encode_record(&self.0, &call, request.into_inner()))
+        result(encode_record::encode_record(&self.0, &call, request.into_inner()))
     }
 
     async fn get_record(
@@ -85,7 +85,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::GetRecordRequest>,
     ) -> Result<Response<v1::GetRecordResponse>, Status> {
         let call = call_of(&request)?;
-        answer(get_record::get_record(&self.0, &call, request.into_inner()).await)
+        result(get_record::get_record(&self.0, &call, request.into_inner()).await)
     }
 
     async fn list_records(
@@ -93,12 +93,12 @@ impl LedgerService for LedgerApi {
         request: Request<v1::ListRecordsRequest>,
     ) -> Result<Response<v1::ListRecordsResponse>, Status> {
         let call = call_of(&request)?;
-        answer(list_records::list_records(&self.0, &call, request.into_inner()).await)
+        result(list_records::list_records(&self.0, &call, request.into_inner()).await)
     }
 
     async fn query(&self, request: Request<v1::QueryRequest>) -> Result<Response<v1::QueryResponse>, Status> {
         let call = call_of(&request)?;
-        answer(query::query(&self.0, &call, request.into_inner()).await)
+        result(query::query(&self.0, &call, request.into_inner()).await)
     }
 
     async fn get_receipt(
@@ -106,7 +106,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::GetReceiptRequest>,
     ) -> Result<Response<v1::GetReceiptResponse>, Status> {
         let call = call_of(&request)?;
-        answer(proofs::get_receipt(&self.0, &call, request.into_inner()).await)
+        result(proofs::get_receipt(&self.0, &call, request.into_inner()).await)
     }
 
     async fn get_inclusion_proof(
@@ -114,7 +114,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::GetInclusionProofRequest>,
     ) -> Result<Response<v1::GetInclusionProofResponse>, Status> {
         let call = call_of(&request)?;
-        answer(proofs::get_inclusion_proof(&self.0, &call, request.into_inner()).await)
+        result(proofs::get_inclusion_proof(&self.0, &call, request.into_inner()).await)
     }
 
     async fn get_consistency_proof(
@@ -122,7 +122,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::GetConsistencyProofRequest>,
     ) -> Result<Response<v1::GetConsistencyProofResponse>, Status> {
         let call = call_of(&request)?;
-        answer(proofs::get_consistency_proof(&self.0, &call, request.into_inner()).await)
+        result(proofs::get_consistency_proof(&self.0, &call, request.into_inner()).await)
     }
 
     async fn get_checkpoint(
@@ -130,7 +130,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::GetCheckpointRequest>,
     ) -> Result<Response<v1::GetCheckpointResponse>, Status> {
         let call = call_of(&request)?;
-        answer(proofs::get_checkpoint(&self.0, &call, request.into_inner()).await)
+        result(proofs::get_checkpoint(&self.0, &call, request.into_inner()).await)
     }
 
     async fn watch_records(
@@ -139,7 +139,7 @@ impl LedgerService for LedgerApi {
     ) -> Result<Response<Self::WatchRecordsStream>, Status> {
         let call = call_of(&request)?;
         let answered = watch_records::watch_records(&self.0, &call, request.into_inner()).await;
-        answer(hold_back(answered, call.deadline).await)
+        result(delay_if_limited(answered, call.deadline).await)
     }
 
     async fn get_statistics(
@@ -147,7 +147,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::GetStatisticsRequest>,
     ) -> Result<Response<v1::GetStatisticsResponse>, Status> {
         let call = call_of(&request)?;
-        answer(statistics::get_statistics(&self.0, &call, request.into_inner()).await)
+        result(statistics::get_statistics(&self.0, &call, request.into_inner()).await)
     }
 
     async fn get_authorisation(
@@ -155,7 +155,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::GetAuthorisationRequest>,
     ) -> Result<Response<v1::GetAuthorisationResponse>, Status> {
         let call = call_of(&request)?;
-        answer(authorisation::get_authorisation(&self.0, &call, request.into_inner()).await)
+        result(authorisation::get_authorisation(&self.0, &call, request.into_inner()).await)
     }
 
     async fn get_bureau(
@@ -163,7 +163,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::GetBureauRequest>,
     ) -> Result<Response<v1::GetBureauResponse>, Status> {
         let call = call_of(&request)?;
-        answer(bureau::get_bureau(&self.0, &call, request.into_inner()).await)
+        result(bureau::get_bureau(&self.0, &call, request.into_inner()).await)
     }
 
     async fn list_parties(
@@ -171,7 +171,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::ListPartiesRequest>,
     ) -> Result<Response<v1::ListPartiesResponse>, Status> {
         let call = call_of(&request)?;
-        answer(parties::list_parties(&self.0, &call, request.into_inner()).await)
+        result(parties::list_parties(&self.0, &call, request.into_inner()).await)
     }
 
     async fn count_holdings(
@@ -179,7 +179,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::CountHoldingsRequest>,
     ) -> Result<Response<v1::CountHoldingsResponse>, Status> {
         let call = call_of(&request)?;
-        answer(parties::count_holdings(&self.0, &call, request.into_inner()).await)
+        result(parties::count_holdings(&self.0, &call, request.into_inner()).await)
     }
 
     async fn list_proposals(
@@ -187,7 +187,7 @@ impl LedgerService for LedgerApi {
         request: Request<v1::ListProposalsRequest>,
     ) -> Result<Response<v1::ListProposalsResponse>, Status> {
         let call = call_of(&request)?;
-        answer(proposals::list_proposals(&self.0, &call, request.into_inner()).await)
+        result(proposals::list_proposals(&self.0, &call, request.into_inner()).await)
     }
 
     async fn get_members(
@@ -195,6 +195,6 @@ impl LedgerService for LedgerApi {
         request: Request<v1::GetMembersRequest>,
     ) -> Result<Response<v1::GetMembersResponse>, Status> {
         let call = call_of(&request)?;
-        answer(members::get_members(&self.0, &call, request.into_inner()).await)
+        result(members::get_members(&self.0, &call, request.into_inner()).await)
     }
 }

@@ -1,23 +1,27 @@
-//! The public edge of a node: gRPC for services and operators, probes and metrics for the machine that runs it.
+//! A node's public interface: gRPC for services and operators, and probes and metrics for its host.
 //!
-//! Owns: who may call what, admission of records at the door, rate limits, deadlines, answers and their headers, receipts
-//! and proofs on demand, scans, queries and watches, the secondary index.
+//! Owns: access control, request validation, rate limits, deadlines, responses and their headers, receipts
+//! and proofs on demand, scans, queries and watches, and the secondary index.
 //!
-//! Promises: default deny, by one table; every call ends in an answer, a definite failure, or *outcome unknown*; no error
-//! after a commit loses a leaf; nothing is served that does not lead to its leaf's hash; nothing is buffered without bound;
-//! NOT_FOUND is said only of what the node has looked for in all that the read must see.
+//! Guarantees:
+//! - Access is denied by default, and one table grants it.
+//! - Every call ends in a response, a definite failure, or *outcome unknown*.
+//! - An error after a commit still reports the leaf.
+//! - Everything served is checked against its leaf's hash.
+//! - Every buffer is bounded.
+//! - NOT_FOUND is returned only after the node has searched everything that the read must see.
 //!
-//! Must never: write to the store, decide what apply decides, or put record content into a log, a metric or a span.
+//! Must never: write to the store, make a decision that belongs to apply, or put record content into a log, a
+//! metric or a span.
 
 mod admit;
-mod ageing;
 mod caller;
 mod cluster_service;
+mod connection_age;
 mod deadline;
 mod encode_record;
 mod feed_service;
 mod forward;
-mod gate;
 mod internal;
 mod ledger_service;
 mod members;
@@ -26,14 +30,15 @@ mod node;
 mod options;
 mod outbox;
 mod permissions;
-mod pulse;
 mod rate_limit;
 mod read;
 mod readiness;
 mod refused;
-mod restart;
+mod request_validator;
+mod restart_check;
 mod server;
 mod service;
+mod status_cache;
 mod submit;
 mod submit_stream;
 

@@ -6,35 +6,35 @@ use muniment_core::handover::Handover;
 use muniment_core::invitation::{Invitation, JoinRequest, NodeEntry};
 use muniment_core::roster::Standing;
 use muniment_core::{Reason, RulesVersion};
-use muniment_ledger::world::entities::Node;
+use muniment_ledger::state::entities::Node;
 use muniment_proto::admin::v1 as admin;
 use muniment_proto::field_error::FieldError;
 use muniment_proto::header::Freshness;
 use muniment_proto::v1;
 use muniment_raft::NodeReport;
 
-use crate::gate::Call;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
 /// The pause between two checks for an epoch that this node cannot prove yet.
-const POLL: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The roster and its handovers.
 pub(crate) async fn get_members(
     service: &Service,
     call: &Call,
     request: v1::GetMembersRequest,
-) -> Answer<v1::GetMembersResponse> {
+) -> ApiResult<v1::GetMembersResponse> {
     if request.min_epoch == 0 {
         service.view(Freshness::Linearizable, call.deadline).await?;
     }
     while service.node.roster().epoch() < request.min_epoch {
-        if call.deadline.left() < POLL {
+        if call.deadline.left() < POLL_INTERVAL {
             let message = format!("this node has no handover to epoch {}", request.min_epoch);
             return Err(Refused::new(Reason::NoQuorum, message));
         }
-        tokio::time::sleep(POLL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     let roster = service.node.roster();
     Ok(v1::GetMembersResponse {
@@ -44,12 +44,13 @@ pub(crate) async fn get_members(
     })
 }
 
-/// The nodes as this one sees them. It needs no quorum: operators ask when something is wrong.
-pub(crate) fn list_members(service: &Service) -> Answer<admin::ListMembersResponse> {
+/// Lists the nodes as this one sees them. It needs no quorum, because operators call it when something is
+/// wrong.
+pub(crate) fn list_members(service: &Service) -> ApiResult<admin::ListMembersResponse> {
     let (view, reports, roster) =
         (service.node.view()?, service.node.member()?.node_reports(), service.node.roster());
     let listed = |report: NodeReport| {
-        let NodeReport { node_id, standing, size, is_healthy, waits_for } = report;
+        let NodeReport { node_id, state: standing, size, is_healthy, waits_for } = report;
         let replaces = roster.invitation(node_id).and_then(Invitation::replaces);
         let standing = match standing {
             Standing::Invited => admin::Standing::Invited,
@@ -61,7 +62,7 @@ pub(crate) fn list_members(service: &Service) -> Answer<admin::ListMembersRespon
             standing: standing.into(),
             healthy: is_healthy,
             tree_size: size.map(|size| size.0),
-            rules_recorded: view.world.get::<Node>(&node_id).map_or(0, |node| node.rules_max.0.into()),
+            rules_recorded: view.state.get::<Node>(&node_id).map_or(0, |node| node.rules_max.0.into()),
             replaces_node_id: replaces.filter(|_| waits_for.is_some()).map_or(0, |node| node.0),
             waits_for: waits_for.unwrap_or_default(),
         })
@@ -71,7 +72,7 @@ pub(crate) fn list_members(service: &Service) -> Answer<admin::ListMembersRespon
         epoch: roster.epoch(),
         q: roster.members().q,
         nodes: reports.into_iter().filter_map(listed).collect(),
-        rules: view.world.head().rules.0.into(),
+        rules: view.state.head().rules.0.into(),
         rules_known: RulesVersion::NEWEST.0.into(),
     })
 }
@@ -81,16 +82,16 @@ pub(crate) async fn draft_invitation(
     service: &Service,
     call: &Call,
     request: admin::DraftInvitationRequest,
-) -> Answer<admin::DraftInvitationResponse> {
+) -> ApiResult<admin::DraftInvitationResponse> {
     let join = JoinRequest::decode(&request.join_request)
         .and_then(|join| join.check_ledger(&service.founding.origin, service.suite()).map(|()| join))
         .map_err(|error| FieldError::invalid("join_request", format!("is not valid here: {error}")))?;
     let view = service.view(Freshness::Linearizable, call.deadline).await?;
-    if view.world.head().rules < RulesVersion::MEMBERSHIP {
+    if view.state.head().rules < RulesVersion::MEMBERSHIP {
         let message = "members can join from rules version 2: run `muniment cluster upgrade` first";
         return Err(Refused::new(Reason::DecisionRefused, message));
     }
-    let invitation = muniment_ledger::rules::draft_invitation(&view.world, join);
+    let invitation = muniment_ledger::rules::draft_invitation(&view.state, join);
     Ok(admin::DraftInvitationResponse {
         header: Some(service.header_at(view.size)),
         invitation: invitation.to_string().into(),

@@ -1,4 +1,5 @@
-//! What this crate counts. Names `muniment_*` and `grpc_server_*`, base units, bounded labels.
+//! The service's metrics. They are named `muniment_*` or `grpc_server_*`, use base units and have bounded
+//! labels.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -32,22 +33,22 @@ struct Handling {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Bureau {
+struct BureauLabel {
     bureau: u32,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Why {
+struct ReasonLabel {
     reason: &'static str,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct OfPort {
+struct PortLabel {
     port: &'static str,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct OfNode {
+struct NodeLabel {
     node_id: u64,
 }
 
@@ -57,23 +58,23 @@ pub(crate) struct Metrics {
     registry: Arc<Mutex<Registry>>,
     handled: Family<Handled, Counter>,
     handling: Family<Handling, Histogram, fn() -> Histogram>,
-    rate_limited: Family<Bureau, Counter>,
-    connections_closed: Family<Why, Counter>,
-    peer_connections_closed: Family<Why, Counter>,
-    /// What making and verifying a receipt takes.
+    rate_limited: Family<BureauLabel, Counter>,
+    connections_closed: Family<ReasonLabel, Counter>,
+    peer_connections_closed: Family<ReasonLabel, Counter>,
+    /// The time to build and verify a receipt.
     receipt_making: Histogram,
-    /// Callers that knew a larger tree than this ledger has.
+    /// Requests for a tree size or leaf beyond the ledger's end.
     pub(crate) resume_points_beyond: Counter,
     /// Streams that were cut off because their reader was too slow.
     pub(crate) slow_readers: Counter,
-    /// Watches that run.
+    /// Open watches.
     pub(crate) watches: Gauge,
     log_lines_dropped: Counter,
     tree_size: Gauge,
     sealed_size: Gauge,
     signed_size: Gauge,
     cosigned_size: Gauge,
-    sync_point_size: Gauge,
+    recovery_point_size: Gauge,
     raft_term: Gauge,
     leads: Gauge,
     lag_entries: Gauge,
@@ -87,10 +88,10 @@ pub(crate) struct Metrics {
     clock_unsynced: Gauge,
     quorum_lost: Gauge,
     unreached: Gauge,
-    peer_silence: Family<OfNode, Gauge>,
+    peer_silence: Family<NodeLabel, Gauge>,
     disk_available: Gauge,
-    certificate_expiry: Family<OfPort, Gauge>,
-    certificate_refused: Family<OfPort, Gauge>,
+    certificate_expiry: Family<PortLabel, Gauge>,
+    certificate_refused: Family<PortLabel, Gauge>,
     revocations_expiry: Gauge,
     revocations_issued: Gauge,
     revocations_refused: Gauge,
@@ -99,12 +100,12 @@ pub(crate) struct Metrics {
 }
 
 fn histogram() -> Histogram {
-    // 50 us to 6.6 s, each the double of the one before.
+    // Buckets double from 50 us to 6.6 s.
     Histogram::new((0..18).map(|power| 0.000_05 * f64::from(1_u32 << power)))
 }
 
 impl Metrics {
-    /// Those of a member, or of a read replica.
+    /// Creates the metrics of a member, or of a read replica.
     pub(crate) fn new(is_member: bool) -> Self {
         let metrics = Self {
             registry: Arc::new(Mutex::new(Registry::default())),
@@ -122,7 +123,7 @@ impl Metrics {
             sealed_size: Gauge::default(),
             signed_size: Gauge::default(),
             cosigned_size: Gauge::default(),
-            sync_point_size: Gauge::default(),
+            recovery_point_size: Gauge::default(),
             raft_term: Gauge::default(),
             leads: Gauge::default(),
             lag_entries: Gauge::default(),
@@ -263,7 +264,7 @@ impl Metrics {
             (
                 "muniment_sync_point_size",
                 "Tree size of the recovery point: leaves that need no replay after a crash",
-                &self.sync_point_size,
+                &self.recovery_point_size,
             ),
             ("muniment_raft_term", "This node's current Raft term", &self.raft_term),
             ("muniment_leads", "1 while this node is the leader", &self.leads),
@@ -285,38 +286,38 @@ impl Metrics {
         }
     }
 
-    /// Counts a call. A path that is no method's is counted as one, whatever it was: labels are bounded.
+    /// Counts a call. All unknown paths share one label, which keeps the labels bounded.
     pub(crate) fn handled(&self, method: Option<&str>, code: Code, took: Duration) {
         let path = method.unwrap_or("/unknown/unknown");
         let (service, method) = path.trim_start_matches('/').split_once('/').unwrap_or((path, ""));
         let (grpc_service, grpc_method) = (service.to_owned(), method.to_owned());
         let handling = Handling { grpc_service: grpc_service.clone(), grpc_method: grpc_method.clone() };
         self.handling.get_or_create(&handling).observe(took.as_secs_f64());
-        // As gRPC's own dashboards spell it.
+        // Use the spelling that gRPC's dashboards expect.
         let grpc_code = if code == Code::Ok { "OK".to_owned() } else { format!("{code:?}") };
         let handled = Handled { grpc_service, grpc_method, grpc_code };
         self.handled.get_or_create(&handled).inc();
     }
 
-    /// Notes how many lines the log has dropped so far.
+    /// Records how many log lines have been dropped so far.
     pub(crate) fn log_lines_dropped(&self, count: u64) {
         self.log_lines_dropped.inner().fetch_max(count, std::sync::atomic::Ordering::Relaxed);
     }
 
-    /// Counts a receipt that was made.
-    pub(crate) fn made_receipt(&self, took: Duration) {
+    /// Records the time taken to build a receipt.
+    pub(crate) fn observe_receipt(&self, took: Duration) {
         self.receipt_making.observe(took.as_secs_f64());
     }
 
-    /// Notes when the first revocation list ends, and whether each on disk can be used.
+    /// Records when the first revocation list expires, and whether every list on disk is usable.
     pub(crate) fn revocations(&self, trust: &Trust) {
-        let term = trust.oldest_revocation_list();
-        self.revocations_expiry.set(term.map(|term| term.end).unwrap_or_default());
-        self.revocations_issued.set(term.map(|term| term.issued).unwrap_or_default());
+        let validity = trust.oldest_revocation_list();
+        self.revocations_expiry.set(validity.map(|validity| validity.end).unwrap_or_default());
+        self.revocations_issued.set(validity.map(|validity| validity.issued).unwrap_or_default());
         self.revocations_refused.set(trust.refused_revocations().into());
     }
 
-    /// Notes a replica's lag, or when a member was last backed up.
+    /// Records a replica's lag, or when a member was last backed up.
     pub(crate) fn copies(&self, following: Option<&Following>, feed: Option<&FeedServer>) {
         self.replica_lag.set(following.map_or(0.0, |following| following.lag.as_secs_f64()));
         let backed_up_s = feed.map_or(0, |feed| feed.backed_up_at().0 / 1_000);
@@ -325,13 +326,13 @@ impl Metrics {
 
     /// Counts a refusal by rate limit.
     pub(crate) fn rate_limited(&self, bureau: BureauNumber) {
-        self.rate_limited.get_or_create(&Bureau { bureau: bureau.0 }).inc();
+        self.rate_limited.get_or_create(&BureauLabel { bureau: bureau.0 }).inc();
     }
 
-    /// Everything, in the text format of OpenMetrics.
+    /// Encodes all metrics in the OpenMetrics text format.
     ///
     /// # Errors
-    /// What writing to a text answers.
+    /// If formatting fails.
     pub(crate) fn text(
         &self,
         status: &Status,
@@ -344,11 +345,12 @@ impl Metrics {
         set(&self.sealed_size, status.sealed_size.0);
         set(&self.signed_size, status.signed_size.0);
         set(&self.cosigned_size, status.cosigned_size.0);
-        set(&self.sync_point_size, status.sync_point_size.0);
+        set(&self.recovery_point_size, status.recovery_point_size.0);
         set(&self.raft_term, status.raft_term.0);
         set(&self.leads, u64::from(status.role == muniment_raft::Role::Leader));
-        // What has not arrived is not known to be committed.
-        set(&self.lag_entries, lag_entries(status).max(status.lacks.unwrap_or_default()));
+        // `lag_entries` misses entries that have not arrived, because the node does not know that they are
+        // committed.
+        set(&self.lag_entries, lag_entries(status).max(status.missing_leaves.unwrap_or_default()));
         set(&self.alarms, status.alarms_raised);
         set(&self.damaged_places, status.damaged.len() as u64);
         set(&self.signs, u64::from(status.signs));
@@ -359,8 +361,8 @@ impl Metrics {
         set(&self.quorum_lost, status.quorum_lost.as_ref().map_or(0, |lost| lost.lasting.as_secs()));
         set(&self.unreached, u64::from(status.unreached.is_some()));
         for silence in &status.silences {
-            let of_node = OfNode { node_id: silence.node.0 };
-            set(&self.peer_silence.get_or_create(&of_node), silence.lasting.as_secs());
+            let label = NodeLabel { node_id: silence.node.0 };
+            set(&self.peer_silence.get_or_create(&label), silence.lasting.as_secs());
         }
         set(&self.disk_available, status.disk_available_bytes);
         let ports = [
@@ -370,10 +372,10 @@ impl Metrics {
         for (port, observed, family) in ports {
             let Some(observed) = observed else { continue };
             let credentials = &observed.credentials;
-            self.certificate_expiry.get_or_create(&OfPort { port }).set(credentials.expires_at());
-            self.certificate_refused.get_or_create(&OfPort { port }).set(credentials.was_refused().into());
+            self.certificate_expiry.get_or_create(&PortLabel { port }).set(credentials.expires_at());
+            self.certificate_refused.get_or_create(&PortLabel { port }).set(credentials.was_refused().into());
             for reason in Closed::ALL {
-                let counter = family.get_or_create(&Why { reason: reason.label() });
+                let counter = family.get_or_create(&ReasonLabel { reason: reason.label() });
                 counter.inner().store(observed.closed.of(reason), Ordering::Relaxed);
             }
         }
@@ -412,12 +414,12 @@ or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert h
         let metrics = Metrics::new(is_member);
         metrics.handled(None, Code::Ok, Duration::ZERO);
         metrics.rate_limited(BureauNumber(1));
-        metrics.peer_silence.get_or_create(&OfNode { node_id: 1 }).set(0);
+        metrics.peer_silence.get_or_create(&NodeLabel { node_id: 1 }).set(0);
         for family in [&metrics.connections_closed, &metrics.peer_connections_closed] {
-            family.get_or_create(&Why { reason: "age" }).inc();
+            family.get_or_create(&ReasonLabel { reason: "age" }).inc();
         }
         for family in [&metrics.certificate_expiry, &metrics.certificate_refused] {
-            family.get_or_create(&OfPort { port: "peer" }).set(0);
+            family.get_or_create(&PortLabel { port: "peer" }).set(0);
         }
         let mut text = String::new();
         encode(&mut text, &metrics.registry.lock().expect("not poisoned")).expect("it is encoded");

@@ -1,4 +1,4 @@
-//! What a server serves: a member, or a read replica.
+//! The node behind a server: a member, or a read replica.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,9 +13,9 @@ use muniment_raft::{
 };
 use tokio::task::JoinHandle;
 
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
 
-/// What a server serves. Cheap to clone.
+/// The node behind a server. Cheap to clone.
 #[derive(Clone)]
 pub enum Node {
     /// A member.
@@ -42,7 +42,7 @@ macro_rules! either {
 
 impl Node {
     /// The member, for calls that a replica forwards before they get here.
-    pub(crate) fn member(&self) -> Answer<&Handle<SystemEnvironment>> {
+    pub(crate) fn member(&self) -> ApiResult<&Handle<SystemEnvironment>> {
         match self {
             Self::Member(member) => Ok(member),
             Self::Replica(..) => Err(Refused::internal("a replica did not forward this call")),
@@ -93,8 +93,8 @@ impl Node {
         either!(self, node => node.wait_applied(index).await)
     }
 
-    pub(crate) async fn read_index_within(&self, patience: Duration) -> Result<Arc<LedgerView>, ReadError> {
-        either!(self, node => node.read_index_within(patience).await)
+    pub(crate) async fn read_index_within(&self, timeout: Duration) -> Result<Arc<LedgerView>, ReadError> {
+        either!(self, node => node.read_index_within(timeout).await)
     }
 
     pub(crate) async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {

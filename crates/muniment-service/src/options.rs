@@ -1,32 +1,32 @@
-//! What a server is started with.
+//! Server options and limits.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_peer::Introductions;
+use muniment_peer::PeerProbe;
 use muniment_peer::tls::{AcceptOptions, ClosedCounts, Credentials, Trust};
 use muniment_raft::RateLimits;
 
 use crate::node::Node;
 
-/// Everything that the public edge of a node is made of.
+/// Everything needed to start a node's server.
 pub struct ServerOptions {
-    /// The node. It may still recover: until it runs, calls are answered HALTED.
+    /// The node. It may still be recovering: until it runs, calls fail with HALTED.
     pub node: Node,
-    /// Directory of the look-ups, `<data>/lookup`; made anew whenever there is a doubt about it. None = reads by digest and
-    /// by submission are answered UNAVAILABLE.
+    /// The directory of the secondary index, `<data>/lookup`. It is rebuilt whenever it may be damaged. With
+    /// `None`, reads by digest and by submission fail with UNAVAILABLE.
     pub lookup_dir: Option<PathBuf>,
-    /// Bounds.
+    /// The server's limits.
     pub limits: ServiceLimits,
-    /// Who may connect to the public port, and as whom this node answers there.
+    /// The public port's TLS settings: who may connect, and this node's own certificate.
     pub tls: ServerTls,
-    /// The port for other members: its metrics stand beside the public port's. A replica has none.
+    /// The peer port, whose metrics are reported with the public port's. A replica has none.
     pub peer: Option<ObservedPort>,
-    /// The way on which this node connects to other members now.
-    pub introductions: Introductions,
-    /// Looks at what a start would read.
+    /// Opens test connections to the other members with the settings that this node uses now.
+    pub introductions: PeerProbe,
+    /// Checks the files that a restart would read.
     pub start_check: StartCheck,
     /// How many lines the log has dropped.
     pub log_lines_dropped: LinesDropped,
@@ -34,23 +34,23 @@ pub struct ServerOptions {
     pub commit: &'static str,
     /// Where services and operators connect (port 7443 by convention; 0 = any free one).
     pub public_address: SocketAddr,
-    /// Where probes and metrics are answered, without TLS: reachable from inside the machine or cluster only (port 7445 by
-    /// convention; 0 = any free one).
+    /// Where probes and metrics are answered, without TLS: reachable from inside the machine or cluster only
+    /// (port 7445 by convention; 0 = any free one).
     pub internal_address: SocketAddr,
 }
 
-/// Answers the way to the other members that a start would take now, or why there would be none. May block.
-pub type StartCheck = Arc<dyn Fn() -> Result<Introductions, String> + Send + Sync>;
+/// Returns the peer connection settings that a restart would use, or why they cannot be loaded. May block.
+pub type StartCheck = Arc<dyn Fn() -> Result<PeerProbe, String> + Send + Sync>;
 
-/// Answers a count that never falls.
+/// Returns the number of dropped log lines, which never decreases.
 pub type LinesDropped = Arc<dyn Fn() -> u64 + Send + Sync>;
 
-/// What metrics tell of a port.
+/// The parts of a port that metrics report on.
 #[derive(Clone, Debug)]
 pub struct ObservedPort {
-    /// Connections that it closed by itself.
+    /// Counts of the connections that the node itself closed.
     pub closed: ClosedCounts,
-    /// The certificate that it shows.
+    /// The certificate that the port presents.
     pub credentials: Arc<Credentials>,
 }
 
@@ -60,39 +60,44 @@ pub struct ServerTls {
     pub trust: Arc<Trust>,
     /// This node's certificate and key; the caller reloads them.
     pub credentials: Arc<Credentials>,
-    /// Whether connections without a certificate are let in: they reach health and reflection, nothing else.
+    /// Whether connections without a certificate are accepted. They can reach only health and reflection.
     pub anonymous: bool,
-    /// Bounds of accepting; its [`AcceptOptions::age_max`] follows from [`ServiceLimits::connection_age`].
+    /// Limits on accepting connections. [`AcceptOptions::age_max`] is derived from
+    /// [`ServiceLimits::connection_age`].
     pub accept: AcceptOptions,
 }
 
-/// Bounds of one server. What the rules version bounds (records, batches) is no configuration.
+/// The limits of one server. Limits on records and batches are fixed by the rules version and cannot be
+/// configured.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServiceLimits {
-    /// What each bureau may write through this node; the leader counts again, by `muniment_raft::Limits`.
+    /// The rates at which each bureau may write through this node. The leader checks again, with
+    /// `muniment_raft::Limits`.
     pub rates: RateLimits,
-    /// Watches of one bureau at once, at least 1; who comes later is answered RATE_LIMITED.
+    /// Concurrent watches per bureau, at least 1. Further ones get RATE_LIMITED.
     pub watches_per_bureau_max: usize,
-    /// Submit streams of one bureau at once, at least 1; who comes later is answered RATE_LIMITED.
+    /// Concurrent submit streams per bureau, at least 1. Further ones get RATE_LIMITED.
     pub submit_streams_per_bureau_max: usize,
-    /// Bytes of records that all submit streams together may have unanswered; beyond, the node reads no more of them.
+    /// Bytes of unacknowledged records in all submit streams together. At the limit, the node stops reading
+    /// from them.
     pub submit_streams_bytes_max: usize,
-    /// Reads of one bureau a second, at least 1; beyond, they are answered RATE_LIMITED.
+    /// Reads per second per bureau, at least 1. Further ones get RATE_LIMITED.
     pub reads_per_second: u64,
-    /// How long a call may take where the client states no deadline; also the longest that it may state. Streams are
-    /// exempt.
+    /// The default and the maximum timeout of a call. Streams are exempt.
     pub call: Duration,
-    /// Streams of one connection at once: room for all watches and submit streams of a bureau, and for calls beside
-    /// them. Clients queue further calls.
+    /// Concurrent streams per connection: enough for all watches and submit streams of a bureau, plus other
+    /// calls. Clients queue further calls.
     pub streams_per_connection: u32,
-    /// How long a connection lives before it is asked to end (GOAWAY: calls that run are finished, new ones go over another),
-    /// so that clients spread over the members again. Each connection gets up to a fifth more.
+    /// The age at which a connection is asked to close, so that clients spread over the members again. After
+    /// the GOAWAY, running calls finish and new ones use another connection. Each connection gets up to a
+    /// fifth more.
     pub connection_age: Duration,
-    /// How long calls may go on after that, at least. What still runs then is cut.
+    /// The minimum time for which calls may continue after the GOAWAY. Calls still running then are cut off.
     pub connection_grace: Duration,
-    /// Between two signs of life on a connection; one that does not answer in [`Self::keepalive_timeout`] ends.
+    /// The interval between keepalive pings. A connection is closed if a ping gets no response within
+    /// [`Self::keepalive_timeout`].
     pub keepalive: Duration,
-    /// How long such a sign waits for its answer.
+    /// How long a keepalive ping waits for its response.
     pub keepalive_timeout: Duration,
     /// How long the results of a stream may wait for their reader.
     pub slow_reader: Duration,
@@ -102,12 +107,13 @@ pub struct ServiceLimits {
     pub ready_lag_entries: u64,
     /// How long no leader may be known while the node is ready.
     pub ready_grace: Duration,
-    /// How long a replica stays ready while its member brings no news; `None` for no limit.
+    /// How long a replica stays ready without an update from its member; `None` for no limit.
     pub ready_without_member: Option<Duration>,
-    /// How long a stop waits for calls that run.
+    /// How long shutdown waits for running calls.
     pub drain: Duration,
-    /// Leaves whose look-ups go to the disk together, from 1; at most so many are read again at the next start.
-    pub lookup_block_leaves: u64,
+    /// Leaves per block of the secondary index, at least 1. A block is written to disk as a whole, and at
+    /// most this many leaves are indexed again at the next start.
+    pub index_block_leaves: u64,
 }
 
 impl Default for ServiceLimits {
@@ -130,7 +136,7 @@ impl Default for ServiceLimits {
             ready_grace: Duration::from_secs(10),
             ready_without_member: Some(Duration::from_mins(10)),
             drain: Duration::from_secs(10),
-            lookup_block_leaves: 65_536,
+            index_block_leaves: 65_536,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The answers of a stream on their way to its reader: a few at a time, and how the stream ends.
+//! A bounded queue for a stream's responses, followed by its final status.
 
 use std::time::Duration;
 
@@ -9,20 +9,20 @@ use tonic::Status;
 
 use crate::refused::Refused;
 
-/// The sending side. Its reader sees every message that was taken, then the end.
+/// The sending side. The reader gets every queued message, then the final status.
 pub(crate) struct Outbox<T> {
     messages: mpsc::Sender<T>,
     end: oneshot::Sender<Status>,
 }
 
-/// What became of a message.
+/// The outcome of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Said {
+pub(crate) enum SendOutcome {
     /// There was room for it.
-    Taken,
-    /// The reader has gone.
-    Gone,
-    /// The reader did not take the one before in time.
+    Queued,
+    /// The reader has disconnected.
+    Closed,
+    /// The reader did not make room in time.
     TooSlow,
 }
 
@@ -35,30 +35,30 @@ pub(crate) fn outbox<T: Send + 'static>(
     let received = futures::stream::unfold(received, |mut received| async move {
         received.recv().await.map(|message| (Ok(message), received))
     });
-    // Without a status the stream ends well.
+    // If no status is sent, the stream ends successfully.
     let ended = futures::stream::once(ended).filter_map(|end| async { end.ok().map(Err) });
     (Outbox { messages, end }, received.chain(ended).boxed())
 }
 
 impl<T> Outbox<T> {
-    /// Waits for room, at most as long as `patience`.
-    pub(crate) async fn say(&self, message: T, patience: Duration) -> Said {
-        match self.messages.send_timeout(message, patience).await {
-            Ok(()) => Said::Taken,
-            Err(mpsc::error::SendTimeoutError::Closed(_)) => Said::Gone,
-            Err(mpsc::error::SendTimeoutError::Timeout(_)) => Said::TooSlow,
+    /// Queues a message, waiting at most `timeout` for room.
+    pub(crate) async fn send(&self, message: T, timeout: Duration) -> SendOutcome {
+        match self.messages.send_timeout(message, timeout).await {
+            Ok(()) => SendOutcome::Queued,
+            Err(mpsc::error::SendTimeoutError::Closed(_)) => SendOutcome::Closed,
+            Err(mpsc::error::SendTimeoutError::Timeout(_)) => SendOutcome::TooSlow,
         }
     }
 
-    /// Ends when the reader has gone.
-    pub(crate) async fn gone(&self) {
+    /// Completes when the reader has disconnected.
+    pub(crate) async fn closed(&self) {
         self.messages.closed().await;
     }
 
-    /// Ends the stream: well, or with what went wrong.
+    /// Ends the stream, with an error if one is given.
     pub(crate) fn finish(self, refused: Option<Refused>) {
         if let Some(refused) = refused {
-            // A reader that has gone needs no reason.
+            // This fails only if the reader has disconnected.
             drop(self.end.send(refused.into()));
         }
     }
@@ -69,24 +69,24 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_reader_that_was_too_slow_still_gets_what_was_taken_and_learns_why_it_ends() {
+    async fn a_slow_reader_gets_the_queued_messages_and_then_the_error() {
         let (outbox, stream) = outbox(1);
-        assert_eq!(outbox.say(1, Duration::from_millis(1)).await, Said::Taken);
-        assert_eq!(outbox.say(2, Duration::from_millis(1)).await, Said::TooSlow);
+        assert_eq!(outbox.send(1, Duration::from_millis(1)).await, SendOutcome::Queued);
+        assert_eq!(outbox.send(2, Duration::from_millis(1)).await, SendOutcome::TooSlow);
         outbox.finish(Some(Refused::new(muniment_core::Reason::SlowReader, "too slow")));
         let read: Vec<_> = stream.map(|message| message.map_err(|status| status.code())).collect().await;
         assert_eq!(read, [Ok(1), Err(tonic::Code::Aborted)]);
     }
 
     #[tokio::test]
-    async fn a_stream_ends_well_when_nothing_went_wrong_and_a_reader_that_left_is_noticed() {
+    async fn a_stream_ends_cleanly_without_an_error_and_a_dropped_reader_is_noticed() {
         let (first, stream) = outbox(2);
-        assert_eq!(first.say(1, Duration::ZERO).await, Said::Taken);
+        assert_eq!(first.send(1, Duration::ZERO).await, SendOutcome::Queued);
         first.finish(None);
         assert_eq!(stream.map(|message| message.is_ok()).collect::<Vec<_>>().await, [true]);
         let (second, stream) = outbox(1);
         drop(stream);
-        second.gone().await;
-        assert_eq!(second.say(1, Duration::from_secs(1)).await, Said::Gone);
+        second.closed().await;
+        assert_eq!(second.send(1, Duration::from_secs(1)).await, SendOutcome::Closed);
     }
 }

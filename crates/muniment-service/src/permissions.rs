@@ -1,6 +1,7 @@
-//! Who may call what: one row a method, everything else is refused.
+//! The access table, with one row per method. Every other path is refused.
 //!
-//! Checked at ingress, for an early answer. Whether a record may be appended is decided by apply, from the log alone.
+//! It is checked at ingress, so that calls fail early. Apply decides whether a record may be appended, from
+//! the log alone.
 
 use muniment_peer::tls::Role;
 
@@ -9,8 +10,8 @@ use muniment_peer::tls::Role;
 pub(crate) enum Access {
     /// Everybody who reaches the port, with or without a certificate.
     Anybody,
-    /// Services and administrators of any bureau of the ledger: whose records they may write and read is decided record by
-    /// record.
+    /// Services and administrators of any bureau of the ledger. Write and read rights are then checked for
+    /// each record.
     Clients,
     /// Administrators of any bureau of the ledger.
     Admins,
@@ -19,7 +20,7 @@ pub(crate) enum Access {
 }
 
 impl Access {
-    /// Whether a caller with this role may call; none = no certificate.
+    /// Whether a caller with this role may call. `None` means no certificate.
     pub(crate) const fn allows(self, role: Option<Role>) -> bool {
         match self {
             Self::Anybody => true,
@@ -70,13 +71,13 @@ pub(crate) fn access_of(path: &str) -> Option<Access> {
     TABLE.iter().find(|(method, _)| *method == path).map(|(_, access)| *access)
 }
 
-/// Whether a method only reads, once a call: what writes and what watches is counted elsewhere.
+/// Whether a method counts as one read per call. Writes and watches have their own limits.
 pub(crate) fn is_read(path: &str) -> bool {
     let writes_or_watches = ["/Submit", "/SubmitBatch", "/SubmitStream", "/WatchRecords"];
     access_of(path) == Some(Access::Clients) && !writes_or_watches.iter().any(|method| path.ends_with(method))
 }
 
-/// Whether a replica forwards a method to its member: writes, queries, and what concerns the cluster.
+/// Whether a replica forwards a method to its member: writes, queries and cluster administration.
 pub(crate) fn is_forwarded(path: &str) -> bool {
     path.starts_with("/muniment.v1.LedgerService/Submit")
         || path == QUERY

@@ -1,5 +1,5 @@
-//! How much one bureau may write through this node: the rates of `muniment-raft`, counted at the door. And how many reads a second,
-//! watches and submit streams it may have there.
+//! Per-bureau limits at this node: the write rates of `muniment-raft`, checked at ingress, and the limits on
+//! reads, watches and submit streams.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,27 +11,27 @@ use muniment_proto::metadata;
 use muniment_raft::{OverRate, RateLimiter, RateLimits};
 
 use crate::deadline::Deadline;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
 
-/// How long a stream waits that finds too many before it: the others may go on for ever.
-const PLACE_WAIT: Duration = Duration::from_secs(1);
-/// How long a refusal is held back.
-const HOLD: Duration = Duration::from_millis(500);
-/// The shortest time that a client is told to wait.
+/// The retry delay for a stream that finds no free slot. It is fixed, because open streams may never end.
+const SLOT_RETRY_AFTER: Duration = Duration::from_secs(1);
+/// How long a rate limit refusal is delayed.
+const REFUSAL_DELAY: Duration = Duration::from_millis(500);
+/// The shortest retry delay that a client is given.
 const RETRY_MIN: Duration = Duration::from_millis(1);
 
-/// The door's buckets. Cheap to clone.
+/// The token buckets that are checked at ingress. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct DoorRates {
-    began: Instant,
-    /// Held for a few additions.
+pub(crate) struct IngressRates {
+    started: Instant,
+    /// Locked only for a few additions.
     limiter: Arc<Mutex<RateLimiter>>,
 }
 
 /// Counts as in flight until dropped.
 #[derive(Debug)]
 pub(crate) struct InFlight {
-    rates: DoorRates,
+    rates: IngressRates,
     bureau: BureauNumber,
 }
 
@@ -41,12 +41,12 @@ impl Drop for InFlight {
     }
 }
 
-impl DoorRates {
+impl IngressRates {
     pub(crate) fn new(limits: RateLimits) -> Self {
-        Self { began: Instant::now(), limiter: Arc::new(Mutex::new(RateLimiter::new(limits))) }
+        Self { started: Instant::now(), limiter: Arc::new(Mutex::new(RateLimiter::new(limits))) }
     }
 
-    /// Lets a submission pass and counts it, or says when one may.
+    /// Charges a submission to its bureau's rate and counts it as in flight.
     ///
     /// # Errors
     /// RATE_LIMITED, with QuotaFailure and RetryInfo.
@@ -56,26 +56,26 @@ impl DoorRates {
         records: usize,
         bytes: usize,
     ) -> Result<InFlight, Refused> {
-        let admitted = self.lock().admit(bureau, records, bytes, self.began.elapsed());
+        let admitted = self.lock().admit(bureau, records, bytes, self.started.elapsed());
         admitted.map_err(|over| limited(over, "this node"))?;
         Ok(InFlight { rates: self.clone(), bureau })
     }
 
-    /// Lets records of a stream pass; those that are under way are counted by [`Self::enter`].
+    /// Charges a stream's records to their bureau's rate. [`Self::enter`] counts them as in flight.
     ///
     /// # Errors
     /// As [`Self::admit`].
-    pub(crate) fn pay(&self, bureau: BureauNumber, records: usize, bytes: usize) -> Answer<()> {
-        let paid = self.lock().pay(bureau, records, bytes, self.began.elapsed());
-        paid.map_err(|over| limited(over, "this node"))
+    pub(crate) fn charge(&self, bureau: BureauNumber, records: usize, bytes: usize) -> ApiResult<()> {
+        let charged = self.lock().pay(bureau, records, bytes, self.started.elapsed());
+        charged.map_err(|over| limited(over, "this node"))
     }
 
-    /// Counts records of a stream that passed as one submission in flight.
+    /// Counts a stream's records, already charged, as one submission in flight.
     ///
     /// # Errors
     /// As [`Self::admit`].
-    pub(crate) fn enter(&self, bureau: BureauNumber) -> Answer<InFlight> {
-        let entered = self.lock().enter(bureau, self.began.elapsed());
+    pub(crate) fn enter(&self, bureau: BureauNumber) -> ApiResult<InFlight> {
+        let entered = self.lock().enter(bureau, self.started.elapsed());
         entered.map_err(|over| limited(over, "this node"))?;
         Ok(InFlight { rates: self.clone(), bureau })
     }
@@ -85,46 +85,46 @@ impl DoorRates {
     }
 }
 
-/// The streams of one sort that run, by bureau. Cheap to clone.
+/// Counts the open streams of one kind, by bureau. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(crate) struct Places {
-    /// Of what sort, for people.
-    what: &'static str,
+pub(crate) struct StreamSlots {
+    /// The kind of stream, for error messages.
+    kind: &'static str,
     max: usize,
-    /// Held for a look-up and an addition; no bureau stands at 0.
+    /// Locked only to update one count. A count that reaches 0 is removed.
     running: Arc<Mutex<BTreeMap<BureauNumber, usize>>>,
 }
 
 /// Counts as a stream until dropped.
 #[derive(Debug)]
-pub(crate) struct Place {
-    places: Places,
+pub(crate) struct StreamSlot {
+    slots: StreamSlots,
     bureau: BureauNumber,
 }
 
-impl Places {
-    pub(crate) fn new(what: &'static str, max: usize) -> Self {
-        Self { what, max, running: Arc::default() }
+impl StreamSlots {
+    pub(crate) fn new(kind: &'static str, max: usize) -> Self {
+        Self { kind, max, running: Arc::default() }
     }
 
-    /// A place for one more stream of a bureau.
+    /// Takes a slot for one more stream of a bureau.
     ///
     /// # Errors
     /// RATE_LIMITED, with QuotaFailure and RetryInfo.
-    pub(crate) fn enter(&self, bureau: BureauNumber) -> Result<Place, Refused> {
-        let Self { what, max, .. } = *self;
+    pub(crate) fn acquire(&self, bureau: BureauNumber) -> Result<StreamSlot, Refused> {
+        let Self { kind, max, .. } = *self;
         let mut running = self.lock();
-        let own = running.get(&bureau).copied().unwrap_or_default();
-        if own >= max {
-            let message = format!("bureau {bureau} has reached its limit of {max} {what} at this node");
+        let count = running.get(&bureau).copied().unwrap_or_default();
+        if count >= max {
+            let message = format!("bureau {bureau} has reached its limit of {max} {kind} at this node");
             return Err(ErrorReport::new(Reason::RateLimited, &message)
                 .with(metadata::LIMIT, max)
                 .violating(format!("bureau {bureau}"), message)
-                .retrying_after(PLACE_WAIT)
+                .retrying_after(SLOT_RETRY_AFTER)
                 .into());
         }
-        running.insert(bureau, own + 1);
-        Ok(Place { places: self.clone(), bureau })
+        running.insert(bureau, count + 1);
+        Ok(StreamSlot { slots: self.clone(), bureau })
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<BureauNumber, usize>> {
@@ -132,36 +132,36 @@ impl Places {
     }
 }
 
-impl Drop for Place {
+impl Drop for StreamSlot {
     fn drop(&mut self) {
-        let mut running = self.places.lock();
-        if let Some(own) = running.get_mut(&self.bureau) {
-            *own -= 1;
-            if *own == 0 {
+        let mut running = self.slots.lock();
+        if let Some(count) = running.get_mut(&self.bureau) {
+            *count -= 1;
+            if *count == 0 {
                 running.remove(&self.bureau);
             }
         }
     }
 }
 
-/// Reads of each bureau a second.
+/// Limits each bureau's reads per second.
 #[derive(Clone, Debug)]
-pub(crate) struct ReadRates(DoorRates, u64);
+pub(crate) struct ReadRates(IngressRates, u64);
 
 impl ReadRates {
     pub(crate) fn new(per_second: u64) -> Self {
         let limits = RateLimits { records_per_second: per_second, ..RateLimits::default() };
-        Self(DoorRates::new(limits), per_second)
+        Self(IngressRates::new(limits), per_second)
     }
 
-    /// Lets a read pass.
+    /// Charges one read to a bureau's rate.
     ///
     /// # Errors
     /// RATE_LIMITED, with QuotaFailure and RetryInfo.
-    pub(crate) fn pay(&self, bureau: BureauNumber) -> Answer<()> {
+    pub(crate) fn charge(&self, bureau: BureauNumber) -> ApiResult<()> {
         let Self(rates, per_second) = self;
-        let paid = rates.lock().pay(bureau, 1, 0, rates.began.elapsed());
-        paid.map_err(|over| {
+        let charged = rates.lock().pay(bureau, 1, 0, rates.started.elapsed());
+        charged.map_err(|over| {
             let message = format!("bureau {bureau} is over {per_second} reads per second at this node");
             let report = ErrorReport::new(Reason::RateLimited, &message).with(metadata::LIMIT, per_second);
             let report = report.violating(format!("bureau {bureau}"), message);
@@ -170,26 +170,26 @@ impl ReadRates {
     }
 }
 
-/// Holds back a refusal by rate, at most until `deadline`; any other answer passes.
+/// Delays a rate limit refusal, at most until `deadline`. Any other result is returned at once.
 ///
-/// A client that asks again at once, whatever it was told, would else have the node spend on refusals the time that the other
-/// bureaus' submissions need. What the client waits here it need not wait again.
-pub(crate) async fn hold_back<T>(answer: Answer<T>, deadline: Deadline) -> Answer<T> {
-    match answer {
+/// Otherwise a client that ignores the retry delay could make the node spend on refusals the time that other
+/// bureaus' submissions need. The time waited here is subtracted from the retry delay.
+pub(crate) async fn delay_if_limited<T>(result: ApiResult<T>, deadline: Deadline) -> ApiResult<T> {
+    match result {
         Err(refused) if refused.reason() == Reason::RateLimited => {
-            let held = HOLD.min(deadline.left());
-            tokio::time::sleep(held).await;
-            let left = refused.retry_after().unwrap_or_default().saturating_sub(held);
+            let delay = REFUSAL_DELAY.min(deadline.left());
+            tokio::time::sleep(delay).await;
+            let left = refused.retry_after().unwrap_or_default().saturating_sub(delay);
             Err(refused.into_report().retrying_after(left.max(RETRY_MIN)).into())
         }
-        answer => answer,
+        result => result,
     }
 }
 
-/// A refusal by rate; `place` is where it was counted.
-pub(crate) fn limited(over: OverRate, place: &str) -> Refused {
+/// Builds a rate limit refusal. `location` names the node that enforced the limit.
+pub(crate) fn limited(over: OverRate, location: &str) -> Refused {
     let OverRate { bureau, limit, retry_after, .. } = over;
-    ErrorReport::new(Reason::RateLimited, format!("bureau {bureau} is {over} at {place}"))
+    ErrorReport::new(Reason::RateLimited, format!("bureau {bureau} is {over} at {location}"))
         .with(metadata::LIMIT, limit)
         .violating(format!("bureau {bureau}"), over.to_string())
         .retrying_after(retry_after.max(RETRY_MIN))
@@ -201,10 +201,10 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_refusal_by_rate_is_held_back_no_longer_than_the_call_may_take() {
+    async fn a_rate_limit_refusal_is_not_delayed_past_the_deadline() {
         let refused = Refused::new(Reason::RateLimited, "over its rate");
-        let answered = hold_back::<()>(Err(refused), Deadline::after(Duration::ZERO));
-        let answered = tokio::time::timeout(HOLD, answered).await.expect("the call's time was over");
-        assert_eq!(answered.expect_err("it stays refused").reason(), Reason::RateLimited);
+        let result = delay_if_limited::<()>(Err(refused), Deadline::after(Duration::ZERO));
+        let result = tokio::time::timeout(REFUSAL_DELAY, result).await.expect("the call's time was over");
+        assert_eq!(result.expect_err("it stays refused").reason(), Reason::RateLimited);
     }
 }

@@ -2,17 +2,17 @@
 
 use crate::metrics::lag_entries;
 use crate::options::ServiceLimits;
-use crate::pulse::{Beat, LAG_MAX};
+use crate::status_cache::{LAG_MAX, StatusSample};
 use muniment_peer::tls::Credentials;
 use muniment_raft::{CatchUpProgress, Following, NodeState, Status, off_by};
 
-/// One thing that must hold.
+/// The result of one check.
 pub(crate) struct Check {
-    /// What it is about.
+    /// The name that the probe prints.
     pub(crate) name: &'static str,
-    /// Why it does not hold; none if it does.
+    /// Why the check failed; `None` if it passed.
     pub(crate) fault: Option<String>,
-    /// What should be looked at though it holds.
+    /// A warning that does not fail the check.
     pub(crate) remark: Option<String>,
 }
 
@@ -22,7 +22,8 @@ impl Check {
     }
 }
 
-/// Whether the process and its disk work: never whether there is a quorum, else a lost majority would restart its members.
+/// Checks that the process and its disk work. It ignores the quorum: otherwise losing a majority would
+/// restart the remaining members.
 pub(crate) fn liveness(state: &NodeState) -> Check {
     let fault = match state {
         NodeState::Failed(reason) => Some(reason.clone()),
@@ -35,27 +36,31 @@ pub(crate) fn liveness(state: &NodeState) -> Check {
     Check::new("node", fault)
 }
 
-/// Everything that must hold for calls to be sent here. `shown`: what the port for clients shows them.
+/// The checks that must pass for calls to be routed here. `credentials` are those of the client port.
 pub(crate) fn readiness(
-    beat: &Beat,
+    sample: &StatusSample,
     limits: &ServiceLimits,
-    shown: &Credentials,
+    credentials: &Credentials,
     draining: bool,
 ) -> Vec<Check> {
-    let mut checks = match &beat.following {
-        Some(following) => of_replica(beat, following, limits),
-        None => of_member(beat, limits),
+    let mut checks = match &sample.following {
+        Some(following) => replica_checks(sample, following, limits),
+        None => member_checks(sample, limits),
     };
-    checks.push(Check { name: "certificate", fault: expiry(shown), remark: remark(shown) });
+    checks.push(Check {
+        name: "certificate",
+        fault: certificate_fault(credentials),
+        remark: remark(credentials),
+    });
     checks.push(Check::new("draining", draining.then(|| "this node is about to stop".to_owned())));
     checks
 }
 
-/// A replica stays ready for a while without its member: all replicas lose that together when it restarts, and can
-/// still serve receipts and stale reads.
-fn of_replica(beat: &Beat, following: &Following, limits: &ServiceLimits) -> Vec<Check> {
+/// A replica stays ready for a while without its member. All replicas lose the member together when it
+/// restarts, and they can still serve receipts and stale reads.
+fn replica_checks(sample: &StatusSample, following: &Following, limits: &ServiceLimits) -> Vec<Check> {
     let Following { lag, has_caught_up, is_offline, fault } = following;
-    let status = &beat.status;
+    let status = &sample.status;
     let fetching = status.catching_up.map(|work| {
         let CatchUpProgress { fetched_bytes, bytes, checked_leaves, leaves, .. } = work;
         format!("fetched {fetched_bytes} of {bytes} bytes, checked {checked_leaves} of {leaves} leaves")
@@ -64,24 +69,24 @@ fn of_replica(beat: &Beat, following: &Following, limits: &ServiceLimits) -> Vec
         let why = fault.clone().or(fetching).unwrap_or_else(|| "it is applying its member's log".to_owned());
         format!("this replica has not been current for {} s: {why}", lag.as_secs())
     };
-    let is_abandoned = !is_offline && limits.ready_without_member.is_some_and(|limit| *lag > limit);
-    let is_behind = !has_caught_up || is_abandoned || *lag > LAG_MAX && fault.is_none();
+    let lost_member = !is_offline && limits.ready_without_member.is_some_and(|limit| *lag > limit);
+    let is_behind = !has_caught_up || lost_member || *lag > LAG_MAX && fault.is_none();
     vec![
         Check::new("running", (status.state != NodeState::Running).then(|| status.state.to_string())),
-        Check { name: "lag", fault: is_behind.then(behind), remark: beat.cut_off() },
+        Check { name: "lag", fault: is_behind.then(behind), remark: sample.cut_off() },
         Check::new("evidence", status.damaged.first().map(ToString::to_string)),
     ]
 }
 
-fn of_member(beat: &Beat, limits: &ServiceLimits) -> Vec<Check> {
-    let status = &beat.status;
+fn member_checks(sample: &StatusSample, limits: &ServiceLimits) -> Vec<Check> {
+    let status = &sample.status;
     let running = match &status.state {
         NodeState::Running => None,
-        NodeState::Recovering if status.unbegun.is_some() => status.unbegun.clone(),
+        NodeState::Recovering if status.not_bootstrapped.is_some() => status.not_bootstrapped.clone(),
         NodeState::Recovering if status.awaited.is_some() => status.awaited.clone(),
         state => Some(state.to_string()),
     };
-    let leaderless = beat.leaderless_since.map(|since| since.elapsed());
+    let leaderless = sample.leaderless_since.map(|since| since.elapsed());
     let leader = leaderless.filter(|time| *time > limits.ready_grace);
     let lag = lag_entries(status);
     vec![
@@ -91,13 +96,13 @@ fn of_member(beat: &Beat, limits: &ServiceLimits) -> Vec<Check> {
         Check::new("reached", status.unreached.clone()),
         Check::new(
             "lag",
-            (lag > limits.ready_lag_entries)
-                .then(|| format!("{lag} entries are not applied"))
-                .or_else(|| status.lacks.map(|lacks| format!("the leader has {lacks} more records"))),
+            (lag > limits.ready_lag_entries).then(|| format!("{lag} entries are not applied")).or_else(
+                || status.missing_leaves.map(|lacks| format!("the leader has {lacks} more records")),
+            ),
         ),
         Check {
             name: "disk",
-            fault: status.full.clone().filter(|_| status.stands_still),
+            fault: status.full.clone().filter(|_| status.is_stalled),
             remark: status.full.clone(),
         },
         Check::new("evidence", damage(status)),
@@ -111,36 +116,39 @@ fn of_member(beat: &Beat, limits: &ServiceLimits) -> Vec<Check> {
     ]
 }
 
-/// Whether every client refuses the certificate, which has expired, or is refused itself.
-fn expiry(shown: &Credentials) -> Option<String> {
-    let file = shown.files().0.display();
+/// Why no client can connect: the port's certificate or this bureau's revocation list has expired.
+fn certificate_fault(credentials: &Credentials) -> Option<String> {
+    let file = credentials.files().0.display();
     let expired =
         || format!("the client port's certificate has expired, so every client refuses it; replace {file}");
-    let ended = "a revocation list of this bureau has expired, so all its clients are refused; get a new list from \
+    let list_expired = "a revocation list of this bureau has expired, so all its clients are refused; get a new list from \
          its CA";
-    shown.has_expired().then(expired).or_else(|| shown.has_ended_list().then(|| ended.to_owned()))
+    credentials
+        .has_expired()
+        .then(expired)
+        .or_else(|| credentials.has_expired_crl().then(|| list_expired.to_owned()))
 }
 
-/// What is to be done about the certificate, or about callers' ones, though calls get through.
-fn remark(shown: &Credentials) -> Option<String> {
+/// A warning about the port's certificate or callers' certificates that does not stop all calls.
+fn remark(credentials: &Credentials) -> Option<String> {
     let revoked = || {
         format!(
             "it is revoked, and clients that have the revocation list refuse it; replace {}",
-            shown.files().0.display()
+            credentials.files().0.display()
         )
     };
     let refused = |refusal| format!("callers are refused: {refusal}");
-    shown.is_revoked().then(revoked).or_else(|| shown.undecided_caller().map(refused))
+    credentials.is_revoked().then(revoked).or_else(|| credentials.undecided_caller().map(refused))
 }
 
-/// What is damaged: calls fare better elsewhere until it is repaired.
+/// Describes any damage to the evidence files. Calls should go to other members until it is repaired.
 fn damage(status: &Status) -> Option<String> {
     let first = status.damaged.first()?;
     let more = status.damaged.len() - 1;
     Some(format!("{first}; {more} more damaged ranges; signing is suspended during repair from a peer"))
 }
 
-/// Whether all of it holds.
-pub(crate) fn holds(checks: &[Check]) -> bool {
+/// Whether all checks passed.
+pub(crate) fn all_pass(checks: &[Check]) -> bool {
     checks.iter().all(|check| check.fault.is_none())
 }

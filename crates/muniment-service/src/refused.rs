@@ -1,4 +1,4 @@
-//! Why a call is refused: every failure of the layers below as one reason of the wire, exhaustively.
+//! The service's error type. It maps every error of the lower layers to an API reason.
 
 use muniment_core::{Reason, UnixMillis};
 use muniment_ledger::{CheckAccessError, Rejection};
@@ -10,12 +10,12 @@ use muniment_store::StorageError;
 
 use crate::rate_limit::limited;
 
-/// A refusal on its way to the wire.
+/// An error that is returned to the caller.
 #[derive(Clone, Debug)]
 pub(crate) struct Refused(Box<ErrorReport>);
 
-/// The answer of a method.
-pub(crate) type Answer<T> = Result<T, Refused>;
+/// The result of an API method.
+pub(crate) type ApiResult<T> = Result<T, Refused>;
 
 impl Refused {
     /// A refusal without further details.
@@ -23,12 +23,12 @@ impl Refused {
         ErrorReport::new(reason, message).into()
     }
 
-    /// No such leaf.
+    /// A NOT_FOUND error.
     pub(crate) fn not_found(message: impl Into<String>) -> Self {
         Self::new(Reason::NotFound, message)
     }
 
-    /// A fault of this build.
+    /// An INTERNAL error, which indicates a bug.
     pub(crate) fn internal(message: impl Into<String>) -> Self {
         Self::new(Reason::Internal, message)
     }
@@ -38,21 +38,22 @@ impl Refused {
         self.0.reason
     }
 
-    /// When a retry may fare better.
+    /// How long the caller should wait before it retries.
     pub(crate) const fn retry_after(&self) -> Option<std::time::Duration> {
         self.0.retry_after
     }
 
-    /// With a value by one of the keys of [`metadata`].
+    /// Adds a value under one of the keys in [`metadata`].
     #[must_use]
     pub(crate) fn with(self, key: &str, value: impl std::fmt::Display) -> Self {
         self.0.with(key, value).into()
     }
 
-    /// A record that the rules refused, or its whole submission.
+    /// The error for a record, or a whole submission, that the rules refused.
     ///
-    /// `client_time` is that of the request id, or of a client's own signature. Being ahead of the ledger's it can only be the
-    /// client's clock; being behind, it may as well be a late retry, which must look up what became of the first.
+    /// `client_time` is the time of the request ID, or of the client's own signature. If it is ahead of the
+    /// ledger's time, the client's clock is wrong. If it is behind, this may also be a late retry, and the
+    /// client must find out what happened to the first attempt.
     pub(crate) fn rejected(rejection: &Rejection, client_time: UnixMillis, ledger_time: UnixMillis) -> Self {
         let Rejection { reason, field, detail } = rejection;
         let is_ahead = *reason == Reason::Expired && client_time > ledger_time;
@@ -77,14 +78,14 @@ impl Refused {
             .into()
     }
 
-    /// With one more sentence behind its message.
+    /// Appends a sentence to the message.
     #[must_use]
-    pub(crate) fn saying(mut self, sentence: &str) -> Self {
+    pub(crate) fn with_sentence(mut self, sentence: &str) -> Self {
         self.0.message = format!("{}. {sentence}", self.0.message);
         self
     }
 
-    /// What goes into the result of one record of a call.
+    /// Converts to the report that goes into one record's result.
     pub(crate) fn into_report(self) -> ErrorReport {
         *self.0
     }
@@ -155,7 +156,7 @@ impl From<ReadError> for Refused {
             ReadError::NotReadable(_) => Reason::Halted,
             ReadError::Damaged(_) => Reason::Damaged,
             ReadError::NoQuorum(_) => Reason::NoQuorum,
-            ReadError::StandsStill(_) | ReadError::Unconfirmed(_) | ReadError::TimedOut { .. } => {
+            ReadError::Stalled(_) | ReadError::Unconfirmed(_) | ReadError::TimedOut { .. } => {
                 Reason::MemberNotCaughtUp
             }
         };
@@ -166,7 +167,7 @@ impl From<ReadError> for Refused {
 impl From<StorageError> for Refused {
     fn from(error: StorageError) -> Self {
         let (reason, message) = match &error {
-            // Paths are the operators' business: they go to the log.
+            // File paths go only to the log, for operators.
             StorageError::Corrupt { .. } => (Reason::Damaged, "this node's copy of it is damaged"),
             StorageError::Io { .. } => (Reason::Damaged, "this node cannot read its copy of it"),
             StorageError::Full { .. } => (Reason::StorageFull, "this node's disk is full"),
@@ -247,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_id_from_the_future_is_the_client_s_clock_and_one_from_the_past_is_expired() {
+    fn a_future_request_id_blames_the_client_clock_and_an_old_one_is_expired() {
         let client = UnixMillis(1_000_000);
         for (ledger, reason) in
             [(UnixMillis(1), Reason::ClientClock), (UnixMillis(2_000_000), Reason::Expired)]

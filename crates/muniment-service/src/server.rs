@@ -1,4 +1,4 @@
-//! Starting and stopping a server: its two ports, its tasks, in which order they end.
+//! Starts and stops a server's two ports and its tasks, in the right order.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -22,56 +22,57 @@ use tonic_health::ServingStatus;
 use tonic_health::pb::health_server::{Health, HealthServer};
 use tonic_health::server::HealthReporter;
 
-use crate::ageing;
 use crate::caller::Caller;
 use crate::cluster_service::ClusterApi;
+use crate::connection_age;
 use crate::feed_service::FeedApi;
 use crate::forward;
-use crate::gate::{self, Gate, MESSAGE_BYTES_MAX};
 use crate::internal::{self, Internal};
 use crate::ledger_service::LedgerApi;
 use crate::metrics::Metrics;
 use crate::node::Node;
 use crate::options::{ObservedPort, ServerOptions, ServiceLimits};
-use crate::pulse::{Pulse, follow_seals};
-use crate::read::lookup::Lookups;
-use crate::readiness::{holds, readiness};
-use crate::restart::Restart;
-use crate::service::{Made, Service};
+use crate::read::secondary_index::SecondaryIndex;
+use crate::readiness::{all_pass, readiness};
+use crate::request_validator::{self, MESSAGE_BYTES_MAX, RequestValidator};
+use crate::restart_check::RestartCheck;
+use crate::service::{Service, ServiceParts};
+use crate::status_cache::{StatusCache, follow_checkpoints};
 
 /// Bytes of a call's headers, at most.
 const HEADER_LIST_BYTES_MAX: u32 = 16 * 1024;
-/// Calls that a client took back before they were looked at; more end its connection (CVE-2023-44487, rapid reset).
+/// The most calls that a client may reset before they are accepted. More close its connection
+/// (CVE-2023-44487, rapid reset).
 const RESETS_PENDING_MAX: usize = 64;
-/// Calls that a client's breaches of HTTP/2 made this side reset, over a connection's life; more end it (CVE-2025-8671).
-/// Without this line tonic knows no bound.
+/// The most streams per connection that the server resets because the client violated HTTP/2. More close the
+/// connection (CVE-2025-8671). By default tonic has no limit.
 const STREAM_ERRORS_MAX: usize = 64;
-/// Services whose health is reported, beside the process as a whole.
+/// The services whose health is reported. The empty name is the process as a whole.
 const SERVICES: [&str; 3] = ["", "muniment.v1.LedgerService", "muniment.admin.v1.ClusterService"];
 
 /// Why a server did not start.
 #[derive(Debug, Error)]
 pub enum StartError {
-    /// The port is taken, or not ours to take.
+    /// The port is in use, or this process may not bind it.
     #[error("cannot listen on {address}: {error}")]
     Listen {
-        /// The address asked for.
+        /// The configured address.
         address: SocketAddr,
-        /// The operating system's answer.
+        /// The operating system's error.
         error: std::io::Error,
     },
-    /// TLS.
+    /// The TLS configuration is invalid.
     #[error("cannot configure TLS: {0}")]
     Tls(#[from] rustls::Error),
-    /// The node is none of the founding file's.
+    /// The node is not in the founding file.
     #[error("node {0} is not in the founding file, which belongs to another ledger")]
     NotAFounder(NodeId),
-    /// The descriptors for reflection.
+    /// The descriptors for reflection cannot be read.
     #[error("cannot read the service descriptors: {0}")]
     Reflection(#[from] tonic_reflection::server::Error),
 }
 
-/// The public edge of a node.
+/// The public interface of a node.
 #[derive(Debug)]
 pub struct Server;
 
@@ -79,7 +80,7 @@ pub struct Server;
 pub struct RunningServer {
     /// Where services and operators reach it.
     pub public_address: SocketAddr,
-    /// Where probes and metrics are.
+    /// Where probes and metrics are served.
     pub internal_address: SocketAddr,
     draining: watch::Sender<bool>,
     stopping: watch::Sender<bool>,
@@ -87,7 +88,7 @@ pub struct RunningServer {
     public: JoinHandle<()>,
     internal: JoinHandle<()>,
     tasks: Vec<JoinHandle<()>>,
-    lookups: Lookups,
+    index: SecondaryIndex,
 }
 
 impl Server {
@@ -98,7 +99,7 @@ impl Server {
     pub async fn start(options: ServerOptions) -> Result<RunningServer, StartError> {
         let ServerOptions { node, lookup_dir, limits, tls, peer, .. } = options;
         let ServerOptions { introductions, start_check, public_address, internal_address, .. } = options;
-        let (policy, replicas) = admitted(&node, tls.anonymous);
+        let (policy, replicas) = client_policy(&node, tls.anonymous);
         let config = server_config(&tls.trust, &tls.credentials, policy)?;
         let (public_listener, public_address) = listen(public_address).await?;
         let (internal_listener, internal_address) = listen(internal_address).await?;
@@ -106,54 +107,61 @@ impl Server {
         let (stopping, stopping_seen) = watch::channel(false);
         let (draining, draining_seen) = watch::channel(false);
         let (sealed, sealed_seen) = watch::channel(None);
-        let (pulse, metrics) = (Pulse::of(&node), Metrics::new(node.member().is_ok()));
+        let (status_cache, metrics) = (StatusCache::of(&node), Metrics::new(node.member().is_ok()));
         let founding = node.roster().founding().clone();
-        let block = limits.lookup_block_leaves.max(1);
-        let lookups = Lookups::start(lookup_dir, block, founding.suite, founding.ledger_id(), node.clone());
-        let made = Made {
-            lookups: lookups.clone(),
+        let block = limits.index_block_leaves.max(1);
+        let index =
+            SecondaryIndex::start(lookup_dir, block, founding.suite, founding.ledger_id(), node.clone());
+        let parts = ServiceParts {
+            index: index.clone(),
             metrics: metrics.clone(),
-            pulse: pulse.clone(),
-            restart: Restart::new(&tls, peer.as_ref(), introductions, start_check),
+            status_cache: status_cache.clone(),
+            restart: RestartCheck::new(&tls, peer.as_ref(), introductions, start_check),
             commit: options.commit,
-            sealed: sealed_seen,
+            cosigned_view: sealed_seen,
             stopping: stopping_seen.clone(),
         };
-        let service = Service::new(node.clone(), founding, limits.clone(), made);
+        let service = Service::new(node.clone(), founding, limits.clone(), parts);
         let service = service.ok_or(StartError::NotAFounder(node.node_id()))?;
 
         let (reporter, health) = tonic_health::server::health_reporter();
-        let gate = Gate::of::<ConnectionInfo>(limits.clone(), metrics, replicas);
-        let routes = public_routes(&service, health.clone(), gate)?;
-        let age_max = Some(ageing::oldest(limits.connection_age).saturating_add(limits.connection_grace));
+        let validator = RequestValidator::of::<ConnectionInfo>(limits.clone(), metrics, replicas);
+        let routes = public_routes(&service, health.clone(), validator)?;
+        let age_max =
+            Some(connection_age::max_age(limits.connection_age).saturating_add(limits.connection_grace));
         let incoming =
             accept(public_listener, config, tls.trust, AcceptOptions { age_max, ..tls.accept }, &node);
         let closed = incoming.closed();
         let serving = serve_public(incoming, routes, limits.clone(), stopping_seen.clone());
         let public = spawn(&node, "the client port", serving);
 
-        let inside = Internal {
+        let internal_state = Internal {
             service: Arc::clone(&service),
             draining: draining_seen.clone(),
             public: ObservedPort { closed, credentials: Arc::clone(&tls.credentials) },
             peer,
             log_lines_dropped: options.log_lines_dropped,
         };
-        let plain = Routes::from(internal::routes(inside)).add_service(health);
+        let plain = Routes::from(internal::routes(internal_state)).add_service(health);
         let incoming = TcpIncoming::from(internal_listener).with_nodelay(Some(true));
-        let end = ended(stopping_seen.clone());
+        let end = stop_requested(stopping_seen.clone());
         let serving = transport(&limits).add_routes(plain).serve_with_incoming_shutdown(incoming, end);
-        let internal = spawn(&node, "the internal port", logged("internal", serving));
+        let internal = spawn(&node, "the internal port", log_failure("internal", serving));
 
         let (ready, ready_seen) = watch::channel(false);
-        let watched = service.lookups.clone();
-        let look = move |beat: &crate::pulse::Beat| {
-            ready.send_replace(holds(&readiness(beat, &limits, &tls.credentials, *draining_seen.borrow())));
-            watched.watch_over();
+        let watched_index = service.index.clone();
+        let on_sample = move |sample: &crate::status_cache::StatusSample| {
+            ready.send_replace(all_pass(&readiness(
+                sample,
+                &limits,
+                &tls.credentials,
+                *draining_seen.borrow(),
+            )));
+            watched_index.check_stuck();
         };
         let tasks = vec![
-            spawn(&node, "following seals", follow_seals(node.clone(), sealed, stopping_seen.clone())),
-            spawn(&node, "watching the status", pulse.run(node.clone(), stopping_seen, look)),
+            spawn(&node, "following seals", follow_checkpoints(node.clone(), sealed, stopping_seen.clone())),
+            spawn(&node, "watching the status", status_cache.run(node.clone(), stopping_seen, on_sample)),
             spawn(&node, "reporting health", report_health(reporter, ready_seen)),
         ];
         Ok(RunningServer {
@@ -165,19 +173,20 @@ impl Server {
             public,
             internal,
             tasks,
-            lookups,
+            index,
         })
     }
 }
 
 impl RunningServer {
-    /// Says that this node is about to stop: not ready any more, and health NOT_SERVING, while calls are still answered.
+    /// Announces that this node is about to stop. It reports not ready and NOT_SERVING, but still serves
+    /// calls.
     pub fn drain(&self) {
         self.draining.send_replace(true);
     }
 
-    /// Takes no new calls, ends streams with HALTED (clients go on with another member), waits for calls that run, at most
-    /// [`ServiceLimits::drain`], and closes both ports. The node runs on.
+    /// Stops accepting calls and ends streams with HALTED, which sends clients to another member. Waits up to
+    /// [`ServiceLimits::drain`] for running calls, then closes both ports. The node keeps running.
     pub async fn stop(self) {
         self.draining.send_replace(true);
         self.stopping.send_replace(true);
@@ -190,15 +199,16 @@ impl RunningServer {
         for task in self.tasks {
             task.abort();
         }
-        let lookups = self.lookups;
-        // It flushes what it has, which may take a moment.
-        if let Err(error) = tokio::task::spawn_blocking(move || lookups.stop()).await {
+        let index = self.index;
+        // This blocks while the index finishes writing a block.
+        if let Err(error) = tokio::task::spawn_blocking(move || index.stop()).await {
             tracing::error!(%error, "cannot stop the secondary index");
         }
     }
 }
 
-/// Starts a task that runs as long as the server. A panic in it fails the node, which names it.
+/// Starts a task that runs as long as the server. A panic in it fails the node, with the task's name in the
+/// reason.
 fn spawn(node: &Node, name: &'static str, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
     tokio::spawn(node.guard(name, task))
 }
@@ -211,14 +221,17 @@ async fn serve_public(
 ) {
     let serve = |age, connections| {
         let server = transport(&limits).max_connection_age(age).add_routes(routes.clone());
-        logged("public", server.serve_with_incoming_shutdown(connections, ended(stopping.clone())))
+        log_failure(
+            "public",
+            server.serve_with_incoming_shutdown(connections, stop_requested(stopping.clone())),
+        )
     };
-    ageing::deal(incoming, limits.connection_age, serve).await;
+    connection_age::distribute(incoming, limits.connection_age, serve).await;
 }
 
-/// Who may connect to the public port, and as whom a member's replicas appear there. A member also admits its
-/// backups' certificate and its own, which can only fetch the feed.
-fn admitted(node: &Node, anonymous: bool) -> (ServerPolicy, Option<Caller>) {
+/// The public port's TLS policy, and the identity that a member's replicas have there. A member also accepts
+/// its backups' certificate and its own, which can only fetch the feed.
+fn client_policy(node: &Node, anonymous: bool) -> (ServerPolicy, Option<Caller>) {
     let (policy, roster) = (ServerPolicy::clients(anonymous), node.roster());
     let Some(own) = roster.node(node.node_id()).filter(|_| node.member().is_ok()) else {
         return (policy, None);
@@ -233,11 +246,11 @@ fn admitted(node: &Node, anonymous: bool) -> (ServerPolicy, Option<Caller>) {
     )
 }
 
-/// All that the public port serves, behind its gate.
+/// The public port's services, behind request validation.
 fn public_routes(
     service: &Arc<Service>,
     health: HealthServer<impl Health>,
-    gate: Arc<Gate>,
+    validator: Arc<RequestValidator>,
 ) -> Result<Routes, StartError> {
     let ledger = LedgerServiceServer::new(LedgerApi(Arc::clone(service)));
     let cluster = ClusterServiceServer::new(ClusterApi(Arc::clone(service)));
@@ -249,11 +262,11 @@ fn public_routes(
         .add_service(health)
         .add_service(reflection().build_v1()?)
         .add_service(reflection().build_v1alpha()?);
-    let mut gated = routes.routes().prepare().into_axum_router();
+    let mut router = routes.routes().prepare().into_axum_router();
     if let Node::Replica(_, link) = &service.node {
-        gated = gated.layer(middleware::from_fn_with_state(link.clone(), forward::pass));
+        router = router.layer(middleware::from_fn_with_state(link.clone(), forward::middleware));
     }
-    Ok(Routes::from(gated.layer(middleware::from_fn_with_state(gate, gate::pass))))
+    Ok(Routes::from(router.layer(middleware::from_fn_with_state(validator, request_validator::middleware))))
 }
 
 fn transport(limits: &ServiceLimits) -> tonic::transport::Server {
@@ -265,7 +278,8 @@ fn transport(limits: &ServiceLimits) -> tonic::transport::Server {
         .http2_max_local_error_reset_streams(Some(STREAM_ERRORS_MAX))
         .http2_keepalive_interval(Some(limits.keepalive))
         .http2_keepalive_timeout(Some(limits.keepalive_timeout))
-        // No grace: with one, tonic asks nobody to end and cuts calls that run. The accept loop has the grace.
+        // Set no grace period here: with one, tonic sends no GOAWAY and cuts off running calls. The accept
+        // loop enforces the grace period.
         .max_connection_age(limits.connection_age)
         .timeout(limits.call)
 }
@@ -288,13 +302,13 @@ async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartE
     Ok((listener, address))
 }
 
-/// Ends when a stop is asked for.
-async fn ended(mut stopping: watch::Receiver<bool>) {
-    // A sender that is gone is a server that is gone.
+/// Completes when a stop is requested.
+async fn stop_requested(mut stopping: watch::Receiver<bool>) {
+    // A dropped sender means that the server is gone.
     drop(stopping.wait_for(|stopping| *stopping).await);
 }
 
-async fn logged(port: &str, serving: impl Future<Output = Result<(), tonic::transport::Error>>) {
+async fn log_failure(port: &str, serving: impl Future<Output = Result<(), tonic::transport::Error>>) {
     if let Err(error) = serving.await {
         tracing::error!(port, %error, "serve");
     }

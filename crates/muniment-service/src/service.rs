@@ -1,4 +1,4 @@
-//! What the methods of one server share, and what every answer begins with.
+//! The state shared by a server's methods, and the header of every response.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -15,52 +15,53 @@ use crate::deadline::Deadline;
 use crate::metrics::Metrics;
 use crate::node::Node;
 use crate::options::ServiceLimits;
-use crate::pulse::{Pulse, Sealed};
-use crate::rate_limit::{DoorRates, Places};
-use crate::read::lookup::Lookups;
+use crate::rate_limit::{IngressRates, StreamSlots};
 use crate::read::query::QUERIES_MAX;
-use crate::refused::{Answer, Refused};
-use crate::restart::Restart;
+use crate::read::secondary_index::SecondaryIndex;
+use crate::refused::{ApiResult, Refused};
+use crate::restart_check::RestartCheck;
+use crate::status_cache::{CosignedView, StatusCache};
 
-/// What the methods of one server share.
+/// The state shared by a server's methods.
 pub(crate) struct Service {
     pub(crate) node: Node,
     /// A member's feed for its replicas and backups.
     pub(crate) feed: Option<FeedServer>,
     pub(crate) founding: Founding,
     pub(crate) ledger_id: LedgerId,
-    /// The node's own bureau: for its clients the node signs.
+    /// The node's own bureau. The node signs admissions for this bureau's clients.
     pub(crate) bureau: BureauNumber,
     pub(crate) limits: ServiceLimits,
-    pub(crate) rates: DoorRates,
-    pub(crate) watches: Places,
-    pub(crate) submit_streams: Places,
-    /// Bytes that all submit streams together may still have unanswered.
+    pub(crate) rates: IngressRates,
+    pub(crate) watches: StreamSlots,
+    pub(crate) submit_streams: StreamSlots,
+    /// The remaining budget of unacknowledged bytes, shared by all submit streams.
     pub(crate) submit_streams_bytes: Arc<Semaphore>,
-    pub(crate) lookups: Lookups,
+    pub(crate) index: SecondaryIndex,
     /// Evaluates other members' questions for as long as the server runs.
     _evaluator: Arc<dyn Evaluator>,
     pub(crate) queries: Arc<Semaphore>,
     pub(crate) metrics: Metrics,
-    pub(crate) pulse: Pulse,
-    pub(crate) restart: Restart,
+    pub(crate) status_cache: StatusCache,
+    pub(crate) restart: RestartCheck,
     pub(crate) commit: &'static str,
     /// The newest cosigned checkpoint; none before the node has recovered.
-    pub(crate) sealed: watch::Receiver<Option<Sealed>>,
-    /// True once the server is to end: streams end, too.
+    pub(crate) cosigned_view: watch::Receiver<Option<CosignedView>>,
+    /// Set when the server is stopping. Streams then end too.
     pub(crate) stopping: watch::Receiver<bool>,
-    /// When this node last knew that its copy was current: a linearizable read began then. Held for two words.
+    /// When this node's copy was last known to be current: the start of its latest linearizable read. Locked
+    /// only to read or set it.
     current_at: Mutex<Option<Instant>>,
 }
 
-/// The parts of a [`Service`] that somebody else makes.
-pub(crate) struct Made {
-    pub(crate) lookups: Lookups,
+/// The parts of a [`Service`] that the server creates.
+pub(crate) struct ServiceParts {
+    pub(crate) index: SecondaryIndex,
     pub(crate) metrics: Metrics,
-    pub(crate) pulse: Pulse,
-    pub(crate) restart: Restart,
+    pub(crate) status_cache: StatusCache,
+    pub(crate) restart: RestartCheck,
     pub(crate) commit: &'static str,
-    pub(crate) sealed: watch::Receiver<Option<Sealed>>,
+    pub(crate) cosigned_view: watch::Receiver<Option<CosignedView>>,
     pub(crate) stopping: watch::Receiver<bool>,
 }
 
@@ -70,11 +71,11 @@ impl Service {
         node: Node,
         founding: Founding,
         limits: ServiceLimits,
-        made: Made,
+        parts: ServiceParts,
     ) -> Option<Arc<Self>> {
         let bureau = node.roster().node(node.node_id())?.number;
-        let Made { lookups, metrics, pulse, restart, commit, sealed, stopping } = made;
-        let evaluator: Arc<dyn Evaluator> = Arc::new(lookups.clone());
+        let ServiceParts { index, metrics, status_cache, restart, commit, cosigned_view, stopping } = parts;
+        let evaluator: Arc<dyn Evaluator> = Arc::new(index.clone());
         if let Ok(member) = node.member() {
             member.set_evaluator(Arc::downgrade(&evaluator));
         }
@@ -83,21 +84,21 @@ impl Service {
             queries: Arc::new(Semaphore::new(QUERIES_MAX)),
             ledger_id: founding.ledger_id(),
             bureau,
-            rates: DoorRates::new(limits.rates),
-            watches: Places::new("watches", limits.watches_per_bureau_max),
-            submit_streams: Places::new("submit streams", limits.submit_streams_per_bureau_max),
+            rates: IngressRates::new(limits.rates),
+            watches: StreamSlots::new("watches", limits.watches_per_bureau_max),
+            submit_streams: StreamSlots::new("submit streams", limits.submit_streams_per_bureau_max),
             submit_streams_bytes: Arc::new(Semaphore::new(limits.submit_streams_bytes_max)),
             current_at: Mutex::new(None),
             feed: node.member().ok().cloned().map(FeedServer::new),
             node,
             founding,
             limits,
-            lookups,
+            index,
             metrics,
-            pulse,
+            status_cache,
             restart,
             commit,
-            sealed,
+            cosigned_view,
             stopping,
         }))
     }
@@ -112,11 +113,11 @@ impl Service {
         SystemEnvironment.now()
     }
 
-    /// The header of an answer that reflects a tree of `size` leaves.
+    /// The header of a response that reflects a tree of `size` leaves.
     pub(crate) fn header_at(&self, size: TreeSize) -> v1::ResponseHeader {
-        let mut status = self.pulse.beat().status;
+        let mut status = self.status_cache.latest().status;
         if status.leader.is_none() {
-            // A hint saves the caller a search, and the look may be older than the election.
+            // The cached status may predate the election, and a leader hint saves the caller a search.
             status = Arc::new(self.node.status());
         }
         let cosigned_size = self.node.cosigned().map_or(TreeSize(0), |checkpoint| checkpoint.body.size);
@@ -131,23 +132,24 @@ impl Service {
         .into()
     }
 
-    /// The header of an answer that reflects no tree in particular: how far the node is, 0 while it recovers.
+    /// The header of a response that reflects no particular tree. It has the node's current size, or 0 during
+    /// recovery.
     pub(crate) fn header(&self) -> v1::ResponseHeader {
         self.header_at(self.node.view().map_or(TreeSize(0), |view| view.size))
     }
 
-    /// Where services reach a node.
+    /// The leader hint for a node: its ID and client address.
     pub(crate) fn leader(&self, node_id: NodeId) -> Leader {
         let listed = || Some(self.node.roster().node(node_id)?.contact.client_address.clone());
         let client_address = self.restart.introductions.peer(node_id).map(|peer| peer.client_address);
         Leader { node_id, client_address: client_address.or_else(listed).unwrap_or_default() }
     }
 
-    /// A view as fresh as the caller asks for.
+    /// Returns a view as fresh as the caller requires.
     ///
-    /// A stale read within a bound is answered from this node's copy if the copy was known to be current that short a time
-    /// ago; else a leader is asked, and what it confirms is answered.
-    pub(crate) async fn view(&self, freshness: Freshness, deadline: Deadline) -> Answer<Arc<LedgerView>> {
+    /// A stale read with a maximum lag uses the local copy if that was known to be current recently enough.
+    /// Otherwise it becomes a linearizable read.
+    pub(crate) async fn view(&self, freshness: Freshness, deadline: Deadline) -> ApiResult<Arc<LedgerView>> {
         match freshness {
             Freshness::Linearizable => self.linearizable(deadline).await,
             Freshness::StaleOk { max_lag: None } => Ok(self.node.view()?),
@@ -156,8 +158,8 @@ impl Service {
                 if known.is_some_and(|known| known.elapsed() <= max_lag) {
                     return Ok(self.node.view()?);
                 }
-                let asked = self.linearizable(deadline).await;
-                asked.map_err(|refused| match refused.reason() {
+                let result = self.linearizable(deadline).await;
+                result.map_err(|refused| match refused.reason() {
                     Reason::NoQuorum => Refused::new(
                         Reason::MemberNotCaughtUp,
                         format!(
@@ -171,16 +173,17 @@ impl Service {
         }
     }
 
-    async fn linearizable(&self, deadline: Deadline) -> Answer<Arc<LedgerView>> {
-        let began = Instant::now();
+    async fn linearizable(&self, deadline: Deadline) -> ApiResult<Arc<LedgerView>> {
+        let started = Instant::now();
         let view = self.node.read_index_within(deadline.left()).await?;
         let mut current_at = self.current_at.lock().unwrap_or_else(PoisonError::into_inner);
-        *current_at = (*current_at).max(Some(began));
+        *current_at = (*current_at).max(Some(started));
         Ok(view)
     }
 
-    /// Waits for a checkpoint of `size` leaves that q bureaus cosigned, until `deadline`; false if there is none by then.
-    pub(crate) async fn is_cosigned(&self, size: TreeSize, deadline: Deadline) -> bool {
+    /// Waits for a checkpoint of `size` leaves that q bureaus cosigned, until `deadline`; false if there is
+    /// none by then.
+    pub(crate) async fn wait_cosigned(&self, size: TreeSize, deadline: Deadline) -> bool {
         loop {
             if self.node.cosigned().is_some_and(|checkpoint| checkpoint.body.size >= size) {
                 return true;
@@ -193,8 +196,9 @@ impl Service {
         }
     }
 
-    /// A size that lies beyond the tree after a linearizable read: evidence of a rollback, if it was cosigned.
-    pub(crate) fn beyond(&self, what: &str, asked: u64, size: TreeSize) -> Refused {
+    /// Logs and returns the error for a size that is beyond the tree even after a linearizable read. If that
+    /// size was cosigned, this is evidence of a rollback.
+    pub(crate) fn beyond_tree(&self, what: &str, asked: u64, size: TreeSize) -> Refused {
         self.metrics.resume_points_beyond.inc();
         tracing::error!(
             asked,
@@ -206,13 +210,13 @@ impl Service {
         Refused::new(Reason::ResumePointUnavailable, message).with(metadata::TREE_SIZE, size)
     }
 
-    /// Whether the server is to end.
+    /// Whether the server is stopping.
     pub(crate) fn is_stopping(&self) -> bool {
         *self.stopping.borrow()
     }
 
-    /// What a stream ends with when the server does.
-    pub(crate) fn stopped() -> Refused {
+    /// The error that ends a stream when the server stops.
+    pub(crate) fn stopping_error() -> Refused {
         Refused::new(Reason::Halted, "this node is stopping; continue with another member")
     }
 }

@@ -16,10 +16,10 @@ use tracing::instrument;
 use crate::admit::{self, Candidates};
 use crate::caller::Caller;
 use crate::deadline::Deadline;
-use crate::gate::Call;
-use crate::read::lookup::Query;
 use crate::read::proofs;
-use crate::refused::{Answer, Refused};
+use crate::read::secondary_index::IndexKey;
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
 /// Appends one record.
@@ -28,7 +28,7 @@ pub(crate) async fn submit(
     service: &Arc<Service>,
     call: &Call,
     request: v1::SubmitRequest,
-) -> Answer<v1::SubmitResponse> {
+) -> ApiResult<v1::SubmitResponse> {
     let submission = Submission::try_from(request)?;
     let (id, wait_for) = (submission.request_id, submission.wait_for);
     let outcome = write(service, &call.caller, submission, |_| "record".to_owned(), call.deadline).await?;
@@ -40,14 +40,15 @@ pub(crate) async fn submit(
     tracing::Span::current().record("leaf", place.map(|place| place.leaf.0));
     if wait_for == Level::Cosigned
         && let Some(Place { leaf, .. }) = place
-        && service.is_cosigned(needed(first, outcome.size), call.deadline).await
+        && service.wait_cosigned(needed(first, outcome.size), call.deadline).await
     {
-        match proofs::make(service, leaf).await {
+        match proofs::make_receipt(service, leaf).await {
             Ok(proven) => {
                 submitted.level = Level::Cosigned;
                 submitted.receipt = proven.text.into();
             }
-            // It is written: an error now would lose that. The acknowledgement says how far it came.
+            // The record is written, and an error would hide that. The acknowledgement reports the level that
+            // was reached.
             Err(error) => {
                 tracing::error!(leaf = leaf.0, %error, "cannot build the receipt of a record that was just written")
             }
@@ -62,7 +63,7 @@ pub(crate) async fn submit_batch(
     service: &Arc<Service>,
     call: &Call,
     request: v1::SubmitBatchRequest,
-) -> Answer<v1::SubmitBatchResponse> {
+) -> ApiResult<v1::SubmitBatchResponse> {
     let submission = Submission::try_from(request)?;
     tracing::Span::current().record("records", submission.records.len());
     let (id, wait_for) = (submission.request_id, submission.wait_for);
@@ -73,17 +74,17 @@ pub(crate) async fn submit_batch(
     Ok(v1::SubmitBatchResponse { header: Some(service.header()), results })
 }
 
-/// Checks a submission and has it written, unless its request id is refused.
+/// Validates and writes a submission. Fails as a whole if its request ID is refused.
 async fn write(
     service: &Arc<Service>,
     caller: &Caller,
     submission: Submission,
     path: impl Fn(usize) -> String,
     deadline: Deadline,
-) -> Answer<SubmissionOutcome> {
+) -> ApiResult<SubmissionOutcome> {
     let Submission { request_id, records, wait_for, admission } = submission;
     let bytes = records.iter().map(|record| record.bytes.len()).sum();
-    // Before all that costs time: what is refused for its rate would take that from the other bureaus.
+    // Check the rate limit before decoding, so that a flood cannot use up the CPU time of other bureaus.
     let in_flight = service.rates.admit(caller.bureau, records.len(), bytes);
     let in_flight = in_flight.inspect_err(|_| service.metrics.rate_limited(caller.bureau))?;
     if admit::decode_all(service, caller, &records, path)? {
@@ -93,31 +94,31 @@ async fn write(
     let candidates = Candidates { submissions: vec![(request_id, records)], admission, wait_for };
     let admitted = admit::admit(service, caller, candidates)?;
     let outcome = admit::deliver(service, caller, admitted, in_flight, deadline).await?;
-    match (refuse_whole(&outcome, request_id), late) {
+    match (check_request_id(&outcome, request_id), late) {
         (Err(refused), Some(records)) if refused.reason() == Reason::Expired => {
-            Err(refused.saying(&earlier_try(service, &records, &outcome, deadline).await))
+            Err(refused.with_sentence(&describe_earlier_attempt(service, &records, &outcome, deadline).await))
         }
         (refused, _) => refused.map(|()| outcome),
     }
 }
 
-/// Says which records of a submission the ledger had when it was refused for its age.
-async fn earlier_try(
+/// Describes which records of an expired submission are already in the ledger.
+async fn describe_earlier_attempt(
     service: &Service,
     records: &[NewRecord],
     refused: &SubmissionOutcome,
     deadline: Deadline,
 ) -> String {
-    let look_up = async {
+    let find_leaves = async {
         let view = service.node.wait_applied(refused.log_index).await.ok()?;
         let mut leaves = Vec::new();
         for NewRecord { blind, bytes } in records {
-            let digest = Query::Digest(record_digest(service.suite(), blind, bytes));
-            leaves.extend(service.lookups.find(digest, &view, deadline).await.ok()?);
+            let digest = IndexKey::Digest(record_digest(service.suite(), blind, bytes));
+            leaves.extend(service.index.find(digest, &view, deadline).await.ok()?);
         }
         Some(leaves)
     };
-    let leaves = tokio::time::timeout_at(deadline.soft, look_up).await.ok().flatten();
+    let leaves = tokio::time::timeout_at(deadline.soft, find_leaves).await.ok().flatten();
     match (leaves.as_deref(), records.len()) {
         (None, _) => {
             "This member cannot tell now what is in the ledger; look up each record by its digest".to_owned()
@@ -130,12 +131,12 @@ async fn earlier_try(
     }
 }
 
-/// What concerns the request id concerns the call, not one record of it.
-fn refuse_whole(outcome: &SubmissionOutcome, id: RequestId) -> Answer<()> {
+/// Fails the whole call, rather than each record, if the request ID was rejected.
+fn check_request_id(outcome: &SubmissionOutcome, id: RequestId) -> ApiResult<()> {
     let Some(Outcome::Rejected(first)) = outcome.outcomes.first() else { return Ok(()) };
-    let is_of_id = first.field == "request_id" && first.reason != Reason::DecisionRefused;
+    let is_about_id = first.field == "request_id" && first.reason != Reason::DecisionRefused;
     let same = |outcome: &Outcome| matches!(outcome, Outcome::Rejected(other) if other == first);
-    if is_of_id && outcome.outcomes.iter().all(same) {
+    if is_about_id && outcome.outcomes.iter().all(same) {
         return Err(Refused::rejected(first, id.time(), outcome.accepted_at));
     }
     Ok(())
@@ -156,7 +157,7 @@ pub(crate) async fn results(
     let needed = outcome.outcomes.iter().map(|one| needed(one, outcome.size)).max();
     if wait_for == Level::Cosigned
         && let Some(needed) = needed.filter(|size| size.0 > 0)
-        && service.is_cosigned(needed, deadline).await
+        && service.wait_cosigned(needed, deadline).await
     {
         let written = results.iter_mut().filter_map(|result| result.as_mut().ok());
         written.filter(|record| record.place.is_some()).for_each(|record| record.level = Level::Cosigned);
@@ -174,17 +175,17 @@ const fn needed(outcome: &Outcome, size: TreeSize) -> TreeSize {
     }
 }
 
-/// One record that is in the ledger, as it is acknowledged.
+/// The acknowledgement of one record.
 ///
 /// # Errors
-/// Why it is not; REQUEST_ID_REUSED if it is, flagged.
+/// Why the record is not in the ledger, or REQUEST_ID_REUSED if it was appended with that flag.
 async fn submitted(
     service: &Arc<Service>,
     outcome: &Outcome,
     id: RequestId,
-    whole: &SubmissionOutcome,
+    submission: &SubmissionOutcome,
     deadline: Deadline,
-) -> Answer<SubmittedRecord> {
+) -> ApiResult<SubmittedRecord> {
     let at = |place, duplicate| SubmittedRecord {
         place,
         level: Level::Committed,
@@ -194,12 +195,12 @@ async fn submitted(
     match outcome {
         Outcome::Appended { leaf, reused_request_id: true, .. } => Err(admit::reused(*leaf)),
         Outcome::Appended { leaf, verdict, reused_request_id: false } => {
-            let place = Place { leaf: *leaf, accepted_at: whole.accepted_at, verdict: *verdict };
+            let place = Place { leaf: *leaf, accepted_at: submission.accepted_at, verdict: *verdict };
             Ok(at(Some(place), false))
         }
         Outcome::Duplicate { leaf: None } => Ok(at(None, true)),
         Outcome::Duplicate { leaf: Some(leaf) } => {
-            let stub = first_stub(service, *leaf, whole, deadline).await.ok_or_else(|| {
+            let stub = first_stub(service, *leaf, submission, deadline).await.ok_or_else(|| {
                 let message =
                     format!("it is in the ledger as leaf {leaf}, which this node cannot read now; retry");
                 Refused::new(Reason::OutcomeUnknown, message)
@@ -207,18 +208,19 @@ async fn submitted(
             let place = Place { leaf: *leaf, accepted_at: stub.accepted_at, verdict: stub.verdict };
             Ok(at(Some(place), true))
         }
-        Outcome::Rejected(rejection) => Err(Refused::rejected(rejection, id.time(), whole.accepted_at)),
+        Outcome::Rejected(rejection) => Err(Refused::rejected(rejection, id.time(), submission.accepted_at)),
     }
 }
 
-/// What was acknowledged when a duplicate was first written. None if this node can't tell in time.
+/// The stub of the leaf that a duplicate repeats. `None` if this node cannot read it in time.
 async fn first_stub(
     service: &Arc<Service>,
     leaf: LeafIndex,
-    whole: &SubmissionOutcome,
+    submission: &SubmissionOutcome,
     deadline: Deadline,
 ) -> Option<Stub> {
-    let applied = tokio::time::timeout_at(deadline.soft, service.node.wait_applied(whole.log_index)).await;
+    let applied =
+        tokio::time::timeout_at(deadline.soft, service.node.wait_applied(submission.log_index)).await;
     let view = applied.ok()?.ok()?;
     match view.files.stub(leaf) {
         Ok(bytes) => Stub::decode(&bytes).ok(),

@@ -1,13 +1,16 @@
-//! `SubmitStream`: records one after another, outcomes in the same order.
+//! `SubmitStream`: appends a stream of records and returns their outcomes in the same order.
 //!
-//! Three tasks a call. The *reader* checks what comes, and stops reading while its bureau is over its rate, or while too much is
-//! unanswered. The *writer* has one group of items under way at a time: all that waits and that apply can't refuse one by one,
-//! in one admission, which is an indivisible part of an entry; a decision goes alone. So nothing after an item that is not
-//! appended is appended, and the order of a stream never breaks by our own doing. The *answerer* waits for cosignatures, where
-//! they were asked for, and hands out results.
+//! Each call has three tasks.
+//!
+//! - The *reader* validates incoming messages. It stops reading while its bureau is over its rate, or while
+//!   too much is unacknowledged.
+//! - The *writer* has one group of items in flight at a time. A group is all waiting items that apply cannot
+//!   refuse individually. It forms one admission, which is an indivisible part of an entry. A decision is
+//!   sent alone. So if an item is not appended, no later item is, and the node never breaks a stream's order.
+//! - The *responder* waits for cosignatures, if the caller asked for them, and sends the results.
 
-mod answerer;
 mod reader;
+mod responder;
 mod writer;
 
 use std::sync::Arc;
@@ -25,19 +28,19 @@ use tokio::sync::{Semaphore, mpsc};
 use tonic::{Status, Streaming};
 use tracing::{Instrument as _, info_span};
 
-use self::answerer::Answerer;
 use self::reader::Reader;
+use self::responder::Responder;
 use self::writer::Writer;
-use crate::gate::Call;
 use crate::outbox::outbox;
-use crate::rate_limit::Place;
-use crate::refused::{Answer, Refused};
+use crate::rate_limit::StreamSlot;
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
-/// Records that may be unanswered.
-const UNANSWERED_RECORDS_MAX: usize = 4_096;
-/// Bytes of records that may be unanswered.
-const UNANSWERED_BYTES_MAX: usize = 4 * BATCH_BYTES_MAX;
+/// The most unacknowledged records per call.
+const UNACKED_RECORDS_MAX: usize = 4_096;
+/// The most unacknowledged bytes of records per call.
+const UNACKED_BYTES_MAX: usize = 4 * BATCH_BYTES_MAX;
 /// Messages with results that may wait for their reader.
 const RESULTS_WAITING_MAX: usize = 4;
 
@@ -46,21 +49,21 @@ struct Item {
     position: u64,
     request_id: RequestId,
     record: NewRecord,
-    /// Whether apply may refuse it by itself: it goes alone.
+    /// Whether apply may refuse this item individually, so that it must be sent alone.
     goes_alone: bool,
 }
 
-/// What the reader hands to the writer.
+/// A message from the reader to the writer.
 enum Step {
     /// Items that the node signs for.
     Items(Vec<Item>),
-    /// Items that their submitter signed for: one part.
+    /// Items that their submitter signed. They form one part of an entry.
     Signed(Vec<Item>, Admission),
     /// The call ends here.
     End(Refused),
 }
 
-/// What the writer hands to the answerer.
+/// A message from the writer to the responder.
 enum Written {
     /// A group with its outcome.
     Group { items: Vec<Item>, outcome: SubmissionOutcome },
@@ -68,42 +71,43 @@ enum Written {
     End(Refused),
 }
 
-/// How much is unanswered: the reader takes, the answerer gives back. What is left when the call ends goes back by itself.
+/// Limits the unacknowledged records and bytes of a call. The reader acquires permits and the responder
+/// releases them. Any still held are released when the call ends.
 #[derive(Clone)]
-struct Unanswered {
+struct Window {
     records: Arc<Semaphore>,
     bytes: Arc<Semaphore>,
-    of_all: Arc<OfAll>,
+    shared: Arc<SharedBudget>,
 }
 
-/// What a call has taken of the bytes that all calls share; and its place among its bureau's.
-struct OfAll {
+/// A call's share of the byte budget of all calls, and its slot among its bureau's streams.
+struct SharedBudget {
     left: Arc<Semaphore>,
     taken: AtomicUsize,
-    _place: Place,
+    _slot: StreamSlot,
 }
 
-impl Drop for OfAll {
+impl Drop for SharedBudget {
     fn drop(&mut self) {
         self.left.add_permits(*self.taken.get_mut());
     }
 }
 
-impl Unanswered {
-    fn new(service: &Service, place: Place) -> Self {
+impl Window {
+    fn new(service: &Service, slot: StreamSlot) -> Self {
         let semaphore = |permits| Arc::new(Semaphore::new(permits));
         let left = Arc::clone(&service.submit_streams_bytes);
         Self {
-            records: semaphore(UNANSWERED_RECORDS_MAX),
-            bytes: semaphore(UNANSWERED_BYTES_MAX),
-            of_all: Arc::new(OfAll { left, taken: AtomicUsize::new(0), _place: place }),
+            records: semaphore(UNACKED_RECORDS_MAX),
+            bytes: semaphore(UNACKED_BYTES_MAX),
+            shared: Arc::new(SharedBudget { left, taken: AtomicUsize::new(0), _slot: slot }),
         }
     }
 
-    /// Waits until there is room. A message has less than either bound.
-    async fn take(&self, items: &[Item]) {
+    /// Waits until there is room. A single message is always below both limits.
+    async fn acquire(&self, items: &[Item]) {
         let (records, bytes) = weight(items);
-        let OfAll { left, taken, .. } = &*self.of_all;
+        let SharedBudget { left, taken, .. } = &*self.shared;
         for (semaphore, permits) in [(&self.records, records), (&self.bytes, bytes), (left, bytes)] {
             let permits = u32::try_from(permits).unwrap_or(u32::MAX);
             if let Ok(permit) = semaphore.acquire_many(permits).await {
@@ -113,16 +117,16 @@ impl Unanswered {
         taken.fetch_add(bytes, Ordering::Relaxed);
     }
 
-    fn give_back(&self, items: &[Item]) {
+    fn release(&self, items: &[Item]) {
         let (records, bytes) = weight(items);
         self.records.add_permits(records);
         self.bytes.add_permits(bytes);
-        self.of_all.taken.fetch_sub(bytes, Ordering::Relaxed);
-        self.of_all.left.add_permits(bytes);
+        self.shared.taken.fetch_sub(bytes, Ordering::Relaxed);
+        self.shared.left.add_permits(bytes);
     }
 }
 
-/// Records, and their bytes.
+/// The number of records, and their bytes.
 fn weight(items: &[Item]) -> (usize, usize) {
     (items.len(), items.iter().map(|item| item.record.bytes.len()).sum())
 }
@@ -132,31 +136,31 @@ fn at(position: u64, refused: impl Into<Refused>) -> Refused {
     refused.into().with(metadata::POSITION, position)
 }
 
-/// Begins a call.
+/// Starts a call.
 ///
 /// # Errors
-/// RATE_LIMITED, when its bureau has too many.
+/// RATE_LIMITED if the bureau has too many open streams.
 pub(crate) fn submit_stream(
     service: &Arc<Service>,
     call: Call,
     incoming: Streaming<v1::SubmitStreamRequest>,
-) -> Answer<BoxStream<'static, Result<v1::SubmitStreamResponse, Status>>> {
+) -> ApiResult<BoxStream<'static, Result<v1::SubmitStreamResponse, Status>>> {
     let bureau = call.caller.bureau;
-    let place = service.submit_streams.enter(bureau);
-    let place = place.inspect_err(|_| service.metrics.rate_limited(bureau))?;
+    let slot = service.submit_streams.acquire(bureau);
+    let slot = slot.inspect_err(|_| service.metrics.rate_limited(bureau))?;
     let (outbox, stream) = outbox(RESULTS_WAITING_MAX);
-    // Bounded by what may be unanswered.
+    // The window bounds these channels.
     let (steps, steps_in) = mpsc::unbounded_channel();
     let (written, written_in) = mpsc::unbounded_channel();
     let (wait_for, wait_for_in) = tokio::sync::watch::channel(Level::Committed);
-    let unanswered = Unanswered::new(service, place);
+    let window = Window::new(service, slot);
     let span = info_span!("record.submit", bureau = call.caller.bureau.0, stream = true);
     let caller = call.caller;
     let service = Arc::clone(service);
     let reader = Reader {
         service: Arc::clone(&service),
         caller: caller.clone(),
-        unanswered: unanswered.clone(),
+        window: window.clone(),
         wait_for,
         steps,
         next: None,
@@ -168,9 +172,9 @@ pub(crate) fn submit_stream(
         steps: steps_in,
         written,
     };
-    let answerer = Answerer { service, unanswered, wait_for: wait_for_in, written: written_in };
+    let responder = Responder { service, window, wait_for: wait_for_in, written: written_in };
     tokio::spawn(reader.run(incoming).instrument(span.clone()));
     tokio::spawn(writer.run().instrument(span.clone()));
-    tokio::spawn(answerer.run(outbox).instrument(span));
+    tokio::spawn(responder.run(outbox).instrument(span));
     Ok(stream)
 }

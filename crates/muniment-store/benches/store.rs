@@ -1,7 +1,7 @@
-//! How fast the store is on this machine's disk: `cargo bench -p muniment-store`.
+//! Measures the store on this machine's disk: `cargo bench -p muniment-store`.
 //!
-//! Real files in `MUNIMENT_BENCH_DIR`, or below `target/`. Every figure is of one run; the fsync latency printed beside
-//! it says what the disk gave.
+//! It uses real files in `MUNIMENT_BENCH_DIR`, or below `target/`. Every figure is from one run, and the
+//! fsync latency printed with it shows the disk's speed.
 #![expect(clippy::print_stdout, reason = "a benchmark prints its figures")]
 
 use std::error::Error;
@@ -18,7 +18,7 @@ use muniment_core::{
     Stub, Suite, Tree, UnixMillis, Verdict,
 };
 use muniment_store::disk::Disk;
-use muniment_store::ledger::{self, AppendBatch, AppendLeaf, EntryPosition, SyncPointMeta, Writer};
+use muniment_store::ledger::{self, AppendBatch, AppendLeaf, EntryPosition, RecoveryPointMeta, Writer};
 use muniment_store::raft_log::{self, Frame, LogWriter, Options};
 use muniment_store::{FileDisk, Identity};
 
@@ -115,7 +115,7 @@ fn single_writers(dir: &Path) -> Outcome<()> {
     Ok(())
 }
 
-/// Takes all that waits, makes it durable at once, answers each.
+/// Makes all waiting entries durable with one flush, then notifies each writer.
 fn commit_groups(
     mut log: LogWriter,
     waiting: &Receiver<SyncSender<()>>,
@@ -150,7 +150,7 @@ fn evidence(dir: &Path) -> Outcome<()> {
         incarnation: 1,
     };
     let mut opened = ledger::open(Arc::clone(&disk), dir, &identity)?;
-    // Background syncs run beside the writer, as in a node.
+    // Background flushes run concurrently with the writer, as in a node.
     let (jobs, due) = sync_channel::<ledger::BackgroundSync>(1024);
     let failed = Arc::new(Mutex::new(None));
     let syncer = thread::spawn({
@@ -172,12 +172,12 @@ fn evidence(dir: &Path) -> Outcome<()> {
     if let Some(error) = failed.lock().map_err(|error| error.to_string())?.take() {
         return Err(error.into());
     }
-    let meta = SyncPointMeta {
+    let meta = RecoveryPointMeta {
         position: EntryPosition { log_index: LogIndex(count), raft_term: RaftTerm(1) },
         membership: Vec::new(),
     };
-    let dump: ledger::WorldDump = Box::new(|sink| sink(&[0; 4096]));
-    let made = timed(|| opened.writer.prepare_sync_point(meta, Some(dump))?.run())?;
+    let dump: ledger::StateDump = Box::new(|sink| sink(&[0; 4096]));
+    let made = timed(|| opened.writer.prepare_recovery_point(meta, Some(dump))?.run())?;
     println!("  sync point {:.1} ms", made.as_secs_f64() * 1e3);
     println!("  {:.2}x of the record bytes kept in ledger/", kept_bytes(dir)? as f64 / (count * 512) as f64);
     let (size, _) = opened.view.tree_head();

@@ -1,4 +1,4 @@
-//! `ABORTED`: the log entry at which applying ended a node's last lives, so that it does not end every life to come.
+//! `ABORTED`: the log entry that crashed the node when it was applied, recorded to break a crash loop.
 
 use std::path::Path;
 
@@ -9,24 +9,24 @@ use crate::disk::Disk;
 use crate::error::StorageError;
 use crate::replace::{exists, read_file, replace_file};
 
-/// Name of the file below the data directory.
+/// The file's name in the data directory.
 const FILE: &str = "ABORTED";
 /// First line of the file.
 const TITLE: &str = "muniment/v1/aborted";
 
-/// How often applying one entry ended the node, one time after another.
+/// How many times in a row applying one entry crashed the node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Aborts {
     /// The entry.
     pub log_index: LogIndex,
-    /// How often, at least 1.
+    /// The number of crashes, at least 1.
     pub count: u32,
-    /// The build that did: another build may fare better.
+    /// The build that crashed. Another build may succeed.
     pub build: String,
 }
 
 impl Aborts {
-    /// What the directory holds; none if the file is absent or says nothing readable: it is advice, no evidence.
+    /// Returns `None` if the file is absent or malformed: it is only a hint, not evidence.
     fn load(disk: &dyn Disk, path: &Path) -> Result<Option<Self>, StorageError> {
         if !exists(disk, path)? {
             return Ok(None);
@@ -51,20 +51,20 @@ impl Aborts {
 }
 
 impl DataDir {
-    /// At which entry applying ended this build's last lives, and how often.
+    /// Returns the entry at which this build last crashed during apply, and how often it did.
     ///
     /// # Errors
-    /// What the disk answers.
+    /// If disk I/O fails.
     pub fn aborts(&self, build: &str) -> Result<Option<Aborts>, StorageError> {
         let found = Aborts::load(&*self.disk(), &self.path().join(FILE))?;
         Ok(found.filter(|aborts| aborts.build == build))
     }
 
-    /// Notes that applying the entry ends the node. Durable on return.
+    /// Records that applying the entry is crashing the node. Durable on return.
     ///
     /// # Errors
-    /// What the disk answers.
-    pub fn note_abort(&self, log_index: LogIndex, build: &str) -> Result<Aborts, StorageError> {
+    /// If disk I/O fails.
+    pub fn record_abort(&self, log_index: LogIndex, build: &str) -> Result<Aborts, StorageError> {
         let before = self.aborts(build)?.filter(|aborts| aborts.log_index == log_index);
         let count = before.map_or(0, |aborts| aborts.count).saturating_add(1);
         let aborts = Aborts { log_index, count, build: build.to_owned() };

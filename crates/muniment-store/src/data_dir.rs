@@ -1,4 +1,4 @@
-//! A node's data directory: locked, claimed, with nothing half done in it.
+//! A node's data directory. Opening it locks it, checks its owner and completes interrupted operations.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -7,19 +7,19 @@ use std::sync::Arc;
 use muniment_core::{LogIndex, TreeSize};
 use thiserror::Error;
 
-use crate::damaged::{DAMAGED, PLACING, REPAIR, make_way, move_aside, new_directory};
+use crate::damaged::{DAMAGED, PLACING, REPAIR, move_aside, move_aside_non_directory, new_damage_dir};
 use crate::disk::{Disk, DiskLock};
+use crate::duplicated::{move_aside_if_damaged, restore_from_copy};
 use crate::error::{At, StorageError};
 use crate::identity::{IDENTITY_FILE, Identity, IdentityError};
 use crate::ledger::current::{CURRENT_FILE, Current};
-use crate::ledger::derived_point::{DERIVED_FILE, DERIVING_FILE};
-use crate::ledger::{EntryPosition, SyncPoint, dumps, list};
+use crate::ledger::snapshots::{DERIVED_FILE, DERIVING_FILE};
+use crate::ledger::{EntryPosition, RecoveryPoint, dumps, list};
 use crate::put_in_place::{self, INCOMING, clear_placing};
 use crate::side_files::SideFile;
-use crate::twice::{give_up, mend};
 
-/// Room that a node keeps free besides its segments allocated ahead, in bytes: enough to apply, sync and close what
-/// is under way when new submissions are already refused.
+/// The bytes that a node keeps free in addition to its preallocated segments. They suffice to apply, flush
+/// and finish the work in progress once new submissions are refused.
 pub const RESERVE_BYTES: u64 = 32 * 1024 * 1024;
 
 /// A locked data directory that belongs to this node.
@@ -29,36 +29,36 @@ pub struct DataDir {
     path: PathBuf,
     identity: Identity,
     lock: Arc<dyn DiskLock>,
-    mended: Vec<String>,
+    repairs: Vec<String>,
 }
 
-/// Why a data directory can't be used.
+/// Why a data directory cannot be used.
 #[derive(Clone, Debug, Error)]
 pub enum OpenError {
-    /// Another process has it.
+    /// Another process holds the lock.
     #[error("{path} is in use by another process; stop that process first", path = path.display())]
     Locked {
         /// The lock file.
         path: PathBuf,
     },
-    /// There is nothing of a node's in it.
+    /// The directory contains no node's files.
     #[error("{path} has neither an `identity` file nor a ledger; give the directory that `data` is set to in the \
          member's configuration", path = path.display())]
     NoDataDir {
         /// The directory.
         path: PathBuf,
     },
-    /// It is another node's, or of another format.
+    /// The directory belongs to another node or has another format.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// The disk, or what it holds.
+    /// The disk failed, or a file is damaged.
     #[error(transparent)]
     Storage(#[from] StorageError),
 }
 
 impl DataDir {
-    /// Locks `path`, insists that it is `identity`'s (or makes it so if it is new), and finishes or undoes an
-    /// installation that a crash interrupted.
+    /// Locks `path` and checks that it belongs to `identity`, or claims it if it is new. Finishes or undoes a
+    /// snapshot installation that a crash interrupted.
     ///
     /// # Errors
     /// [`OpenError`].
@@ -72,226 +72,239 @@ impl DataDir {
             }
             other => other.at("lock", &lock_path)?,
         };
-        let mut mended = Vec::new();
+        let mut repairs = Vec::new();
         for name in [DAMAGED, INCOMING, REPAIR, PLACING] {
-            mended.extend(make_way(&*disk, &path.join(name))?);
+            repairs.extend(move_aside_non_directory(&*disk, &path.join(name))?);
         }
-        mended.extend(mend(&*disk, path, IDENTITY_FILE, |_| ())?);
+        repairs.extend(restore_from_copy(&*disk, path, IDENTITY_FILE, |_| ())?);
         identity.claim(&*disk, path)?;
         for name in [CURRENT_FILE, DERIVED_FILE, DERIVING_FILE].map(|name| format!("ledger/{name}")) {
-            mended.extend(mend(&*disk, path, &name, age)?);
-            mended.extend(give_up(&*disk, path, &name)?);
+            repairs.extend(restore_from_copy(&*disk, path, &name, progress)?);
+            repairs.extend(move_aside_if_damaged(&*disk, path, &name)?);
         }
         for name in SideFile::ALL.map(SideFile::name) {
-            mended.extend(mend(&*disk, path, name, |_| ())?);
-            mended.extend(give_up(&*disk, path, name)?);
+            repairs.extend(restore_from_copy(&*disk, path, name, |_| ())?);
+            repairs.extend(move_aside_if_damaged(&*disk, path, name)?);
         }
         put_in_place::recover(&*disk, path)?;
         clear_placing(&*disk, path)?;
-        mended.extend(insist_on_newest(&*disk, &path.join("ledger"))?);
-        Ok(Self { disk, path: path.to_owned(), identity: identity.clone(), lock: lock.into(), mended })
+        repairs.extend(replace_stale_current(&*disk, &path.join("ledger"))?);
+        Ok(Self { disk, path: path.to_owned(), identity: identity.clone(), lock: lock.into(), repairs })
     }
 
-    /// Which of the files that no other member has were damaged when this was opened, and have their copies in their places: a
-    /// sentence for each.
+    /// One message for each damaged local file that was restored or moved aside.
     #[must_use]
-    pub fn mended(&self) -> &[String] {
-        &self.mended
+    pub fn repairs(&self) -> &[String] {
+        &self.repairs
     }
 
-    /// The same directory by way of `disk`, which must lead to the same files. It stays locked until both are dropped.
+    /// Returns the same directory accessed through `disk`, which must lead to the same files. It stays locked
+    /// until both values are dropped.
     #[must_use]
-    pub fn through(&self, disk: Arc<dyn Disk>) -> Self {
-        let (path, identity, mended) = (self.path.clone(), self.identity.clone(), self.mended.clone());
-        Self { disk, path, identity, lock: Arc::clone(&self.lock), mended }
+    pub fn with_disk(&self, disk: Arc<dyn Disk>) -> Self {
+        let (path, identity, repairs) = (self.path.clone(), self.identity.clone(), self.repairs.clone());
+        Self { disk, path, identity, lock: Arc::clone(&self.lock), repairs }
     }
 
-    /// The disk it lies on.
+    /// The disk that holds the directory.
     #[must_use]
     pub fn disk(&self) -> Arc<dyn Disk> {
         Arc::clone(&self.disk)
     }
 
-    /// Whose it is.
+    /// The node and ledger that the directory belongs to.
     #[must_use]
     pub const fn identity(&self) -> &Identity {
         &self.identity
     }
 
-    /// The directory itself.
+    /// The directory's path.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Where the Raft log lies.
+    /// The directory of the Raft log.
     #[must_use]
     pub fn raft_dir(&self) -> PathBuf {
         self.path.join("raft")
     }
 
-    /// Where the evidence files lie.
+    /// The directory of the evidence files.
     #[must_use]
     pub fn ledger_dir(&self) -> PathBuf {
         self.path.join("ledger")
     }
 
-    /// What [`DataDir::keep`] kept last. None if nothing was, or if neither the file nor its copy could be read when the directory was
-    /// opened: then it says nothing, and is no reason not to start.
+    /// Returns the content that [`DataDir::store`] wrote last. `None` if there is none, or if neither the
+    /// file nor its copy was readable when the directory was opened; that does not prevent a start.
     ///
     /// # Errors
-    /// What the disk answers.
-    pub fn kept(&self, file: SideFile) -> Result<Option<Vec<u8>>, StorageError> {
+    /// If disk I/O fails.
+    pub fn load(&self, file: SideFile) -> Result<Option<Vec<u8>>, StorageError> {
         file.load(&*self.disk, &self.path)
     }
 
-    /// Keeps the bytes in place of those kept before. Durable on return.
+    /// Replaces a side file's content. Durable on return.
     ///
     /// # Errors
-    /// What the disk answers.
-    pub fn keep(&self, file: SideFile, content: &[u8]) -> Result<(), StorageError> {
+    /// If disk I/O fails.
+    pub fn store(&self, file: SideFile, content: &[u8]) -> Result<(), StorageError> {
         file.store(&*self.disk, &self.path, content)
     }
 
-    /// Removes what [`DataDir::keep`] kept. Durable on return.
+    /// Removes a side file. Durable on return.
     ///
     /// # Errors
-    /// What the disk answers.
-    pub fn discard(&self, file: SideFile) -> Result<(), StorageError> {
+    /// If disk I/O fails.
+    pub fn remove(&self, file: SideFile) -> Result<(), StorageError> {
         file.remove(&*self.disk, &self.path)
     }
 
-    /// Moves files that lie beside each other to `damaged/`: a damaged one, and those that are of no use without it. [`Self::mended`] tells what was
-    /// `found`.
+    /// Moves files of one directory to `damaged/`: a damaged file, and those that are useless without it.
+    /// Adds `reason` to [`Self::repairs`].
     ///
     /// # Errors
-    /// What the disk answers.
-    pub fn put_aside(&mut self, paths: &[PathBuf], found: String) -> Result<(), StorageError> {
-        let kept = new_directory(&*self.disk, &self.path, &found)?;
+    /// If disk I/O fails.
+    pub fn put_aside(&mut self, paths: &[PathBuf], reason: String) -> Result<(), StorageError> {
+        let damage_dir = new_damage_dir(&*self.disk, &self.path, &reason)?;
         for path in paths {
             let name = path.strip_prefix(&self.path).unwrap_or(path).display().to_string();
-            move_aside(&*self.disk, path, &kept, &name)?;
+            move_aside(&*self.disk, path, &damage_dir, &name)?;
         }
-        self.mended.push(found);
+        self.repairs.push(reason);
         let Some(dir) = paths.first().and_then(|path| path.parent()) else { return Ok(()) };
         self.disk.sync_dir(dir).at("flush directory", dir)
     }
 
-    /// The newest sync point; `None` if there is none, or if it is damaged.
+    /// The newest recovery point; `None` if it is absent or damaged.
     ///
     /// # Errors
-    /// What the disk answers.
-    pub fn sync_point(&self) -> Result<Option<SyncPoint>, StorageError> {
-        Ok(load_whole(&*self.disk, &self.ledger_dir(), CURRENT_FILE)?.map(|current| current.point))
+    /// If disk I/O fails.
+    pub fn recovery_point(&self) -> Result<Option<RecoveryPoint>, StorageError> {
+        Ok(load_valid(&*self.disk, &self.ledger_dir(), CURRENT_FILE)?.map(|current| current.point))
     }
 
-    /// The newest derived point whose leaf is in the ledger; `None` as for [`Self::sync_point`].
+    /// The newest certified snapshot; `None` as for [`Self::recovery_point`].
     ///
     /// # Errors
-    /// What the disk answers.
-    pub fn derived_point(&self) -> Result<Option<SyncPoint>, StorageError> {
-        Ok(load_whole(&*self.disk, &self.ledger_dir(), DERIVED_FILE)?.map(|derived| derived.point))
+    /// If disk I/O fails.
+    pub fn certified_snapshot(&self) -> Result<Option<RecoveryPoint>, StorageError> {
+        Ok(load_valid(&*self.disk, &self.ledger_dir(), DERIVED_FILE)?.map(|derived| derived.point))
     }
 
-    /// Takes the evidence files back to the derived point, for a node without any world state that its log leads on from: others have that point's. They stay as
-    /// they are if the log, which begins behind entry `purged`, does not reach back to it. Where no sync point is left that goes with them, they are put aside
-    /// and begin anew, but for the checkpoints. [`Self::mended`] tells.
+    /// Rewinds the evidence files to the certified snapshot, whose state other members have. This is for a
+    /// node that has no state dump from which its log can be replayed.
     ///
-    /// Nothing is lost by it: the log has what lies behind, and other members have the rest.
+    /// The files stay as they are if the log, which starts after entry `purged`, does not reach back to the
+    /// snapshot. If no recovery point matches the files, all except the checkpoints are moved aside and the
+    /// ledger starts empty. [`Self::repairs`] reports what was moved.
+    ///
+    /// Nothing is lost: the log has the later entries, and other members have the rest.
     ///
     /// # Errors
-    /// What the disk answers.
-    pub fn step_back(&mut self, purged: Option<LogIndex>) -> Result<(), StorageError> {
+    /// If disk I/O fails.
+    pub fn rewind_to_snapshot(&mut self, purged: Option<LogIndex>) -> Result<(), StorageError> {
         let (disk, ledger_dir) = (&*self.disk, self.ledger_dir());
         let found = list(disk, &ledger_dir)?;
-        let goes_with_all = |point: &Current| {
+        let matches_files = |point: &Current| {
             let mut common = point.lengths.iter().filter(|(file, _)| file.is_common());
-            common.all(|(file, length)| found.get(file).is_some_and(|there| there >= length))
+            common.all(|(file, length)| found.get(file).is_some_and(|found_length| found_length >= length))
         };
-        let is_in_reach = |point: &Current| point.point.position.map(|position| position.log_index) >= purged;
-        let derived = load_whole(disk, &ledger_dir, DERIVED_FILE)?.filter(is_in_reach).filter(goes_with_all);
-        let point = match derived {
-            None => load_whole(disk, &ledger_dir, CURRENT_FILE)?.filter(goes_with_all),
-            derived => derived,
+        let is_reached_by_log =
+            |point: &Current| point.point.position.map(|position| position.log_index) >= purged;
+        let snapshot =
+            load_valid(disk, &ledger_dir, DERIVED_FILE)?.filter(is_reached_by_log).filter(matches_files);
+        let point = match snapshot {
+            None => load_valid(disk, &ledger_dir, CURRENT_FILE)?.filter(matches_files),
+            snapshot => snapshot,
         };
         let (name, what) = match &point {
             Some(_) => ("ledger/world", "ledger/world: no state dump reaches the start of the Raft log"),
             None => ("ledger", "ledger: no recovery point matches its files, so they are rebuilt"),
         };
-        let useless = self.path.join(name);
+        let unusable = self.path.join(name);
         let has_dumps = disk.list(&dumps(&ledger_dir)).is_ok_and(|dumps| !dumps.is_empty());
         if has_dumps || point.is_none() && found.keys().any(|file| file.is_common()) {
-            let kept = new_directory(disk, &self.path, what)?;
-            for entry in disk.list(&useless).at("list", &useless)? {
-                // No other member has this one's checkpoints.
+            let damage_dir = new_damage_dir(disk, &self.path, what)?;
+            for entry in disk.list(&unusable).at("list", &unusable)? {
+                // No other member has this node's checkpoint files.
                 if entry.name != "checkpoints" {
-                    move_aside(disk, &useless.join(&entry.name), &kept, &format!("{name}/{}", entry.name))?;
+                    move_aside(
+                        disk,
+                        &unusable.join(&entry.name),
+                        &damage_dir,
+                        &format!("{name}/{}", entry.name),
+                    )?;
                 }
             }
-            self.mended
-                .push(format!("{what}; the old files are kept in {}, and may be deleted", kept.display()));
+            self.repairs.push(format!(
+                "{what}; the old files are kept in {}, and may be deleted",
+                damage_dir.display()
+            ));
         }
-        disk.create_dir_all(&useless).at("create", &useless)?;
+        disk.create_dir_all(&unusable).at("create", &unusable)?;
         let point = point.unwrap_or_else(|| Current::empty(&self.identity));
-        take_for_current(disk, &ledger_dir, point)
+        store_as_current(disk, &ledger_dir, point)
     }
 
-    /// Insists on room for `bytes` more beside the reserve. To be asked before Raft sees an entry: an append that
-    /// fails later ends the node.
+    /// Checks that `bytes` fit in addition to the reserve. Call this before an entry is given to Raft,
+    /// because a failed append stops the node.
     ///
     /// # Errors
-    /// [`StorageError::Full`] with what is there and what is needed.
-    pub fn insist_on_room(&self, bytes: u64) -> Result<(), StorageError> {
-        insist_on_room(&*self.disk, &self.path, bytes)
+    /// [`StorageError::Full`] with the available and the needed bytes.
+    pub fn ensure_space(&self, bytes: u64) -> Result<(), StorageError> {
+        ensure_space(&*self.disk, &self.path, bytes)
     }
 }
 
-/// Puts the derived point in the place of a `CURRENT` that is lost or older: that is never so unless somebody put an old one back, and the evidence
-/// files would be cut back to it. The Raft log reaches back to the derived point.
-fn insist_on_newest(disk: &dyn Disk, ledger_dir: &Path) -> Result<Option<String>, StorageError> {
-    let (current, Some(derived)) =
-        (load_whole(disk, ledger_dir, CURRENT_FILE)?, load_whole(disk, ledger_dir, DERIVED_FILE)?)
+/// Replaces `CURRENT` with the certified snapshot if it is missing or older. It is older only if someone
+/// restored an old file, and the evidence files would then be truncated to it. The Raft log reaches back to
+/// the snapshot.
+fn replace_stale_current(disk: &dyn Disk, ledger_dir: &Path) -> Result<Option<String>, StorageError> {
+    let (current, Some(snapshot)) =
+        (load_valid(disk, ledger_dir, CURRENT_FILE)?, load_valid(disk, ledger_dir, DERIVED_FILE)?)
     else {
         return Ok(None);
     };
-    let is_older = current.is_none_or(|current| current.point.position < derived.point.position);
+    let is_older = current.is_none_or(|current| current.point.position < snapshot.point.position);
     if is_older {
-        take_for_current(disk, ledger_dir, derived)?;
+        store_as_current(disk, ledger_dir, snapshot)?;
     }
     Ok(is_older.then(|| {
         format!("ledger/{CURRENT_FILE}: it is missing or older than {DERIVED_FILE}, which replaces it")
     }))
 }
 
-/// Reads a sync point; `None` if it is lost or damaged.
-fn load_whole(disk: &dyn Disk, ledger_dir: &Path, name: &str) -> Result<Option<Current>, StorageError> {
+/// Reads a recovery point; `None` if it is missing or damaged.
+fn load_valid(disk: &dyn Disk, ledger_dir: &Path, name: &str) -> Result<Option<Current>, StorageError> {
     match Current::load_from(disk, &ledger_dir.join(name)) {
-        Err(error) if error.is_of_content() => Ok(None),
+        Err(error) if error.is_damage() => Ok(None),
         point => point,
     }
 }
 
-/// Puts a sync point in the place of `CURRENT`, the derived one or an empty one.
-fn take_for_current(disk: &dyn Disk, ledger_dir: &Path, mut derived: Current) -> Result<(), StorageError> {
-    // Checkpoints are this node's own, and no log brings them back: all that are there count.
-    derived.lengths.retain(|file, _| file.is_common());
-    derived.lengths.extend(list(disk, ledger_dir)?.into_iter().filter(|(file, _)| !file.is_common()));
-    derived.store(disk, ledger_dir)
+/// Replaces `CURRENT` with `point`.
+fn store_as_current(disk: &dyn Disk, ledger_dir: &Path, mut point: Current) -> Result<(), StorageError> {
+    // Checkpoints are local and cannot be replayed from the log, so keep all that exist.
+    point.lengths.retain(|file, _| file.is_common());
+    point.lengths.extend(list(disk, ledger_dir)?.into_iter().filter(|(file, _)| !file.is_common()));
+    point.store(disk, ledger_dir)
 }
 
-/// How far a sync point is, of which these are the bytes.
-fn age(bytes: &[u8]) -> Option<(Option<EntryPosition>, TreeSize)> {
+/// The log position and tree size of an encoded recovery point.
+fn progress(bytes: &[u8]) -> Option<(Option<EntryPosition>, TreeSize)> {
     let current = Current::decode(Path::new(CURRENT_FILE), bytes).ok()?;
     Some((current.point.position, current.point.size))
 }
 
-/// Makes the name of `path` durable, and those of all directories above: any of them may have been made just now, and
-/// with it all of the node would go.
+/// Flushes all ancestors of `path`. Any of them may just have been created, and losing its name in a crash
+/// would lose all of the node's data.
 fn sync_ancestors(disk: &dyn Disk, path: &Path) -> Result<(), StorageError> {
     let above = path.ancestors().skip(1).filter(|dir| !dir.as_os_str().is_empty());
     for dir in above {
         match disk.sync_dir(dir) {
-            // A directory that this process may not read is none that it made, nor are those above.
+            // This process did not create a directory that it cannot read, or any above that.
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => break,
             other => other.at("flush directory", dir)?,
         }
@@ -299,11 +312,11 @@ fn sync_ancestors(disk: &dyn Disk, path: &Path) -> Result<(), StorageError> {
     Ok(())
 }
 
-/// [`DataDir::insist_on_room`] without the directory's lock.
+/// [`DataDir::ensure_space`] without the directory's lock.
 ///
 /// # Errors
-/// [`StorageError::Full`] with what is there and what is needed.
-pub fn insist_on_room(disk: &dyn Disk, path: &Path, bytes: u64) -> Result<(), StorageError> {
+/// [`StorageError::Full`] with the available and the needed bytes.
+pub fn ensure_space(disk: &dyn Disk, path: &Path, bytes: u64) -> Result<(), StorageError> {
     let available = disk.available_bytes(path).at("get the free space of", path)?;
     let needed = RESERVE_BYTES.saturating_add(bytes);
     if available < needed {

@@ -1,4 +1,4 @@
-//! The one door to the disk, so that simulation can tear, lose, delay and damage what goes through it.
+//! The interface for all disk access, so that the simulation can tear, lose, delay and damage writes.
 
 use std::fmt::Debug;
 use std::io;
@@ -8,116 +8,116 @@ use std::sync::Arc;
 /// An open file, shared by the writer and its readers.
 pub type FileHandle = Arc<dyn DiskFile>;
 
-/// What the store needs of a file system. Paths are absolute or relative to the process.
+/// The file system operations that the store needs. Paths are absolute or relative to the working directory.
 ///
-/// Durability is that of POSIX: bytes and length of a file are durable after [`DiskFile::sync_data`], its name in a
-/// directory after [`Disk::sync_dir`]; before that a crash keeps any part of them, in any order.
+/// Durability is as in POSIX: a file's bytes and length are durable after [`DiskFile::sync_data`], and its
+/// directory entry after [`Disk::sync_dir`]. An earlier crash may keep any part of them, in any order.
 pub trait Disk: Debug + Send + Sync + 'static {
     /// Opens an existing file for reading and writing.
     ///
     /// # Errors
-    /// `NotFound` if there is none; else what the system answers.
+    /// `NotFound` if it does not exist, or another I/O error.
     fn open(&self, path: &Path) -> io::Result<FileHandle>;
 
-    /// Makes an empty file, or empties the one that is there.
+    /// Creates an empty file, or truncates an existing one.
     ///
     /// # Errors
-    /// What the system answers.
+    /// Any I/O error.
     fn create(&self, path: &Path) -> io::Result<FileHandle>;
 
-    /// Renames a file or directory, replacing a file of the new name.
+    /// Renames a file or directory, replacing any file that has the new name.
     ///
     /// # Errors
-    /// What the system answers.
+    /// Any I/O error.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
 
     /// Removes a file.
     ///
     /// # Errors
-    /// `NotFound` if there is none; else what the system answers.
+    /// `NotFound` if it does not exist, or another I/O error.
     fn remove_file(&self, path: &Path) -> io::Result<()>;
 
-    /// Removes a directory and all below it.
+    /// Removes a directory and its contents.
     ///
     /// # Errors
-    /// `NotFound` if there is none; else what the system answers.
+    /// `NotFound` if it does not exist, or another I/O error.
     fn remove_dir_all(&self, path: &Path) -> io::Result<()>;
 
-    /// Makes a directory and those above it that are missing.
+    /// Creates a directory and its missing ancestors.
     ///
     /// # Errors
-    /// What the system answers.
+    /// Any I/O error.
     fn create_dir_all(&self, path: &Path) -> io::Result<()>;
 
-    /// Lists a directory, ascending by name.
+    /// Lists a directory, sorted by name.
     ///
     /// # Errors
-    /// `NotFound` if there is none; else what the system answers.
+    /// `NotFound` if it does not exist, or another I/O error.
     fn list(&self, path: &Path) -> io::Result<Vec<DirEntry>>;
 
-    /// Makes the names in a directory durable.
+    /// Makes a directory's entries durable.
     ///
     /// # Errors
-    /// What the system answers; must not be tried again.
+    /// Any I/O error. The call must not be retried.
     fn sync_dir(&self, path: &Path) -> io::Result<()>;
 
-    /// Takes an exclusive lock on a file, which is made if needed; the lock is held until the guard is dropped.
+    /// Locks a file exclusively until the guard is dropped. Creates the file if needed.
     ///
     /// # Errors
-    /// `WouldBlock` if another process or guard holds it; else what the system answers.
+    /// `WouldBlock` if another process or guard holds the lock, or another I/O error.
     fn lock(&self, path: &Path) -> io::Result<Box<dyn DiskLock>>;
 
-    /// Bytes that this process may still write below `path`.
+    /// The number of bytes that this process can still write below `path`.
     ///
     /// # Errors
-    /// What the system answers.
+    /// Any I/O error.
     fn available_bytes(&self, path: &Path) -> io::Result<u64>;
 }
 
-/// An open file: positional access only, so that readers and the writer share it.
+/// An open file. Access is positional only, so that readers and the writer can share it.
 pub trait DiskFile: Debug + Send + Sync {
     /// Fills `buffer` from `offset`.
     ///
     /// # Errors
-    /// `UnexpectedEof` if the file ends before; else what the system answers.
+    /// `UnexpectedEof` if the file is too short, or another I/O error.
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
 
     /// Writes all of `bytes` at `offset`, growing the file if needed.
     ///
     /// # Errors
-    /// What the system answers; a part may have been written.
+    /// Any I/O error. Some bytes may have been written.
     fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()>;
 
-    /// Grows the file to `length` bytes of zeros with blocks behind them; never shrinks it.
+    /// Grows the file to `length` with allocated, zero-filled blocks. Never shrinks it.
     ///
     /// # Errors
-    /// What the system answers; the file is as long as before then, and takes no more room.
+    /// Any I/O error. The file then keeps its length and takes no more space.
     fn allocate(&self, length: u64) -> io::Result<()>;
 
-    /// Cuts or grows the file.
+    /// Truncates or grows the file.
     ///
     /// # Errors
-    /// What the system answers.
+    /// Any I/O error.
     fn set_len(&self, length: u64) -> io::Result<()>;
 
-    /// Length in bytes.
+    /// The length in bytes.
     ///
     /// # Errors
-    /// What the system answers.
+    /// Any I/O error.
     fn len(&self) -> io::Result<u64>;
 
-    /// Whether the file holds no byte.
+    /// Whether the length is 0.
     ///
     /// # Errors
-    /// What the system answers.
+    /// Any I/O error.
     fn is_empty(&self) -> io::Result<bool> {
         Ok(self.len()? == 0)
     }
 
-    /// Makes bytes and length durable (`fdatasync`).
+    /// Makes the bytes and the length durable (`fdatasync`).
     ///
     /// # Errors
-    /// What the system answers; must not be tried again.
+    /// Any I/O error. The call must not be retried.
     fn sync_data(&self) -> io::Result<()>;
 }
 

@@ -1,4 +1,4 @@
-//! What can go wrong with bytes on disk.
+//! Storage errors.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -6,35 +6,36 @@ use std::sync::{Arc, OnceLock};
 
 use thiserror::Error;
 
-/// A failure of the disk, of what it holds, or of a caller that asks for what can't be.
+/// A disk failure, damaged data or an invalid request.
 ///
-/// After [`StorageError::Io`], [`StorageError::Full`] or [`StorageError::Corrupt`] from a writer nothing more is
-/// written by it: every later call answers the first reason.
+/// After a writer returns [`StorageError::Io`], [`StorageError::Full`] or [`StorageError::Corrupt`], it
+/// writes nothing more, and every later call returns the first error.
 #[derive(Clone, Debug, Error)]
 pub enum StorageError {
-    /// The operating system refused. What was being written may be there in part; nothing of it was acknowledged.
+    /// A system call failed. A write may be partly done, but none of it was acknowledged.
     #[error("cannot {action} {path}: {error}; stop this node and check the disk", path = path.display())]
     Io {
-        /// Verb phrase.
+        /// The failed operation, such as "open".
         action: &'static str,
         /// The file or directory.
         path: PathBuf,
-        /// The operating system's answer.
+        /// The operating system's error.
         error: Arc<io::Error>,
     },
-    /// No room. Nothing was acknowledged.
-    #[error("no space left to {action} {path}{room}; free some space, then restart", path = path.display(), room = room(*available, *needed))]
+    /// The disk is full. Nothing was acknowledged.
+    #[error("no space left to {action} {path}{space_details}; free some space, then restart", path = path.display(), space_details = space_details(*available, *needed))]
     Full {
-        /// Verb phrase.
+        /// The failed operation, such as "write".
         action: &'static str,
         /// The file or directory.
         path: PathBuf,
         /// Bytes that were available.
         available: u64,
-        /// Bytes that were needed; 0 where the operating system refused a write, and said neither.
+        /// Bytes that were needed; 0 if the operating system refused a write, in which case neither figure is
+        /// known.
         needed: u64,
     },
-    /// Bytes on disk are not what was written. Nothing was cut or changed.
+    /// The bytes on disk differ from what was written. Nothing was truncated or changed.
     #[error("{path} is damaged at byte {offset}: {what}; keep the data directory unchanged for diagnosis",
         path = path.display())]
     Corrupt {
@@ -45,21 +46,21 @@ pub enum StorageError {
         /// What is wrong there.
         what: String,
     },
-    /// A request that breaks the caller's side of the contract. Nothing was written.
+    /// The caller's request is invalid. Nothing was written.
     #[error("refused: {what}")]
     Refused {
-        /// What was asked, and why it can't be.
+        /// The request, and why it is invalid.
         what: String,
     },
 }
 
-/// What is known of the room that was missing.
-fn room(available: u64, needed: u64) -> String {
+/// Formats the available and needed bytes, if they are known.
+fn space_details(available: u64, needed: u64) -> String {
     if needed == 0 { String::new() } else { format!(": {available} bytes available, {needed} needed") }
 }
 
 impl StorageError {
-    /// Wraps an answer of the operating system.
+    /// Wraps an error of the operating system.
     pub(crate) fn io(action: &'static str, path: &Path, error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::StorageFull {
             return Self::Full { action, path: path.to_owned(), available: 0, needed: 0 };
@@ -72,10 +73,11 @@ impl StorageError {
         Self::Corrupt { path: path.to_owned(), offset, what: what.into() }
     }
 
-    /// Whether it tells that a file's content is damaged, lost, or on a sector that can't be read, or that something else stands in its place; not what the process has too little of.
-    pub(crate) fn is_of_content(&self) -> bool {
-        /// `EIO`, `ELOOP` and `EUCLEAN`, which the standard library has no kinds for: a lost sector, links that lead to each other, damage of the
-        /// file system itself.
+    /// Whether a file is damaged, missing, on an unreadable sector, or replaced by something that is not a
+    /// file. False for errors such as exhausted resources.
+    pub(crate) fn is_damage(&self) -> bool {
+        /// `EIO`, `ELOOP` and `EUCLEAN`, which have no `ErrorKind`: a bad sector, a loop of symbolic links
+        /// and a damaged file system.
         const UNREADABLE: [i32; 3] = [5, 40, 117];
         match self {
             Self::Corrupt { .. } => true,
@@ -90,13 +92,13 @@ impl StorageError {
         }
     }
 
-    /// A request that can't be.
+    /// An invalid request.
     pub(crate) fn refused(what: impl Into<String>) -> Self {
         Self::Refused { what: what.into() }
     }
 }
 
-/// Adds the verb phrase and the path to an answer of the operating system.
+/// Adds the operation and the path to an I/O error.
 pub(crate) trait At<T> {
     /// `action` is what was being done to `path`.
     fn at(self, action: &'static str, path: &Path) -> Result<T, StorageError>;
@@ -108,10 +110,10 @@ impl<T> At<T> for io::Result<T> {
     }
 }
 
-/// The first failure of a group of files, kept for ever.
+/// The first failure of a group of files, which is permanent.
 ///
-/// After a failed `fdatasync` the kernel may have dropped the pages and calls them clean: a second attempt would
-/// succeed and prove nothing ("Can applications recover from fsync failures?", ATC '20). So nothing is tried again.
+/// After a failed `fdatasync` the kernel may drop the pages or mark them clean, so a retry would succeed and
+/// prove nothing ("Can applications recover from fsync failures?", ATC '20). Nothing is therefore retried.
 #[derive(Clone, Debug, Default)]
 pub struct Health(Arc<OnceLock<StorageError>>);
 
@@ -122,12 +124,12 @@ impl Health {
         self.0.get().cloned()
     }
 
-    /// Insists that nothing has failed yet.
+    /// Returns the first failure as an error, if there was one.
     pub(crate) fn check(&self) -> Result<(), StorageError> {
         self.first_failure().map_or(Ok(()), Err)
     }
 
-    /// Notes a failure, unless there is an earlier one, and answers the first.
+    /// Records a failure unless there is an earlier one, and returns the first.
     pub(crate) fn fail(&self, error: StorageError) -> StorageError {
         self.0.get_or_init(|| error).clone()
     }

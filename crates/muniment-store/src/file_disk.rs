@@ -17,7 +17,7 @@ pub struct FileDisk;
 #[derive(Debug)]
 pub(crate) struct OpenFile(pub(crate) File);
 
-/// The lock goes with the descriptor.
+/// Closing the descriptor releases the lock.
 #[derive(Debug)]
 struct LockFile {
     _file: File,
@@ -56,7 +56,7 @@ impl Disk for FileDisk {
         let mut entries = Vec::new();
         for entry in fs::read_dir(path)? {
             let entry = entry?;
-            // A name that is not UTF-8 is none of ours; its replacement characters match no name of ours either.
+            // The store uses only UTF-8 names, and a name with replacement characters matches none of them.
             let name = entry.file_name().to_string_lossy().into_owned();
             entries.push(DirEntry { name, is_dir: entry.file_type()?.is_dir() });
         }
@@ -95,11 +95,11 @@ impl DiskFile for OpenFile {
     fn allocate(&self, length: u64) -> io::Result<()> {
         let before = self.len()?;
         match rustix::fs::fallocate(&self.0, FallocateFlags::empty(), 0, length) {
-            // A file system without fallocate: the length alone, as zeros without blocks.
+            // The file system has no `fallocate`: only set the length, which leaves a sparse file.
             Err(rustix::io::Errno::OPNOTSUPP) if before < length => self.0.set_len(length),
             Err(rustix::io::Errno::OPNOTSUPP) | Ok(()) => Ok(()),
             Err(error) => {
-                // Some file systems keep what they found before the disk was full, and with it the node's reserve.
+                // Some file systems keep a partial allocation, which would use up the node's reserve.
                 self.0.set_len(before)?;
                 Err(error.into())
             }

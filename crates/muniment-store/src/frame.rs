@@ -6,11 +6,11 @@ pub(crate) const FRAME_HEADER: usize = 4 + 1 + 8 + 4;
 /// Bytes of the header that the CRC covers.
 const CHECKED_HEADER: usize = FRAME_HEADER - 4;
 
-/// What a frame holds. Append-only: never renumbered.
+/// The type of a frame's payload. The numbers are stored, so they never change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum FrameKind {
-    /// Opens a group of the Raft log.
+    /// Starts a group of frames in the Raft log.
     Group = 1,
     /// A Raft entry.
     Entry = 2,
@@ -20,17 +20,17 @@ pub(crate) enum FrameKind {
     Committed = 4,
     /// A signing intent.
     Intent = 5,
-    /// Entries after an index are void.
+    /// Discards the entries after an index.
     Truncate = 6,
     /// Entries up to an index are no longer needed.
     Purge = 7,
     /// Blind and bytes of a record.
     Record = 16,
-    /// A kept admission.
+    /// A stored admission.
     Admission = 17,
     /// A checkpoint note.
     Checkpoint = 18,
-    /// Sizes whose covering checkpoint notes are kept for ever.
+    /// A range of tree sizes whose covering checkpoint notes are kept forever.
     Pin = 19,
 }
 
@@ -54,12 +54,12 @@ impl FrameKind {
     }
 }
 
-/// A frame's header as it stands on disk.
+/// A frame's header as stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct FrameHeader {
     /// Bytes of the payload.
     pub(crate) length: u32,
-    /// Number of the kind.
+    /// The `FrameKind` as a number.
     pub(crate) kind: u8,
     /// Number of the frame in its segment sequence, from 0.
     pub(crate) sequence: u64,
@@ -86,7 +86,7 @@ impl FrameHeader {
     }
 }
 
-/// Where a segment's chain of frames stands.
+/// The state of a segment's CRC chain before its next frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Chain {
     /// Generation of the segment.
@@ -98,12 +98,13 @@ pub(crate) struct Chain {
 }
 
 impl Chain {
-    /// What the next frame's CRC starts from: a frame of an earlier life of the segment, or out of its place, fails.
+    /// The seed of the next frame's CRC. It makes a frame fail its check if it is misplaced or left from an
+    /// earlier generation of the segment.
     pub(crate) fn seed(&self) -> u32 {
         crc32c::crc32c_append(self.previous, &self.generation.to_be_bytes())
     }
 
-    /// Appends a frame to `buffer`; `payload` writes its bytes. Answers the seed of its CRC.
+    /// Appends a frame to `buffer`; `payload` writes its bytes. Returns the seed of its CRC.
     pub(crate) fn push(
         &mut self,
         buffer: &mut Vec<u8>,
@@ -126,7 +127,7 @@ impl Chain {
     }
 }
 
-/// CRC of a whole frame, its CRC field left out.
+/// The CRC of a whole frame, excluding its CRC field.
 pub(crate) fn frame_crc(seed: u32, frame: &[u8]) -> u32 {
     let checked = crc32c::crc32c_append(seed, &frame[..CHECKED_HEADER]);
     crc32c::crc32c_append(checked, &frame[FRAME_HEADER..])

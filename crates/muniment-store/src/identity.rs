@@ -1,4 +1,5 @@
-//! Whose directory this is: written once, never changed (`docs/internals/node-format.md`, "Identity").
+//! The node and ledger that a data directory belongs to. The file is written once
+//! (`docs/internals/node-format.md`, "Identity").
 
 use std::path::{Path, PathBuf};
 
@@ -8,10 +9,10 @@ use muniment_core::{BureauNumber, LedgerId, NodeId, Suite, format_8001};
 use thiserror::Error;
 
 use crate::disk::Disk;
+use crate::duplicated::{copy_of, replace_both};
 use crate::error::StorageError;
 use crate::replace::{exists, read_file};
 use crate::segment::FORMAT_VERSION;
-use crate::twice::{copy_of, replace_both};
 
 /// First bytes of the file.
 const MAGIC: &[u8; 8] = b"MUNIIDEN";
@@ -19,12 +20,12 @@ const MAGIC: &[u8; 8] = b"MUNIIDEN";
 /// Name of the file in a node's data directory.
 pub const IDENTITY_FILE: &str = "identity";
 
-/// What makes a data directory one node's of one ledger.
+/// Binds a data directory to one node of one ledger.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// The ledger.
     pub ledger_id: LedgerId,
-    /// Its origin; signatures are made over it.
+    /// The ledger's origin, which signatures cover.
     pub origin: String,
     /// Its hash suite.
     pub suite: Suite,
@@ -32,7 +33,7 @@ pub struct Identity {
     pub bureau: BureauNumber,
     /// The node.
     pub node_id: NodeId,
-    /// Made up when the node was born; a directory that was wiped and made anew has another.
+    /// Generated when the node is created. A wiped and recreated directory has a different one.
     pub incarnation: u64,
 }
 
@@ -45,39 +46,39 @@ pub enum IdentityError {
     Format {
         /// The file.
         path: PathBuf,
-        /// The version it names.
+        /// The format version in the file.
         found: u16,
     },
-    /// Another ledger's.
+    /// The directory belongs to another ledger.
     #[error("{path} belongs to ledger {found}, not {expected}; check the data directory and the founding file. \
          If the founding file was recreated before anything was written, run `munimentd init` again",
         path = path.display())]
     OtherLedger {
         /// The file.
         path: PathBuf,
-        /// The ledger it names.
+        /// The ledger in the file.
         found: LedgerId,
-        /// The ledger that was asked for.
+        /// The expected ledger.
         expected: LedgerId,
     },
-    /// Another node's.
+    /// The directory belongs to another node.
     #[error("{path} belongs to {found}, not {expected}; never run a node on another node's directory",
         path = path.display())]
     OtherNode {
         /// The file.
         path: PathBuf,
-        /// Bureau, node and incarnation that it names.
+        /// The bureau, node and incarnation in the file.
         found: String,
-        /// Those that were asked for.
+        /// The expected bureau, node and incarnation.
         expected: String,
     },
-    /// Neither it nor its copy can be read.
+    /// Neither the file nor its copy is readable.
     #[error("{path} and its copy are damaged; move both away, run `munimentd init`, and start the member", path = path.display())]
     Damaged {
         /// The file.
         path: PathBuf,
     },
-    /// Not readable as an identity.
+    /// The file cannot be read or decoded.
     #[error(transparent)]
     Storage(#[from] StorageError),
 }
@@ -110,7 +111,8 @@ impl Identity {
         self.node_id.0 == 0
     }
 
-    /// Reads the identity of a data directory, from its copy if it is damaged or lost; `None` if it has none yet.
+    /// Reads the identity of a data directory, from its copy if it is damaged or lost; `None` if it has none
+    /// yet.
     ///
     /// # Errors
     /// [`IdentityError::Format`] and [`IdentityError::Storage`].
@@ -119,7 +121,7 @@ impl Identity {
         let found = Self::load_from(disk, &path);
         let is_lost = match &found {
             Ok(found) => found.is_none(),
-            Err(IdentityError::Storage(error)) => error.is_of_content(),
+            Err(IdentityError::Storage(error)) => error.is_damage(),
             Err(_) => false,
         };
         if !is_lost {
@@ -132,7 +134,7 @@ impl Identity {
         }
     }
 
-    /// Reads a file of this form; `None` if there is none.
+    /// Reads an identity file; `None` if it does not exist.
     pub(crate) fn load_from(disk: &dyn Disk, path: &Path) -> Result<Option<Self>, IdentityError> {
         if !exists(disk, path)? {
             return Ok(None);
@@ -141,10 +143,10 @@ impl Identity {
         Self::decode(path, &bytes).map(Some)
     }
 
-    /// Insists that a data directory is this node's, or makes it so if it has no identity yet.
+    /// Checks that a data directory belongs to this node, or writes this identity if it has none yet.
     ///
     /// # Errors
-    /// [`IdentityError`] names what differs.
+    /// [`IdentityError`] says what differs.
     pub fn claim(&self, disk: &dyn Disk, data_dir: &Path) -> Result<(), IdentityError> {
         let path = data_dir.join(IDENTITY_FILE);
         let Some(found) = Self::load(disk, data_dir)? else {
@@ -158,12 +160,16 @@ impl Identity {
             });
         }
         if found != *self {
-            return Err(IdentityError::OtherNode { path, found: found.whose(), expected: self.whose() });
+            return Err(IdentityError::OtherNode {
+                path,
+                found: found.describe(),
+                expected: self.describe(),
+            });
         }
         Ok(())
     }
 
-    fn whose(&self) -> String {
+    fn describe(&self) -> String {
         if self.is_replica() {
             return "a read replica".to_owned();
         }
@@ -192,7 +198,7 @@ impl Identity {
         let Some((MAGIC, rest)) = bytes.split_first_chunk::<8>() else {
             return Err(damaged("not an identity file").into());
         };
-        // The version comes first: a later format may have another shape behind it.
+        // Check the version first: a later format may have a different layout.
         let version = rest.first_chunk().map(|version| u16::from_be_bytes(*version));
         match version {
             Some(FORMAT_VERSION) => {}

@@ -1,13 +1,15 @@
-//! Bringing this node's evidence files up to a later sync point.
+//! Brings this node's evidence files up to a peer's later recovery point.
 //!
-//! A member that was away needs what the others wrote meanwhile. To fetch their files and swap the directories is simple, and takes
-//! room for a second ledger and a check of all of it, however short the member was away. But evidence files only grow, and are
-//! the same on all members: so what lies beyond this node's own sync point is fetched, into `ledger.incoming` under the same
-//! names, and checked from there on as `fsck` does. The tree that this node holds, continued by what was fetched, must lead to the root
-//! that members signed: that proves both. A node that joins has an empty ledger, and nothing differs.
+//! A member that was away needs what the others wrote meanwhile. Fetching all files and swapping directories
+//! would need space for a second ledger and a full check, however short the absence. But evidence files only
+//! grow and are identical on all members. So only the bytes beyond the local recovery point are fetched, into
+//! `ledger.incoming` under the same names, and checked as `fsck` does. The local tree, extended by the
+//! fetched leaves, must lead to the root that the members signed, which proves both parts. A joining node
+//! does the same from an empty ledger.
 //!
-//! Then the bytes are put behind this node's own. `ledger.incoming/CURRENT` is written first: once it is durable, the next start finishes
-//! what a crash interrupts. Before that nothing has changed, and what was fetched is not fetched again.
+//! The bytes are then appended to the local files. `ledger.incoming/CURRENT` is written first: once it is
+//! durable, the next start finishes what a crash interrupts. Before that nothing has changed, and the next
+//! attempt reuses the fetched bytes.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -22,57 +24,58 @@ use crate::fsck::{LeafCheck, Report, check_beyond};
 use crate::identity::Identity;
 use crate::ledger::current::Current;
 use crate::ledger::cursor::Cursors;
-use crate::ledger::{WorldDumpRef, check_dump, directories};
+use crate::ledger::{StateDumpRef, check_dump, directories};
 use crate::manifest::{FileSource, Manifest, ManifestFile, RANGE_BYTES, ranges};
 use crate::overlay::Overlay;
 use crate::put_in_place::{INCOMING, Plan, put_in_place};
 use crate::replace::{exists, remove_dir, sync_dirs};
 
-/// The name below `ledger` of a file that was fetched, as an error of [`Incoming::finish`] has its path.
+/// Converts a path in an error of [`Incoming::finish`] to the file's name relative to `ledger`.
 #[must_use]
 pub fn fetched_name(data_dir: &Path, path: &Path) -> String {
     path.strip_prefix(data_dir.join(INCOMING)).unwrap_or(path).display().to_string()
 }
 
-/// A peer's files on their way into `ledger.incoming`.
+/// A transfer of a peer's files into `ledger.incoming`.
 #[derive(Debug)]
 pub struct Incoming {
     disk: Arc<dyn Disk>,
     identity: Identity,
     /// `ledger`.
-    own: PathBuf,
+    ledger_dir: PathBuf,
     /// `ledger.incoming`.
     dir: PathBuf,
     plan: Plan,
-    /// Where the world dump says that the sequences end, once it was read.
-    dumped_ends: OnceLock<Cursors>,
+    /// The ends of the segment sequences according to the state dump, once it has been read.
+    dump_cursors: OnceLock<Cursors>,
 }
 
-/// One file on its way.
+/// One file that is being fetched.
 #[derive(Debug)]
 pub struct IncomingFile {
     handle: FileHandle,
     path: PathBuf,
-    /// Bytes of the file before those that are fetched: this node has them.
+    /// The offset at which fetching starts. This node already has the bytes before it.
     start: u64,
-    /// Bytes of the file when all is here.
+    /// The length of the complete file.
     end: u64,
     offset: u64,
 }
 
-/// A peer's files, every byte of them checked, still beside this node's own.
+/// A peer's files, fully checked but not yet installed.
 #[derive(Debug)]
 pub struct Fetched(Incoming);
 
 impl Incoming {
-    /// Begins to take in what a peer's sync point has beyond this node's own. What an earlier attempt left is kept as far
-    /// as the manifest names it, be it that of a later point: files only grow.
+    /// Starts to fetch what a peer's recovery point has beyond the local one. Data from an earlier attempt is
+    /// kept if the manifest covers it, even if this manifest is newer, because files only grow.
     ///
-    /// `expected` is the tree size and the root that members signed: the peer is not believed.
+    /// `expected` is the tree size and root that the members signed: the peer is not trusted.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] if the manifest is of another ledger, size or root, ends before this node's files do, or has
-    /// no world dump of its own entry; [`StorageError::Full`] if the disk has no room for it; else what the disk answers.
+    /// [`StorageError::Refused`] if the manifest has another ledger, size or root, ends before the local
+    /// files, or has no state dump for its last entry. [`StorageError::Full`] if the files do not fit.
+    /// Otherwise a disk error.
     pub fn begin(
         data_dir: &DataDir,
         manifest: Manifest,
@@ -87,20 +90,20 @@ impl Incoming {
         }
         let point = &manifest.current.point;
         if point.dump.is_none_or(|dump| Some(dump.position) != point.position) {
-            // Behind the dump this node's own log would be needed, and it has none of these entries.
+            // Replay from an older dump would need entries that the local log does not have.
             return Err(StorageError::refused("the peer's files have no state dump for their last entry"));
         }
-        let (own, dir) = (data_dir.ledger_dir(), data_dir.path().join(INCOMING));
-        let held = Current::load(&*disk, &own)?.unwrap_or_else(|| Current::empty(&identity));
-        // What an earlier attempt fetched begins where this node's files ended then.
+        let (ledger_dir, dir) = (data_dir.ledger_dir(), data_dir.path().join(INCOMING));
+        let local = Current::load(&*disk, &ledger_dir)?.unwrap_or_else(|| Current::empty(&identity));
+        // An earlier attempt's data starts where the local files ended at that time.
         let base = match Plan::load(&*disk, &dir)?.map(|plan| plan.base) {
-            Some(earlier) if earlier.point.size <= held.point.size => earlier,
+            Some(earlier) if earlier.point.size <= local.point.size => earlier,
             earlier => {
                 if earlier.is_some() {
-                    // This node's own files are shorter now: what was fetched does not go behind them.
+                    // The local files are shorter now, so the fetched data does not continue them.
                     remove_dir(&*disk, &dir)?;
                 }
-                held
+                local
             }
         };
         if base.point.size > manifest.size() {
@@ -110,88 +113,97 @@ impl Incoming {
         }
         let plan = Plan { base, manifest };
         let files = plan.files();
-        let named =
+        let wanted =
             files.iter().map(|file| (file.name.clone(), file.bytes - plan.start(&file.name))).collect();
-        let kept = keep_named(&*disk, &dir, "", &named)?;
-        // The lengths are the peer's word: it must not fill the disk with them. What is put behind this node's own files is there
-        // twice for a moment.
-        let tails = named.iter().filter(|(name, _)| plan.start(name) > 0).map(|(_, bytes)| bytes);
-        let bytes = named.values().chain(tails).fold(0_u64, |sum, bytes| sum.saturating_add(*bytes));
-        data_dir.insist_on_room(bytes.saturating_sub(kept))?;
+        let kept = prune_files(&*disk, &dir, "", &wanted)?;
+        // The lengths come from the peer, which must not be able to fill the disk. Bytes that are appended to
+        // an existing file briefly exist twice.
+        let tails = wanted.iter().filter(|(name, _)| plan.start(name) > 0).map(|(_, bytes)| bytes);
+        let bytes = wanted.values().chain(tails).fold(0_u64, |sum, bytes| sum.saturating_add(*bytes));
+        data_dir.ensure_space(bytes.saturating_sub(kept))?;
         for name in directories() {
             let path = dir.join(name);
             disk.create_dir_all(&path).at("create", &path)?;
         }
         plan.store(&*disk, &dir)?;
-        Ok(Self { disk, identity, own, dir, plan, dumped_ends: OnceLock::new() })
+        Ok(Self { disk, identity, ledger_dir, dir, plan, dump_cursors: OnceLock::new() })
     }
 
-    /// The files of which something is to be fetched.
+    /// The files that have bytes to fetch.
     #[must_use]
     pub fn files(&self) -> Vec<ManifestFile> {
         self.plan.files()
     }
 
-    /// Bytes to fetch in all, what an earlier attempt fetched included.
+    /// The total bytes to fetch, including those from an earlier attempt.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         self.files().iter().map(|file| file.bytes - self.plan.start(&file.name)).sum()
     }
 
-    /// Begins one of [`Incoming::files`], or goes on with it: [`IncomingFile::offset`] says where.
+    /// Starts or resumes one of [`Incoming::files`], at [`IncomingFile::offset`].
     ///
     /// # Errors
-    /// What the disk answers.
+    /// If disk I/O fails.
     pub fn file(&self, expected: &ManifestFile) -> Result<IncomingFile, StorageError> {
         IncomingFile::resume(&*self.disk, &self.dir, expected, self.plan.start(&expected.name))
     }
 
-    /// The ledger's own bytes of the world dump, once that file is here. Others may still be on their way.
+    /// Returns the state in the state dump, once that file is fetched. Other files may still be incomplete.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if it is not the one that the manifest names: then all is fetched again. Else what the disk answers.
-    pub fn world(&self) -> Result<Vec<u8>, StorageError> {
-        let dump = check_dump(&self.joined(), &self.own, self.identity.ledger_id, self.dump());
-        let (ends, world) = self.given_up_if_corrupt(dump.map_err(|error| match error {
-            StorageError::Corrupt { offset, what, .. } => self.in_dump(offset, what),
+    /// [`StorageError::Corrupt`] if the dump does not match the manifest; all fetched data is then discarded.
+    /// Otherwise a disk error.
+    pub fn state(&self) -> Result<Vec<u8>, StorageError> {
+        let dump = check_dump(&self.joined(), &self.ledger_dir, self.identity.ledger_id, self.dump());
+        let (cursors, state) = self.discard_if_corrupt(dump.map_err(|error| match error {
+            StorageError::Corrupt { offset, what, .. } => self.dump_error(offset, what),
             other => other,
         }))?;
-        self.dumped_ends.get_or_init(|| ends);
-        Ok(world)
+        self.dump_cursors.get_or_init(|| cursors);
+        Ok(state)
     }
 
-    /// Checks every byte of what was taken in as `fsck` does, and that it continues this node's ledger up to the root that
-    /// members signed. `state` is what [`Incoming::world`] was restored to, by which the leaves are checked, or why it does not hold.
+    /// Checks all fetched bytes as `fsck` does, and that they extend the local ledger to the signed root.
+    /// `state` checks the leaves with the state restored from [`Incoming::state`], or says why that state is
+    /// invalid.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] names the first file that is not what it should be: then all is fetched again. Else what the
-    /// disk answers.
+    /// [`StorageError::Corrupt`] with the first invalid file; all fetched data is then discarded. Otherwise a
+    /// disk error.
     pub fn finish(self, state: Result<LeafCheck<'_>, String>) -> Result<Fetched, StorageError> {
-        if self.dumped_ends.get().is_none() {
-            self.world()?;
+        if self.dump_cursors.get().is_none() {
+            self.state()?;
         }
-        let checked = state.map_err(|reason| self.in_dump(0, reason)).and_then(|state| self.check(state));
-        self.given_up_if_corrupt(checked)?;
+        let checked = state.map_err(|reason| self.dump_error(0, reason)).and_then(|state| self.check(state));
+        self.discard_if_corrupt(checked)?;
         Ok(Fetched(self))
     }
 
     fn check(&self, leaf_check: LeafCheck<'_>) -> Result<(), StorageError> {
         let Plan { base, manifest: Manifest { current } } = &self.plan;
         let mut report = Report::default();
-        check_beyond(&self.joined(), &self.own, &self.identity, (base, current), leaf_check, &mut report)?;
+        check_beyond(
+            &self.joined(),
+            &self.ledger_dir,
+            &self.identity,
+            (base, current),
+            leaf_check,
+            &mut report,
+        )?;
         if let Some(finding) = report.findings.first() {
             let path = self.dir.join(&finding.file);
             return Err(StorageError::corrupt(&path, finding.offset, finding.what.as_str()));
         }
-        if self.dumped_ends.get() != Some(&current.cursors) {
+        if self.dump_cursors.get() != Some(&current.cursors) {
             return Err(
-                self.in_dump(0, "the state dump's end offsets do not match the recovery point".to_owned())
+                self.dump_error(0, "the state dump's end offsets do not match the recovery point".to_owned())
             );
         }
         Ok(())
     }
 
-    /// This node's files with the fetched bytes behind them.
+    /// A view of the local files with the fetched bytes appended.
     fn joined(&self) -> Overlay {
         let replaced = self.files().into_iter().map(|file| {
             let start = self.plan.start(&file.name);
@@ -199,23 +211,23 @@ impl Incoming {
         });
         Overlay {
             disk: Arc::clone(&self.disk),
-            dir: self.own.clone(),
+            dir: self.ledger_dir.clone(),
             replacements: self.dir.clone(),
             replaced: replaced.collect(),
         }
     }
 
-    fn dump(&self) -> &WorldDumpRef {
+    fn dump(&self) -> &StateDumpRef {
         self.plan.manifest.current.point.dump.as_ref().expect("`begin` insists on a world dump")
     }
 
-    /// Damage of the world dump, which lies beside this node's own files until it is installed.
-    fn in_dump(&self, offset: u64, what: String) -> StorageError {
+    /// An error for damage in the fetched state dump, which is in `ledger.incoming` until it is installed.
+    fn dump_error(&self, offset: u64, what: String) -> StorageError {
         StorageError::corrupt(&self.dump().path(&self.dir), offset, what)
     }
 
-    /// Removes all that was fetched if some of it is wrong: the next attempt would go on with it.
-    fn given_up_if_corrupt<T>(&self, checked: Result<T, StorageError>) -> Result<T, StorageError> {
+    /// Removes all fetched data if some is corrupt, so that the next attempt does not reuse it.
+    fn discard_if_corrupt<T>(&self, checked: Result<T, StorageError>) -> Result<T, StorageError> {
         if let Err(StorageError::Corrupt { .. }) = checked {
             remove_dir(&*self.disk, &self.dir)?;
         }
@@ -224,7 +236,7 @@ impl Incoming {
 }
 
 impl IncomingFile {
-    /// Begins a file below `dir` that is fetched from `start` on.
+    /// Creates a file in `dir` for the bytes from `start` on.
     pub(crate) fn begin(
         disk: &dyn Disk,
         dir: &Path,
@@ -238,7 +250,7 @@ impl IncomingFile {
         Ok(Self { handle, path, start, end: expected.bytes, offset: start })
     }
 
-    /// Goes on with a file below `dir` behind the whole ranges that are there. Begins it if nothing is there.
+    /// Resumes a file in `dir` after its last complete range, or creates it.
     pub(crate) fn resume(
         disk: &dyn Disk,
         dir: &Path,
@@ -250,18 +262,18 @@ impl IncomingFile {
             return Self::begin(disk, dir, expected, start);
         }
         let handle = disk.open(&path).at("open", &path)?;
-        let (there, whole) = (handle.len().at("measure", &path)?, expected.bytes - start);
-        let kept = if there >= whole { whole } else { there - there % RANGE_BYTES };
+        let (present, total) = (handle.len().at("measure", &path)?, expected.bytes - start);
+        let kept = if present >= total { total } else { present - present % RANGE_BYTES };
         handle.set_len(kept).at("cut", &path)?;
         Ok(Self { handle, path, start, end: expected.bytes, offset: start + kept })
     }
 
-    /// Continues a file below `dir` in place, after all that it has. Its first `held` bytes must be there.
+    /// Continues a file in `dir` in place, at its end. It must already have `required` bytes.
     pub(crate) fn extend(
         disk: &dyn Disk,
         dir: &Path,
         expected: &ManifestFile,
-        held: u64,
+        required: u64,
     ) -> Result<Self, StorageError> {
         let path = dir.join(&expected.name);
         let mut file = match exists(disk, &path)? {
@@ -269,12 +281,12 @@ impl IncomingFile {
                 let handle = disk.open(&path).at("open", &path)?;
                 Self { handle, path, start: 0, end: expected.bytes, offset: 0 }
             }
-            false if held > 0 => return Err(StorageError::corrupt(&path, 0, "it is missing")),
+            false if required > 0 => return Err(StorageError::corrupt(&path, 0, "it is missing")),
             false => Self::begin(disk, dir, expected, 0)?,
         };
         file.offset = file.handle.len().at("measure", &file.path)?.min(file.end);
-        if file.offset < held {
-            let what = format!("it has {} bytes instead of {held}", file.offset);
+        if file.offset < required {
+            let what = format!("it has {} bytes instead of {required}", file.offset);
             return Err(StorageError::corrupt(&file.path, file.offset, what));
         }
         file.handle.set_len(file.offset).at("cut", &file.path)?;
@@ -293,15 +305,15 @@ impl IncomingFile {
         self.offset - self.start
     }
 
-    /// Offset and length of the ranges that are missing.
+    /// Offset and length of each missing range.
     pub fn missing(&self) -> impl Iterator<Item = (u64, u64)> + use<> {
         ranges(self.offset, self.end)
     }
 
-    /// Takes the next bytes of the file.
+    /// Writes the next bytes of the file.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if there are more than the manifest says; else what the disk answers.
+    /// [`StorageError::Corrupt`] if they exceed the length in the manifest, or a disk error.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), StorageError> {
         if self.offset.saturating_add(bytes.len() as u64) > self.end {
             let what = "it is longer than the manifest says";
@@ -312,10 +324,10 @@ impl IncomingFile {
         Ok(())
     }
 
-    /// Insists on the file's length, and makes its bytes durable.
+    /// Checks the file's length and makes its bytes durable.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if bytes are missing; else what the disk answers.
+    /// [`StorageError::Corrupt`] if bytes are missing, or a disk error.
     pub fn finish(self) -> Result<(), StorageError> {
         if self.offset != self.end {
             let what = format!("{} bytes are missing", self.end - self.offset);
@@ -326,23 +338,23 @@ impl IncomingFile {
 }
 
 impl Fetched {
-    /// What was fetched.
+    /// The manifest of the fetched files.
     #[must_use]
     pub const fn manifest(&self) -> &Manifest {
         &self.0.plan.manifest
     }
 
-    /// Puts the bytes behind this node's own. Checkpoints stay this node's own. Nobody else may write to the files; who reads them
-    /// may go on. Open the ledger again afterwards.
+    /// Appends the fetched bytes to the local files and keeps the local checkpoints. There must be no other
+    /// writer, but readers may continue. Reopen the ledger afterwards.
     ///
-    /// Durable on return; a crash leaves the old sync point or the new one.
+    /// Durable on return. A crash leaves the old recovery point or the new one.
     ///
     /// # Errors
-    /// What the disk answers.
+    /// If disk I/O fails.
     pub fn install(self, data_dir: &DataDir) -> Result<(), StorageError> {
-        let Incoming { disk, own, dir, plan, .. } = self.0;
+        let Incoming { disk, ledger_dir, dir, plan, .. } = self.0;
         let mut current = plan.manifest.current;
-        let held = Current::load(&*disk, &own)?.map(|current| current.lengths).unwrap_or_default();
+        let held = Current::load(&*disk, &ledger_dir)?.map(|current| current.lengths).unwrap_or_default();
         current.lengths.extend(held.into_iter().filter(|(file, _)| !file.is_common()));
         sync_dirs(&*disk, &dir)?;
         // From here on the next start finishes what a crash interrupts.
@@ -352,11 +364,10 @@ impl Fetched {
     }
 }
 
-/// Takes in what a peer's sync point has beyond this node's own: [`Incoming`] and [`Fetched`] in one go, for a source that
-/// answers at once.
+/// Runs [`Incoming`] and [`Fetched`] in one call, for a source that can be read synchronously.
 ///
 /// # Errors
-/// Theirs, and what the source answers. The old files are then untouched.
+/// Their errors, and those of the source. The old files are then untouched.
 pub fn install(
     data_dir: &DataDir,
     manifest: &Manifest,
@@ -365,22 +376,23 @@ pub fn install(
     leaf_check: LeafCheck<'_>,
 ) -> Result<(), StorageError> {
     let incoming = Incoming::begin(data_dir, manifest.clone(), expected)?;
-    for about in incoming.files() {
-        let mut file = incoming.file(&about)?;
+    for entry in incoming.files() {
+        let mut file = incoming.file(&entry)?;
         for (offset, length) in file.missing() {
-            file.write(&source.read(&about.name, offset, length)?)?;
+            file.write(&source.read(&entry.name, offset, length)?)?;
         }
         file.finish()?;
     }
     incoming.finish(Ok(leaf_check))?.install(data_dir)
 }
 
-/// Removes the files below `dir` that are not named, or longer than named; answers the bytes of the others.
-fn keep_named(
+/// Removes the files below `dir` that are not in `wanted` or are longer than it says. Returns the total
+/// length of the others.
+fn prune_files(
     disk: &dyn Disk,
     dir: &Path,
     below: &str,
-    named: &BTreeMap<String, u64>,
+    wanted: &BTreeMap<String, u64>,
 ) -> Result<u64, StorageError> {
     let path = dir.join(below);
     let entries = match disk.list(&path) {
@@ -391,12 +403,12 @@ fn keep_named(
     for entry in entries {
         let name = if below.is_empty() { entry.name } else { format!("{below}/{}", entry.name) };
         if entry.is_dir {
-            kept += keep_named(disk, dir, &name, named)?;
+            kept += prune_files(disk, dir, &name, wanted)?;
             continue;
         }
         let path = dir.join(&name);
         let length = disk.open(&path).and_then(|file| file.len()).at("measure", &path)?;
-        if named.get(&name).is_some_and(|bytes| length <= *bytes) {
+        if wanted.get(&name).is_some_and(|bytes| length <= *bytes) {
             kept += length;
         } else {
             disk.remove_file(&path).at("remove", &path)?;
@@ -411,12 +423,12 @@ mod tests {
     use crate::FileDisk;
 
     #[test]
-    fn a_file_goes_on_behind_its_whole_ranges_and_ends_only_when_it_is_whole() {
+    fn a_file_resumes_after_its_complete_ranges_and_finishes_only_when_complete() {
         const START: u64 = 100;
         let root = tempfile::tempdir().expect("a temporary directory");
-        let about =
+        let entry =
             ManifestFile { name: "records/6m/00000000".to_owned(), bytes: START + 2 * RANGE_BYTES + 77 };
-        let open = || IncomingFile::resume(&FileDisk, root.path(), &about, START).expect("the disk is well");
+        let open = || IncomingFile::resume(&FileDisk, root.path(), &entry, START).expect("the disk is well");
         let bytes = |length: u64| vec![7; usize::try_from(length).expect("small")];
         let mut first = open();
         assert_eq!(first.offset(), START);

@@ -1,10 +1,12 @@
-//! Muniment's bytes on disk.
+//! Muniment's on-disk storage.
 //!
-//! Owns: the disk trait and the production disk, segment files, the Raft log, the evidence files, sync points, world
-//! dumps, the node's identity, the check of all of these (`fsck`), and the copy of them to another node, and their repair.
+//! Owns: the disk trait and the production disk, segment files, the Raft log, the evidence files, recovery
+//! points, state dumps and the node's identity. It also checks these (`fsck`), copies them to another node
+//! and repairs them.
 //!
-//! Promises: what a sync answered for survives any crash; damage is an error with file and offset, never cut, never
-//! served; the first failed write or flush is for ever; evidence files of equal ledgers are equal byte by byte.
+//! Guarantees: data survives any crash once its flush has returned. Damage is an error with file and offset,
+//! and is never truncated or served. The first failed write or flush is permanent. Equal ledgers have
+//! byte-identical evidence files.
 //!
 //! Must never: know Raft's protocol, the network, a clock, or what a record means.
 
@@ -12,6 +14,7 @@ mod aborts;
 mod damaged;
 mod data_dir;
 pub mod disk;
+mod duplicated;
 mod error;
 mod file_disk;
 mod frame;
@@ -30,15 +33,14 @@ mod replace;
 mod segment;
 mod side_files;
 pub mod snapshot_dir;
-mod twice;
 mod unused;
 
 pub use aborts::Aborts;
-pub use data_dir::{DataDir, OpenError, RESERVE_BYTES, insist_on_room};
+pub use data_dir::{DataDir, OpenError, RESERVE_BYTES, ensure_space};
 pub use error::{Health, StorageError};
 pub use file_disk::FileDisk;
 pub use identity::Identity;
-pub use log_end::{insist_on_log_end, insist_on_log_start};
+pub use log_end::{check_log_end, check_log_start};
 pub use read_only_disk::ReadOnlyDisk;
 pub use segment::{FORMAT_VERSION, SEGMENT_BYTES};
 pub use side_files::SideFile;

@@ -1,27 +1,27 @@
-//! Whether the Raft log and the evidence files still reach each other.
+//! Checks that there is no gap between the Raft log and the evidence files.
 
 use std::path::Path;
 
 use muniment_core::LogIndex;
 
 use crate::disk::Disk;
+use crate::duplicated::copy_of;
 use crate::error::StorageError;
+use crate::ledger::check_no_evidence;
 use crate::ledger::current::{CURRENT_FILE, Current};
-use crate::ledger::derived_point::DERIVED_FILE;
-use crate::ledger::insist_on_current;
+use crate::ledger::snapshots::DERIVED_FILE;
 use crate::put_in_place::INCOMING;
 use crate::raft_log::Recovered;
 use crate::replace::exists;
-use crate::twice::copy_of;
 
-/// Insists that the evidence files in `ledger_dir` reach to where the log begins, behind entry `purged`.
+/// Checks that the evidence files in `ledger_dir` reach the start of the log, which is after entry `purged`.
 ///
-/// A log is purged only up to where the evidence files are durable. So they are lost, older, or another node's, if there is a gap. That is told
-/// before anything is cut back to them.
+/// The log is purged only as far as the evidence files are durable. A gap thus means that they are lost,
+/// outdated or another node's. This must be detected before anything is truncated to match them.
 ///
 /// # Errors
-/// [`StorageError::Corrupt`] of `CURRENT`; else what the disk answers. A sync point that can't be read says nothing.
-pub fn insist_on_log_start(
+/// [`StorageError::Corrupt`] for `CURRENT`, or a disk error. An unreadable recovery point is ignored.
+pub fn check_log_start(
     disk: &dyn Disk,
     ledger_dir: &Path,
     purged: Option<LogIndex>,
@@ -32,7 +32,7 @@ pub fn insist_on_log_start(
         current => current?,
     };
     let synced = applied(current.as_ref());
-    // What was fetched from others is put in place by the next start.
+    // The next start installs a fetched snapshot, which closes the gap.
     let incoming = ledger_dir.with_file_name(INCOMING).join(CURRENT_FILE);
     if synced < purged && !exists(disk, &incoming)? {
         let what = format!(
@@ -42,18 +42,19 @@ pub fn insist_on_log_start(
         );
         return Err(StorageError::corrupt(&path, 0, what));
     }
-    if current.is_none() { insist_on_current(disk, ledger_dir) } else { Ok(()) }
+    if current.is_none() { check_no_evidence(disk, ledger_dir) } else { Ok(()) }
 }
 
-/// Insists that the log ends behind all entries of which the evidence files in `ledger_dir` have the outcome.
+/// Checks that the log reaches the last entry that was applied to the evidence files in `ledger_dir`.
 ///
-/// Where a log's last bytes were lost, what is left of it is whole: nothing in the log shows that there was more. But the log was durable
-/// before each sync point, so it is too short if it ends before the newest one. Only files that came from other members reach further, up to a
-/// derived point.
+/// A log that lost its last bytes still looks valid. But the log is flushed before each recovery point, so it
+/// is too short if it ends before the newest one. Only files installed from other members may be ahead of the
+/// log, up to a certified snapshot.
 ///
 /// # Errors
-/// [`StorageError::Corrupt`] with the place where the log ends; else what the disk answers. A sync point that can't be read says nothing.
-pub fn insist_on_log_end(disk: &dyn Disk, ledger_dir: &Path, log: &Recovered) -> Result<(), StorageError> {
+/// [`StorageError::Corrupt`] with the position of the log's end, or a disk error. An unreadable recovery
+/// point is ignored.
+pub fn check_log_end(disk: &dyn Disk, ledger_dir: &Path, log: &Recovered) -> Result<(), StorageError> {
     let applied = |name| match load(disk, &ledger_dir.join(name)) {
         Err(StorageError::Corrupt { .. }) => Ok(None),
         point => point.map(|point| applied(point.as_ref())),
@@ -70,7 +71,7 @@ pub fn insist_on_log_end(disk: &dyn Disk, ledger_dir: &Path, log: &Recovered) ->
     Err(StorageError::corrupt(&log.tail, log.tail_offset, what))
 }
 
-/// Reads a sync point, or its copy: a start puts that in its place.
+/// Reads a recovery point or, if it is missing, its copy, which a start would restore.
 fn load(disk: &dyn Disk, path: &Path) -> Result<Option<Current>, StorageError> {
     match Current::load_from(disk, path) {
         Ok(None) => Current::load_from(disk, &copy_of(path)),
@@ -78,7 +79,7 @@ fn load(disk: &dyn Disk, path: &Path) -> Result<Option<Current>, StorageError> {
     }
 }
 
-/// The last entry of which the outcome is there.
+/// The last entry that a recovery point covers.
 fn applied(current: Option<&Current>) -> Option<LogIndex> {
     current?.point.position.map(|position| position.log_index)
 }

@@ -1,7 +1,8 @@
-//! What another node needs to take over a sync point: its files and their lengths. No digests: they would be the peer's word, and cost
-//! it a look at every byte that it has.
+//! Manifests: the files and lengths that another node needs to install a recovery point. There are no file
+//! digests, which would be only the peer's claim and would require it to read all its data.
 //!
-//! A manifest is not believed: [`crate::install::install`] holds the files against a root that q members signed.
+//! A manifest is not trusted: [`crate::install::install`] checks the files against a root that q members
+//! signed.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -11,15 +12,15 @@ use muniment_core::{Hash, LeafIndex, TreeSize};
 use crate::disk::Disk;
 use crate::error::{At, StorageError};
 use crate::ledger::current::{CURRENT_FILE, Current};
-use crate::ledger::derived_point::DERIVED_FILE;
+use crate::ledger::snapshots::DERIVED_FILE;
 use crate::ledger::{EntryPosition, LedgerFile, check_dump};
 
-/// Bytes asked for at a time, at most.
+/// The most bytes in one request.
 ///
-/// One takes 2 s over 1 Mbit/s, which is well within the time that an answer may take.
+/// A range takes 2 s at 1 Mbit/s, which is well within the request timeout.
 pub const RANGE_BYTES: u64 = 256 * 1024;
 
-/// The evidence files of a sync point, and its world dump.
+/// The evidence files and the state dump of a recovery point.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Manifest {
     pub(crate) current: Current,
@@ -30,16 +31,16 @@ pub struct Manifest {
 pub struct ManifestFile {
     /// Path below `ledger/`.
     pub name: String,
-    /// Bytes; the file itself may be longer by now.
+    /// The length at the recovery point. The file may have grown since.
     pub bytes: u64,
 }
 
 /// Where files come from: a peer, or a directory.
 pub trait FileSource {
-    /// Reads `length` bytes at `offset` of a file that the manifest names.
+    /// Reads `length` bytes at `offset` of a file in the manifest.
     ///
     /// # Errors
-    /// What went wrong; the whole fetch then fails, and may be tried again with a newer manifest.
+    /// Any error fails the whole fetch, which may be retried with a newer manifest.
     fn read(&self, name: &str, offset: u64, length: u64) -> Result<Vec<u8>, StorageError>;
 }
 
@@ -51,20 +52,20 @@ pub struct DirectorySource {
 }
 
 impl Manifest {
-    /// Describes the newest sync point of a ledger directory; may run beside its writer. Checkpoints are each node's
-    /// own and left out.
+    /// Describes the newest recovery point of a ledger directory, while its writer may be running.
+    /// Checkpoints are local to each node and are omitted.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] before the first sync point; else what the disk answers.
+    /// [`StorageError::Refused`] before the first recovery point, or a disk error.
     pub fn describe(disk: &dyn Disk, ledger_dir: &Path) -> Result<Self, StorageError> {
         Self::describe_point(disk, ledger_dir, CURRENT_FILE)
     }
 
-    /// As [`Manifest::describe`], of the newest derived point whose leaf is in the ledger.
+    /// As [`Manifest::describe`], for the newest certified snapshot.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] before there is one; else what the disk answers.
-    pub fn describe_derived(disk: &dyn Disk, ledger_dir: &Path) -> Result<Self, StorageError> {
+    /// [`StorageError::Refused`] if there is none yet, or a disk error.
+    pub fn describe_snapshot(disk: &dyn Disk, ledger_dir: &Path) -> Result<Self, StorageError> {
         Self::describe_point(disk, ledger_dir, DERIVED_FILE)
     }
 
@@ -76,52 +77,52 @@ impl Manifest {
         Ok(Self { current })
     }
 
-    /// Leaves of the sync point.
+    /// The tree size.
     #[must_use]
     pub const fn size(&self) -> TreeSize {
         self.current.point.size
     }
 
-    /// Root that it claims.
+    /// The claimed root.
     #[must_use]
     pub const fn root(&self) -> Hash {
         self.current.point.root
     }
 
-    /// The derived leaf that stands for the point, if it has one.
+    /// The derived leaf that certifies the snapshot, if there is one.
     #[must_use]
     pub const fn leaf(&self) -> Option<LeafIndex> {
         self.current.point.leaf
     }
 
-    /// The entry that it follows.
+    /// The last entry applied.
     #[must_use]
     pub const fn position(&self) -> Option<EntryPosition> {
         self.current.point.position
     }
 
-    /// As it was given with the sync point.
+    /// The Raft layer's opaque data, as given when the recovery point was prepared.
     #[must_use]
     pub fn membership(&self) -> &[u8] {
         &self.current.point.membership
     }
 
-    /// The world dump of its state, as [`Manifest::files`] names it.
+    /// The state dump's name in [`Manifest::files`].
     #[must_use]
     pub fn dump_name(&self) -> Option<String> {
         self.current.point.dump.map(|dump| format!("world/{}", dump.file_name()))
     }
 
-    /// Reads the world dump of this node's own point as a whole.
+    /// Verifies the whole state dump of a manifest that describes this node's files.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if it is not what was dumped; else what the disk answers.
+    /// [`StorageError::Corrupt`] if the dump is damaged, or a disk error.
     pub fn check_dump(&self, disk: &dyn Disk, ledger_dir: &Path) -> Result<(), StorageError> {
         let Current { ledger_id, point, .. } = &self.current;
         point.dump.as_ref().map_or(Ok(()), |dump| check_dump(disk, ledger_dir, *ledger_id, dump).map(drop))
     }
 
-    /// Its files, each up to where it ends at the point.
+    /// The files, with their lengths at the recovery point.
     #[must_use]
     pub fn files(&self) -> Vec<ManifestFile> {
         let evidence = self.current.lengths.iter();
@@ -131,16 +132,16 @@ impl Manifest {
         evidence.chain(dump).collect()
     }
 
-    /// Bytes for a peer: those of `CURRENT`.
+    /// Encodes the manifest for a peer, in the format of `CURRENT`.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         self.current.encode()
     }
 
-    /// Reads what a peer sent.
+    /// Decodes a peer's manifest.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] if it is no manifest.
+    /// [`StorageError::Refused`] if the bytes are not a valid manifest.
     pub fn decode(bytes: &[u8]) -> Result<Self, StorageError> {
         let refused = |what: String| StorageError::refused(format!("the peer's manifest: {what}"));
         let current = Current::decode(Path::new(CURRENT_FILE), bytes);
@@ -161,7 +162,7 @@ impl DirectorySource {
 }
 
 impl FileSource for DirectorySource {
-    /// Only evidence files that are the same on all nodes, and world dumps; one range at a time.
+    /// Serves only state dumps and files that are identical on all nodes, at most one range per call.
     fn read(&self, name: &str, offset: u64, length: u64) -> Result<Vec<u8>, StorageError> {
         let is_dump = name.strip_prefix("world/").is_some_and(|dump| {
             dump.len() == 33 && dump.bytes().all(|byte| byte == b'-' || byte.is_ascii_hexdigit())

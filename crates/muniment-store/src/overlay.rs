@@ -1,5 +1,5 @@
-//! A ledger directory as it would be with some of its files replaced, or continued: what a repair or catching up would lead to,
-//! before anything is changed.
+//! A view of a ledger directory with some files replaced or extended. It previews a repair or a snapshot
+//! installation before anything is changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -8,24 +8,24 @@ use std::sync::Arc;
 
 use crate::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
 
-/// Shows replacements in the place of the files that they are for. For reading: whatever would change a file goes to the
-/// disk below as it is.
+/// A disk that shows replacement files instead of the originals. It is meant for reading: changes pass
+/// through to the underlying disk unaltered.
 #[derive(Debug)]
 pub(crate) struct Overlay {
     pub(crate) disk: Arc<dyn Disk>,
-    /// The directory that is looked at.
+    /// The directory that is overlaid.
     pub(crate) dir: PathBuf,
-    /// Where the replacements lie, by the same names.
+    /// The directory of the replacements, which have the same relative paths.
     pub(crate) replacements: PathBuf,
-    /// Which files are replaced, from which byte on: paths below the directory.
+    /// The relative path of each replaced file, and the offset at which its replacement starts.
     pub(crate) replaced: BTreeMap<PathBuf, u64>,
 }
 
-/// The beginning of one file, and behind it another.
+/// The start of one file followed by another file.
 #[derive(Debug)]
 struct Joined {
     first: FileHandle,
-    /// Bytes of the first that count.
+    /// The number of bytes taken from `first`.
     start: u64,
     rest: FileHandle,
 }
@@ -46,28 +46,28 @@ impl DiskFile for Joined {
     }
 
     fn write_at(&self, _: &[u8], _: u64) -> io::Result<()> {
-        Err(for_reading())
+        Err(read_only_error())
     }
 
     fn allocate(&self, _: u64) -> io::Result<()> {
-        Err(for_reading())
+        Err(read_only_error())
     }
 
     fn set_len(&self, _: u64) -> io::Result<()> {
-        Err(for_reading())
+        Err(read_only_error())
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        Err(for_reading())
+        Err(read_only_error())
     }
 }
 
-fn for_reading() -> io::Error {
+fn read_only_error() -> io::Error {
     io::Error::other("two files that are read as one can't be written")
 }
 
 impl Overlay {
-    /// What is replaced of a file: by what, and from which byte on.
+    /// A file's replacement, and the offset at which it starts.
     fn replacement(&self, path: &Path) -> Option<(PathBuf, u64)> {
         let name = path.strip_prefix(&self.dir).ok()?;
         self.replaced.get(name).map(|start| (self.replacements.join(name), *start))
@@ -106,7 +106,7 @@ impl Disk for Overlay {
         self.disk.create_dir_all(path)
     }
 
-    /// Also names replacements of files that are gone.
+    /// Also lists replacements of missing files.
     fn list(&self, path: &Path) -> io::Result<Vec<DirEntry>> {
         let mut entries: BTreeSet<DirEntry> = match self.disk.list(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => BTreeSet::new(),

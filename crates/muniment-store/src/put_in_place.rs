@@ -1,4 +1,5 @@
-//! Putting fetched bytes behind this node's own evidence files, also after a crash; and what a crash leaves of a repair's.
+//! Appends fetched bytes to the local evidence files, also after a crash. Also cleans up after an interrupted
+//! repair.
 
 use std::path::Path;
 
@@ -7,31 +8,32 @@ use muniment_core::reader::Reader;
 
 use crate::damaged::{PLACING, REPAIR};
 use crate::disk::Disk;
+use crate::duplicated::remove_both;
 use crate::error::{At, StorageError};
 use crate::ledger::current::{CURRENT_FILE, Current, write_block};
-use crate::ledger::derived_point::{DERIVED_FILE, DERIVING_FILE};
+use crate::ledger::snapshots::{DERIVED_FILE, DERIVING_FILE};
 use crate::ledger::{LedgerFile, list};
 use crate::manifest::{Manifest, ManifestFile, ranges};
 use crate::replace::{exists, read_file, remove_dir, replace_file, sync_dirs};
-use crate::twice::remove_both;
 
-/// Where files are fetched to.
+/// The directory into which a snapshot's files are fetched.
 pub(crate) const INCOMING: &str = "ledger.incoming";
-/// What is fetched and where it begins, beside the files: they count until this node has come so far by itself.
+/// The file with the `Plan` of a fetch. The fetched files are kept until this node reaches that size by
+/// itself.
 const MANIFEST_FILE: &str = "MANIFEST";
 /// The evidence files in use.
 const LEDGER: &str = "ledger";
 
-/// From where to where.
+/// The start and the target of a fetch.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
-    /// A sync point of this node. Its files reach at least as far.
+    /// A recovery point of this node. The local files are at least this long.
     pub(crate) base: Current,
     pub(crate) manifest: Manifest,
 }
 
 impl Plan {
-    /// Writes it down: the base as a block, then the manifest.
+    /// Stores the plan: the length-prefixed base, then the manifest.
     pub(crate) fn store(&self, disk: &dyn Disk, incoming: &Path) -> Result<(), StorageError> {
         let mut bytes = Vec::new();
         write_block(&mut bytes, &self.base.encode());
@@ -52,12 +54,12 @@ impl Plan {
         Ok(Some(Self { base, manifest: Manifest::decode(manifest)? }))
     }
 
-    /// Bytes of a file that this node has.
+    /// The length of a file in `base`, which is where fetching starts.
     pub(crate) fn start(&self, name: &str) -> u64 {
         LedgerFile::parse(name).and_then(|file| self.base.lengths.get(&file).copied()).unwrap_or(0)
     }
 
-    /// The files of which something is to be fetched.
+    /// The files that have bytes to fetch.
     pub(crate) fn files(&self) -> Vec<ManifestFile> {
         let mut files = self.manifest.files();
         files.retain(|file| self.start(&file.name) < file.bytes);
@@ -65,7 +67,8 @@ impl Plan {
     }
 }
 
-/// Puts what `ledger.incoming` holds into `ledger`, whose `CURRENT` comes last. Done again after a crash it comes to the same.
+/// Moves the data in `ledger.incoming` into `ledger`, and replaces `CURRENT` last. It can be repeated after a
+/// crash.
 pub(crate) fn put_in_place(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
     let (ledger, incoming) = (data_dir.join(LEDGER), data_dir.join(INCOMING));
     let (Some(plan), Some(current)) = (Plan::load(disk, &incoming)?, Current::load(disk, &incoming)?) else {
@@ -77,7 +80,7 @@ pub(crate) fn put_in_place(disk: &dyn Disk, data_dir: &Path) -> Result<(), Stora
         let parent = path.parent().unwrap_or(&ledger);
         disk.create_dir_all(parent).at("create", parent)?;
     }
-    // A file that is moved into a directory which a crash then takes back is gone.
+    // Flush the directories first: a file moved into a directory that a crash then undoes would be lost.
     sync_dirs(disk, &ledger)?;
     disk.sync_dir(data_dir).at("flush directory", data_dir)?;
     for ManifestFile { name, .. } in files {
@@ -88,19 +91,20 @@ pub(crate) fn put_in_place(disk: &dyn Disk, data_dir: &Path) -> Result<(), Stora
             disk.rename(&fetched, &path).at("put in place", &path)?;
         }
     }
-    // Members signed for it, and this node's log goes on from here: it is its derived point, too, and no older one is awaited.
+    // The members signed this point and the local log continues from it. So it becomes the certified
+    // snapshot, and any pending one is obsolete.
     current.clone().common().store_as(disk, &ledger.join(DERIVED_FILE))?;
     remove_both(disk, &ledger.join(DERIVING_FILE))?;
     sync_dirs(disk, &ledger)?;
     current.store(disk, &ledger)?;
-    // A directory goes name by name. First the one that says that there is something to finish.
+    // Removing a directory is not atomic, so first remove the file that marks an unfinished installation.
     let finished = incoming.join(CURRENT_FILE);
     disk.remove_file(&finished).at("remove", &finished)?;
     disk.sync_dir(&incoming).at("flush directory", &incoming)?;
     remove_dir(disk, &incoming)
 }
 
-/// Writes the bytes of a file behind the first `start` of another.
+/// Writes the content of `from` at offset `start` of `to`.
 fn append(disk: &dyn Disk, from: &Path, to: &Path, start: u64) -> Result<(), StorageError> {
     let source = disk.open(from).at("open", from)?;
     let target = disk.open(to).at("open", to)?;
@@ -112,32 +116,33 @@ fn append(disk: &dyn Disk, from: &Path, to: &Path, start: u64) -> Result<(), Sto
     target.sync_data().at("flush", to)
 }
 
-/// Finishes what a crash interrupted in [`put_in_place`]. What is still being fetched stays, if this node has not come so far by
-/// itself.
+/// Finishes a [`put_in_place`] that a crash interrupted. Keeps a partial fetch, unless this node has reached
+/// its size by itself.
 pub(crate) fn recover(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
     let (ledger, incoming) = (data_dir.join(LEDGER), data_dir.join(INCOMING));
     if exists(disk, &incoming.join(CURRENT_FILE))? {
         return put_in_place(disk, data_dir);
     }
-    // One that can't be read is of another build, or a crash kept a part of it.
+    // An unreadable plan comes from another build, or a crash left only part of it.
     if let Ok(Some(plan)) = Plan::load(disk, &incoming) {
-        let held = match Current::load(disk, &ledger) {
-            // Another file may take its place.
-            Err(error) if error.is_of_content() => None,
-            held => held?,
+        let local = match Current::load(disk, &ledger) {
+            // A damaged `CURRENT` is not fatal here, because another file may replace it.
+            Err(error) if error.is_damage() => None,
+            local => local?,
         };
-        let held = held.map_or(TreeSize(0), |current| current.point.size);
-        if held < plan.manifest.size() {
+        let local = local.map_or(TreeSize(0), |current| current.point.size);
+        if local < plan.manifest.size() {
             return Ok(());
         }
     }
     remove_dir(disk, &incoming)
 }
 
-/// Clears up after a repair that ended while it put its checked copies in place.
+/// Cleans up after a repair that was interrupted while it moved its checked copies into place.
 ///
-/// Where a damaged file was moved aside and its copy is not there yet, another repair is sure to come, and gets the copies back: they may have
-/// bytes that no other member has whole. Otherwise none may come that would remove them, and what is still damaged is fetched again.
+/// If a damaged file was moved aside and its copy is not in place yet, another repair must follow. It gets
+/// the copies back, because they may have bytes that are intact on no other member. Otherwise no repair may
+/// follow to remove them, so they are removed now, and any file that is still damaged is fetched again.
 pub(crate) fn clear_placing(disk: &dyn Disk, data_dir: &Path) -> Result<(), StorageError> {
     let (placing, ledger, repair) = (data_dir.join(PLACING), data_dir.join(LEDGER), data_dir.join(REPAIR));
     for file in list(disk, &placing)?.into_keys() {

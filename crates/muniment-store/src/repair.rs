@@ -1,13 +1,13 @@
-//! Repairing damaged evidence files from a peer.
+//! Repairs damaged evidence files from a peer.
 //!
-//! Of each damaged file a copy is fetched into `ledger.repair`, and checked as it would be in its place: every leaf against
-//! its record, every hash against its children, the root against the sync point's. Only then is a damaged file moved
-//! aside and its copy put in its place. The peer is trusted with nothing: a copy that does not lead to this node's own
-//! root is a finding like any other.
+//! A copy of each damaged file is fetched into `ledger.repair` and checked as if it were in place: every leaf
+//! against its record, every hash against its children, and the root against the recovery point's. Only then
+//! is the damaged file moved aside and replaced. The peer is not trusted: a copy that does not lead to this
+//! node's own root is a finding like any other.
 //!
-//! Where it is known which files are damaged, only what their copies change is checked: that takes no longer in a large
-//! ledger than in a small one. Where that does not tell what is wrong, all files are checked, before and after copies are
-//! fetched.
+//! If the damaged files are known, only the changes made by their copies are checked, so the time does not
+//! grow with the ledger. If that does not locate the damage, all files are checked, before and after fetching
+//! copies.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -17,52 +17,52 @@ use std::sync::Arc;
 use muniment_core::tree::{ProveError, TreeAt};
 use muniment_core::{Hash, Tree, TreeSize};
 
-use crate::damaged::{PLACING, REPAIR, move_aside, new_directory};
+use crate::damaged::{PLACING, REPAIR, move_aside, new_damage_dir};
 use crate::data_dir::DataDir;
 use crate::disk::Disk;
 use crate::error::{At, StorageError};
-use crate::fsck::{CopyCheck, Finding, LeafCheck, Report, check_ledger, counterpart, notes_of};
+use crate::fsck::{CopyCheck, Finding, LeafCheck, Report, check_ledger, counterpart, for_each_note};
 use crate::identity::Identity;
 use crate::install::IncomingFile;
 use crate::ledger::current::{CURRENT_FILE, Current};
-use crate::ledger::{LedgerFile, row_place};
+use crate::ledger::{LedgerFile, locate_row};
 use crate::manifest::{ManifestFile, ranges};
 use crate::overlay::Overlay;
 use crate::put_in_place::clear_placing;
 use crate::replace::{remove_dir, sync_dirs};
 
-/// A repair under way; nothing is changed yet.
+/// A repair in progress. The ledger's files are not changed yet.
 #[derive(Debug)]
 pub struct Repair {
     disk: Arc<dyn Disk>,
     identity: Identity,
     data_dir: PathBuf,
     current: Current,
-    /// Files that there is a copy of.
+    /// The files that have a copy.
     copied: BTreeSet<LedgerFile>,
-    /// What was found in this node's own files, for the record.
-    own: Vec<Finding>,
+    /// The damage found in the local files, to be recorded in `damaged/`.
+    local_findings: Vec<Finding>,
 }
 
-/// What a check led to.
+/// The result of checking a repair.
 #[derive(Debug)]
 pub enum Checked {
-    /// With the copies in place nothing of what was checked is damaged.
-    Sound(SoundRepair),
-    /// These places are damaged, in the node's own files or in copies.
+    /// With the copies in place, no damage was found.
+    Sound(VerifiedRepair),
+    /// These ranges are damaged, in local files or in copies.
     Damaged(Repair, Vec<Finding>),
 }
 
-/// A repair whose outcome was checked.
+/// A repair whose result has been checked.
 #[derive(Debug)]
-pub struct SoundRepair(Repair);
+pub struct VerifiedRepair(Repair);
 
 impl Repair {
-    /// Begins a repair up to the newest sync point. What an earlier attempt fetched is gone on with where it is needed. The
-    /// files must not be written to until it is over.
+    /// Starts a repair up to the newest recovery point. Data from an earlier attempt is reused where needed.
+    /// The files must not be written until the repair is over.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if `CURRENT` is damaged, which no peer has; else what the disk answers.
+    /// [`StorageError::Corrupt`] if `CURRENT` is damaged, which no peer has. Otherwise a disk error.
     pub fn begin(data_dir: &DataDir) -> Result<Self, StorageError> {
         let (disk, ledger_dir) = (data_dir.disk(), data_dir.ledger_dir());
         clear_placing(&*disk, data_dir.path())?;
@@ -75,22 +75,22 @@ impl Repair {
             data_dir: data_dir.path().to_owned(),
             current,
             copied: BTreeSet::new(),
-            own: Vec::new(),
+            local_findings: Vec::new(),
         })
     }
 
-    /// Leaves of the files that are repaired.
+    /// The tree size of the files under repair.
     #[must_use]
     pub const fn size(&self) -> TreeSize {
         self.current.point.size
     }
 
-    /// Checks what the copies change, as it would be with them in place. That is enough if no other files than those with
-    /// copies are damaged. If there are others, or a copy is wrong, the answer is [`Checked::Damaged`]; `known` is what the
-    /// copies were fetched for.
+    /// Checks only what the copies change, which suffices if no other file is damaged. Returns
+    /// [`Checked::Damaged`] if another file is damaged or a copy is wrong. `known` is the damage for which
+    /// the copies were fetched.
     ///
     /// # Errors
-    /// What the disk answers.
+    /// If disk I/O fails.
     pub fn check_copies(
         mut self,
         known: &[Finding],
@@ -103,34 +103,35 @@ impl Repair {
         for file in &self.copied {
             if let Some(bytes) = self.changed_bytes(*file)? {
                 changed.insert(*file);
-                check.changed(*file, bytes, &mut report)?;
+                check.check_changes(*file, bytes, &mut report)?;
             }
-            // What was found may have been another file's fault: then it is there still.
-            check.beside(*file, &mut report)?;
+            // The finding may have been caused by another file, in which case it still shows.
+            check.check_file(*file, &mut report)?;
         }
         if changed.is_empty() || !report.is_sound() {
             return Ok(Checked::Damaged(self, report.findings));
         }
         self.copied = changed;
-        self.own.extend_from_slice(known);
-        Ok(Checked::Sound(SoundRepair(self)))
+        self.local_findings.extend_from_slice(known);
+        Ok(Checked::Sound(VerifiedRepair(self)))
     }
 
-    /// From the first to the last byte in which a file's copy differs from it; `None` if they are the same.
+    /// The smallest range that covers all differences between a file and its copy; `None` if they are equal.
     fn changed_bytes(&self, file: LedgerFile) -> Result<Option<Range<u64>>, StorageError> {
         let end = self.current.lengths.get(&file).copied().unwrap_or(0);
         let path = file.path(&self.copies_dir());
         let copy = self.disk.open(&path).at("open", &path)?;
-        let own = self.disk.open(&file.path(&self.ledger_dir())).ok();
+        let local = self.disk.open(&file.path(&self.ledger_dir())).ok();
         let mut changed: Option<Range<u64>> = None;
         for (offset, length) in ranges(0, end) {
             let mut fetched = vec![0; usize::try_from(length).unwrap_or(0)];
-            let mut held = fetched.clone();
+            let mut local_bytes = fetched.clone();
             copy.read_at(&mut fetched, offset).at("read", &path)?;
-            // Where this node's own file can't be read, all of the copy is new.
-            let is_held = own.as_ref().is_some_and(|own| own.read_at(&mut held, offset).is_ok());
-            let differs = |(_, (new, old)): &(u64, (&u8, &u8))| !is_held || new != old;
-            let mut differing = (offset..).zip(fetched.iter().zip(&held)).filter(differs);
+            // Where the local file is unreadable, every byte of the copy counts as changed.
+            let is_readable =
+                local.as_ref().is_some_and(|local| local.read_at(&mut local_bytes, offset).is_ok());
+            let differs = |(_, (new, old)): &(u64, (&u8, &u8))| !is_readable || new != old;
+            let mut differing = (offset..).zip(fetched.iter().zip(&local_bytes)).filter(differs);
             if let Some((first, _)) = differing.next() {
                 let last = differing.last().map_or(first, |(last, _)| last);
                 changed = Some(changed.map_or(first, |changed| changed.start)..last + 1);
@@ -142,29 +143,29 @@ impl Repair {
     /// Checks every byte as it would be with the copies in place.
     ///
     /// # Errors
-    /// What the disk answers.
+    /// If disk I/O fails.
     pub fn check(mut self, leaf_check: LeafCheck<'_>) -> Result<Checked, StorageError> {
         let overlay = self.overlay();
         let mut report = check_ledger(&overlay, &overlay.dir, &self.identity, leaf_check)?;
-        // The next start gets over what is wrong with the files that this node alone has.
-        report.findings.retain(|found| found.is_of_common_file() || found.file == CURRENT_FILE);
+        // The next start recovers from damage in the files that are local to this node.
+        report.findings.retain(|found| found.is_in_common_file() || found.file == CURRENT_FILE);
         if report.is_sound() {
-            return Ok(Checked::Sound(SoundRepair(self)));
+            return Ok(Checked::Sound(VerifiedRepair(self)));
         }
-        let in_own = |finding: &&Finding| {
+        let is_local = |finding: &&Finding| {
             LedgerFile::parse(&finding.file).is_none_or(|file| !self.copied.contains(&file))
         };
-        let own: Vec<Finding> = report.findings.iter().filter(in_own).cloned().collect();
-        self.own.extend(own);
+        let local_findings: Vec<Finding> = report.findings.iter().filter(is_local).cloned().collect();
+        self.local_findings.extend(local_findings);
         Ok(Checked::Damaged(self, report.findings))
     }
 
-    /// The files to fetch where these places are known to be damaged: those that are named, and those that they are held
-    /// against, which may be at fault instead. Not those that there is a copy of. None at all if one of the places is in a
-    /// file that no peer has: then all files have to be checked.
+    /// The files to fetch for known damage: the reported files and their counterparts, which may be at fault
+    /// instead. Files that already have a copy are omitted. The result is empty if a finding is in a file
+    /// that no peer has; all files must then be checked.
     ///
     /// # Errors
-    /// [`StorageError::Full`] if there is no room for the copies.
+    /// [`StorageError::Full`] if there is no space for the copies.
     pub fn suspects(&self, known: &[Finding]) -> Result<Vec<ManifestFile>, StorageError> {
         let mut suspects = BTreeSet::new();
         for finding in known {
@@ -175,11 +176,11 @@ impl Repair {
         self.to_fetch(suspects.difference(&self.copied))
     }
 
-    /// The files to fetch so that `findings` are mended, up to the sync point.
+    /// The files to fetch to repair `findings`, up to the recovery point.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] for damage in a file that no peer has: `CURRENT`.
-    /// [`StorageError::Full`] if there is no room for the copies.
+    /// [`StorageError::Corrupt`] for damage in `CURRENT`, which no peer has. [`StorageError::Full`] if there
+    /// is no space for the copies.
     pub fn needed(&self, findings: &[Finding]) -> Result<Vec<ManifestFile>, StorageError> {
         let mut needed = BTreeSet::new();
         for finding in findings {
@@ -193,30 +194,30 @@ impl Repair {
         self.to_fetch(&needed)
     }
 
-    /// The file that a finding names, if peers have it.
+    /// The file of a finding, if peers have it.
     fn common_file(&self, finding: &Finding) -> Option<LedgerFile> {
         let file = LedgerFile::parse(&finding.file)?;
         (file.is_common() && self.current.lengths.contains_key(&file)).then_some(file)
     }
 
-    /// Files with their lengths at the sync point. There must be room for them.
+    /// Adds the lengths at the recovery point to files, and checks that there is space for them.
     fn to_fetch<'a>(
         &self,
         files: impl IntoIterator<Item = &'a LedgerFile>,
     ) -> Result<Vec<ManifestFile>, StorageError> {
-        let about = |file: &LedgerFile| {
+        let entry = |file: &LedgerFile| {
             self.current.lengths.get(file).map(|bytes| ManifestFile { name: file.relative(), bytes: *bytes })
         };
-        let files: Vec<ManifestFile> = files.into_iter().filter_map(about).collect();
+        let files: Vec<ManifestFile> = files.into_iter().filter_map(entry).collect();
         let bytes = files.iter().fold(0_u64, |bytes, file| bytes.saturating_add(file.bytes));
-        crate::data_dir::insist_on_room(&*self.disk, &self.data_dir, bytes)?;
+        crate::data_dir::ensure_space(&*self.disk, &self.data_dir, bytes)?;
         Ok(files)
     }
 
-    /// Removes the copies of this attempt, which do not hold: the next attempt would go on with them.
+    /// Removes this attempt's invalid copies, so that the next attempt does not reuse them.
     ///
     /// # Errors
-    /// What the disk answers.
+    /// If disk I/O fails.
     pub fn discard(self) -> Result<(), StorageError> {
         for file in &self.copied {
             let path = file.path(&self.copies_dir());
@@ -225,11 +226,13 @@ impl Repair {
         Ok(())
     }
 
-    /// Begins a copy, or goes on with one that an earlier attempt left, be it whole; a copy of this attempt was found damaged,
-    /// and is begun anew. It counts from now on: a file that is not fetched to its end is damaged.
+    /// Starts a copy, or resumes one from an earlier attempt, even a complete one. A copy that this attempt
+    /// already made was found damaged, and starts again. From now on checks use the copy, so an incomplete
+    /// one counts as damaged.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] if it is none of [`Repair::needed`] or [`Repair::suspects`]; else what the disk answers.
+    /// [`StorageError::Refused`] if the file is not from [`Repair::needed`] or [`Repair::suspects`], or a
+    /// disk error.
     pub fn copy(&mut self, expected: &ManifestFile) -> Result<IncomingFile, StorageError> {
         let file = LedgerFile::parse(&expected.name).filter(|file| file.is_common());
         let Some(file) = file.filter(|file| self.current.lengths.get(file) == Some(&expected.bytes)) else {
@@ -257,21 +260,21 @@ impl Repair {
     }
 }
 
-impl SoundRepair {
-    /// Leaves that were checked, and the root that they lead to.
+impl VerifiedRepair {
+    /// The checked tree size and its root.
     #[must_use]
     pub const fn tree_head(&self) -> (TreeSize, Hash) {
         (self.0.current.point.size, self.0.current.point.root)
     }
 
-    /// The newest checkpoint note of this node of at most the checked size, if it has one.
+    /// This node's newest checkpoint note of at most the checked size, if it has one.
     ///
     /// # Errors
-    /// What the disk answers.
+    /// If disk I/O fails.
     pub fn newest_note(&self) -> Result<Option<(TreeSize, Vec<u8>)>, StorageError> {
         let (size, _) = self.tree_head();
         let mut newest = None;
-        notes_of(&*self.0.disk, &self.0.ledger_dir(), &self.0.current, |at, note| {
+        for_each_note(&*self.0.disk, &self.0.ledger_dir(), &self.0.current, |at, note| {
             if at <= size && newest.as_ref().is_none_or(|(before, _)| *before <= at) {
                 newest = Some((at, note));
             }
@@ -282,7 +285,7 @@ impl SoundRepair {
     /// The root over the first `size` leaves, from the checked files.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] beyond the checked size; else what the disk answers.
+    /// [`StorageError::Refused`] beyond the checked size, or a disk error.
     pub fn root_at(&self, size: TreeSize) -> Result<Hash, StorageError> {
         let (checked, _) = self.tree_head();
         if size > checked {
@@ -293,7 +296,7 @@ impl SoundRepair {
         let overlay = self.0.overlay();
         let tree = TreeAt { suite: self.0.identity.suite, tree: Tree::Ledger, size };
         let node = |level: u8, index: u64| {
-            let (number, offset) = row_place(index, 32);
+            let (number, offset) = locate_row(index, 32);
             let path = LedgerFile::Tree(level, number).path(&overlay.dir);
             let mut hash = [0; 32];
             let file = overlay.open(&path).at("open", &path)?;
@@ -306,46 +309,46 @@ impl SoundRepair {
         })
     }
 
-    /// Moves the damaged files aside and puts their copies in their place; answers where the damaged ones are kept, or
-    /// `None` if nothing had to be replaced. Writer, views and jobs of the files must be gone; open the ledger again
-    /// afterwards.
+    /// Moves the damaged files aside and replaces them with their copies. Returns the directory of the
+    /// damaged files, or `None` if nothing was replaced. The ledger's writer, views and jobs must be gone;
+    /// reopen it afterwards.
     ///
-    /// Durable on return. A crash before leaves a damaged file, its copy, or none where it was: the next start finds
-    /// either of the others damaged and repairs it again.
+    /// Durable on return. An earlier crash leaves each path with the damaged file, its copy or no file.
+    /// Unless it has the copy, the next start finds the damage and repairs it again.
     ///
     /// # Errors
-    /// What the disk answers.
+    /// If disk I/O fails.
     pub fn put_in_place(self) -> Result<Option<PathBuf>, StorageError> {
-        let Repair { disk, data_dir, copied, own, .. } = &self.0;
+        let Repair { disk, data_dir, copied, local_findings, .. } = &self.0;
         let (ledger, fetched, copies) = (self.0.ledger_dir(), self.0.copies_dir(), data_dir.join(PLACING));
         if copied.is_empty() {
             remove_dir(&**disk, &fetched)?;
             return Ok(None);
         }
-        // The copies' bytes are durable since they were fetched; now their names are.
+        // The copies' bytes were flushed when they were fetched. Now flush their names.
         sync_dirs(&**disk, &fetched)?;
-        // By this name a start knows copies that no repair may come for.
+        // This name tells a start that no further repair may come to use or remove the copies.
         disk.rename(&fetched, &copies).at("rename", &fetched)?;
         disk.sync_dir(data_dir).at("flush directory", data_dir)?;
-        let found: String = own.iter().map(|finding| format!("{finding}\n")).collect();
-        let kept = new_directory(&**disk, data_dir, &found)?;
+        let found: String = local_findings.iter().map(|finding| format!("{finding}\n")).collect();
+        let damage_dir = new_damage_dir(&**disk, data_dir, &found)?;
         for file in copied {
             let damaged = file.path(&ledger);
-            move_aside(&**disk, &damaged, &kept, &file.relative())?;
+            move_aside(&**disk, &damaged, &damage_dir, &file.relative())?;
             let parent = damaged.parent().unwrap_or(&ledger);
             disk.create_dir_all(parent).at("create", parent)?;
             disk.rename(&file.path(&copies), &damaged).at("put in place", &damaged)?;
             disk.sync_dir(parent).at("flush directory", parent)?;
         }
-        // From here on the copies are the files, whatever happens.
-        sync_dirs(&**disk, &kept)?;
+        // After these flushes the replacement survives any crash.
+        sync_dirs(&**disk, &damage_dir)?;
         disk.sync_dir(data_dir).at("flush directory", data_dir)?;
         remove_dir(&**disk, &copies)?;
-        Ok(Some(kept))
+        Ok(Some(damage_dir))
     }
 }
 
-/// Reads a tree's hashes by a function.
+/// Adapts a function to `HashReader`.
 struct Nodes<F>(F);
 
 impl<F: Fn(u8, u64) -> Result<Hash, StorageError>> muniment_core::tree::HashReader for Nodes<F> {

@@ -1,27 +1,27 @@
-//! Small files and directories as a whole.
+//! Operations on whole small files and directories.
 
 use std::path::Path;
 
 use crate::disk::Disk;
 use crate::error::{At, StorageError};
 
-/// Puts `bytes` in the place of `path`. Durable when this returns; a crash before leaves the old file or the new one,
-/// and perhaps a `.tmp` beside it, which the next replacement empties.
+/// Atomically replaces `path` with `bytes`. Durable on return. An earlier crash leaves the old file or the
+/// new one, and perhaps a `.tmp` file, which the next replacement overwrites.
 pub(crate) fn replace_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), StorageError> {
     let temporary = path.with_extension("tmp");
     let file = disk.create(&temporary).at("create", &temporary)?;
     file.write_at(bytes, 0).at("write", &temporary)?;
-    // The content is durable before the name: a new name never shows an empty file.
+    // Flush the content before the rename, so that the name never refers to an empty file.
     file.sync_data().at("flush", &temporary)?;
     disk.rename(&temporary, path).at("replace", path)?;
     let dir = path.parent().unwrap_or_else(|| Path::new("."));
     disk.sync_dir(dir).at("flush directory", dir)
 }
 
-/// Bytes of a small file, at most: a `CURRENT` of 10^10 leaves has 8 MiB.
+/// The size limit of a small file, far above the size of a `CURRENT` of 10^10 leaves.
 const SMALL_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
-/// Reads a small file as a whole. One that is longer than any of them is damaged, and would take all memory.
+/// Reads a whole small file. A file above the limit is damaged, and reading it could exhaust memory.
 pub(crate) fn read_file(disk: &dyn Disk, path: &Path) -> Result<Vec<u8>, StorageError> {
     let bytes = read_up_to(disk, path, SMALL_BYTES_MAX + 1)?;
     if bytes.len() as u64 > SMALL_BYTES_MAX {
@@ -30,7 +30,7 @@ pub(crate) fn read_file(disk: &dyn Disk, path: &Path) -> Result<Vec<u8>, Storage
     Ok(bytes)
 }
 
-/// Reads the first bytes of a file, all if it has no more.
+/// Reads at most `bytes_max` bytes from the start of a file.
 pub(crate) fn read_up_to(disk: &dyn Disk, path: &Path, bytes_max: u64) -> Result<Vec<u8>, StorageError> {
     let file = disk.open(path).at("open", path)?;
     let length = file.len().at("measure", path)?.min(bytes_max);

@@ -6,19 +6,22 @@ use crate::disk::FileHandle;
 use crate::error::{At, StorageError};
 use crate::frame::{Chain, FRAME_HEADER, FrameHeader, FrameKind, frame_crc};
 
-/// Version of every file's format. The highest bit says that it is a draft, which a later build refuses; 1 will be for ever.
+/// The format version of all files. The highest bit marks a draft, which later builds refuse. Version 1 will
+/// be permanent.
 pub const FORMAT_VERSION: u16 = 0x8004;
 
 /// First bytes of every segment.
 const MAGIC: &[u8; 8] = b"MUNISEGM";
 
-/// Bytes of a segment's header: magic 8, format u16, kind u8, class u8, generation u64, first sequence u64, CRC32C u32.
+/// Bytes of a segment's header: magic 8, format u16, kind u8, class u8, generation u64, first sequence u64,
+/// CRC32C u32.
 pub(crate) const SEGMENT_HEADER: usize = 8 + 2 + 1 + 1 + 8 + 8 + 4;
 
-/// Bytes after which a ledger segment takes no further frame, and of a Raft log segment unless options say otherwise.
+/// The length after which a ledger segment takes no more frames. Also the default length of a Raft log
+/// segment.
 pub const SEGMENT_BYTES: u64 = 64 * 1024 * 1024;
 
-/// What a segment's frames are. Append-only: never renumbered.
+/// The content of a segment. The numbers are stored, so they never change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum SegmentKind {
@@ -32,11 +35,11 @@ pub(crate) enum SegmentKind {
     Checkpoints = 4,
 }
 
-/// A segment's header. A ledger segment's names neither node nor time: it is the same on every node.
+/// A segment's header. It has no node ID or time, so a ledger segment's header is the same on every node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SegmentHeader {
     pub(crate) kind: SegmentKind,
-    /// Retention class of records; tier of checkpoints; 0 else.
+    /// The retention class for records, the tier for checkpoints, otherwise 0.
     pub(crate) class: u8,
     /// Raft log: grows with each use of the file. Ledger: number of the segment.
     pub(crate) generation: u64,
@@ -64,8 +67,8 @@ impl SegmentHeader {
         Chain { generation: self.generation, sequence: self.first_sequence, previous: crc }
     }
 
-    /// Reads the header of a segment and holds it against what its place demands; `first_sequence` is taken from the
-    /// file if `None`.
+    /// Reads a segment's header and checks it against the expected values. If `first_sequence` is `None`, it
+    /// is taken from the file.
     pub(crate) fn check(
         file: &FileHandle,
         path: &Path,
@@ -96,7 +99,7 @@ impl SegmentHeader {
     }
 }
 
-/// A whole frame read in its place.
+/// A valid frame that the scanner read.
 #[derive(Debug)]
 pub(crate) struct ScannedFrame<'a> {
     pub(crate) kind: FrameKind,
@@ -115,7 +118,7 @@ pub(crate) struct FrameScanner<'a> {
     chain: Chain,
     /// Offset of the next frame.
     offset: u64,
-    /// Frames beyond are not looked at.
+    /// The offset at which scanning stops.
     end: u64,
     window: Vec<u8>,
     /// Offset of the window's first byte.
@@ -137,7 +140,7 @@ impl<'a> FrameScanner<'a> {
         Self { file, path, chain, offset, end, window: Vec::new(), window_at: offset }
     }
 
-    /// Where the chain stands.
+    /// The chain before the next frame.
     pub(crate) const fn chain(&self) -> Chain {
         self.chain
     }
@@ -178,8 +181,8 @@ impl<'a> FrameScanner<'a> {
         if length > self.end.saturating_sub(self.offset) {
             return Ok(None);
         }
-        let held = self.window_at + self.window.len() as u64;
-        if self.offset + length > held {
+        let window_end = self.window_at + self.window.len() as u64;
+        if self.offset + length > window_end {
             let wanted = length.max(WINDOW).min(self.end - self.offset);
             let wanted = usize::try_from(wanted).expect("a frame fits the address space");
             self.window.resize(wanted, 0);

@@ -1,44 +1,47 @@
-//! `PROMISES`, `VOTE` and `MEMBERS`: files that the Raft layer keeps beside its log. It defines their content.
+//! `PROMISES`, `VOTE` and `MEMBERS`: files that the Raft layer keeps beside its log. It defines their
+//! content.
 
 use std::path::Path;
 
 use muniment_core::Hash;
 
 use crate::disk::Disk;
+use crate::duplicated::{remove_both, replace_both};
 use crate::error::{At as _, StorageError};
 use crate::replace::read_file;
 use crate::segment::FORMAT_VERSION;
-use crate::twice::{remove_both, replace_both};
 
 /// A file that Raft keeps beside its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SideFile {
-    /// What the other members acknowledged, voted and signed to this node. A peer whose disk was rolled back is told of it.
-    Promises,
-    /// That this node lost its log, with its newest vote since. Absent otherwise.
+    /// The acknowledged entries, votes and signatures that this node has seen from its peers. They let a peer
+    /// detect a rollback of its disk.
+    DurableStates,
+    /// Records that this node lost its log, and its newest vote since. Absent otherwise.
     Vote,
-    /// The roster, which a node needs before it has applied its log. Absent while the founders are the members.
+    /// The roster, which a node needs before it has applied its log. Absent while the founders are the
+    /// members.
     Members,
 }
 
 impl SideFile {
     /// All of them.
-    pub(crate) const ALL: [Self; 3] = [Self::Promises, Self::Vote, Self::Members];
+    pub(crate) const ALL: [Self; 3] = [Self::DurableStates, Self::Vote, Self::Members];
 
     /// Its name below the data directory.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
-            Self::Promises => "PROMISES",
+            Self::DurableStates => "PROMISES",
             Self::Vote => "VOTE",
             Self::Members => "MEMBERS",
         }
     }
 
-    /// Its first bytes; then comes the format.
+    /// The file's first bytes, which precede the format version.
     const fn magic(self) -> &'static [u8; 8] {
         match self {
-            Self::Promises => b"MUNIPROM",
+            Self::DurableStates => b"MUNIPROM",
             Self::Vote => b"MUNIVOTE",
             Self::Members => b"MUNIMEMB",
         }
@@ -47,15 +50,15 @@ impl SideFile {
     /// The file's content in a data directory; `None` if it is absent or damaged.
     ///
     /// # Errors
-    /// Those of the disk.
+    /// If disk I/O fails.
     pub fn load(self, disk: &dyn Disk, data_dir: &Path) -> Result<Option<Vec<u8>>, StorageError> {
         match read_file(disk, &data_dir.join(self.name())) {
-            Err(error) if error.is_of_content() => Ok(None),
+            Err(error) if error.is_damage() => Ok(None),
             bytes => Ok(self.unframe(&bytes?).map(<[u8]>::to_vec)),
         }
     }
 
-    /// Keeps the bytes in place of those kept before. Durable on return.
+    /// Replaces the file's content. Durable on return.
     pub(crate) fn store(self, disk: &dyn Disk, data_dir: &Path, content: &[u8]) -> Result<(), StorageError> {
         replace_both(disk, &data_dir.join(self.name()), &self.frame(content))
     }
@@ -89,15 +92,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_whole_bytes_of_the_same_file_are_read_back() {
-        let framed = SideFile::Promises.frame(b"node 2: 40");
-        assert_eq!(SideFile::Promises.unframe(&framed), Some(&b"node 2: 40"[..]));
+    fn truncated_damaged_and_other_files_are_rejected() {
+        let framed = SideFile::DurableStates.frame(b"node 2: 40");
+        assert_eq!(SideFile::DurableStates.unframe(&framed), Some(&b"node 2: 40"[..]));
         assert_eq!(SideFile::Vote.unframe(&framed), None);
         for at in 0..framed.len() {
-            assert_eq!(SideFile::Promises.unframe(&framed[..at]), None, "cut at {at}");
-            let mut bent = framed.clone();
-            bent[at] ^= 1;
-            assert_eq!(SideFile::Promises.unframe(&bent), None, "bent at {at}");
+            assert_eq!(SideFile::DurableStates.unframe(&framed[..at]), None, "cut at {at}");
+            let mut flipped = framed.clone();
+            flipped[at] ^= 1;
+            assert_eq!(SideFile::DurableStates.unframe(&flipped), None, "bent at {at}");
         }
     }
 }

@@ -1,12 +1,12 @@
 //! The files of a snapshot in a directory of their own, as in a backup.
 //!
-//! The directory has no `CURRENT`: its owner keeps the manifest. Evidence files only grow, so a later snapshot is
-//! appended in place, and the earlier manifest stays valid whenever that is interrupted.
+//! The directory has no `CURRENT`: its owner keeps the manifest. Evidence files only grow, so a later
+//! snapshot is appended in place, and the earlier manifest stays valid whenever that is interrupted.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::data_dir::insist_on_room;
+use crate::data_dir::ensure_space;
 use crate::disk::Disk;
 use crate::error::{At as _, StorageError};
 use crate::fsck::{Finding, LeafCheck, Report, check_beyond, drop_findings_in_missing_files};
@@ -43,7 +43,7 @@ impl SnapshotDir {
         Self { disk, dir: dir.to_owned(), identity }
     }
 
-    /// Reads its files.
+    /// A source that reads the directory's files.
     #[must_use]
     pub fn source(&self) -> DirectorySource {
         DirectorySource::new(Arc::clone(&self.disk), &self.dir)
@@ -52,7 +52,7 @@ impl SnapshotDir {
     /// The files in which `manifest` has more than `base`. Creates the directories for them.
     ///
     /// # Errors
-    /// [`StorageError::Full`] if they do not fit; else those of the disk.
+    /// [`StorageError::Full`] if they do not fit, or a disk error.
     pub fn prepare(
         &self,
         base: Option<&Manifest>,
@@ -65,17 +65,17 @@ impl SnapshotDir {
         files.retain(|file| held_bytes(base, &file.name) < file.bytes);
         let found = list(&*self.disk, &self.dir)?;
         let lacks = |file: &ManifestFile| {
-            let there = LedgerFile::parse(&file.name).and_then(|file| found.get(&file).copied());
-            file.bytes.saturating_sub(there.unwrap_or(0))
+            let present = LedgerFile::parse(&file.name).and_then(|file| found.get(&file).copied());
+            file.bytes.saturating_sub(present.unwrap_or(0))
         };
-        insist_on_room(&*self.disk, &self.dir, files.iter().map(lacks).fold(0, u64::saturating_add))?;
+        ensure_space(&*self.disk, &self.dir, files.iter().map(lacks).fold(0, u64::saturating_add))?;
         Ok(files)
     }
 
     /// Continues one of the files of [`Self::prepare`].
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if it lacks bytes of `base`; else those of the disk.
+    /// [`StorageError::Corrupt`] if it lacks bytes of `base`, or a disk error.
     pub fn file(&self, base: Option<&Manifest>, file: &ManifestFile) -> Result<IncomingFile, StorageError> {
         IncomingFile::extend(&*self.disk, &self.dir, file, held_bytes(base, &file.name))
     }
@@ -83,26 +83,30 @@ impl SnapshotDir {
     /// The state that the manifest's dump contains, or what is wrong with that file.
     ///
     /// # Errors
-    /// Those of the disk.
+    /// If disk I/O fails.
     pub fn state(&self, manifest: &Manifest) -> Result<Result<Vec<u8>, Finding>, StorageError> {
         let Current { point, cursors, .. } = &manifest.current;
         let dump = point.dump.filter(|dump| Some(dump.position) == point.position);
         let dump = dump.ok_or_else(|| StorageError::refused("the snapshot has no state dump"))?;
         let read = check_dump(&*self.disk, &self.dir, self.identity.ledger_id, &dump);
-        let read = read.and_then(|(ends, state)| {
+        let read = read.and_then(|(dump_cursors, state)| {
             let what = "its end offsets do not match the manifest";
-            (ends == *cursors).then_some(state).ok_or(StorageError::corrupt(&dump.path(&self.dir), 0, what))
+            (dump_cursors == *cursors).then_some(state).ok_or(StorageError::corrupt(
+                &dump.path(&self.dir),
+                0,
+                what,
+            ))
         });
         match read {
             Ok(state) => Ok(Ok(state)),
-            Err(error) => Finding::of_failure(&self.dir, &error).map(Err).ok_or(error),
+            Err(error) => Finding::from_error(&self.dir, &error).map(Err).ok_or(error),
         }
     }
 
     /// Checks every byte of the evidence files that `manifest` has beyond `base`, up to its root.
     ///
     /// # Errors
-    /// Those of the disk. Damage is in the report.
+    /// If disk I/O fails. Damage is in the report.
     pub fn check(
         &self,
         base: Option<&Manifest>,
@@ -119,7 +123,7 @@ impl SnapshotDir {
     /// Makes the files' names durable, and then replaces the file in which the owner keeps the manifest.
     ///
     /// # Errors
-    /// Those of the disk.
+    /// If disk I/O fails.
     pub fn commit(&self, path: &Path, content: &[u8]) -> Result<(), StorageError> {
         sync_dirs(&*self.disk, &self.dir)?;
         replace_file(&*self.disk, path, content)
@@ -128,7 +132,7 @@ impl SnapshotDir {
     /// Removes all bytes that the manifest does not cover.
     ///
     /// # Errors
-    /// Those of the disk.
+    /// If disk I/O fails.
     pub fn trim(&self, manifest: Option<&Manifest>) -> Result<(), StorageError> {
         let evidence =
             list(&*self.disk, &self.dir)?.into_iter().map(|(file, bytes)| (file.relative(), bytes));

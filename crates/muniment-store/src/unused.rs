@@ -1,7 +1,8 @@
-//! Data directories that were made for a ledger that never began.
+//! Data directories that were initialised for a ledger that was never bootstrapped.
 //!
-//! Founders make their directories before the founding file is final: somebody's keys are made anew, and the ledger is another one. Nobody may delete a
-//! member's directory, and one in which nothing ever was is no loss.
+//! Founders create their directories before the founding file is final. If one of them regenerates its keys,
+//! the ledger ID changes. A member's directory must never be deleted, but clearing one that was never used
+//! loses nothing.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -9,6 +10,7 @@ use std::sync::Arc;
 use crate::damaged::DAMAGED;
 use crate::data_dir::{DataDir, OpenError};
 use crate::disk::Disk;
+use crate::duplicated::remove_both;
 use crate::error::At as _;
 use crate::identity::{IDENTITY_FILE, Identity};
 use crate::ledger::current::CURRENT_FILE;
@@ -16,32 +18,33 @@ use crate::ledger::list;
 use crate::raft_log::{self, Options};
 use crate::replace::remove_dir;
 use crate::side_files::SideFile;
-use crate::twice::remove_both;
 
-/// Takes the files away that belong to a ledger, if the directory's node never took part in one: it has no entry, no vote and no leaf. Answers whether it did.
+/// Removes a directory's ledger-specific files if its node never took part in a ledger: it has no entry, vote
+/// or leaf. Returns whether they were removed.
 ///
 /// # Errors
-/// [`OpenError`] if a node runs on it, or if it can't be read; else what the disk answers.
+/// [`OpenError`] if a node is running on the directory, if it is unreadable, or if disk I/O fails.
 pub fn clear_unused(disk: &Arc<dyn Disk>, path: &Path, found: &Identity) -> Result<bool, OpenError> {
     let data = DataDir::open(Arc::clone(disk), path, found)?;
     let (_, log, _) = raft_log::open(data.disk(), &data.raft_dir(), Options::default())?;
-    // What was damaged or lost may have said that it did.
+    // A damaged or lost file might have shown that the node took part.
     let has_damaged = disk.list(&path.join(DAMAGED)).is_ok_and(|entries| !entries.is_empty());
-    let is_used = !data.mended().is_empty()
+    let is_used = !data.repairs().is_empty()
         || has_damaged
         || log.vote().is_some()
         || log.last_index().is_some()
         || log.purged().is_some()
         || log.last_intent().is_some()
-        || data.sync_point()?.is_some_and(|point| point.position.is_some())
+        || data.recovery_point()?.is_some_and(|point| point.position.is_some())
         || !list(&**disk, &data.ledger_dir())?.is_empty()
-        || data.kept(SideFile::Vote)?.is_some()
-        || data.kept(SideFile::Promises)?.is_some();
+        || data.load(SideFile::Vote)?.is_some()
+        || data.load(SideFile::DurableStates)?.is_some();
     if is_used {
         return Ok(false);
     }
     drop(log);
-    // The identity last: after a crash the rest is empty, and of the same ledger. A copy that is left alone would pass for a damaged file's.
+    // Remove the identity last, so that a crash leaves an empty directory of the same ledger. A leftover copy
+    // would be taken for that of a damaged file.
     remove_both(&**disk, &data.ledger_dir().join(CURRENT_FILE))?;
     remove_dir(&**disk, &data.ledger_dir())?;
     remove_dir(&**disk, &data.raft_dir())?;

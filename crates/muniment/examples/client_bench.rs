@@ -1,7 +1,7 @@
 //! The Rust side of `cargo xtask bench-clients`. The Go and Java programs take the same arguments.
 //!
-//! `client_bench throughput CONTEXTS RECORDS` writes batches as the first bureau of a ledger that `munimentd dev` created.
-//! `client_bench verify TRUST RECEIPT` verifies a receipt.
+//! `client_bench throughput CONTEXTS RECORDS` writes batches as the first bureau of a ledger that
+//! `munimentd dev` created. `client_bench verify TRUST RECEIPT` verifies a receipt.
 
 use std::fs;
 use std::io::{self, Write as _};

@@ -57,16 +57,16 @@ fn main() -> Result<()> {
     let mut clients = BTreeMap::new();
     for line in io::stdin().lines() {
         let line = line?;
-        let [tag, contexts, verb, number, rate] = line.split(' ').collect::<Vec<_>>()[..] else {
+        let [tag, contexts, action, number, rate] = line.split(' ').collect::<Vec<_>>()[..] else {
             bail!("not a command: {line}");
         };
         let client = clients.remove(contexts).map_or_else(|| open(contexts), Ok)?;
-        if verb != "close" {
+        if action != "close" {
             clients.insert(contexts.to_owned(), client.clone());
         }
         let command = Command { client, tag: tag.to_owned(), number: number.parse()?, rate: rate.parse()? };
-        let verb = verb.to_owned();
-        runtime.spawn(async move { command.print(&ending(Box::pin(command.run(&verb)).await)) });
+        let action = action.to_owned();
+        runtime.spawn(async move { command.print(&result_line(Box::pin(command.run(&action)).await)) });
     }
     Ok(())
 }
@@ -89,9 +89,9 @@ fn open(file: &str) -> Result<Client> {
 }
 
 impl Command {
-    async fn run(&self, verb: &str) -> Result<()> {
+    async fn run(&self, action: &str) -> Result<()> {
         let (client, leaf) = (&self.client, LeafIndex(self.number.into()));
-        match verb {
+        match action {
             "single" => self.submit(self.access(0)).await,
             "revoke" => {
                 let authorisation = Some(v1::Leaf { index: leaf.0 });
@@ -100,13 +100,13 @@ impl Command {
                 self.submit(record_of(Body::AuthorisationRevoked(body))).await
             }
             "batch" => self.batch().await,
-            "stream" | "numbered" => self.stream(verb == "numbered").await,
+            "stream" | "numbered" => self.stream(action == "numbered").await,
             "read" => {
                 let record = client.get(RecordName::Leaf(leaf), Freshness::default()).await?;
                 self.print(&format!("leaf {}", record.leaf.0))
             }
             "close" => Ok(()),
-            _ => bail!("unknown verb {verb}"),
+            _ => bail!("unknown verb {action}"),
         }
     }
 
@@ -128,9 +128,9 @@ impl Command {
                 command.client.prepare(record).expect("the record is valid")
             }
         });
-        let mut answers = pin!(self.client.submit_stream_with_receipts(records, StreamOptions::default()));
-        while let Some(answered) = answers.try_next().await? {
-            self.report(&answered.result?)?;
+        let mut responses = pin!(self.client.submit_stream_with_receipts(records, StreamOptions::default()));
+        while let Some(response) = responses.try_next().await? {
+            self.report(&response.result?)?;
         }
         Ok(())
     }
@@ -180,7 +180,7 @@ fn now() -> UnixMillis {
     UnixMillis(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() * 1_000)
 }
 
-fn ending(result: Result<()>) -> String {
+fn result_line(result: Result<()>) -> String {
     let Err(error) = result else { return "ok".to_owned() };
     let class = match error.downcast_ref::<Error>() {
         Some(error) if error.reason() == Some(Reason::OutcomeUnknown) => "unknown".to_owned(),

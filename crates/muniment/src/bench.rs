@@ -1,15 +1,16 @@
-//! `muniment bench`: three members as processes of this machine and the load beside them, over mutual TLS and on a real disk.
+//! `muniment bench`: runs three member processes and a load generator on this machine, over mutual TLS and on
+//! a real disk.
 //!
-//! A figure counts as a ratio to another system measured on the same machine in the same hour, never by itself.
+//! A figure is meaningful only as a ratio to another system measured on the same machine in the same hour.
 
 mod copies;
 mod disk;
 mod load;
-mod processes_cost;
 mod queries;
 mod records;
 mod report;
 mod reports;
+mod resource_usage;
 mod tree;
 
 use std::path::PathBuf;
@@ -27,9 +28,9 @@ use load::{LOADS, Load};
 use report::Report;
 
 /// How long the members may take to be ready.
-const READY_PATIENCE: Duration = Duration::from_secs(30);
+const READY_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The load is one bureau's, and must find out what the members can do, not what they let one bureau do.
+/// Lifts the per-bureau rate limits, which would otherwise cap the throughput that is measured.
 const UNLIMITED: &[&str] = &["rate.records_per_second=1000000000", "rate.bytes_per_second=1000000000000"];
 
 /// Arguments of `muniment bench`.
@@ -63,7 +64,8 @@ pub(crate) struct BenchArguments {
     /// Then also measure a query with 100 matches in that ledger, and rebuilding a member's index.
     #[arg(long)]
     queries: bool,
-    /// Then also add this many exchanges, spread over 100 days, and measure reconciling one day and all of them.
+    /// Then also add this many exchanges, spread over 100 days, and measure reconciling one day and all of
+    /// them.
     #[arg(long, value_name = "EXCHANGES", value_parser = clap::value_parser!(u64).range(reports::DAYS..=100_000_000))]
     reports: Option<u64>,
     /// Size of each record, in bytes.
@@ -74,23 +76,23 @@ pub(crate) struct BenchArguments {
     output: OutputFormat,
 }
 
-/// Measures, prints, and removes what it made.
+/// Runs the benchmark, prints the report and removes the data directory.
 ///
 /// # Errors
-/// On a file system in memory, without the node's program, or when a member or a call fails.
+/// If the file system is in memory, `munimentd` is missing, or a member or a call fails.
 pub(crate) fn run(arguments: &BenchArguments) -> anyhow::Result<Exit> {
     let parent = arguments.dir.clone().unwrap_or_else(std::env::temp_dir);
-    let device = disk::insist_on_a_disk(&parent)?;
-    arguments.insist_on_names()?;
+    let device = disk::disk_device(&parent)?;
+    arguments.check_load_names()?;
     if arguments.queries && arguments.leaves == 0 {
         return Err(UsageError("--queries needs a filled ledger: set --leaves above 0".to_owned()).into());
     }
     let loads: Vec<&Load> = LOADS.iter().filter(|load| arguments.wants(load.name)).collect();
-    let scratch = disk::Scratch::make(&parent)?;
+    let scratch = disk::Scratch::create(&parent)?;
     let runtime =
         tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
     let program = arguments.munimentd.as_deref();
-    let mut processes = Processes::found(program, &scratch.path, Suite::from(arguments.suite))?;
+    let mut processes = Processes::bootstrap(program, &scratch.path, Suite::from(arguments.suite))?;
     processes.settings = UNLIMITED;
     let mut report = Report::new(device, arguments.record_bytes, &scratch.path)?;
     let measured = runtime.block_on(measure(arguments, &loads, &mut processes, &mut report));
@@ -105,10 +107,10 @@ pub(crate) fn run(arguments: &BenchArguments) -> anyhow::Result<Exit> {
 }
 
 impl BenchArguments {
-    /// Without it a slip of the pen would measure for minutes, and leave out what was asked for.
-    fn insist_on_names(&self) -> Result<(), UsageError> {
-        let is_none = |part: &&String| LOADS.iter().all(|load| !load.name.contains(part.as_str()));
-        let Some(unknown) = self.only.iter().find(is_none) else { return Ok(()) };
+    /// Rejects a mistyped `--only`, which would otherwise run for minutes without the intended workload.
+    fn check_load_names(&self) -> Result<(), UsageError> {
+        let is_unknown = |part: &&String| LOADS.iter().all(|load| !load.name.contains(part.as_str()));
+        let Some(unknown) = self.only.iter().find(is_unknown) else { return Ok(()) };
         let names: Vec<&str> = LOADS.iter().map(|load| load.name).collect();
         Err(UsageError(format!(
             "no workload name contains {unknown:?}; the workloads are {}",
@@ -131,15 +133,15 @@ async fn measure(
         processes.start(member)?;
     }
     let members: Vec<usize> = (0..processes.len()).collect();
-    let leader = processes.leader(&members, READY_PATIENCE).await?;
-    report.idle_rss_bytes = processes_cost::rss(processes)?;
+    let leader = processes.leader(&members, READY_TIMEOUT).await?;
+    report.idle_rss_bytes = resource_usage::rss(processes)?;
     let window = Duration::from_secs(arguments.window);
     let warm_up = Duration::from_secs(arguments.warm_up);
     let record_bytes = usize::try_from(arguments.record_bytes).context("the size of a record")?;
     for load in loads {
         console::note(format_args!("{} ...", load.name))?;
         let row = load::run(load, processes, leader, record_bytes, (warm_up, window)).await?;
-        if processes.leader(&members, READY_PATIENCE).await? != leader {
+        if processes.leader(&members, READY_TIMEOUT).await? != leader {
             bail!("{}: the leader changed; the machine is too busy to measure", load.name);
         }
         report.loads.push(row);

@@ -1,4 +1,4 @@
-//! What the command line needs to know about a client's certificate.
+//! The fields of a client certificate that the command line needs.
 
 use std::path::Path;
 
@@ -21,10 +21,10 @@ pub(crate) struct Certificate {
 
 impl Certificate {
     pub(crate) fn read(file: &Path) -> Result<Self, UsageError> {
-        let wrong = |reason: String| UsageError(format!("{}: {reason}", file.display()));
-        let der = pem::certificates(file).map_err(wrong)?.swap_remove(0);
+        let invalid = |reason: String| UsageError(format!("{}: {reason}", file.display()));
+        let der = pem::certificates(file).map_err(invalid)?.swap_remove(0);
         let (_, parsed) = x509_parser::parse_x509_certificate(&der)
-            .map_err(|error| wrong(format!("cannot parse the certificate: {error}")))?;
+            .map_err(|error| invalid(format!("cannot parse the certificate: {error}")))?;
         let names = parsed.subject_alternative_name().ok().flatten();
         let trust_domain =
             names.iter().flat_map(|names| &names.value.general_names).find_map(|name| match name {
@@ -32,14 +32,15 @@ impl Certificate {
                 _ => None,
             });
         let trust_domain = trust_domain.ok_or_else(|| {
-            wrong(
+            invalid(
                 "the first certificate has no URI of the form spiffe://<trust domain>/client/<name>"
                     .to_owned(),
             )
         })?;
         let millis = |time: ASN1Time| u64::try_from(time.timestamp()).unwrap_or(0) * 1_000;
         let validity = parsed.validity();
-        // X.509 includes the last second. One more millisecond would exceed the year 9999, which means "no expiry".
+        // X.509 includes the last second. One more millisecond would exceed the year 9999, which means "no
+        // expiry".
         let valid =
             v1::Period { from_ms: millis(validity.not_before), to_ms: millis(validity.not_after) + 999 };
         Ok(Self { fingerprint: Suite::Sha256.hash(&[&der]), trust_domain, valid })

@@ -1,33 +1,33 @@
-//! What may be typed.
+//! The command-line arguments.
 
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
 use crate::bench::BenchArguments;
+use crate::commands::access::AccessCommand;
+use crate::commands::audit::AuditCommand;
+use crate::commands::authorisation::AuthorisationCommand;
+use crate::commands::bureau::BureauCommand;
+use crate::commands::checkpoint::CheckpointCommand;
+use crate::commands::cluster::ClusterCommand;
+use crate::commands::context::ContextCommand;
+use crate::commands::explore::ExploreArguments;
+use crate::commands::flag::FlagCommand;
+use crate::commands::key::KeyCommand;
+use crate::commands::licence::LicenceCommand;
+use crate::commands::member::MemberCommand;
+use crate::commands::party::PartyCommand;
+use crate::commands::proposal::ProposalCommand;
+use crate::commands::query::QueryArguments;
+use crate::commands::receipt::ReceiptCommand;
+use crate::commands::record::RecordCommand;
+use crate::commands::report::ReportCommand;
+use crate::commands::shell::{CompletionsArguments, ManArguments};
+use crate::commands::trust::OnlineTrustCommand;
 use crate::demo::Scenes;
 use crate::generate::GenerateArguments;
-use crate::mappings::MappingVerb;
-use crate::verbs::access::AccessVerb;
-use crate::verbs::audit::AuditVerb;
-use crate::verbs::authorisation::AuthorisationVerb;
-use crate::verbs::bureau::BureauVerb;
-use crate::verbs::checkpoint::CheckpointVerb;
-use crate::verbs::cluster::ClusterVerb;
-use crate::verbs::context::ContextVerb;
-use crate::verbs::explore::ExploreArguments;
-use crate::verbs::flag::FlagVerb;
-use crate::verbs::key::KeyVerb;
-use crate::verbs::licence::LicenceVerb;
-use crate::verbs::member::MemberVerb;
-use crate::verbs::party::PartyVerb;
-use crate::verbs::proposal::ProposalVerb;
-use crate::verbs::query::QueryArguments;
-use crate::verbs::receipt::ReceiptVerb;
-use crate::verbs::record::RecordVerb;
-use crate::verbs::report::ReportVerb;
-use crate::verbs::shell::{CompletionsArguments, ManArguments};
-use crate::verbs::trust::TrustVerb;
+use crate::mappings::MappingCommand;
 
 /// The end of `muniment --help`.
 const AFTER_HELP: &str = "\
@@ -79,74 +79,76 @@ pub(crate) enum Command {
     Verify(VerifyArguments),
     /// Search the ledger. A quorum of bureaus signs that the answer is complete.
     ///
-    /// A record must meet every condition. An option that is repeated is met by any of its values. Auditors and
-    /// supervisors may ask anything. Other bureaus must name themselves as provider, consumer or submitter, or an
-    /// authorisation of their own, unless they ask only by flag, kind, submitter and --accepted time.
+    /// A record must meet every condition. An option that is repeated is met by any of its values. Auditors
+    /// and supervisors may ask anything. Other bureaus must name themselves as provider, consumer or
+    /// submitter, or an authorisation of their own, unless they ask only by flag, kind, submitter and
+    /// --accepted time.
     Query(Box<QueryArguments>),
     /// Browse and search the ledger in a web browser, which verifies the evidence itself.
     ///
-    /// Prints an address on this machine, and serves the page there until it is interrupted. The page reads with
-    /// this context's certificate, and cannot write. Whoever has the address can read what the context may read.
+    /// Prints an address on this machine, and serves the page there until it is interrupted. The page reads
+    /// with this context's certificate, and cannot write. Anyone who has the address can read what the
+    /// context may read.
     Explore(ExploreArguments),
     /// Reconcile both sides of each exchange, or compare two periods.
     #[command(subcommand)]
-    Report(ReportVerb),
+    Report(ReportCommand),
     /// Recompute a ledger's hashes, signatures and verdicts.
     #[command(subcommand)]
-    Audit(AuditVerb),
+    Audit(AuditCommand),
     /// Submit, import and read records.
     #[command(subcommand)]
-    Record(RecordVerb),
+    Record(RecordCommand),
     /// Print the built-in mappings, which turn log rows into records.
     #[command(subcommand)]
-    Mapping(MappingVerb),
+    Mapping(MappingCommand),
     /// Check an access against the rules before making it.
     #[command(subcommand)]
-    Access(AccessVerb),
+    Access(AccessCommand),
     /// Fetch receipts, which can be verified offline.
     #[command(subcommand)]
-    Receipt(ReceiptVerb),
+    Receipt(ReceiptCommand),
     /// Show checkpoints and compare them across members.
     #[command(subcommand)]
-    Checkpoint(CheckpointVerb),
+    Checkpoint(CheckpointCommand),
     /// Inspect authorisations: who may use which data.
     #[command(subcommand)]
-    Authorisation(AuthorisationVerb),
+    Authorisation(AuthorisationCommand),
     /// Inspect licences.
     #[command(subcommand)]
-    Licence(LicenceVerb),
+    Licence(LicenceCommand),
     /// List the bureaus, with the names that other commands accept and print, or suspend one.
     #[command(subcommand)]
-    Bureau(BureauVerb),
+    Bureau(BureauCommand),
     /// Assign the names of providers, consumers and issuers to bureaus.
     #[command(subcommand)]
-    Party(PartyVerb),
+    Party(PartyCommand),
     /// List flagged records.
     #[command(subcommand)]
-    Flag(FlagVerb),
+    Flag(FlagCommand),
     /// Review and vote on governance proposals.
     ///
     /// A change to bureaus, roles, policy, calendars, vocabularies or rules is a proposal. It takes effect
     /// when a majority of the members' bureaus submit the same record body within 30 days. To propose a
     /// change, use `muniment record submit` with an administrator's certificate.
     #[command(subcommand)]
-    Proposal(ProposalVerb),
+    Proposal(ProposalCommand),
     /// Invite, replace and remove members. Requires an administrator's certificate.
     #[command(subcommand)]
-    Member(MemberVerb),
+    Member(MemberCommand),
     /// Show the keys in a trust file, or bring it up to date after membership changes.
     #[command(subcommand)]
     Trust(TrustCommand),
     /// Inspect and upgrade the cluster. Requires an administrator's certificate.
     #[command(subcommand)]
-    Cluster(ClusterVerb),
+    Cluster(ClusterCommand),
     /// Manage keys that let clients write while their own member is down. Requires an administrator's
     /// certificate.
     #[command(subcommand)]
-    Key(KeyVerb),
+    Key(KeyCommand),
     /// Manage contexts: named sets of endpoints and credentials.
     #[command(subcommand)]
-    Context(ContextVerb),
+    Context(ContextCommand),
     /// Print a shell completion script.
     Completions(CompletionsArguments),
     /// Write man pages to a directory.
@@ -231,7 +233,7 @@ pub(crate) enum TrustCommand {
         output: OutputFormat,
     },
     #[command(flatten)]
-    Online(TrustVerb),
+    Online(OnlineTrustCommand),
 }
 
 /// Arguments of `muniment verify`.

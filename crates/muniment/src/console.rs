@@ -1,4 +1,4 @@
-//! Where words go: results to stdout, everything else to stderr.
+//! Console output: results go to stdout, everything else to stderr.
 
 use std::fmt::Display;
 use std::io::{self, Write as _};
@@ -11,11 +11,12 @@ pub(crate) fn result(line: impl Display) -> io::Result<()> {
     writeln!(io::stdout().lock(), "{line}")
 }
 
-/// Writes a line about what goes on. What it quotes, the names of files above all, gives the terminal no commands.
+/// Writes a line to stderr. Control characters are replaced, so that quoted text such as a file name cannot
+/// send escape sequences to the terminal.
 ///
 /// # Errors
 /// When stderr is closed or full.
 pub(crate) fn note(line: impl Display) -> io::Result<()> {
-    let is_command = |sign: char| sign.is_control() && !['\n', '\t'].contains(&sign);
-    writeln!(io::stderr().lock(), "{}", line.to_string().replace(is_command, "\u{fffd}"))
+    let is_control = |ch: char| ch.is_control() && !['\n', '\t'].contains(&ch);
+    writeln!(io::stderr().lock(), "{}", line.to_string().replace(is_control, "\u{fffd}"))
 }

@@ -1,4 +1,4 @@
-//! Contexts: named ways to call a ledger, as kubectl has them.
+//! Contexts: named sets of endpoints and credentials, like kubectl's.
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -15,11 +15,11 @@ use serde::{Deserialize, Serialize};
 use crate::cli::Connection;
 use crate::exit::UsageError;
 
-/// The file of contexts.
+/// The contexts file.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Contexts {
-    /// Name of the context that is used where none is named.
+    /// The context to use when `--context` is not given.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) current: Option<String>,
     /// The contexts by name.
@@ -27,7 +27,7 @@ pub(crate) struct Contexts {
     pub(crate) contexts: BTreeMap<String, Context>,
 }
 
-/// One way to call a ledger. Paths are relative to the file's directory.
+/// The settings for calling one ledger. Paths are relative to the directory of the contexts file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Context {
@@ -35,7 +35,7 @@ pub(crate) struct Context {
     pub(crate) endpoints: Vec<String>,
     /// The caller's certificate chain.
     pub(crate) certificate: PathBuf,
-    /// Its key.
+    /// The certificate's private key.
     pub(crate) key: PathBuf,
     /// The bureaus' CAs.
     pub(crate) authorities: Vec<ContextAuthority>,
@@ -44,7 +44,7 @@ pub(crate) struct Context {
     /// Where verified checkpoints are kept. Default: the user's state directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) state: Option<PathBuf>,
-    /// The key of the bureau's imports. Default: `import.key` beside the certificate's.
+    /// The bureau's import key. Default: `import.key` beside the certificate's key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) import_key: Option<PathBuf>,
     /// The bound key that signs writes for other bureaus' members.
@@ -63,14 +63,14 @@ pub(crate) struct Context {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ContextAuthority {
-    /// The trust domain that it speaks for. Default: that of the caller's own certificate.
+    /// The CA's trust domain. Default: that of the caller's own certificate.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) trust_domain: Option<String>,
-    /// Its certificate.
+    /// The CA's certificate.
     pub(crate) ca: PathBuf,
 }
 
-/// Where the file is.
+/// Returns the path of the contexts file.
 pub(crate) fn file(connection: &Connection) -> anyhow::Result<PathBuf> {
     let default = || user_dir("XDG_CONFIG_HOME", ".config").map(|dir| dir.join("muniment/contexts.toml"));
     connection.config.clone().map_or_else(default, Ok)
@@ -86,7 +86,7 @@ fn user_dir(variable: &str, below_home: &str) -> anyhow::Result<PathBuf> {
 }
 
 impl Contexts {
-    /// Reads the file; none is there = no contexts.
+    /// Reads the file. A missing file means no contexts.
     pub(crate) fn read(file: &Path) -> anyhow::Result<Self> {
         let text = match muniment_io::read_small_text(file) {
             Ok(text) => text,
@@ -96,7 +96,7 @@ impl Contexts {
         toml::from_str(&text).map_err(|error| UsageError(format!("{}: {error}", file.display())).into())
     }
 
-    /// Writes the file: whole, or not at all.
+    /// Writes the file atomically.
     pub(crate) fn write(&self, file: &Path) -> anyhow::Result<()> {
         let dir = file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
         fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
@@ -108,7 +108,7 @@ impl Contexts {
         written.with_context(|| format!("write {}", file.display()))
     }
 
-    /// The context that is asked for, with its name.
+    /// Returns the context called `name`, or else the current one, with its name.
     pub(crate) fn chosen(&self, name: Option<&str>, file: &Path) -> anyhow::Result<(String, &Context)> {
         let name = name.or(self.current.as_deref()).ok_or_else(|| {
             let hint = "create one with `muniment context set`, or pass --config FILE";
@@ -138,7 +138,7 @@ pub(crate) fn name(connection: &Connection) -> anyhow::Result<String> {
     Ok(Contexts::read(&file)?.chosen(connection.context.as_deref(), &file)?.0.to_owned())
 }
 
-/// A client for the chosen context, and where its import key is.
+/// Returns a client for the chosen context, and the path of its import key.
 pub(crate) fn client(connection: &Connection) -> anyhow::Result<(Client, PathBuf)> {
     let file = file(connection)?;
     let contexts = Contexts::read(&file)?;
@@ -146,7 +146,7 @@ pub(crate) fn client(connection: &Connection) -> anyhow::Result<(Client, PathBuf
     open(connection, &file, &name, context)
 }
 
-/// The same for any context of the contexts file `file`.
+/// Like `client`, for a given context of the contexts file `file`.
 pub(crate) fn open(
     connection: &Connection,
     file: &Path,
@@ -167,7 +167,7 @@ pub(crate) fn open(
     };
     options.state_dir = Some(state);
     options.bureau = context.bureau.map(BureauNumber);
-    // Who gave no deadline and mistyped an address wants to know now.
+    // Without `--deadline`, fail fast, so that a mistyped address is noticed at once.
     options.retry.wait_for_ready = connection.deadline.is_some();
     if let Some(seconds) = connection.deadline {
         options.deadline = Duration::from_secs(seconds);

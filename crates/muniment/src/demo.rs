@@ -1,23 +1,24 @@
-//! `muniment demo`: a ledger of three bureaus in eight scenes, each of which fails if what it shows does not hold.
+//! `muniment demo`: eight scenes on a ledger of three bureaus. Each scene checks what it shows, and fails
+//! otherwise.
 //!
-//! The members are processes of their own. What is said of the ledger is asked of it, over its public API; a directory is
-//! kept, so that scenes can be played one after another, by several runs.
+//! The members are separate processes, and every claim about the ledger comes from its public API. The
+//! directory is kept, so that a later run can continue with further scenes.
 
-mod act;
+mod accesses;
 mod compare;
 mod damage;
 mod decisions;
+mod failover;
 mod figures;
 mod files;
 mod import;
-mod kills;
-mod ledger;
 mod licence;
 mod members;
 mod membership;
 mod narrator;
 mod offline;
 mod scenario;
+mod scenes;
 mod sent;
 mod stage;
 
@@ -39,14 +40,14 @@ use stage::Stage;
 use crate::mappings;
 use crate::utc::now;
 
-pub(crate) use act::Scenes;
+pub(crate) use scenes::Scenes;
 
-/// Plays the scenes asked for, and ends with what was found.
+/// Plays the requested scenes, then prints where the files are.
 ///
 /// # Errors
-/// Whatever ends a scene early, and every check that fails.
+/// If a scene or one of its checks fails.
 pub(crate) fn run(arguments: &DemoArguments) -> anyhow::Result<Exit> {
-    insist_on_sense(arguments)?;
+    check_arguments(arguments)?;
     let log = tracing_subscriber::fmt().with_max_level(tracing::Level::ERROR).with_writer(std::io::stderr);
     log.try_init().map_err(|error| anyhow!("start logging: {error}"))?;
     let dir = match &arguments.dir {
@@ -57,25 +58,25 @@ pub(crate) fn run(arguments: &DemoArguments) -> anyhow::Result<Exit> {
         tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
     let program = arguments.munimentd.as_deref();
     let narrator = Narrator::new(arguments.json);
-    let mut stage = if arguments.scenes.begin() {
+    let mut stage = if arguments.scenes.includes_first() {
         let scenario = scenario(arguments, &dir)?;
-        Stage::found(program, dir.clone(), arguments.suite.into(), scenario, narrator)?
+        Stage::bootstrap(program, dir.clone(), arguments.suite.into(), scenario, narrator)?
     } else {
         let scenario = Scenario::read(&dir)?;
         Stage::open(program, dir.clone(), scenario, narrator)?
     };
     stage.strict = arguments.strict;
-    let played = runtime.block_on(act::play(&mut stage, &arguments.scenes));
+    let played = runtime.block_on(scenes::play(&mut stage, &arguments.scenes));
     stage.narrator.finish(&dir)?;
     played?;
-    invite(&stage, &dir)?;
+    print_next_steps(&stage, &dir)?;
     Ok(Exit::Ok)
 }
 
-/// Refuses combinations that would be passed over in silence, or give two files one stream.
-fn insist_on_sense(arguments: &DemoArguments) -> Result<(), UsageError> {
+/// Rejects options that would be silently ignored, and two inputs that would share a stream.
+fn check_arguments(arguments: &DemoArguments) -> Result<(), UsageError> {
     let DemoArguments { input, receipt, trust, scenes, dir, .. } = arguments;
-    if !scenes.begin() {
+    if !scenes.includes_first() {
         if dir.is_none() {
             return Err(UsageError(
                 "these scenes continue an earlier run: pass its --dir, or include scene 1".to_owned(),
@@ -96,7 +97,8 @@ fn insist_on_sense(arguments: &DemoArguments) -> Result<(), UsageError> {
     }
 }
 
-/// What was meant by what was typed. Inputs are opened, so that one which can't be used leaves nothing behind.
+/// Builds the scenario from the arguments. Opens each input, so that an unusable one fails before any file is
+/// created.
 fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
     let full = |path: &PathBuf| absolute(path).with_context(|| format!("find {}", path.display()));
     let or_in_dir =
@@ -126,8 +128,8 @@ fn scenario(arguments: &DemoArguments, dir: &Path) -> anyhow::Result<Scenario> {
     })
 }
 
-/// Names the files to play with.
-fn invite(stage: &Stage, dir: &Path) -> anyhow::Result<()> {
+/// Prints where the demo's files are, and commands to try on them.
+fn print_next_steps(stage: &Stage, dir: &Path) -> anyhow::Result<()> {
     let Scenario { receipt, trust, .. } = &stage.scenario;
     let (receipt, trust, dir) = (receipt.display(), trust.display(), dir.display());
     console::note(format_args!("receipt: {receipt}, trust file: {trust}"))?;
@@ -143,7 +145,6 @@ fn invite(stage: &Stage, dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A time for people.
-fn at(ms: u64) -> String {
+fn format_time(ms: u64) -> String {
     crate::utc::utc(UnixMillis(ms))
 }

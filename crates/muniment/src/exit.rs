@@ -1,4 +1,4 @@
-//! How the process ends: one table for scripts.
+//! The exit codes, and how errors map to them.
 
 use std::fmt;
 use std::io;
@@ -12,29 +12,29 @@ use muniment_intake::{FileError, MappingError};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Exit {
-    /// Done, and what was checked holds.
+    /// Success. Everything that was checked is valid.
     Ok = 0,
-    /// Anything without a code of its own.
+    /// Any failure without a code of its own.
     Other = 1,
-    /// Wrong usage, or a file that is not what it should be.
+    /// Invalid usage or malformed input.
     Malformed = 2,
-    /// A verification failed: the file was tampered with. Or a conflict file holds, and convicts a bureau's key.
+    /// Verification found tampering, or a valid conflict file proves that a bureau's key misbehaved.
     Tampered = 3,
-    /// There is no such thing.
+    /// Not found.
     NotFound = 4,
-    /// Nothing can be said with what was given, or nobody answered in time.
+    /// The input is not enough to decide, or no member responded in time.
     Undecidable = 5,
-    /// The caller may not.
+    /// The caller lacks permission.
     NotPermitted = 6,
-    /// The ledger's state, or an earlier write, stands against it.
+    /// The request conflicts with the ledger's state or an earlier write.
     Conflict = 7,
-    /// The user ended it.
+    /// The user interrupted the command.
     Interrupted = 130,
-    /// Nobody read its output any more, so that it ended before it was done: what shells report of SIGPIPE.
+    /// Stdout was closed before the command finished. Shells report SIGPIPE with this code.
     OutputClosed = 141,
 }
 
-/// What was typed means nothing, or names something that can't be used.
+/// An argument is invalid, or names something unusable.
 #[derive(Debug)]
 pub(crate) struct UsageError(pub(crate) String);
 
@@ -46,7 +46,7 @@ impl fmt::Display for UsageError {
 
 impl std::error::Error for UsageError {}
 
-/// What was asked for is not there, as far as this caller can see.
+/// The requested item does not exist, or this caller cannot see it.
 #[derive(Debug)]
 pub(crate) struct Missing(pub(crate) String);
 
@@ -58,7 +58,7 @@ impl fmt::Display for Missing {
 
 impl std::error::Error for Missing {}
 
-/// What was asked for needs no doing: the ledger has come to an end with it.
+/// Nothing was submitted, because the proposal is already settled.
 #[derive(Debug)]
 pub(crate) struct Settled(pub(crate) String);
 

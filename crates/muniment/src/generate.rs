@@ -1,4 +1,4 @@
-//! `muniment generate`: made-up records with their digests, for those who write an encoder or a client of their own.
+//! `muniment generate`: synthetic records with their digests, for testing another encoder or client.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -16,7 +16,8 @@ use serde::Serialize;
 use crate::cli::{OutputFormat, SuiteName};
 use crate::exit::{Exit, UsageError};
 
-/// End of the made-up traffic, 2026-01-01T00:00:00Z: fixed, so that equal arguments give equal bytes on any day.
+/// The end of the synthetic traffic, 2026-01-01T00:00:00Z. It is fixed so that the same arguments give the
+/// same bytes on any day.
 const UNTIL: UnixMillis = UnixMillis(1_767_225_600_000);
 /// Bureaus that submit the traffic.
 const BUREAUS: u32 = 3;
@@ -109,7 +110,7 @@ fn create(path: &Path) -> anyhow::Result<File> {
     })
 }
 
-/// One of each kind, then traffic and drawn specimens in turn.
+/// One record of each kind, then traffic and random specimens alternately.
 fn records(arguments: &GenerateArguments) -> impl Iterator<Item = Record> + use<> {
     let ledger_id = arguments.ledger.unwrap_or(specimen::LEDGER);
     let kinds = specimen::submitted_kinds().len();
@@ -123,10 +124,10 @@ fn records(arguments: &GenerateArguments) -> impl Iterator<Item = Record> + use<
     })
 }
 
-/// The traffic's records that the count has room for. A grant cites an application, and an access a grant, by the number
-/// of its line, as if the lines were the leaves of a ledger.
+/// Returns enough traffic records for `--count`. Grants cite applications, and accesses cite grants, by line
+/// number, as if the lines were a ledger's leaves.
 fn traffic(ledger_id: LedgerId, arguments: &GenerateArguments, kinds: usize) -> Vec<Record> {
-    // Both sides report each exchange, and every other line is one of the traffic's: half as many are enough.
+    // Both sides report each exchange and only every other line is traffic, so half as many are enough.
     let exchanges = arguments.count / 2;
     let options = Options { exchanges, ..Options::small(arguments.seed, ledger_id, BUREAUS, UNTIL) };
     let traffic = Traffic::new(options);
@@ -139,21 +140,21 @@ fn traffic(ledger_id: LedgerId, arguments: &GenerateArguments, kinds: usize) -> 
     take(&mut traffic.catalogue());
     let applications = take(&mut traffic.applications());
     let grants = take(&mut traffic.grants(&applications));
-    let room = usize::try_from(arguments.count).unwrap_or(usize::MAX);
-    take(&mut traffic.accesses(&grants).take(room));
+    let limit = usize::try_from(arguments.count).unwrap_or(usize::MAX);
+    take(&mut traffic.accesses(&grants).take(limit));
     records
 }
 
-/// Number of the line of the traffic's record at this position.
+/// The line number of the traffic record at `position`.
 fn line_of(kinds: usize, position: usize) -> LeafIndex {
     LeafIndex(u64::try_from(kinds + 2 * position).unwrap_or(u64::MAX))
 }
 
-/// The blind of a line: follows from seed and number.
+/// Derives a line's blind from the seed and the line number.
 fn blind(seed: u64, number: u64) -> Blind {
-    let Hash(drawn) =
+    let Hash(hash) =
         Suite::Blake3.hash(&[b"muniment generate blind\0", &seed.to_be_bytes(), &number.to_be_bytes()]);
-    let (first, _) = drawn.split_first_chunk().expect("32 bytes begin with 16");
+    let (first, _) = hash.split_first_chunk().expect("32 bytes begin with 16");
     Blind(*first)
 }
 

@@ -1,12 +1,13 @@
 //! Muniment's command line for integrators, auditors and operators.
 //!
-//! Owns: what may be typed, what is printed, and the exit codes. Promises: results on stdout, everything else on stderr;
-//! `verify` opens the two files that it is given and nothing else; what a ledger answers is checked by `muniment-client`
-//! before it is printed. Must never: hold logic that a library should hold.
+//! Owns the arguments, the output and the exit codes. Guarantees: results go to stdout and everything else to
+//! stderr; `verify` opens only the two files that it is given; `muniment-client` verifies a ledger's
+//! responses before they are printed. Must never contain logic that belongs in a library.
 
 mod bench;
 mod certificate;
 mod cli;
+mod commands;
 mod console;
 mod contexts;
 mod demo;
@@ -19,9 +20,8 @@ mod processes;
 mod proto_json;
 mod rows;
 mod secret;
-mod typed_time;
+mod time_input;
 mod utc;
-mod verbs;
 mod verify;
 
 use std::process::ExitCode;
@@ -32,16 +32,16 @@ use cli::{Cli, Command};
 
 fn main() -> ExitCode {
     let Cli { connection, command } = Cli::parse();
-    let ended = match command {
+    let result = match command {
         Command::Bench(arguments) => bench::run(&arguments),
         Command::Demo(arguments) => demo::run(&arguments),
         Command::Generate(arguments) => generate::run(&arguments),
         Command::Verify(arguments) => verify::run(&arguments),
-        Command::Mapping(verb) => mappings::run(&verb),
-        Command::Context(verb) => verbs::context::run(&connection, verb),
-        Command::Completions(arguments) => verbs::shell::completions(&arguments),
-        Command::Man(arguments) => verbs::shell::man(&arguments),
-        verb => verbs::run(&connection, verb),
+        Command::Mapping(command) => mappings::run(&command),
+        Command::Context(command) => commands::context::run(&connection, command),
+        Command::Completions(arguments) => commands::shell::completions(&arguments),
+        Command::Man(arguments) => commands::shell::man(&arguments),
+        command => commands::run(&connection, command),
     };
-    ended.unwrap_or_else(|error| failure::report(&error, &[])).into()
+    result.unwrap_or_else(|error| failure::report(&error, &[])).into()
 }

@@ -26,12 +26,12 @@ const BUILT_IN: &[(&str, &str)] = built_in!(
     "xroad-opmon"
 );
 
-/// The provider that mappings name where a log does not.
+/// The placeholder provider that mappings use when a log names none.
 const EXAMPLE_PROVIDER: &str = "org:example";
 
-/// Verbs of mappings.
+/// Commands of `muniment mapping`.
 #[derive(Debug, Subcommand)]
-pub(crate) enum MappingVerb {
+pub(crate) enum MappingCommand {
     /// Print a built-in mapping, to save and edit it.
     Show {
         /// The mapping's name.
@@ -40,14 +40,14 @@ pub(crate) enum MappingVerb {
     },
 }
 
-/// Runs a verb.
-pub(crate) fn run(MappingVerb::Show { name }: &MappingVerb) -> anyhow::Result<Exit> {
+/// Runs `muniment mapping`.
+pub(crate) fn run(MappingCommand::Show { name }: &MappingCommand) -> anyhow::Result<Exit> {
     console::result(text_of(Path::new(name))?.trim_end())?;
     Ok(Exit::Ok)
 }
 
-/// Whether a value of `--mapping` is a name and not a file. A file of that name wins; a directory, such as `nginx`
-/// in `/var/log`, does not.
+/// Whether a value of `--mapping` is a name and not a file. A file of that name wins; a directory, such as
+/// `nginx` in `/var/log`, does not.
 pub(crate) fn is_name(given: &Path) -> bool {
     let is_word = given.to_str().is_some_and(|text| !text.contains(['/', '.']));
     is_word && (!given.exists() || given.is_dir())
@@ -61,7 +61,7 @@ pub(crate) fn read(given: &Path) -> anyhow::Result<Mapping> {
     if is_name(given) { built_in(given) } else { Ok(Mapping::read(given)?) }
 }
 
-/// Reads a built-in mapping, whatever files there are.
+/// Reads a built-in mapping, even if a file has the same name.
 ///
 /// # Errors
 /// If there is none of that name.

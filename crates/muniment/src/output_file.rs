@@ -1,5 +1,5 @@
-//! Files that a command writes where its user says. A command replaces only a file of the kind that it writes, so
-//! that a slip of the hand cannot destroy a trust file or a key.
+//! Output files at paths that the user gives. A command overwrites only a file of the kind that it writes, so
+//! that a mistyped path cannot destroy a trust file or a key.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
@@ -16,10 +16,10 @@ use muniment_io::read_small;
 
 use crate::exit::UsageError;
 
-/// The bytes in which a file's first line is looked for.
+/// How many bytes are read to find a file's first line.
 const START_BYTES: u64 = 4_096;
 
-/// What a command writes.
+/// The kind of file that a command writes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum OutputFile {
     Receipt,
@@ -30,7 +30,7 @@ pub(crate) enum OutputFile {
 }
 
 impl OutputFile {
-    /// Begins the file. It gets its name when it is finished.
+    /// Creates a draft, which is renamed to `path` when it is finished.
     pub(crate) fn create(self, path: &Path) -> anyhow::Result<Draft> {
         let (name, readers) = match self {
             Self::Receipt => ("a receipt", Readers::All),
@@ -39,7 +39,7 @@ impl OutputFile {
             Self::Trust => ("a trust file", Readers::All),
         };
         let has_content = fs::metadata(path).is_ok_and(|found| found.is_file() && found.len() > 0);
-        if has_content && !self.is_at(path).unwrap_or(false) {
+        if has_content && !self.matches_file(path).unwrap_or(false) {
             let path = path.display();
             return Err(UsageError(format!(
                 "{path} exists and is not {name}: choose another name, or remove it"
@@ -49,7 +49,7 @@ impl OutputFile {
         Draft::create(path, readers).with_context(|| format!("write {}", path.display()))
     }
 
-    /// Writes the file, whole or not at all.
+    /// Writes the file atomically.
     pub(crate) fn write(self, path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
         let mut draft = self.create(path)?;
         draft
@@ -58,7 +58,7 @@ impl OutputFile {
             .with_context(|| format!("write {}", path.display()))
     }
 
-    fn is_at(self, path: &Path) -> io::Result<bool> {
+    fn matches_file(self, path: &Path) -> io::Result<bool> {
         let starts_with = |titles: &[&str]| {
             let mut start = Vec::new();
             File::open(path)?.take(START_BYTES).read_to_end(&mut start)?;

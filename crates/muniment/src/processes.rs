@@ -1,5 +1,5 @@
-//! A ledger's members as processes of this machine: `munimentd dev --files-only` makes their files, `munimentd serve` runs
-//! each. For `demo` and `bench`.
+//! Runs a ledger's members as local processes, for `demo` and `bench`. `munimentd dev --files-only` creates
+//! their files, and `munimentd serve` runs each one.
 
 use std::fs::{self, File, OpenOptions};
 use std::net::TcpListener;
@@ -17,12 +17,12 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::exit::UsageError;
 
-/// How long a process may take to end after SIGTERM (a graceful stop is over within 25 s).
-const STOP_PATIENCE: Duration = Duration::from_secs(30);
-/// Between two looks at a process that ends, or a ledger without a leader.
-const LOOK: Duration = Duration::from_millis(20);
+/// How long a process may take to exit after SIGTERM. A graceful stop takes at most 25 s.
+const STOP_TIMEOUT: Duration = Duration::from_secs(30);
+/// The interval for polling a process that is exiting, or a ledger without a leader.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The members, by position in the founding file. Dropping it kills what still runs.
+/// The members, by position in the founding file. Dropping it kills any that are running.
 pub(crate) struct Processes {
     program: PathBuf,
     dir: PathBuf,
@@ -31,26 +31,26 @@ pub(crate) struct Processes {
     members: Vec<Option<Child>>,
     /// The code of each member, which names its directory.
     codes: Vec<String>,
-    /// What the members run with besides their files, as `KEY=VALUE`.
+    /// Overrides of the members' configuration files, as `KEY=VALUE`.
     pub(crate) settings: &'static [&'static str],
 }
 
 impl Processes {
-    /// Makes a ledger's files in `dir`, which is made, too: three bureaus, three CAs. Nothing runs yet.
+    /// Creates `dir` with the files of a new ledger: three bureaus and three CAs. Starts no process.
     ///
     /// # Errors
-    /// Without the node's program, or a directory to write to.
-    pub(crate) fn found(program: Option<&Path>, dir: &Path, suite: Suite) -> anyhow::Result<Self> {
+    /// If `munimentd` is missing or `dir` is not writable.
+    pub(crate) fn bootstrap(program: Option<&Path>, dir: &Path, suite: Suite) -> anyhow::Result<Self> {
         let program = program.map_or_else(node_program, |given| Ok(given.to_owned()))?;
         fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
-        let made = Command::new(&program)
+        let status = Command::new(&program)
             .args(["dev", "--files-only", "--suite", suite.name(), "--data"])
             .arg(dir)
             .stdout(Stdio::null())
             .status()
             .with_context(|| format!("run {}", program.display()))?;
-        if !made.success() {
-            bail!("{} failed to bootstrap a ledger in {}: {made}", program.display(), dir.display());
+        if !status.success() {
+            bail!("{} failed to bootstrap a ledger in {}: {status}", program.display(), dir.display());
         }
         let processes = Self::open(Some(&program), dir)?;
         let trust = TrustFile::of_founding(&processes.founding).to_json();
@@ -58,10 +58,10 @@ impl Processes {
         Ok(processes)
     }
 
-    /// Goes on with the ledger that [`Self::found`] made in `dir`. Nothing runs yet.
+    /// Opens the ledger that [`Self::bootstrap`] created in `dir`. Starts no process.
     ///
     /// # Errors
-    /// Without the node's program, or when the founding file can't be read.
+    /// If `munimentd` is missing or the founding file cannot be read.
     pub(crate) fn open(program: Option<&Path>, dir: &Path) -> anyhow::Result<Self> {
         let program = program.map_or_else(node_program, |given| Ok(given.to_owned()))?;
         let file = dir.join("founding");
@@ -72,7 +72,7 @@ impl Processes {
         Ok(Self { program, dir: dir.to_owned(), founding, members, codes, settings: &[] })
     }
 
-    /// The node's program.
+    /// The path of `munimentd`.
     pub(crate) fn program(&self) -> &Path {
         &self.program
     }
@@ -84,7 +84,8 @@ impl Processes {
         self.len() - 1
     }
 
-    /// A free loopback port above the founders', and so far below those of outgoing connections as theirs.
+    /// Binds a free loopback port just above the founders', and so, like theirs, well below the ephemeral
+    /// range.
     ///
     /// # Errors
     /// When there is none.
@@ -99,14 +100,14 @@ impl Processes {
     ///
     /// # Errors
     /// When it does not in time.
-    pub(crate) fn wait_exit(&mut self, member: usize, patience: Duration) -> anyhow::Result<String> {
+    pub(crate) fn wait_exit(&mut self, member: usize, timeout: Duration) -> anyhow::Result<String> {
         let (child, deadline) =
-            (self.members[member].as_mut().context("it is not running")?, Instant::now() + patience);
+            (self.members[member].as_mut().context("it is not running")?, Instant::now() + timeout);
         while child.try_wait().context("poll a member's process")?.is_none() {
             if Instant::now() > deadline {
-                bail!("{} did not exit within {patience:?}", self.codes[member]);
+                bail!("{} did not exit within {timeout:?}", self.codes[member]);
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
         self.members[member] = None;
         let log =
@@ -119,7 +120,7 @@ impl Processes {
         self.members.len()
     }
 
-    /// The bureaus' keys, as an auditor gets them.
+    /// The path of the trust file.
     pub(crate) fn trust_file(&self) -> PathBuf {
         self.dir.join("trust.json")
     }
@@ -139,7 +140,7 @@ impl Processes {
         self.founding.founders[member].number
     }
 
-    /// Runs a member; its log goes on in `munimentd.log`.
+    /// Starts a member, which appends its log to `munimentd.log`.
     ///
     /// # Errors
     /// When the program can't be run.
@@ -177,7 +178,7 @@ impl Processes {
         Ok(position)
     }
 
-    /// The node's program with some arguments, and the configuration of a member's replica on `data`.
+    /// Builds a `munimentd` command with `arguments` and the configuration of a member's replica on `data`.
     pub(crate) fn replica_command(&self, member: usize, data: &Path, arguments: &[&str]) -> Command {
         let (dir, mut command) = (self.bureau_dir(member), Command::new(&self.program));
         command.args(arguments).arg("--config").arg(dir.join("munimentd.toml"));
@@ -190,47 +191,53 @@ impl Processes {
         command
     }
 
-    /// The process of a member that runs.
+    /// The member's process ID, if it is running.
     pub(crate) fn pid(&self, member: usize) -> Option<u32> {
         self.members[member].as_ref().map(Child::id)
     }
 
-    /// Ends a member in order (SIGTERM).
+    /// Stops a member gracefully (SIGTERM).
     ///
     /// # Errors
-    /// When it does not end in time, or ends with an error.
+    /// If it does not exit in time, or exits with an error.
     pub(crate) fn stop(&mut self, member: usize) -> anyhow::Result<()> {
-        let child = self.running(member)?;
-        let asked = terminate(&child);
-        self.wait_end(member, child, asked)
+        let child = self.take_running(member)?;
+        let signalled = terminate(&child);
+        self.wait_stopped(member, child, signalled)
     }
 
-    /// Ends all members that run, in order and all at once: none waits for those that are gone already.
+    /// Stops all running members gracefully. All are signalled first, so that none waits for peers that have
+    /// already exited.
     ///
     /// # Errors
-    /// As [`Self::stop`], the first one's.
+    /// The first error, as for [`Self::stop`].
     pub(crate) fn stop_all(&mut self) -> anyhow::Result<()> {
-        let mut ending = Vec::new();
+        let mut stopping = Vec::new();
         for member in 0..self.len() {
             if self.pid(member).is_some() {
-                let child = self.running(member)?;
-                let asked = terminate(&child);
-                ending.push((member, child, asked));
+                let child = self.take_running(member)?;
+                let signalled = terminate(&child);
+                stopping.push((member, child, signalled));
             }
         }
         let mut all = Ok(());
-        for (member, child, asked) in ending {
-            let ended = self.wait_end(member, child, asked);
-            all = all.and(ended);
+        for (member, child, signalled) in stopping {
+            let stopped = self.wait_stopped(member, child, signalled);
+            all = all.and(stopped);
         }
         all
     }
 
-    /// Waits until a member that was asked to has ended.
-    fn wait_end(&self, member: usize, mut child: Child, asked: anyhow::Result<()>) -> anyhow::Result<()> {
-        let stopped = asked.and_then(|()| wait_success(&mut child));
+    /// Waits for a member to exit after SIGTERM, and kills it if that fails.
+    fn wait_stopped(
+        &self,
+        member: usize,
+        mut child: Child,
+        signalled: anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let stopped = signalled.and_then(|()| wait_success(&mut child));
         if stopped.is_err() {
-            // It is ours, and nobody else ends it.
+            // The child is no longer in `members`, so `drop` would not kill it.
             drop(child.kill());
             drop(child.wait());
         }
@@ -238,18 +245,18 @@ impl Processes {
         stopped.with_context(|| format!("stop a member; its log is {}", log.display()))
     }
 
-    /// Ends a member as a power cut would (SIGKILL).
+    /// Kills a member without warning (SIGKILL).
     ///
     /// # Errors
-    /// When it does not run.
+    /// If it is not running.
     pub(crate) fn kill(&mut self, member: usize) -> anyhow::Result<()> {
-        let mut child = self.running(member)?;
+        let mut child = self.take_running(member)?;
         child.kill().context("send SIGKILL")?;
         child.wait().context("wait for a killed member to exit")?;
         Ok(())
     }
 
-    fn running(&mut self, member: usize) -> anyhow::Result<Child> {
+    fn take_running(&mut self, member: usize) -> anyhow::Result<Child> {
         let log = self.bureau_dir(member).join("munimentd.log");
         let mut child = self.members[member].take().context("the member is not running")?;
         match child.try_wait().context("poll a member's process")? {
@@ -258,34 +265,34 @@ impl Processes {
         }
     }
 
-    /// The member that leads, as `members` know.
+    /// Returns the leader, as `members` report it.
     ///
     /// # Errors
-    /// When none does in time.
-    pub(crate) async fn leader(&self, members: &[usize], patience: Duration) -> anyhow::Result<usize> {
-        let asker = *members.first().context("nobody to ask")?;
-        let mut options = self.client_options(asker, members, "client");
-        // Asked again soon: an election takes less than the longest pause.
+    /// If no leader is elected in time.
+    pub(crate) async fn leader(&self, members: &[usize], timeout: Duration) -> anyhow::Result<usize> {
+        let caller = *members.first().context("nobody to ask")?;
+        let mut options = self.client_options(caller, members, "client");
+        // Poll instead of using the client's retries, whose longest pause exceeds an election.
         options.retry = RetryPolicy::ONCE;
         let client = Client::new(&options).context("create a client")?;
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + timeout;
         loop {
-            let answer = client.statistics(Freshness::Linearizable).await;
-            let header = answer.as_ref().ok().and_then(|answer| answer.header.as_ref());
+            let response = client.statistics(Freshness::Linearizable).await;
+            let header = response.as_ref().ok().and_then(|response| response.header.as_ref());
             if let Some(leader) = header.and_then(|header| header.leader.as_ref()) {
                 let founders = &self.founding.founders;
-                let led = founders.iter().position(|founder| founder.node_id.0 == leader.node_id);
-                return led.context("the leader is no founder");
+                let position = founders.iter().position(|founder| founder.node_id.0 == leader.node_id);
+                return position.context("the leader is no founder");
             }
             if Instant::now() > deadline {
-                answer.context("ask for the leader")?;
+                response.context("ask for the leader")?;
                 bail!("no leader was elected");
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// A client of a bureau, which calls these members and believes the nodes of the ledger's bureaus.
+    /// Returns a client of `bureau` that calls `members` and trusts the CAs of all founders.
     ///
     /// # Errors
     /// When a certificate can't be used.
@@ -294,7 +301,7 @@ impl Processes {
         Client::new(&options).context("create a client")
     }
 
-    /// The options of such a client, under the certificate of that name.
+    /// The options of such a client, with the certificate named `certificate`.
     pub(crate) fn client_options(&self, bureau: usize, members: &[usize], certificate: &str) -> Options {
         let founders = &self.founding.founders;
         let endpoints = members.iter().map(|member| founders[*member].contact.client_address.clone());
@@ -317,7 +324,7 @@ impl Processes {
 impl Drop for Processes {
     fn drop(&mut self) {
         for child in self.members.iter_mut().flatten() {
-            // It may have ended by itself.
+            // It may already have exited.
             drop(child.kill());
             drop(child.wait());
         }
@@ -329,26 +336,26 @@ fn append(file: &Path) -> anyhow::Result<File> {
     opened.with_context(|| format!("write {}", file.display()))
 }
 
-/// Asks a process to end.
+/// Sends SIGTERM.
 fn terminate(child: &Child) -> anyhow::Result<()> {
     let pid = i32::try_from(child.id()).ok().and_then(Pid::from_raw).context("a process id")?;
     kill_process(pid, Signal::TERM).context("send SIGTERM")
 }
 
-/// Waits until a process has ended, and well.
+/// Waits until a process exits successfully.
 fn wait_success(child: &mut Child) -> anyhow::Result<()> {
-    let deadline = Instant::now() + STOP_PATIENCE;
+    let deadline = Instant::now() + STOP_TIMEOUT;
     loop {
         match child.try_wait().context("wait for a member to exit")? {
             Some(status) if status.success() => return Ok(()),
             Some(status) => bail!("it exited with {status}"),
-            None if Instant::now() > deadline => bail!("it did not exit within {STOP_PATIENCE:?} of SIGTERM"),
-            None => std::thread::sleep(LOOK),
+            None if Instant::now() > deadline => bail!("it did not exit within {STOP_TIMEOUT:?} of SIGTERM"),
+            None => std::thread::sleep(POLL_INTERVAL),
         }
     }
 }
 
-/// The node's program: it is installed beside this one.
+/// Finds `munimentd`, which is installed beside this program.
 fn node_program() -> anyhow::Result<PathBuf> {
     let own = std::env::current_exe().context("find this program's file")?;
     let beside = own.with_file_name("munimentd");

@@ -1,6 +1,6 @@
 //! Messages as JSON (ProtoJSON, with the field names of the schema and numbers as numbers), and back.
 
-mod typed;
+mod handwritten;
 
 use std::sync::OnceLock;
 
@@ -37,11 +37,11 @@ pub(crate) fn to_json(name: &str, message: &impl Message) -> anyhow::Result<Valu
 /// [`UsageError`] with line and column.
 pub(crate) fn from_json<M: Message + Default>(name: &str, text: &str) -> anyhow::Result<M> {
     let text =
-        typed::normalised(text).map_err(|why| UsageError(format!("invalid JSON for {name}: {why}")))?;
+        handwritten::normalised(text).map_err(|why| UsageError(format!("invalid JSON for {name}: {why}")))?;
     let mut reader = serde_json::Deserializer::from_str(&text);
-    let wrong = |error: serde_json::Error| UsageError(format!("invalid JSON for {name}: {error}"));
-    let message = DynamicMessage::deserialize(descriptor(name)?, &mut reader).map_err(wrong)?;
-    reader.end().map_err(wrong)?;
+    let invalid = |error: serde_json::Error| UsageError(format!("invalid JSON for {name}: {error}"));
+    let message = DynamicMessage::deserialize(descriptor(name)?, &mut reader).map_err(invalid)?;
+    reader.end().map_err(invalid)?;
     M::decode(message.encode_to_vec().as_slice()).context("read a message")
 }
 
@@ -54,7 +54,7 @@ mod tests {
     const NAME: &str = "muniment.v1.Record";
 
     #[test]
-    fn a_record_survives_its_json_and_names_its_fields_as_the_schema_does() {
+    fn a_record_round_trips_through_json_with_the_schemas_field_names() {
         let text = r#"{"submitter": 2, "occurred_at": {"from_ms": 1700000000000},
                        "access_executed": {"side": "SIDE_PROVIDER", "exchange": "e-1", "rows": 7}}"#;
         let record: Record = from_json(NAME, text).expect("it is one");
@@ -66,13 +66,13 @@ mod tests {
     }
 
     #[test]
-    fn times_may_be_rfc_3339_and_likely_mistakes_are_named() {
+    fn times_may_be_rfc_3339_and_likely_mistakes_are_reported() {
         let read = |text: &str| from_json::<Record>(NAME, text).map_err(|error| error.to_string());
         let expected = read(r#"{"occurred_at": {"from_ms": 1797384600000}}"#).expect("it is one");
         for time in [r#""2026-12-16T09:30:00+08:00""#, r#""1797384600000""#, "1.7973846e12"] {
             assert_eq!(read(&format!(r#"{{"occurredAt": {{"fromMs": {time}}}}}"#)).as_ref(), Ok(&expected));
         }
-        for (text, told) in [
+        for (text, expected_error) in [
             (
                 r#"{"occurred_at": {"from_ms": 1798265658}}"#,
                 "occurred_at.from_ms: 1798265658 looks like seconds",
@@ -85,12 +85,16 @@ mod tests {
             (r#"{"access_executed": {"rows": 3, "rows": 4}}"#, r#"the key "rows" is there twice"#),
             (r#"{"access_executed": {"data_set": "a:b", "dataSet": "a:c"}}"#, r#""dataSet" is there twice"#),
         ] {
-            assert!(read(text).is_err_and(|error| error.contains(told)), "{text}: {:?}", read(text));
+            assert!(
+                read(text).is_err_and(|error| error.contains(expected_error)),
+                "{text}: {:?}",
+                read(text)
+            );
         }
     }
 
     #[test]
-    fn what_the_schema_does_not_have_is_refused_with_its_place() {
+    fn json_that_does_not_match_the_schema_is_a_usage_error() {
         for text in [r#"{"submiter": 2}"#, r#"{"submitter": -1}"#, "{", "[]", r#"{"submitter": 2} x"#] {
             let error = from_json::<Record>(NAME, text).expect_err(text);
             assert!(error.is::<UsageError>(), "{error}");

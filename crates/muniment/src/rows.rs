@@ -13,17 +13,17 @@ pub(crate) struct Rows {
 }
 
 impl Rows {
-    /// No rows yet, under these headings.
+    /// Creates an empty set of rows with these headings.
     pub(crate) fn new(columns: &[&'static str]) -> Self {
         Self { columns: columns.to_vec(), rows: Vec::new() }
     }
 
-    /// Adds a row: its cells, and the same for programs.
+    /// Adds a row, as cells and as JSON.
     pub(crate) fn push(&mut self, cells: Vec<String>, json: Value) {
         self.rows.push((cells, json));
     }
 
-    /// Prints all.
+    /// Prints all rows.
     pub(crate) fn print(&self, format: RowsFormat) -> anyhow::Result<()> {
         match format {
             RowsFormat::Json => {
@@ -64,7 +64,7 @@ impl Table {
         Self { columns: columns.to_vec(), widths: columns.iter().map(|name| name.len()).collect() }
     }
 
-    /// Makes room for a row.
+    /// Widens the columns to fit a row.
     pub(crate) fn widen(&mut self, cells: &[String]) {
         for (width, cell) in self.widths.iter_mut().zip(cells) {
             *width = cell.chars().count().max(*width);
@@ -84,13 +84,13 @@ impl Table {
     }
 }
 
-/// A line of CSV (RFC 4180) without its end.
+/// Formats a line of CSV (RFC 4180), without a line ending.
 pub(crate) fn csv_line(cells: &[impl AsRef<str>]) -> String {
     let mut writer = Writer::new();
     let mut line = Vec::new();
     for (position, cell) in cells.iter().enumerate() {
         let cell = cell.as_ref().as_bytes();
-        // Twice for quotes, and the two around them.
+        // Leave room for every quote to be doubled, and for the enclosing quotes.
         let mut buffer = vec![0; 2 * cell.len() + 4];
         if position > 0 {
             let (_, written) = writer.delimiter(&mut buffer);
@@ -105,7 +105,7 @@ pub(crate) fn csv_line(cells: &[impl AsRef<str>]) -> String {
     String::from_utf8_lossy(&line).into_owned()
 }
 
-/// One thing on stdout: names and values for people, or JSON for programs.
+/// Prints one item, as lines of names and values or as JSON.
 pub(crate) fn print_one(format: OutputFormat, lines: &[(&str, String)], json: &Value) -> anyhow::Result<()> {
     match format {
         OutputFormat::Json => console::result(serde_json::to_string_pretty(json)?)?,

@@ -24,8 +24,8 @@ pub(crate) fn create(file: &Path, what: &str, content: &[u8]) -> io::Result<()> 
     Ok(())
 }
 
-/// Writes a file that only its owner can read, atomically and durably. If the file exists, perhaps because another
-/// process was faster, it is kept and the result is false.
+/// Writes a file that only its owner can read, atomically and durably. If the file exists, perhaps because
+/// another process was faster, it is kept and the result is false.
 pub(crate) fn write_new(file: &Path, content: &[u8]) -> io::Result<bool> {
     let dir = file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     fs::create_dir_all(dir)?;

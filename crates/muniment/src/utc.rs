@@ -1,10 +1,9 @@
-//! Times for people: RFC 3339 in UTC.
+//! Formats times as RFC 3339 in UTC.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use muniment_core::UnixMillis;
 
-/// Milliseconds of a day.
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// This machine's time.
@@ -13,7 +12,7 @@ pub(crate) fn now() -> UnixMillis {
     UnixMillis(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
 }
 
-/// "2026-11-23T18:51:09.123Z". Exact for every `u64`.
+/// Formats a time like "2026-11-23T18:51:09.123Z". Exact for every `u64`.
 pub(crate) fn utc(time: UnixMillis) -> String {
     let (days, in_day) = (time.0 / DAY_MS, time.0 % DAY_MS);
     let (year, month, day) = civil(days);

@@ -1,4 +1,4 @@
-//! `muniment verify`: a receipt or a saved answer against a trust file, and nothing else.
+//! `muniment verify`: checks a receipt or a saved answer, using only a trust file.
 
 pub(crate) mod answer;
 mod basis;
@@ -21,22 +21,22 @@ use serde_json::{Value, json};
 use self::basis::Basis;
 use self::trusted::Trusted;
 use crate::cli::{OutputFormat, VerifyArguments};
+use crate::commands::bureau::Bureaus;
+use crate::commands::listing::print_json;
+use crate::commands::{cited, flags, flags_in_words, is_proposal, judged, summary};
 use crate::console;
 use crate::exit::Exit;
 use crate::proto_json;
 use crate::utc::utc;
-use crate::verbs::bureau::Bureaus;
-use crate::verbs::listing::print_json;
-use crate::verbs::{cited, flags, flags_in_words, is_proposal, judged, what};
 
-/// The record's message.
+/// The name of the record's protobuf message.
 const RECORD: &str = "muniment.v1.Record";
 
-/// Verifies, prints steps and finding, and answers the exit code of the outcome.
+/// Verifies the file, prints the steps and the result, and returns the outcome's exit code.
 ///
 /// # Errors
-/// When the result can't be printed. A file that can't be read ends with [`Exit::Malformed`] like one that is malformed, a
-/// trust file of a later format like a receipt of one.
+/// If the result cannot be printed. An unreadable file gives [`Exit::Malformed`], like a malformed one. A
+/// trust file of a later format is undecidable, like a receipt of a later format.
 pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
     let (trusted, bytes) = match open(&arguments.file, &arguments.trust) {
         Ok((trusted, Opened::Answer(file))) => return answer::run(file, &trusted, arguments.output),
@@ -71,10 +71,10 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
     Ok(Exit::of_outcome(verification.outcome))
 }
 
-/// Verifies a receipt's file by a trust file; opens these two and nothing else.
+/// Verifies a receipt against a trust file. Opens no other file.
 ///
 /// # Errors
-/// When one of them can't be read, or the trust file is none.
+/// If either cannot be read, or the trust file is invalid.
 pub(crate) fn verify_files(receipt: &Path, trust: &Path) -> anyhow::Result<Verification> {
     match open(receipt, trust)? {
         (trusted, Opened::Receipt(bytes)) => Ok(verify(&bytes, &trusted.file)),
@@ -101,8 +101,8 @@ fn open(path: &Path, trust: &Path) -> anyhow::Result<(Trusted, Opened)> {
     Ok((trusted, Opened::Receipt(bytes)))
 }
 
-/// Reads a file without what mail and editors add. Of a longer one it returns a byte more than `bytes_max`, as they
-/// are: enough for whoever decodes it to refuse it.
+/// Reads a file, removing what mail programs and editors add. If it exceeds `bytes_max`, returns its first
+/// `bytes_max + 1` bytes unchanged, so that the decoder refuses it.
 pub(crate) fn read_cleaned(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     let file = File::open(path).with_context(|| format!("open {}", path.display()))?;
     Ok(cleaned(bounded(file, path, bytes_max)?, bytes_max))
@@ -130,8 +130,8 @@ fn print_table(
         console::result(format_args!("{:<14} ok", step.name()))?;
     }
     if let Some(failure) = &verification.failure {
-        let ended = if verification.outcome == Outcome::Convicted { "ok" } else { "FAILED" };
-        console::result(format_args!("{:<14} {ended}: {}", failure.step.name(), failure.reason))?;
+        let status = if verification.outcome == Outcome::Convicted { "ok" } else { "FAILED" };
+        console::result(format_args!("{:<14} {status}: {}", failure.step.name(), failure.reason))?;
     }
     let mut lines = verification.proven.as_deref().map(describe).transpose()?.unwrap_or_default();
     lines.extend(basis.map_or_else(|| vec![trusted.file_line()], Basis::lines));
@@ -153,7 +153,7 @@ fn print_table(
     Ok(())
 }
 
-/// What is proven, for people.
+/// Describes what is proven.
 fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
     let Proven { stub, checkpoint, members, .. } = proven;
     let record = match (&proven.record, proven.body_withheld) {
@@ -162,7 +162,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
         (None, false) => "written by the ledger".to_owned(),
     };
     let cosigners = proven.cosigned.times.len();
-    let [from, to] = window(proven);
+    let [from, to] = existence_interval(proven);
     let clocks = if proven.existed.contradicts_itself() {
         ". The interval is inconsistent: the clocks of the leader and the cosigners differ"
     } else {
@@ -178,7 +178,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
     };
     let mut lines = vec![
         ("kind", kind_name(stub.kind).to_owned()),
-        ("what", what(proven.record.as_ref(), &Bureaus::of_lists(std::slice::from_ref(members)))),
+        ("what", summary(proven.record.as_ref(), &Bureaus::of_lists(std::slice::from_ref(members)))),
         ("occurred", occurred(proven)),
         ("submitter", signer),
         ("authorisation", authorisation(proven)),
@@ -187,13 +187,13 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
         ("ledger", format!("{}, suite {}", checkpoint.origin, checkpoint.suite)),
         ("leaf", format!("{}, in a ledger of {}", proven.index, checkpoint.size)),
         ("cosigned by", format!("{cosigners} of {} bureaus, {} needed", members.members.len(), members.q)),
-        ("tolerance", lies(members)),
+        ("tolerance", tolerance(members)),
         (
             "existed",
             format!("[{from}, {to}]: from acceptance (leader's clock) to the time of cosigning{clocks}"),
         ),
     ];
-    lines.extend(reservation(proven).map(|text| ("effect", text)));
+    lines.extend(effect_caveat(proven).map(|text| ("effect", text)));
     if proven.rests_on_old_keys {
         let epoch = members.epoch;
         lines.push((
@@ -221,7 +221,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
     Ok(lines)
 }
 
-/// Under which authorisation it happened.
+/// Describes the authorisation that the record cites.
 fn authorisation(proven: &Proven) -> String {
     match (&proven.record, proven.record.as_ref().and_then(cited)) {
         (_, Some(leaf)) => format!("granted at leaf {leaf}"),
@@ -230,8 +230,8 @@ fn authorisation(proven: &Proven) -> String {
     }
 }
 
-/// What a quorum of these members is worth against liars.
-fn lies(members: &MemberList) -> String {
+/// Describes how many dishonest bureaus a quorum of these members tolerates.
+fn tolerance(members: &MemberList) -> String {
     match members.f {
         _ if members.members.len() == 1 => "none: a single bureau signed".to_owned(),
         0 => "one dishonest bureau would be detected, but not prevented".to_owned(),
@@ -240,7 +240,7 @@ fn lies(members: &MemberList) -> String {
 }
 
 /// Why a record may have no effect although it is in the ledger and no flag is raised.
-fn reservation(proven: &Proven) -> Option<String> {
+fn effect_caveat(proven: &Proven) -> Option<String> {
     let submitter = proven.submitter.as_deref()?;
     if proven.record.as_ref().is_some_and(is_proposal) {
         let (needed, all) = (proven.members.majority(), proven.members.members.len());
@@ -249,9 +249,8 @@ fn reservation(proven: &Proven) -> Option<String> {
              body within 30 days; this receipt does not show whether they did"
         ));
     }
-    let speaks_of_another =
-        [Kind::Corrected, Kind::Disclosed].iter().any(|kind| kind.number() == proven.stub.kind);
-    speaks_of_another.then(|| {
+    let has_target = [Kind::Corrected, Kind::Disclosed].iter().any(|kind| kind.number() == proven.stub.kind);
+    has_target.then(|| {
         format!(
             "none unless {submitter} also submitted the target record; this receipt does not show who \
              submitted it"
@@ -259,9 +258,9 @@ fn reservation(proven: &Proven) -> Option<String> {
     })
 }
 
-/// Whom an open record names as provider and as consumer of what it is about, and whether its submitter is one of them by name: not
-/// known where a name may be an official code, which trust files don't have.
-/// A bureau may report on others, and speaks for its region's services: what it says of them is its word.
+/// Returns the providers and consumers that a readable record names, and whether its submitter is one of
+/// them. That is unknown if a name may be an official code, which trust files lack. A bureau may report on
+/// others and for its region's services, and such a record is only that bureau's claim.
 fn parties(proven: &Proven) -> Option<(Vec<String>, Option<bool>)> {
     let record = proven.record.as_ref()?;
     let terms = terms_of(record, record::kind(record)?);
@@ -274,7 +273,7 @@ fn parties(proven: &Proven) -> Option<(Vec<String>, Option<bool>)> {
     (!names.is_empty()).then_some((names, is_named))
 }
 
-/// When it happened, by its submitter's word.
+/// Describes when the event occurred, according to the submitter.
 fn occurred(proven: &Proven) -> String {
     let (from, stub) = (utc(proven.stub.occurred_at), &proven.stub);
     if proven.submitter.is_none() {
@@ -298,8 +297,9 @@ fn occurred(proven: &Proven) -> String {
     }
 }
 
-/// When the record existed: accepted, and the time by which bureaus had signed that no single liar can be.
-fn window(proven: &Proven) -> [String; 2] {
+/// When the record came into existence: its acceptance time, and an upper bound from the cosignatures that no
+/// single dishonest bureau can set.
+fn existence_interval(proven: &Proven) -> [String; 2] {
     [proven.existed.accepted_at, proven.existed.no_later_than()].map(utc)
 }
 
@@ -328,7 +328,7 @@ fn to_json(
 
 fn proven_json(proven: &Proven) -> anyhow::Result<Value> {
     let Proven { stub, checkpoint, members, .. } = proven;
-    let [accepted_at, no_later_than] = window(proven);
+    let [accepted_at, no_later_than] = existence_interval(proven);
     let judged = Judged::of_leaf(stub, proven.record.as_ref());
     let (parties, is_named) = parties(proven).unzip();
     let record = proven.record.as_ref().map(|record| proto_json::to_json(RECORD, record)).transpose()?;
@@ -348,7 +348,7 @@ fn proven_json(proven: &Proven) -> anyhow::Result<Value> {
         "submitter": proven.submitter,
         "parties": parties,
         "submitter_is_named": is_named.flatten(),
-        "effect": reservation(proven),
+        "effect": effect_caveat(proven),
         "key_bound_at": proven.key_bound_at.map(|leaf| leaf.0),
         "record_digest": proven.record_digest.to_string(),
         "body_withheld": proven.body_withheld,

@@ -1,5 +1,5 @@
-//! Who may open a member's files. That is up to the user that runs the member: root may open all of them, and leaves files that no other user
-//! may.
+//! Checks permissions on a member's files. They matter for the user that runs the member: root can open every
+//! file, and creates files that other users cannot open.
 
 use std::collections::BTreeSet;
 use std::fs::{self, Metadata};
@@ -14,55 +14,58 @@ use rustix::io::Errno;
 use rustix::process::{Gid, Uid, geteuid};
 use rustix::thread::{set_thread_gid, set_thread_groups, set_thread_uid};
 
-/// What a member has in its data directory, up to the first dot.
-const OWN: [&str; 10] =
+/// The names of a member's entries in its data directory, up to the first dot.
+const MEMBER_FILES: [&str; 10] =
     ["ABORTED", "FIRST", "LOCK", "PROMISES", "VOTE", "damaged", "identity", "ledger", "lookup", "raft"];
 
-/// What says that a data directory is another user's, if this process is root's: itself, the member's identity in it, or where there is none
-/// yet, the directory in which it would be made.
-fn of_another(data: &Path) -> Option<(PathBuf, Metadata)> {
-    let whole = path::absolute(data).ok().filter(|_| geteuid().is_root())?;
-    let places = match whole.exists() {
-        true => vec![whole.clone(), whole.join("identity")],
-        false => whole.ancestors().find(|dir| dir.exists()).map(Path::to_owned).into_iter().collect(),
+/// If this process is root, finds a path which shows that the data directory belongs to another user. It
+/// checks the directory and its `identity` file or, if the directory does not exist yet, its nearest existing
+/// ancestor.
+fn non_root_owner(data: &Path) -> Option<(PathBuf, Metadata)> {
+    let absolute = path::absolute(data).ok().filter(|_| geteuid().is_root())?;
+    let paths = match absolute.exists() {
+        true => vec![absolute.clone(), absolute.join("identity")],
+        false => absolute.ancestors().find(|dir| dir.exists()).map(Path::to_owned).into_iter().collect(),
     };
-    let found = places.into_iter().filter_map(|place| fs::metadata(&place).ok().map(|found| (place, found)));
+    let found = paths.into_iter().filter_map(|path| fs::metadata(&path).ok().map(|found| (path, found)));
     found.into_iter().find(|(_, found)| found.uid() != 0)
 }
 
-/// Insists that this process may write into a data directory: what root leaves there is closed to the user that it belongs to.
+/// Refuses to run as root on another user's data directory, because that user could not open the files that
+/// root creates.
 ///
 /// # Errors
-/// Names that user, and what to do.
-pub(crate) fn insist_on_owner(data: &Path) -> anyhow::Result<()> {
-    let Some((place, found)) = of_another(data) else { return Ok(()) };
-    let (place, user) = (place.display(), found.uid());
+/// Names that user and the remedy.
+pub(crate) fn check_owner(data: &Path) -> anyhow::Result<()> {
+    let Some((path, found)) = non_root_owner(data) else { return Ok(()) };
+    let (path, user) = (path.display(), found.uid());
     let or_root = match data.exists() {
         true => String::new(),
         false => format!(". To run the member as root, create {} first", data.display()),
     };
     bail!(
-        "{place} belongs to user {user}, who could not open files that root writes there; run this as that \
+        "{path} belongs to user {user}, who could not open files that root writes there; run this as that \
          user (`sudo --user '#{user}' munimentd ...`), or let systemd start the member{or_root}"
     )
 }
 
-/// Goes on as the user that the data directory belongs to, if this process is root's: what root may open says nothing about the member,
-/// which will run as that user. No other thread may run yet. Answers that user.
+/// If this process is root, switches to the data directory's owner and returns that user. The member will run
+/// as that user, so checking root's access would prove nothing. Call this before any other thread starts.
 ///
 /// # Errors
 /// If this process may not become another user.
 pub(crate) fn become_owner(data: &Path) -> anyhow::Result<Option<u32>> {
-    let Some((place, found)) = of_another(data) else { return Ok(None) };
+    let Some((path, found)) = non_root_owner(data) else { return Ok(None) };
     let groups = groups(&found);
     let done = set_thread_groups(&groups)
         .and_then(|()| set_thread_gid(groups[0]))
         .and_then(|()| set_thread_uid(Uid::from_raw(found.uid())));
-    done.with_context(|| format!("cannot switch to user {}, who owns {}", found.uid(), place.display()))?;
+    done.with_context(|| format!("cannot switch to user {}, who owns {}", found.uid(), path.display()))?;
     Ok(Some(found.uid()))
 }
 
-/// The groups of a directory's owner, the user's own first. Who has no name on this machine, as in containers, has the directory's.
+/// The groups of a directory's owner, primary group first. A user without a name on this machine, as in
+/// containers, gets the directory's group.
 fn groups(found: &Metadata) -> Vec<Gid> {
     let known = Command::new("id").args(["-G", &found.uid().to_string()]).output();
     let known = known.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
@@ -71,62 +74,63 @@ fn groups(found: &Metadata) -> Vec<Gid> {
     if known.is_empty() { vec![Gid::from_raw(found.gid())] } else { known }
 }
 
-/// Insists that this user may read files. Each comes with what has to be given to the user else: itself, or a directory of the member's.
+/// Checks that this user can read files. Each comes with the path whose permissions the remedy would change:
+/// the file itself, or one of the member's directories.
 ///
 /// # Errors
-/// Names each that it may not, and what mends it.
-pub(crate) fn insist_on_files<'a>(files: impl Iterator<Item = (PathBuf, &'a PathBuf)>) -> anyhow::Result<()> {
-    let closed = files.filter_map(|(file, whole)| insist(&file, Access::READ_OK, whole).err());
-    // Two ports may have one certificate.
-    let closed: BTreeSet<String> = closed.map(|error| error.to_string()).collect();
-    if closed.is_empty() { Ok(()) } else { bail!(Vec::from_iter(closed).join("; ")) }
+/// Names each unreadable file and the remedy.
+pub(crate) fn check_readable<'a>(files: impl Iterator<Item = (PathBuf, &'a PathBuf)>) -> anyhow::Result<()> {
+    let denied = files.filter_map(|(file, fix_path)| check_access(&file, Access::READ_OK, fix_path).err());
+    // A set, because two ports may share one certificate.
+    let denied: BTreeSet<String> = denied.map(|error| error.to_string()).collect();
+    if denied.is_empty() { Ok(()) } else { bail!(Vec::from_iter(denied).join("; ")) }
 }
 
-/// Insists that this user may read and write all of a member's files, or make their directory where there is none yet. Who ran it once as
-/// root has some that are opened days later, and end the member then.
+/// Checks that this user can read and write all of a member's files, or create the data directory if it does
+/// not exist. One run as root can leave files that the member opens only days later, and then fails on.
 ///
 /// # Errors
-/// Names the first that it may not, and what mends it.
-pub(crate) fn insist_on_data(data: &Path) -> anyhow::Result<()> {
-    let whole = path::absolute(data)?;
-    if let Some(above) = whole.ancestors().find(|dir| dir.exists()).filter(|above| *above != whole) {
-        // What is in a directory that this user may not enter looks as if it were not there.
-        insist(above, Access::EXEC_OK, &whole)?;
+/// Names the first inaccessible file and the remedy.
+pub(crate) fn check_data_dir(data: &Path) -> anyhow::Result<()> {
+    let absolute = path::absolute(data)?;
+    if let Some(above) = absolute.ancestors().find(|dir| dir.exists()).filter(|above| *above != absolute) {
+        // The contents of a directory that this user cannot enter appear not to exist.
+        check_access(above, Access::EXEC_OK, &absolute)?;
         let user = geteuid().as_raw();
-        return look(above, Access::WRITE_OK | Access::EXEC_OK).map_err(|error| {
+        return probe(above, Access::WRITE_OK | Access::EXEC_OK).map_err(|error| {
             anyhow!(
                 "user {user} cannot create {0} in {1}: {error}; as root, run `install --directory --owner {user} {0}`",
-                whole.display(),
+                absolute.display(),
                 above.display()
             )
         });
     }
-    if !whole.is_dir() {
-        bail!("{} is not a directory; set `data` to the member's data directory", whole.display());
+    if !absolute.is_dir() {
+        bail!("{} is not a directory; set `data` to the member's data directory", absolute.display());
     }
-    insist(data, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK, data)?;
+    check_access(data, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK, data)?;
     for entry in entries(data)? {
         let name = entry.file_name();
-        // A volume has others beside them, as ext4's `lost+found`.
-        if OWN
+        // Skip other entries on the volume, such as ext4's `lost+found`.
+        if MEMBER_FILES
             .iter()
             .any(|own| name.as_encoded_bytes().split(|byte| *byte == b'.').next() == Some(own.as_bytes()))
         {
-            insist_on_all(&entry.path(), data)?;
+            check_tree(&entry.path(), data)?;
         }
     }
     Ok(())
 }
 
-fn insist_on_all(path: &Path, data: &Path) -> anyhow::Result<()> {
+fn check_tree(path: &Path, data: &Path) -> anyhow::Result<()> {
     if !path.is_dir() {
-        return insist(path, Access::READ_OK | Access::WRITE_OK, data);
+        return check_access(path, Access::READ_OK | Access::WRITE_OK, data);
     }
-    insist(path, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK, data)?;
-    entries(path)?.iter().try_for_each(|entry| insist_on_all(&entry.path(), data))
+    check_access(path, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK, data)?;
+    entries(path)?.iter().try_for_each(|entry| check_tree(&entry.path(), data))
 }
 
-/// What is in a directory. The member may run, and have removed it meanwhile.
+/// Lists a directory. A missing one counts as empty, because a running member may have just removed it.
 fn entries(dir: &Path) -> anyhow::Result<Vec<fs::DirEntry>> {
     match fs::read_dir(dir).and_then(Iterator::collect) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
@@ -134,24 +138,24 @@ fn entries(dir: &Path) -> anyhow::Result<Vec<fs::DirEntry>> {
     }
 }
 
-/// Insists that this user may open a file. What has to be given to the user else is `whole`.
-fn insist(path: &Path, access: Access, whole: &Path) -> anyhow::Result<()> {
-    let Err(error) = look(path, access) else { return Ok(()) };
-    let (user, file, whole_name) = (geteuid(), path.display(), whole.display());
-    let on_the_way = whole.ancestors().skip(1).filter(|dir| look(dir, Access::EXEC_OK).is_err()).last();
-    // Of a file in a closed directory nothing is known but where it lies.
+/// Checks that this user can open a file. The suggested remedy changes the permissions of `fix_path`.
+fn check_access(path: &Path, access: Access, fix_path: &Path) -> anyhow::Result<()> {
+    let Err(error) = probe(path, access) else { return Ok(()) };
+    let (user, file, fix_name) = (geteuid(), path.display(), fix_path.display());
+    let blocked_dir = fix_path.ancestors().skip(1).filter(|dir| probe(dir, Access::EXEC_OK).is_err()).last();
+    // A file in an inaccessible directory has no readable metadata, so use its nearest ancestor's.
     let found = path.ancestors().find_map(|path| fs::metadata(path).ok());
     let owner = found.map_or(0, |found| found.uid());
     let is_own = owner == user.as_raw();
-    let remedy = match (error, on_the_way) {
+    let remedy = match (error, blocked_dir) {
         (Errno::ROFS, _) => bail!(
             "{file} is on a read-only file system; check the disk or, under systemd, add the data directory \
              to `ReadWritePaths=` in the unit"
         ),
-        (Errno::PERM, _) => format!("chattr -R -i {whole_name}"),
+        (Errno::PERM, _) => format!("chattr -R -i {fix_name}"),
         (_, Some(dir)) => format!("chmod a+x {}", dir.display()),
-        (_, None) if is_own => format!("chmod --recursive u+rwX {whole_name}"),
-        (_, None) => format!("chown --recursive {user} {whole_name}", user = user.as_raw()),
+        (_, None) if is_own => format!("chmod --recursive u+rwX {fix_name}"),
+        (_, None) => format!("chown --recursive {user} {fix_name}", user = user.as_raw()),
     };
     let user = user.as_raw();
     if owner == 0 || is_own {
@@ -163,8 +167,9 @@ fn insist(path: &Path, access: Access, whole: &Path) -> anyhow::Result<()> {
     )
 }
 
-/// Whether this user may open a file so. Whoever reads it says what else is wrong, as that it is not there.
-fn look(path: &Path, access: Access) -> Result<(), Errno> {
+/// Tests only whether permissions allow this access. Other errors, such as a missing file, are left for the
+/// code that reads it.
+fn probe(path: &Path, access: Access) -> Result<(), Errno> {
     match accessat(CWD, path, access, AtFlags::EACCESS) {
         Err(error @ (Errno::ACCESS | Errno::PERM | Errno::ROFS)) => Err(error),
         _ => Ok(()),

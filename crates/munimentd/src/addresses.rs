@@ -1,5 +1,5 @@
-//! The addresses that other members advertise, kept in the data directory. Two members that have both moved could
-//! otherwise not find each other after a restart.
+//! The addresses that other members advertise, kept in the data directory. Two members that have both moved
+//! could otherwise not find each other after a restart.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,15 +13,16 @@ use muniment_peer::{Advertised, Peers};
 use crate::config::Config;
 use crate::setup;
 
-/// Each line has a node ID, its peer address and its client address, separated by commas. Either may be empty.
+/// Each line has a node ID, its peer address and its client address, separated by commas. Either may be
+/// empty.
 const FILE: &str = "ADDRESSES";
 /// The pause between two checks for new addresses.
-const POLL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The nodes of a roster, with the addresses from the configuration and from the last run.
 pub(crate) fn peers(config: &Config, roster: &Roster) -> Peers {
     let peers = Peers::new(roster, &config.peer_addresses);
-    // It is only a hint: a member that has moved advertises its addresses with every call.
+    // The file is only a hint: a member that has moved advertises its addresses with every call.
     for line in read(&config.data).lines() {
         if let [node, peer, client] = line.split(',').collect::<Vec<_>>()[..]
             && let Ok(node) = node.parse()
@@ -33,22 +34,22 @@ pub(crate) fn peers(config: &Config, roster: &Roster) -> Peers {
     peers
 }
 
-/// Writes the file whenever a member advertises other addresses. Never ends.
-pub(crate) async fn keep(data: PathBuf, peers: Arc<Peers>) {
-    let mut kept = read(&data);
+/// Writes the file whenever a member advertises new addresses. Never returns.
+pub(crate) async fn save_changes(data: PathBuf, peers: Arc<Peers>) {
+    let mut saved = read(&data);
     loop {
-        tokio::time::sleep(POLL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let moved = peers.all().into_iter().map(|(node, _)| (node, peers.advertised_by(node)));
         let moved = moved.filter(|(_, addresses)| *addresses != Advertised::default());
         let lines: Vec<String> =
             moved.map(|(node, it)| format!("{node},{},{}\n", it.peer, it.client)).collect();
         let text = lines.concat();
-        if text != kept {
+        if text != saved {
             let (file, content) = (data.join(FILE), text.clone());
             if let Ok(Err(error)) = tokio::task::spawn_blocking(move || setup::write(&file, content)).await {
                 tracing::warn!(%error, "cannot keep the other members' addresses");
             }
-            kept = text;
+            saved = text;
         }
     }
 }

@@ -12,24 +12,24 @@ use muniment_store::{FileDisk, Identity, SEGMENT_BYTES};
 use serde_json::json;
 use x509_parser::time::ASN1Time;
 
-use crate::cli::Given;
+use crate::cli::ConfigArguments;
 use crate::config::{LinkConfig, ReplicaConfig};
 use crate::link::LinkFiles;
-use crate::progress::{shown, size};
-use crate::{access, describe, founding, fsck, init, say};
+use crate::progress::{size, with_progress};
+use crate::{access, describe, founding, fsck, init, print_line};
 
 /// The subcommands.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Back up the ledger from the bureau's running member. Only what DIR lacks is copied.
     ///
-    /// Use the member's configuration or a replica's. The backup has all records, and no keys. If the command is
-    /// interrupted, the previous backup in DIR stays valid.
+    /// Use the member's configuration or a replica's. The backup has all records, and no keys. If the command
+    /// is interrupted, the previous backup in DIR stays valid.
     Create {
         /// A new or empty directory, or an earlier backup.
         dir: PathBuf,
         #[command(flatten)]
-        given: Given,
+        given: ConfigArguments,
     },
     /// Check every byte of a backup against its cosigned checkpoint, offline.
     ///
@@ -60,7 +60,7 @@ pub(crate) struct RestoreArguments {
     /// The backup.
     dir: PathBuf,
     #[command(flatten)]
-    given: Given,
+    given: ConfigArguments,
     /// The configuration is a read replica's.
     #[arg(long)]
     replica: bool,
@@ -75,8 +75,10 @@ pub(crate) struct RestoreArguments {
 /// Those of `create` and `restore`.
 pub(crate) fn run(command: &Command) -> anyhow::Result<ExitCode> {
     match command {
-        Command::Create { dir, given } => say(&create(dir, given).context("the backup is not complete")?)?,
-        Command::Restore(arguments) => say(&restore(arguments)?)?,
+        Command::Create { dir, given } => {
+            print_line(&create(dir, given).context("the backup is not complete")?)?
+        }
+        Command::Restore(arguments) => print_line(&restore(arguments)?)?,
         Command::Verify(arguments) => {
             return Ok(verify(arguments).unwrap_or_else(|error| fsck::not_checked(&describe(&error))));
         }
@@ -84,12 +86,12 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn create(dir: &Path, given: &Given) -> anyhow::Result<String> {
+fn create(dir: &Path, given: &ConfigArguments) -> anyhow::Result<String> {
     let files = LinkFiles::of_backup(&LinkConfig::of_backup(&given.layers()?)?)?;
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = runtime.worker_threads(1).enable_all().build().context("cannot start threads")?;
     let link = files.connect(runtime.handle().clone())?;
-    let (backup, copied) = shown(|progress| Backup::create(dir, &files.roster, &*link, progress))?;
+    let (backup, copied) = with_progress(|progress| Backup::create(dir, &files.roster, &*link, progress))?;
     let leaves = backup.checkpoint().body.size;
     Ok(format!(
         "backed up {leaves} leaves to {}: copied {} of {}",
@@ -107,7 +109,8 @@ fn verify(arguments: &VerifyArguments) -> anyhow::Result<ExitCode> {
         trust.with_context(|| format!("cannot read the trust file {}", file.display()))
     };
     let trust = arguments.trust.as_deref().map(read_trust).transpose()?;
-    let BackupCheck { backup, mut report } = shown(|progress| Backup::verify(&arguments.dir, progress))?;
+    let BackupCheck { backup, mut report } =
+        with_progress(|progress| Backup::verify(&arguments.dir, progress))?;
     let ledger_id = backup.as_ref().map(|backup| backup.roster().founding().ledger_id());
     if let Some((trust, found)) = trust.zip(ledger_id).filter(|(trust, found)| trust.ledger_id != *found) {
         let what = format!("it is of ledger {found}, but the trust file is of {}", trust.ledger_id);
@@ -126,15 +129,17 @@ fn verify(arguments: &VerifyArguments) -> anyhow::Result<ExitCode> {
             "root": body.map(|body| body.root.to_string()),
             "created_at_ms": backup.as_ref().map(|backup| backup.created_at().0),
         });
-        say(&format!("{value:#}"))?;
+        print_line(&format!("{value:#}"))?;
     } else {
-        report.findings.iter().try_for_each(|finding| say(&format!("damaged: {finding}")))?;
+        report.findings.iter().try_for_each(|finding| print_line(&format!("damaged: {finding}")))?;
         if is_interrupted {
-            say("note: a later backup is running or was interrupted; its bytes are not part of this one")?;
+            print_line(
+                "note: a later backup is running or was interrupted; its bytes are not part of this one",
+            )?;
         }
         match backup.filter(|_| report.is_sound()) {
-            Some(backup) => say(&format!("intact: {}", summary(&backup)))?,
-            None => say("this backup cannot be restored; create a new one in an empty directory")?,
+            Some(backup) => print_line(&format!("intact: {}", summary(&backup)))?,
+            None => print_line("this backup cannot be restored; create a new one in an empty directory")?,
         }
     }
     Ok(if report.is_sound() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -162,7 +167,7 @@ fn restore(RestoreArguments { dir, given, replica, if_needed }: &RestoreArgument
         let identity = init::identity(&roster, &config, incarnation)?;
         (config.data, roster, identity, config.limits.log_segment_bytes)
     };
-    access::insist_on_owner(&data)?;
+    access::check_owner(&data)?;
     if *if_needed && has_been_used(&data) {
         return Ok(format!("{} has been used, and is left as it is", data.display()));
     }
@@ -172,7 +177,7 @@ fn restore(RestoreArguments { dir, given, replica, if_needed }: &RestoreArgument
         dir.display()
     );
     let backup = Backup::open(dir)?;
-    shown(|progress| backup.restore((&data, &identity), &roster, log_segment_bytes, progress))
+    with_progress(|progress| backup.restore((&data, &identity), &roster, log_segment_bytes, progress))
         .context("nothing was restored")?;
     let next = match replica {
         true => "the replica fetches the rest from its member",

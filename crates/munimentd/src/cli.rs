@@ -1,4 +1,4 @@
-//! What can be typed.
+//! The command line of `munimentd`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -8,7 +8,7 @@ use clap::{Args, Parser, Subcommand};
 use crate::config::{Config, Layers, ReplicaConfig};
 use crate::files::{self, Files};
 use crate::founding::{FoundingArguments, KeysArguments};
-use crate::init::{self, Manner};
+use crate::init::{self, InitArguments};
 use crate::{access, backup, dev, fsck, recover, setup};
 
 /// The Muniment node: one member of a replicated, tamper-evident audit log.
@@ -31,22 +31,22 @@ pub(crate) enum Command {
     /// Create the node's data directory.
     Init {
         #[command(flatten)]
-        given: Given,
+        given: ConfigArguments,
         #[command(flatten)]
-        manner: Manner,
+        manner: InitArguments,
     },
     /// Run the node.
     ///
     /// SIGTERM or SIGINT stops it gracefully; a second signal exits immediately. SIGHUP reloads certificates
     /// and revocation lists.
-    Serve(Given),
+    Serve(ConfigArguments),
     /// Run a read replica of this bureau's member.
     ///
-    /// It serves reads, watches, receipts and access checks from its own verified copy of the ledger, and forwards
-    /// writes to the member. It needs no `init` and no signing keys. Signals work as for `serve`.
+    /// It serves reads, watches, receipts and access checks from its own verified copy of the ledger, and
+    /// forwards writes to the member. It needs no `init` and no signing keys. Signals work as for `serve`.
     Replica {
         #[command(flatten)]
-        given: Given,
+        given: ConfigArguments,
         /// Follow no member, and serve what the data directory has, as after `munimentd recover`.
         #[arg(long)]
         offline: bool,
@@ -56,8 +56,8 @@ pub(crate) enum Command {
     Backup(backup::Command),
     /// Report what survives of a ledger that has lost its majority, and prepare its successor.
     ///
-    /// Writes each surviving history as a directory that `replica --offline` serves, the anchor records for the
-    /// successor, and each bureau's decisions that are still in force.
+    /// Writes each surviving history as a directory that `replica --offline` serves, the anchor records for
+    /// the successor, and each bureau's decisions that are still in force.
     ///
     /// Exit code: 0 done, 1 failed, 3 done, but a source or a part of one could not be used.
     Recover(recover::Arguments),
@@ -87,7 +87,7 @@ pub(crate) enum ConfigCommand {
     /// Check values, founding file, signing keys and certificates without starting the node.
     Check {
         #[command(flatten)]
-        given: Given,
+        given: ConfigArguments,
         /// The configuration is a read replica's.
         #[arg(long)]
         replica: bool,
@@ -95,7 +95,7 @@ pub(crate) enum ConfigCommand {
     /// Print the effective value of every key.
     Show {
         #[command(flatten)]
-        given: Given,
+        given: ConfigArguments,
         /// Also print where each value was set.
         #[arg(long)]
         origin: bool,
@@ -106,7 +106,7 @@ pub(crate) enum ConfigCommand {
 
 /// Where the configuration comes from.
 #[derive(Debug, Args)]
-pub(crate) struct Given {
+pub(crate) struct ConfigArguments {
     /// The configuration file (TOML).
     #[arg(long, env = "MUNIMENTD_CONFIG", value_name = "FILE")]
     pub(crate) config: Option<PathBuf>,
@@ -115,21 +115,21 @@ pub(crate) struct Given {
     set: Vec<String>,
 }
 
-impl Given {
-    /// All layers, merged.
+impl ConfigArguments {
+    /// All configuration layers, merged.
     ///
     /// # Errors
-    /// Names the key and where it stands.
+    /// Names the key and where it was set.
     pub(crate) fn layers(&self) -> anyhow::Result<Layers> {
         let variables = std::env::vars_os()
             .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
         Layers::load(self.config.as_deref(), variables, &self.set)
     }
 
-    /// What was meant.
+    /// The member's parsed configuration.
     ///
     /// # Errors
-    /// As [`Given::layers`], and for a value that is missing.
+    /// As [`ConfigArguments::layers`], and for a missing value.
     pub(crate) fn config(&self) -> anyhow::Result<Config> {
         Config::read(&self.layers()?)
     }
@@ -137,22 +137,26 @@ impl Given {
     /// The same for a read replica.
     ///
     /// # Errors
-    /// As [`Given::config`].
+    /// As [`ConfigArguments::config`].
     pub(crate) fn replica_config(&self) -> anyhow::Result<ReplicaConfig> {
         ReplicaConfig::read(&self.layers()?)
     }
 
-    /// Looks at everything that a start with this configuration reads, as this process's user may. Answers what the files say, and what should be looked
-    /// at though it holds. The member may run, and have its `own` ports open.
+    /// Checks everything that a start with this configuration would read, as this process's user. Returns the
+    /// loaded files and any warnings. The member may be running and have `own_ports` open.
     ///
     /// # Errors
-    /// What a start would refuse.
-    pub(crate) fn check(&self, config: &Config, own: &[SocketAddr]) -> anyhow::Result<(Files, Vec<String>)> {
-        access::insist_on_files(self.config.iter().map(|file| (file.clone(), file)))?;
+    /// Anything that would make a start fail.
+    pub(crate) fn check(
+        &self,
+        config: &Config,
+        own_ports: &[SocketAddr],
+    ) -> anyhow::Result<(Files, Vec<String>)> {
+        access::check_readable(self.config.iter().map(|file| (file.clone(), file)))?;
         let files = Files::read(config)?;
-        let missing = init::look(config, &files.roster)?;
-        config.insist_on_machine(&[&init::ports_in_use(config), own].concat())?;
-        files::insist_on_disk(config)?;
+        let missing = init::check(config, &files.roster)?;
+        config.insist_on_machine(&[&init::ports_in_use(config), own_ports].concat())?;
+        files::check_disk(config)?;
         let remarks = files.remarks(config).into_iter().chain(missing).collect();
         Ok((files, remarks))
     }

@@ -1,7 +1,8 @@
-//! `munimentd dev`: a ledger to try things on: some bureaus in one process, each with a CA, keys and a directory of its own.
+//! `munimentd dev`: a development ledger. It runs several bureaus in one process, each with its own CA, keys
+//! and directory.
 //!
-//! Everything lies in files, the way a real bureau has them: stop it, and run a member by
-//! `munimentd serve --config <dir>/<bureau>/munimentd.toml`.
+//! The files are the same as a real bureau's. After stopping it, you can run a member with `munimentd serve
+//! --config <dir>/<bureau>/munimentd.toml`.
 
 mod auditor;
 mod bureau;
@@ -21,9 +22,9 @@ use tokio::runtime::Handle;
 
 use crate::files::Files;
 use crate::founding::suite;
-use crate::init::{self, Manner};
+use crate::init::{self, InitArguments};
 use crate::serve::Served as _;
-use crate::serve::node::{Running, introductions};
+use crate::serve::node::{RunningMember, introductions};
 use crate::serve::signals::{Signal, Signals};
 use crate::serve::{descriptors, logging};
 use bureau::{BUREAUS, Bureau};
@@ -52,15 +53,16 @@ pub(crate) struct Arguments {
     sample: bool,
 }
 
-/// Runs a ledger until the process is told to stop.
+/// Runs a ledger until the process gets a stop signal.
 ///
 /// # Errors
-/// What keeps a member from starting.
+/// If a member cannot start.
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let _log = logging::start_quietly();
-    // All members are one process; who tries things out has few connections.
+    // All members share one process. The limit is raised but not checked, because development needs few
+    // connections.
     descriptors::raise();
-    // Only where it is needed: a container may have no other writable place than `--data`.
+    // Create a temporary directory only if needed: in a container, `--data` may be the only writable path.
     let scratch = arguments
         .data
         .is_none()
@@ -73,9 +75,9 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         BUREAUS.iter().take(usize::from(arguments.nodes)).map(|about| Bureau::new(dir, *about)).collect();
     let configured: Vec<bool> = bureaus.iter().map(|bureau| bureau.config_file().exists()).collect();
     if configured.iter().all(|there| !there) {
-        bureau::found(dir, &bureaus, arguments.suite)?;
+        bureau::create_ledger_files(dir, &bureaus, arguments.suite)?;
         for (position, bureau) in bureaus.iter().enumerate() {
-            init::run(&bureau.config()?, Manner { first: position == 0, if_needed: false })?;
+            init::run(&bureau.config()?, InitArguments { first: position == 0, if_needed: false })?;
         }
     } else if configured.iter().any(|there| !there) {
         bail!("{} has a ledger with fewer than {} members", dir.display(), bureaus.len());
@@ -101,22 +103,22 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
                 own.config().and_then(|config| introductions(&config, &Files::read(&config)?, &runtime));
             checked.map_err(|error| format!("{error:#}"))
         });
-        let started = Running::start(&bureau.config()?, start_check).await;
-        members.push(started.with_context(|| format!("cannot start the member of {}", bureau.about.name))?);
+        let started = RunningMember::start(&bureau.config()?, start_check).await;
+        members.push(started.with_context(|| format!("cannot start the member of {}", bureau.city.name))?);
     }
     for member in &members {
         member.wait_running().await?;
     }
     if let Some(last) = bureaus.last().filter(|_| has_auditor) {
-        let nodes: Vec<_> = members.iter().map(Running::handle).collect();
+        let nodes: Vec<_> = members.iter().map(RunningMember::handle).collect();
         let has_sample = arguments.sample && sample::may_fill(&nodes).await?;
-        auditor::appoint(&nodes, last.about.name).await.context("cannot appoint the auditor")?;
-        contexts::add_auditor(dir, last.about.code)?;
+        auditor::appoint(&nodes, last.city.name).await.context("cannot appoint the auditor")?;
+        contexts::add_auditor(dir, last.city.code)?;
         if has_sample {
             sample::fill(&nodes, bureaus).await.context("cannot add the sample")?;
         }
     }
-    introduce(dir, bureaus, &members, has_auditor).context("cannot print the ledger's addresses")?;
+    print_instructions(dir, bureaus, &members, has_auditor).context("cannot print the ledger's addresses")?;
     while signals.next().await != Signal::Stop {
         for member in &members {
             member.reload().await;
@@ -128,13 +130,18 @@ async fn serve(dir: &Path, bureaus: &[Bureau], arguments: &Arguments) -> anyhow:
     Ok(())
 }
 
-/// Says where the members are, and what can be done now.
-fn introduce(root: &Path, bureaus: &[Bureau], members: &[Running], has_auditor: bool) -> io::Result<()> {
+/// Prints the members' addresses and some commands to try.
+fn print_instructions(
+    root: &Path,
+    bureaus: &[Bureau],
+    members: &[RunningMember],
+    has_auditor: bool,
+) -> io::Result<()> {
     let mut out = io::stdout().lock();
     writeln!(out, "A ledger of {} members is up.\n", members.len())?;
     for (bureau, member) in bureaus.iter().zip(members) {
         let address = member.public_address();
-        writeln!(out, "{:<8} {address}   files {}", bureau.about.name, bureau.dir.display())?;
+        writeln!(out, "{:<8} {address}   files {}", bureau.city.name, bureau.dir.display())?;
     }
     let (Some(first), Some(member)) = (bureaus.first(), members.first()) else { return Ok(()) };
     let (dir, address) = (first.dir.display(), member.public_address());
@@ -143,8 +150,8 @@ fn introduce(root: &Path, bureaus: &[Bureau], members: &[Running], has_auditor: 
     let contexts = contexts::file(root);
     let muniment = format!("muniment --config {}", contexts.display());
     writeln!(out, "  {muniment} record list")?;
-    writeln!(out, "  {muniment} --context {}-admin cluster status", first.about.code)?;
-    writeln!(out, "  {muniment} --context {}-admin proposal --help", first.about.code)?;
+    writeln!(out, "  {muniment} --context {}-admin cluster status", first.city.code)?;
+    writeln!(out, "  {muniment} --context {}-admin proposal --help", first.city.code)?;
     if has_auditor {
         writeln!(out, "  {muniment} --context auditor explore")?;
         writeln!(out, "  {muniment} --context auditor query --flagged")?;

@@ -1,4 +1,5 @@
-//! A member's files, checked before a port is opened or a byte written: as strictly as the other members will look at them.
+//! Loads and checks a member's files before any port is opened or anything is written. The checks are as
+//! strict as the other members' will be.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -10,7 +11,7 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use muniment_core::founding::Founder;
 use muniment_core::roster::{Roster, Standing};
-use muniment_peer::tls::{Credentials, Holder, Purpose, SpiffeId, Trust, out_of_date};
+use muniment_peer::tls::{Credentials, ExpectedIdentity, Purpose, SpiffeId, Trust, out_of_date};
 use muniment_raft::{Limits, NodeKeys, stored_roster};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk as _;
@@ -19,7 +20,7 @@ use rustls_pki_types::UnixTime;
 use crate::config::{Config, Listener};
 use crate::{access, founding, secrets};
 
-/// What the files say that a configuration names, but for the data directory.
+/// The contents of the files that a configuration names, except the data directory.
 pub(crate) struct Files {
     /// The configured file, with the later members that the data directory has stored.
     pub(crate) roster: Roster,
@@ -32,16 +33,16 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    /// Reads them all.
+    /// Reads and checks all files.
     ///
     /// # Errors
-    /// Names the file that does not hold, and what must stand in it.
+    /// Names the invalid file and what it must contain.
     pub(crate) fn read(config: &Config) -> anyhow::Result<Self> {
         let Config { client, peer, .. } = config;
         let single = [&config.founding, &client.certificate, &client.key, &peer.certificate, &peer.key];
         let single = single.into_iter().chain(config.crls.paths());
         let keys = secrets::NAMES.map(|name| (config.keys.join(name), &config.keys));
-        access::insist_on_files(keys.into_iter().chain(single.map(|file| (file.clone(), file))))?;
+        access::check_readable(keys.into_iter().chain(single.map(|file| (file.clone(), file))))?;
         let mut roster = founding::read(&config.founding)?;
         roster.drop_open_invitations(Some(config.node));
         // What is wrong with the data directory is reported when that is opened.
@@ -50,17 +51,18 @@ impl Files {
         if roster.standing(config.node) == Some(Standing::Removed) {
             anyhow::bail!("{}", muniment_raft::removal_notice(&roster, config.node));
         }
-        insist_on_peers(config, &roster)?;
+        check_peer_addresses(config, &roster)?;
         let keys = secrets::load(&config.keys, &founding.origin, &founder.code, founding.suite)?;
-        secrets::insist_on(&keys, founder)?;
+        secrets::check_keys(&keys, founder)?;
         let trust = Trust::with_lists(&roster, &config.crls)?;
-        // The peer port first: where one certificate serves both, an error names all that it needs.
+        // Check the peer port first. If one certificate serves both ports, the error then lists all the
+        // usages that it needs.
         let peer = credentials(&config.peer, &trust, founder, &[Purpose::Server, Purpose::Client])?;
         let client = credentials(&config.client, &trust, founder, &[Purpose::Server])?;
         Ok(Self { roster, keys, trust, client, peer })
     }
 
-    /// What holds and should be looked at all the same.
+    /// Warnings about problems that do not prevent a start.
     pub(crate) fn remarks(&self, config: &Config) -> Vec<String> {
         let remark = |founder: &Founder| {
             let what = out_of_date(&founder.contact.ca_certificate)?;
@@ -74,16 +76,20 @@ impl Files {
         let members = self.roster.members().node_ids().filter_map(|node| self.roster.node(node));
         let unreachable = self.roster.node(config.node).into_iter().flat_map(|own| {
             let (advertised, contact) = (&config.advertised, &own.contact);
-            let peer = unreached("peer", config.peer.listen, [&advertised.peer, &contact.peer_address]);
-            let client =
-                unreached("client", config.client.listen, [&advertised.client, &contact.client_address]);
+            let peer =
+                address_mismatch("peer", config.peer.listen, [&advertised.peer, &contact.peer_address]);
+            let client = address_mismatch(
+                "client",
+                config.client.listen,
+                [&advertised.client, &contact.client_address],
+            );
             peer.into_iter().chain(client)
         });
         members
             .filter_map(remark)
             .chain(list_remarks(&self.trust))
             .chain(unreachable)
-            .chain(little_room(config))
+            .chain(low_space(config))
             .collect()
     }
 }
@@ -91,15 +97,15 @@ impl Files {
 /// What an operator should know about revocation lists that do not prevent a start.
 pub(crate) fn list_remarks(trust: &Trust) -> Vec<String> {
     let now = UnixTime::now().as_secs();
-    let terms = trust.revocation_terms().into_iter();
-    let ended = terms.filter(|(_, term)| u64::try_from(term.end).is_ok_and(|end| end < now));
-    let ended = ended.map(|(bureau, _)| {
+    let terms = trust.revocation_validities().into_iter();
+    let expired = terms.filter(|(_, term)| u64::try_from(term.end).is_ok_and(|end| end < now));
+    let expired = expired.map(|(bureau, _)| {
         format!(
             "a revocation list of bureau {bureau} has expired, so certificates of its CA are refused; \
              put a new list in `crls`, or remove the list if that CA is retired"
         )
     });
-    trust.revocation_remarks().into_iter().chain(ended).collect()
+    trust.revocation_remarks().into_iter().chain(expired).collect()
 }
 
 /// Prints [`list_remarks`] to standard error, for commands that have no log.
@@ -109,8 +115,9 @@ pub(crate) fn warn_of_lists(trust: &Trust) {
     }
 }
 
-/// That a listener does not fit the address at which it is called. Only a proxy can make that work.
-fn unreached(port: &str, listen: SocketAddr, [advertised, first]: [&str; 2]) -> Option<String> {
+/// A warning if a listener does not match the address at which it is called. That can work only through a
+/// proxy.
+fn address_mismatch(port: &str, listen: SocketAddr, [advertised, first]: [&str; 2]) -> Option<String> {
     let address = if advertised.is_empty() { first } else { advertised };
     let is_same_port = listen.port() == 0 || address.ends_with(&format!(":{}", listen.port()));
     let other_port = (!is_same_port).then(|| {
@@ -119,10 +126,10 @@ fn unreached(port: &str, listen: SocketAddr, [advertised, first]: [&str; 2]) -> 
              {port}.advertise, unless a proxy maps one port to the other"
         )
     });
-    other_family(port, listen, address).or(other_port)
+    family_mismatch(port, listen, address).or(other_port)
 }
 
-fn other_family(port: &str, listen: SocketAddr, address: &str) -> Option<String> {
+fn family_mismatch(port: &str, listen: SocketAddr, address: &str) -> Option<String> {
     let reached: SocketAddr = address.parse().ok()?;
     let takes_both = listen.is_ipv6() && listen.ip().is_unspecified();
     (reached.is_ipv6() != listen.is_ipv6() && !takes_both).then(|| {
@@ -137,8 +144,9 @@ fn other_family(port: &str, listen: SocketAddr, address: &str) -> Option<String>
     })
 }
 
-/// Insists that `peer.addresses` names members, and gives none the address of another that has it still, or has been given this one's.
-fn insist_on_peers(config: &Config, roster: &Roster) -> anyhow::Result<()> {
+/// Checks that `peer.addresses` names only members. It must not give a node the roster address of another
+/// member that has no override, or swap the addresses of two members.
+fn check_peer_addresses(config: &Config, roster: &Roster) -> anyhow::Result<()> {
     for (node, address) in &config.peer_addresses {
         let founder = founding::node_of(roster, *node).context("peer.addresses")?;
         let is_taken = |other: &&Founder| {
@@ -157,16 +165,17 @@ fn insist_on_peers(config: &Config, roster: &Roster) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Insists that the data directory's disk could hold what a member keeps free and the least of a log, if nothing else were on it.
+/// Checks that the data directory's disk is large enough for the reserve and two log segments, and has room
+/// for the current segment.
 ///
 /// # Errors
 /// Names both sizes, and what to change.
-pub(crate) fn insist_on_disk(config: &Config) -> anyhow::Result<()> {
+pub(crate) fn check_disk(config: &Config) -> anyhow::Result<()> {
     let Limits { disk_reserve_bytes: reserve, log_segment_bytes: segment, .. } = config.limits;
     let data = path::absolute(&config.data)?;
-    // The directory may not be made yet.
+    // The directory may not exist yet.
     let Some(disk) = data.ancestors().find_map(|dir| rustix::fs::statvfs(dir).ok()) else { return Ok(()) };
-    // Some blocks are root's.
+    // Exclude the blocks reserved for root.
     let usable = disk.f_blocks.saturating_sub(disk.f_bfree.saturating_sub(disk.f_bavail));
     let (size, needed) = (usable.saturating_mul(disk.f_frsize), reserve.saturating_add(2 * segment));
     anyhow::ensure!(
@@ -186,15 +195,15 @@ pub(crate) fn insist_on_disk(config: &Config) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Bytes that the newest file of a Raft log has on the disk, written or not; 0 where there is none.
+/// The bytes allocated to the newest Raft log segment, written or not; 0 if there is none.
 fn allocated(log: &Path) -> u64 {
     let files = fs::read_dir(log).into_iter().flatten().flatten().map(|file| file.path());
     let newest = files.filter(|file| file.extension().is_some_and(|extension| extension == "log")).max();
     newest.and_then(|file| fs::metadata(file).ok()).map_or(0, |file| file.blocks() * 512)
 }
 
-/// That the disk has less room left than a member keeps free, if it is so. Nothing is said of a directory that is not there yet.
-fn little_room(config: &Config) -> Option<String> {
+/// A warning if the disk has less free space than the reserve. `None` if the directory does not exist yet.
+fn low_space(config: &Config) -> Option<String> {
     let (available, reserve) =
         (FileDisk.available_bytes(&config.data).ok()?, config.limits.disk_reserve_bytes);
     (available < reserve).then(|| {
@@ -213,6 +222,6 @@ fn credentials(
     purposes: &'static [Purpose],
 ) -> anyhow::Result<Arc<Credentials>> {
     let id = SpiffeId::node(&founder.contact.trust_domain, &founder.code);
-    let holder = Holder { trust: Arc::clone(trust), id, purposes };
+    let holder = ExpectedIdentity { trust: Arc::clone(trust), id, purposes };
     Ok(Credentials::load_for(&listener.certificate, &listener.key, Some(holder))?)
 }

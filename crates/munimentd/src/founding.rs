@@ -1,5 +1,5 @@
-//! How a ledger begins: each bureau makes its node's keys and a founder's file, and one founding file is put together
-//! from all of them, the same on every member.
+//! Creates the founding file. Each bureau generates its node's keys and a founder file. One founding file,
+//! the same on every member, is assembled from all founder files.
 
 use std::fs;
 use std::net::IpAddr;
@@ -99,7 +99,7 @@ pub(crate) struct FoundingArguments {
     pub(crate) founders: Vec<PathBuf>,
 }
 
-/// What a bureau hands to the one that puts the founding file together. Nothing secret.
+/// A bureau's contribution to the founding file. It contains no secrets.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct FounderFile {
@@ -118,10 +118,10 @@ struct FounderFile {
     ca_certificate: String,
 }
 
-/// Reads a suite's name.
+/// Parses a hash suite's name.
 ///
 /// # Errors
-/// Says which names there are.
+/// Lists the valid names.
 pub(crate) fn suite(name: &str) -> Result<Suite, String> {
     Suite::from_name(name).ok_or_else(|| format!("{name:?} is not blake3, sha256 or sm3"))
 }
@@ -137,7 +137,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest
     let (keys, mut files) = if arguments.reuse {
         (secrets::load(&arguments.out, origin, code, *suite)?, secrets::Files::new())
     } else {
-        secrets::draw(origin, code, *suite)?
+        secrets::generate(origin, code, *suite)?
     };
     let file = FounderFile {
         code: code.clone(),
@@ -151,7 +151,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest
         log_key: keys.log.as_ref().map(|key| key.verifier_key().to_string()),
         ca_certificate: STANDARD.encode(&ca_certificate),
     };
-    // Checked alone before anybody relies on it.
+    // Validate it as the only founder of a founding file, before anyone relies on it.
     let founding = Founding {
         origin: origin.clone(),
         suite: *suite,
@@ -160,7 +160,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest
     };
     founding.validate()?;
     if let Some(certificate) = &arguments.certificate {
-        own_ca::insist_on_member_certificate(certificate, founding)?;
+        own_ca::check_member_certificate(certificate, founding)?;
     }
     files.push((FOUNDER_FILE, toml::to_string(&file).context("cannot write the founder file")?));
     let request = JoinRequest::sign(origin, *suite, founder(&file, 1)?, &keys.admission)?;
@@ -168,24 +168,24 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest
     if arguments.reuse {
         files.iter().try_for_each(|(name, text)| setup::write(&arguments.out.join(name), text))?;
     } else {
-        secrets::keep(&arguments.out, &files)?;
+        secrets::write_new(&arguments.out, &files)?;
     }
-    remark.map_or(Ok(()), |remark| crate::say(&remark))?;
+    remark.map_or(Ok(()), |remark| crate::print_line(&remark))?;
     Ok(request)
 }
 
-/// Puts a founding file and its trust file together. Answers the ledger's id in words.
+/// Writes a founding file and its trust file. Returns the ledger ID as text.
 ///
 /// # Errors
-/// Names the founder's file that does not hold.
-pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<String> {
+/// Names the invalid founder file.
+pub(crate) fn assemble(arguments: &FoundingArguments) -> anyhow::Result<String> {
     let founders: anyhow::Result<Vec<Founder>> = arguments
         .founders
         .iter()
         .zip(1..)
         .map(|(path, number)| {
             let founder = read_founder(path, number)?;
-            own_ca::insist_on_usable(&founder.contact.ca_certificate)
+            own_ca::check_usable(&founder.contact.ca_certificate)
                 .with_context(|| format!("CA certificate in {}", path.display()))?;
             Ok(founder)
         })
@@ -215,7 +215,7 @@ pub(crate) fn put_together(arguments: &FoundingArguments) -> anyhow::Result<Stri
     let written = write(&trust, TrustFile::of_founding(&founding).to_json().as_bytes())
         .and_then(|()| write(&arguments.out, &founding.encode()));
     if written.is_err() {
-        // The next call is not kept from writing both.
+        // Remove both, so that a leftover file does not block the next attempt.
         [&trust, &arguments.out].iter().for_each(|path| drop(fs::remove_file(path)));
     }
     written.map(|()| founding.ledger_id().to_string())
@@ -256,7 +256,7 @@ pub(crate) fn node_of(roster: &Roster, node: NodeId) -> anyhow::Result<&NodeEntr
 fn founder(file: &FounderFile, number: u32) -> anyhow::Result<Founder> {
     let key = |text: &str| VerifierKey::parse(text).with_context(|| format!("verifier key {text:?}"));
     let admission_key = STANDARD.decode(&file.admission_key).context("admission_key: not base64")?;
-    // The format takes any text. A ledger can't change it later.
+    // The file format accepts any text, so check it here: a ledger cannot change it later.
     Identifier::parse(&file.region).with_context(|| format!("region {:?}", file.region))?;
     for address in [&file.peer_address, &file.client_address] {
         let host = address.rsplit_once(':').map_or("", |(host, _)| host.trim_matches(['[', ']']));
@@ -293,12 +293,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_ca_of_openssl_s_thirty_days_founds_no_ledger() {
-        for (days, holds) in [(30, false), (400, true)] {
+    fn a_ca_with_openssl_s_default_30_days_is_refused() {
+        for (days, is_usable) in [(30, false), (400, true)] {
             let mut params = CertificateParams::default();
             params.not_after = ASN1Time::now().to_datetime() + std::time::Duration::from_secs(days * 86_400);
             let certificate = params.self_signed(&KeyPair::generate().unwrap()).unwrap();
-            assert_eq!(own_ca::insist_on_usable(certificate.der()).is_ok(), holds, "{days} days");
+            assert_eq!(own_ca::check_usable(certificate.der()).is_ok(), is_usable, "{days} days");
         }
     }
 }

@@ -36,16 +36,16 @@ pub(crate) fn run(arguments: &Arguments) -> ExitCode {
     };
     let written = if arguments.json { print_json(&report) } else { print_text(&report) };
     match written {
-        // The exit code would be all that is left of the report: say so with it.
+        // The report was not printed, so the exit code must not suggest that there is one.
         Err(_) => ExitCode::from(NOT_CHECKED),
         Ok(()) if report.is_sound() => ExitCode::SUCCESS,
         Ok(()) => ExitCode::FAILURE,
     }
 }
 
-/// Says why nothing was checked, and returns the exit code for that.
+/// Prints why nothing was checked, and returns the exit code for that.
 pub(crate) fn not_checked(why: &str) -> ExitCode {
-    // Nobody is left to tell if standard error is closed.
+    // If standard error is closed, there is nowhere to report that.
     drop(writeln!(io::stderr(), "not checked: {why}"));
     ExitCode::from(NOT_CHECKED)
 }

@@ -1,4 +1,4 @@
-//! `munimentd init`: makes a node's data directory, once.
+//! `munimentd init`: creates a node's data directory, once.
 
 use std::io;
 use std::net::SocketAddr;
@@ -16,14 +16,14 @@ use crate::config::Config;
 use crate::files::{self, Files};
 use crate::founding;
 
-/// A node with this file in its data directory begins the ledger.
+/// A node with this file in its data directory bootstraps the ledger.
 const FIRST: &str = "FIRST";
-/// Whoever runs on the data directory has this file of it locked.
+/// The process that uses the data directory holds a lock on this file.
 const LOCK: &str = "LOCK";
 
-/// How a data directory is made.
+/// Arguments of `munimentd init`.
 #[derive(Clone, Copy, Debug, Default, Args)]
-pub(crate) struct Manner {
+pub(crate) struct InitArguments {
     /// Bootstrap the ledger once this node runs and reaches all other members. One founder runs this once,
     /// before or after starting its member. Never use it for a ledger that has had records.
     #[arg(long)]
@@ -34,24 +34,25 @@ pub(crate) struct Manner {
     pub(crate) if_needed: bool,
 }
 
-/// Makes the data directory of the node that the configuration describes. Answers what is to be said of one that was there.
+/// Creates the configured node's data directory. Returns a message for the user if an existing one was
+/// changed.
 ///
 /// # Errors
-/// If anything does not fit together, or the directory is a node's already: what was written there stays.
-pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<String>> {
-    if manner.first && manner.if_needed {
+/// If the configuration is inconsistent, or the directory already belongs to a node. Existing data is kept.
+pub(crate) fn run(config: &Config, arguments: InitArguments) -> anyhow::Result<Option<String>> {
+    if arguments.first && arguments.if_needed {
         bail!(
             "`--first` must not run at every start: if all members lost their data, it would bootstrap a \
              second ledger with the same name and keys. Remove it, and for a new ledger run `munimentd init \
              --first` once"
         );
     }
-    access::insist_on_owner(&config.data)?;
-    access::insist_on_data(&config.data)?;
-    insist_on_place(&config.data)?;
+    access::check_owner(&config.data)?;
+    access::check_data_dir(&config.data)?;
+    check_not_nested(&config.data)?;
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     let found = Identity::load(&*disk, &config.data)?;
-    if let (Some(found), true) = (&found, manner.if_needed)
+    if let (Some(found), true) = (&found, arguments.if_needed)
         && *found == identity(&founding::read(&config.founding)?, config, found.incarnation)?
     {
         return Ok(None);
@@ -59,35 +60,35 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
     let Files { roster, trust, .. } = Files::read(config)?;
     files::warn_of_lists(&trust);
     let founding = roster.founding();
-    if manner.first && roster.invitation(config.node).is_some() {
+    if arguments.first && roster.invitation(config.node).is_some() {
         bail!("node {} joins a ledger that is already running; omit `--first`", config.node);
     }
-    if let (Some(found), true) = (&found, manner.first)
+    if let (Some(found), true) = (&found, arguments.first)
         && *found == identity(&roster, config, found.incarnation)?
     {
         return mark_first_later(&disk, &config.data).map(Some);
     }
-    let mut made_anew = None;
+    let mut message = None;
     if let Some(found) = found {
-        let whose = format!("{} is the directory of node {}", config.data.display(), found.node_id);
+        let owner = format!("{} is the directory of node {}", config.data.display(), found.node_id);
         if found.ledger_id == founding.ledger_id() {
-            bail!("{whose} of bureau {} already", found.bureau);
+            bail!("{owner} of bureau {} already", found.bureau);
         }
         let is_cleared = clear_unused(&disk, &config.data, &found)
-            .with_context(|| format!("{whose} of another ledger, {}", found.ledger_id))?;
+            .with_context(|| format!("{owner} of another ledger, {}", found.ledger_id))?;
         if !is_cleared {
             bail!(
-                "{whose} of another ledger, {}, and has been used; check `data` and `founding`, whose ledger \
+                "{owner} of another ledger, {}, and has been used; check `data` and `founding`, whose ledger \
                  is {}",
                 found.ledger_id,
                 founding.ledger_id()
             );
         }
-        // Who begins the new ledger is said anew.
+        // The marker was for the old ledger. The new one needs its own `--first`.
         if is_first(&config.data) {
-            begun(&config.data)?;
+            unmark_first(&config.data)?;
         }
-        made_anew = Some(format!(
+        message = Some(format!(
             "{} was initialised for ledger {}, which never ran there; reinitialised it for {}",
             config.data.display(),
             found.ledger_id,
@@ -96,10 +97,10 @@ pub(crate) fn run(config: &Config, manner: Manner) -> anyhow::Result<Option<Stri
     }
     let identity = identity(&roster, config, new_incarnation()?)?;
     let data = DataDir::open(disk, &config.data, &identity)?;
-    if manner.first {
+    if arguments.first {
         mark_first(data.path())?;
     }
-    Ok(made_anew)
+    Ok(message)
 }
 
 /// The incarnation of a new data directory.
@@ -119,12 +120,12 @@ fn mark_first_later(disk: &Arc<dyn Disk>, data: &Path) -> anyhow::Result<String>
         bail!("the ledger is already bootstrapped, and this member has taken part in it; omit `--first`");
     }
     mark_first(data)?;
-    let said = "this member will bootstrap the ledger once it runs and reaches all other members, unless one of \
+    let message = "this member will bootstrap the ledger once it runs and reaches all other members, unless one of \
              them already has";
-    Ok(said.to_owned())
+    Ok(message.to_owned())
 }
 
-/// Lets the node begin the ledger, if it holds nothing of one by then and no member does.
+/// Marks the node to bootstrap the ledger, unless it or another member already has ledger state by then.
 fn mark_first(data: &Path) -> anyhow::Result<()> {
     let path = data.join(FIRST);
     let file = std::fs::File::create(&path).with_context(|| format!("cannot create {}", path.display()))?;
@@ -148,23 +149,23 @@ pub(crate) fn identity(roster: &Roster, config: &Config, incarnation: u64) -> an
     })
 }
 
-/// What should be done about the data directory, if it is none yet.
+/// Checks the data directory without changing it. Returns advice if it is not initialised yet.
 ///
 /// # Errors
-/// If it is another node's or another ledger's: nothing is changed.
-pub(crate) fn look(config: &Config, roster: &Roster) -> anyhow::Result<Option<String>> {
-    access::insist_on_data(&config.data)?;
+/// If it belongs to another node or ledger.
+pub(crate) fn check(config: &Config, roster: &Roster) -> anyhow::Result<Option<String>> {
+    access::check_data_dir(&config.data)?;
     let Some(found) = Identity::load(&FileDisk, &config.data)? else {
-        insist_on_place(&config.data)?;
-        return Ok(Some(unmade(&config.data)));
+        check_not_nested(&config.data)?;
+        return Ok(Some(not_initialised(&config.data)));
     };
-    // Only compares where there is an identity.
+    // Because an identity exists, `claim` only compares and writes nothing.
     identity(roster, config, found.incarnation)?.claim(&FileDisk, &config.data)?;
     Ok(None)
 }
 
-/// Insists that the directory lies in no member's own.
-fn insist_on_place(data: &Path) -> anyhow::Result<()> {
+/// Checks that the directory is not inside a member's data directory.
+fn check_not_nested(data: &Path) -> anyhow::Result<()> {
     let data = path::absolute(data)?;
     for outer in data.ancestors().skip(1) {
         if let Ok(Some(found)) = Identity::load(&FileDisk, outer) {
@@ -181,22 +182,23 @@ fn insist_on_place(data: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn unmade(data: &Path) -> String {
+fn not_initialised(data: &Path) -> String {
     format!("{} is not a data directory; create it with `munimentd init`", data.display())
 }
 
-/// The incarnation of a directory that `init` made.
+/// The incarnation of a directory that `init` created.
 ///
 /// # Errors
-/// If it was never made, belongs to another user than root, who runs this, or has files that this user may not read and write.
+/// If it is not initialised, if root runs this on another user's directory, or if this user cannot read and
+/// write its files.
 pub(crate) fn incarnation(data: &Path) -> anyhow::Result<u64> {
-    access::insist_on_owner(data)?;
-    access::insist_on_data(data)?;
-    Ok(Identity::load(&FileDisk, data)?.with_context(|| unmade(data))?.incarnation)
+    access::check_owner(data)?;
+    access::check_data_dir(data)?;
+    Ok(Identity::load(&FileDisk, data)?.with_context(|| not_initialised(data))?.incarnation)
 }
 
-/// Writes down which ports the member opens that runs on its directory.
-pub(crate) fn note_ports(config: &Config) {
+/// Records the running member's ports in the lock file.
+pub(crate) fn record_ports(config: &Config) {
     let ports = config.ports().map(|(_, address)| format!("{address}\n"));
     if let Err(error) = std::fs::write(config.data.join(LOCK), ports.concat()) {
         tracing::warn!(%error, "cannot record this member's ports; `munimentd config check` will report them as in use");
@@ -208,24 +210,25 @@ pub(crate) fn ports_in_use(config: &Config) -> Vec<SocketAddr> {
     let lock = config.data.join(LOCK);
     let is_in_use =
         lock.exists() && FileDisk.lock(&lock).is_err_and(|error| error.kind() == io::ErrorKind::WouldBlock);
-    let noted = std::fs::read_to_string(lock).ok().filter(|_| is_in_use).unwrap_or_default();
-    match noted.is_empty() && is_in_use {
-        // It is still starting, or of a version that wrote none down: these are its own, most likely.
+    let recorded = std::fs::read_to_string(lock).ok().filter(|_| is_in_use).unwrap_or_default();
+    match recorded.is_empty() && is_in_use {
+        // The member is still starting, or its version records no ports. Assume that it uses the configured
+        // ones.
         true => config.ports().map(|(_, address)| address).into(),
-        false => noted.lines().filter_map(|port| port.parse().ok()).collect(),
+        false => recorded.lines().filter_map(|port| port.parse().ok()).collect(),
     }
 }
 
-/// Whether this node begins the ledger.
+/// Whether this node is marked to bootstrap the ledger.
 pub(crate) fn is_first(data: &Path) -> bool {
     data.join(FIRST).exists()
 }
 
-/// The ledger has begun: never again.
+/// Removes the bootstrap marker, so that this node never bootstraps again.
 ///
 /// # Errors
-/// What the disk answers.
-pub(crate) fn begun(data: &Path) -> anyhow::Result<()> {
+/// If the file cannot be removed or the directory flushed.
+pub(crate) fn unmark_first(data: &Path) -> anyhow::Result<()> {
     let path = data.join(FIRST);
     std::fs::remove_file(&path).with_context(|| format!("cannot remove {}", path.display()))?;
     FileDisk.sync_dir(data).context("cannot flush the data directory")

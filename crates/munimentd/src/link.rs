@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use muniment_core::invitation::NodeEntry;
 use muniment_core::roster::{Roster, Standing};
-use muniment_peer::tls::{Credentials, Holder, Purpose, SpiffeId, Trust};
+use muniment_peer::tls::{Credentials, ExpectedIdentity, Purpose, SpiffeId, Trust};
 use muniment_peer::{MemberLink, MemberLinkOptions};
 use muniment_raft::stored_roster;
 use muniment_store::FileDisk;
@@ -14,7 +14,7 @@ use tokio::runtime::Handle;
 use crate::config::LinkConfig;
 use crate::{access, files, founding};
 
-/// What a [`LinkConfig`] names, read and checked.
+/// The files that a [`LinkConfig`] names, read and checked.
 pub(crate) struct LinkFiles {
     pub(crate) roster: Roster,
     /// The configured node, or the one that has replaced it.
@@ -58,9 +58,9 @@ impl LinkFiles {
         let member = roster.nodes().find(is_successor).filter(|_| is_removed).unwrap_or(configured).clone();
         let trust = Trust::with_lists(&roster, &config.crls)?;
         let (domain, code) = (&member.contact.trust_domain, &member.code);
-        let shown = Credentials::load(&config.certificate, &config.key)?.chain();
+        let chain = Credentials::load(&config.certificate, &config.key)?.chain();
         let (replica, backup) = (SpiffeId::replica(domain, code), SpiffeId::backup(domain, code));
-        let id = match SpiffeId::of_certificate(&shown[0]) {
+        let id = match SpiffeId::of_certificate(&chain[0]) {
             _ if !is_backup => replica,
             Ok(id) if [&backup, &replica, &SpiffeId::node(domain, code)].contains(&&id) => id,
             Ok(id) => anyhow::bail!(
@@ -69,7 +69,7 @@ impl LinkFiles {
             ),
             Err(_) => backup,
         };
-        let holder = Holder { trust: Arc::clone(&trust), id, purposes };
+        let holder = ExpectedIdentity { trust: Arc::clone(&trust), id, purposes };
         let credentials = Credentials::load_for(&config.certificate, &config.key, Some(holder))?;
         let address =
             if config.address.is_empty() { &member.contact.client_address } else { &config.address };
@@ -90,7 +90,7 @@ impl LinkFiles {
 /// The configured roster, with the later members that a data directory has stored.
 fn read_roster(config: &LinkConfig, data: Option<&Path>) -> anyhow::Result<Roster> {
     let files = [&config.founding, &config.certificate, &config.key].into_iter().chain(config.crls.paths());
-    access::insist_on_files(files.map(|file| (file.clone(), file)))?;
+    access::check_readable(files.map(|file| (file.clone(), file)))?;
     let mut roster = founding::read(&config.founding)?;
     roster.drop_open_invitations(Some(config.node));
     // What is wrong with the directory is reported by whatever opens it.

@@ -1,6 +1,7 @@
 //! The Muniment node.
 //!
-//! Owns: the node's command line, its configuration, the order in which it starts and stops. Holds no logic of the ledger.
+//! Owns: the node's command line, its configuration, and the order in which it starts and stops. It contains
+//! no ledger logic.
 
 mod access;
 mod addresses;
@@ -11,9 +12,9 @@ mod dev;
 mod files;
 mod founding;
 mod fsck;
+mod in_use;
 mod init;
 mod link;
-mod own;
 mod own_ca;
 mod progress;
 mod recover;
@@ -41,15 +42,15 @@ const EXIT_REMOVED: u8 = 3;
 fn main() -> ExitCode {
     let Cli { command } = Cli::parse();
     let is_serve = matches!(command, Command::Serve(_));
-    let done = match command {
+    let result = match command {
         Command::Fsck(arguments) => return fsck::run(&arguments),
-        Command::Setup(command) => setup::run(&command).and_then(|done| say(&done)),
+        Command::Setup(command) => setup::run(&command).and_then(|result| print_line(&result)),
         Command::Keys(arguments) => founding::make_keys(&arguments).map(drop),
-        Command::Founding(arguments) => founding::put_together(&arguments).and_then(|id| say(&id)),
+        Command::Founding(arguments) => founding::assemble(&arguments).and_then(|id| print_line(&id)),
         Command::Init { given, manner } => given
             .config()
             .and_then(|config| init::run(&config, manner))
-            .and_then(|made_anew| made_anew.map_or(Ok(()), |said| say(&said))),
+            .and_then(|message| message.map_or(Ok(()), |message| print_line(&message))),
         Command::Serve(given) => given.config().and_then(|config| serve::run(&config, given)),
         Command::Replica { given, offline } => {
             given.replica_config().and_then(|it| serve::replica(&it, offline))
@@ -63,14 +64,14 @@ fn main() -> ExitCode {
             Err(error) => Err(error),
         },
         Command::Dev(arguments) => dev::run(&arguments),
-        Command::Config(command) => look(&command),
+        Command::Config(command) => run_config(&command),
         Command::Completions { shell } => shell::completions(shell),
         Command::Man { dir } => shell::man(&dir),
     };
-    match done {
+    match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            // Nobody is left to tell if standard error is closed.
+            // If standard error is closed, there is nowhere to report that.
             drop(writeln!(io::stderr(), "munimentd: {}", describe(&error)));
             if is_serve && serve::was_removed(&error) { EXIT_REMOVED.into() } else { ExitCode::FAILURE }
         }
@@ -85,42 +86,44 @@ fn describe(error: &anyhow::Error) -> String {
 }
 
 /// `munimentd config`.
-fn look(command: &ConfigCommand) -> anyhow::Result<()> {
+fn run_config(command: &ConfigCommand) -> anyhow::Result<()> {
     match command {
         ConfigCommand::Check { given, replica: true } => {
             let config = given.replica_config()?;
             let link = link::LinkFiles::of_replica(&config.link, &config.data)?;
-            files::list_remarks(&link.trust).iter().try_for_each(|remark| say(remark))?;
-            say("the configuration is valid")
+            files::list_remarks(&link.trust).iter().try_for_each(|remark| print_line(remark))?;
+            print_line("the configuration is valid")
         }
         ConfigCommand::Check { given, replica: false } => {
             let config = given.config()?;
             let owner = access::become_owner(&config.data)?;
             let (_, remarks) = given.check(&config, &[])?;
-            remarks.iter().try_for_each(|remark| say(remark))?;
+            remarks.iter().try_for_each(|remark| print_line(remark))?;
             match owner {
-                Some(user) => say(&format!("the configuration is valid if user {user} runs the member")),
-                None => say("the configuration is valid"),
+                Some(user) => {
+                    print_line(&format!("the configuration is valid if user {user} runs the member"))
+                }
+                None => print_line("the configuration is valid"),
             }
         }
         ConfigCommand::Show { given, origin } => {
             for (key, value) in given.layers()?.values() {
-                let Some((value, whence)) = value else { continue };
+                let Some((value, source)) = value else { continue };
                 let name = key.name;
-                say(&if *origin {
-                    format!("{name} = {value}    # {whence}")
+                print_line(&if *origin {
+                    format!("{name} = {value}    # {source}")
                 } else {
                     format!("{name} = {value}")
                 })?;
             }
             Ok(())
         }
-        ConfigCommand::Default => say(config::default_file().trim_end()),
+        ConfigCommand::Default => print_line(config::default_file().trim_end()),
     }
 }
 
-/// Prints a line for whoever asked.
-fn say(text: &str) -> anyhow::Result<()> {
+/// Prints a line to standard output.
+fn print_line(text: &str) -> anyhow::Result<()> {
     writeln!(io::stdout(), "{text}")?;
     Ok(())
 }

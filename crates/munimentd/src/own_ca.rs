@@ -11,7 +11,7 @@ use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::GeneralName;
 use x509_parser::parse_x509_certificate;
 
-/// Days that a CA must have left. OpenSSL gives it 30 unless it is told otherwise.
+/// The days of validity that a CA must have left. OpenSSL's default is only 30.
 const DAYS_MIN: i64 = 360;
 
 /// The root CA of a file that may have a whole chain, and what to tell the user about that choice.
@@ -33,9 +33,9 @@ pub(crate) fn root(file: &Path) -> anyhow::Result<(CertificateDer<'static>, Opti
     let [(position, top)] = tops[..] else {
         bail!("the certificates in {name} are not one chain; give a file with only your bureau's root CA");
     };
-    // Others believe no certificate that is issued under one that is no CA's.
+    // Other members would reject every certificate issued under a non-CA certificate.
     ensure!(top.is_ca(), "{name} is not a CA certificate: its basic constraints must have CA:TRUE");
-    insist_on_usable(&all[position]).with_context(|| format!("CA certificate {name}"))?;
+    check_usable(&all[position]).with_context(|| format!("CA certificate {name}"))?;
     let remark = format!(
         "{name} has {} certificates; kept the root, {}. Put the intermediate CAs after the leaf in each \
          certificate file",
@@ -45,11 +45,11 @@ pub(crate) fn root(file: &Path) -> anyhow::Result<(CertificateDer<'static>, Opti
     Ok((all[position].clone(), (all.len() > 1).then_some(remark)))
 }
 
-/// Insists that a CA's certificate is in date, and of a kind that members can use.
+/// Checks that a CA certificate is valid for long enough, and of a kind that members can use.
 ///
 /// # Errors
 /// Names the cause.
-pub(crate) fn insist_on_usable(der: &[u8]) -> anyhow::Result<()> {
+pub(crate) fn check_usable(der: &[u8]) -> anyhow::Result<()> {
     ensure!(has_usable_key(der), "its key type is not supported; create a CA with one of {KINDS_OF_KEYS}");
     let (_, certificate) = parse_x509_certificate(der)?;
     let constraints = certificate.name_constraints()?.map(|extension| extension.value);
@@ -68,11 +68,11 @@ pub(crate) fn insist_on_usable(der: &[u8]) -> anyhow::Result<()> {
     )
 }
 
-/// Insists that members would accept a certificate for the only founder of `alone`.
+/// Checks that members would accept a certificate for the only founder of `alone`.
 ///
 /// # Errors
-/// Their reason to refuse it.
-pub(crate) fn insist_on_member_certificate(file: &Path, alone: Founding) -> anyhow::Result<()> {
+/// The reason why they would refuse it.
+pub(crate) fn check_member_certificate(file: &Path, alone: Founding) -> anyhow::Result<()> {
     let wanted =
         alone.founders.first().map(|it| format!("spiffe://{}/node/{}", it.contact.trust_domain, it.code));
     let trust = Trust::new(&alone.into(), &BTreeMap::new())?;

@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 
 use muniment_raft::{CatchUpProgress, Progress};
 
-/// Between two updates of a terminal's line.
-const ON_TERMINAL: Duration = Duration::from_millis(100);
-/// Between two lines of a log, unless the step changes.
-const IN_LOG: Duration = Duration::from_secs(5);
+/// The interval between updates of the progress line on a terminal.
+const TERMINAL_INTERVAL: Duration = Duration::from_millis(100);
+/// The interval between progress lines in a log, unless the step changes.
+const LOG_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Runs `work`, and shows its progress meanwhile.
-pub(crate) fn shown<T>(work: impl FnOnce(&Progress) -> T) -> T {
+pub(crate) fn with_progress<T>(work: impl FnOnce(&Progress) -> T) -> T {
     let (progress, (running, ended)) = (Progress::default(), mpsc::channel::<()>());
     std::thread::scope(|scope| {
         scope.spawn(|| show(&progress, ended));
@@ -21,16 +21,17 @@ pub(crate) fn shown<T>(work: impl FnOnce(&Progress) -> T) -> T {
     })
 }
 
-/// Errors are ignored: the work matters, its progress does not.
+/// Prints progress until `ended` disconnects. Write errors are ignored, so that they cannot fail the work.
 fn show(progress: &Progress, ended: mpsc::Receiver<()>) {
     let (mut out, mut last) = (io::stderr(), None::<(bool, Instant)>);
     let is_terminal = out.is_terminal();
-    while ended.recv_timeout(ON_TERMINAL) == Err(RecvTimeoutError::Timeout) {
+    while ended.recv_timeout(TERMINAL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
         let Some(now) = progress.now() else { continue };
         let is_checking = now.leaves > 0;
         if is_terminal {
             write!(out, "\r{}\x1b[K", line(&now)).ok();
-        } else if last.is_none_or(|(was_checking, at)| was_checking != is_checking || at.elapsed() >= IN_LOG)
+        } else if last
+            .is_none_or(|(was_checking, at)| was_checking != is_checking || at.elapsed() >= LOG_INTERVAL)
         {
             writeln!(out, "{}", line(&now)).ok();
             last = Some((is_checking, Instant::now()));
@@ -55,7 +56,7 @@ fn line(&CatchUpProgress { fetched_bytes, bytes, checked_leaves, leaves, .. }: &
     }
 }
 
-/// A number of bytes for people.
+/// Formats a number of bytes with a binary unit.
 pub(crate) fn size(bytes: u64) -> String {
     let units = [(1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB")];
     match units.into_iter().find(|(unit, _)| bytes >= *unit) {

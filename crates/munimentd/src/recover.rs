@@ -1,8 +1,8 @@
-//! `munimentd recover`: what is left of a ledger that has lost its majority, and the way to its successor.
+//! `munimentd recover`: salvages a ledger that has lost its majority, and prepares its successor.
 
 mod decisions;
-mod doubts;
 mod histories;
+mod missing_records;
 mod proofs;
 mod resubmit;
 mod sources;
@@ -20,7 +20,7 @@ use muniment_core::roster::Roster;
 use muniment_raft::{Environment as _, SystemEnvironment};
 
 use crate::founding::{self, TRUST_FILE};
-use crate::say;
+use crate::print_line;
 use crate::setup::write;
 use histories::{History, Survey};
 use sources::Sources;
@@ -31,8 +31,8 @@ const INCOMPLETE: u8 = 3;
 /// Arguments of `munimentd recover`.
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// What has survived: data directories of stopped members and replicas, backups, receipts, saved answers and
-    /// checkpoints. They are only read.
+    /// What has survived: data directories of stopped members and replicas, backups, receipts, saved answers
+    /// and checkpoints. They are only read.
     #[arg(required = true, value_name = "SOURCE")]
     sources: Vec<PathBuf>,
     /// The old ledger's founding file, or a roster.
@@ -68,7 +68,7 @@ pub(crate) fn run(Arguments { sources, founding, new_origin, out }: &Arguments) 
         fs::remove_dir_all(&work).with_context(|| format!("cannot remove {}", work.display()))?;
     }
     let (report, is_complete) = recovered?;
-    say(&report)?;
+    print_line(&report)?;
     if is_complete {
         return Ok(ExitCode::SUCCESS);
     }
@@ -104,14 +104,14 @@ fn recover(
     writeln!(report, "\nWritten to {}", out.display())?;
     for (number, history) in (1..).zip(survey.histories) {
         let name = format!("history-{number}");
-        let use_of_it = match history.checkpoint {
+        let usage = match history.checkpoint {
             Some(_) => "serve it with `munimentd replica --offline`",
             None => "it cannot be served without a checkpoint of its leaves",
         };
-        writeln!(report, "  {name}/data: {use_of_it}")?;
+        writeln!(report, "  {name}/data: {usage}")?;
         let decisions = decisions::of(&history.archive, &leaves, SystemEnvironment.now());
         report.push_str(&resubmit::write_files(decisions, &roster, (out, &name))?);
-        keep(history, &roster, &out.join(name))?;
+        save_history(history, &roster, &out.join(name))?;
     }
     write(&out.join(TRUST_FILE), roster.trust_file().to_json())?;
     write(&out.join("roster"), roster.encode())?;
@@ -129,7 +129,11 @@ fn recover(
 }
 
 /// Moves a history's archive into `dir`, with its checkpoint.
-fn keep(History { archive, checkpoint, .. }: History, roster: &Roster, dir: &Path) -> anyhow::Result<()> {
+fn save_history(
+    History { archive, checkpoint, .. }: History,
+    roster: &Roster,
+    dir: &Path,
+) -> anyhow::Result<()> {
     if let Some(checkpoint) = &checkpoint {
         archive.keep(checkpoint, roster)?;
         write(&dir.join("checkpoint"), checkpoint.to_note())?;

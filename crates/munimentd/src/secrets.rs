@@ -1,6 +1,7 @@
-//! A node's signing keys as files: PKCS #8, PEM (RFC 8410), one file a key, readable by their owner only.
+//! A node's signing keys as files: one PKCS #8 PEM file (RFC 8410) per key, readable only by its owner.
 //!
-//! They belong to one node id, are never copied or backed up, and never leave the directory that they were made in.
+//! They belong to one node ID. They are never copied or backed up, and never leave the directory in which
+//! they were created.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
@@ -18,17 +19,17 @@ use muniment_raft::NodeKeys;
 const ADMISSION: &str = "admission.key";
 const COSIGNING: &str = "cosigning.key";
 const LOG: &str = "log.key";
-/// All keys that a node may have.
+/// The file names of all keys that a node may have.
 pub(crate) const NAMES: [&str; 3] = [ADMISSION, COSIGNING, LOG];
 
-/// Files of a directory that nobody else may read: name and text.
+/// The names and contents of files for the private key directory.
 pub(crate) type Files = Vec<(&'static str, String)>;
 
-/// Draws a node's keys, and answers the files that they will be. Nothing is written.
+/// Generates a node's keys, and returns them with their files. Nothing is written.
 ///
 /// # Errors
-/// If the names make no name for a key.
-pub(crate) fn draw(origin: &str, code: &str, suite: Suite) -> anyhow::Result<(NodeKeys, Files)> {
+/// If `origin` and `code` do not form a valid key name.
+pub(crate) fn generate(origin: &str, code: &str, suite: Suite) -> anyhow::Result<(NodeKeys, Files)> {
     let mut files = Files::new();
     let keys = of_seeds(origin, code, suite, |name| {
         let seed = random()?;
@@ -48,38 +49,39 @@ pub(crate) fn random() -> anyhow::Result<[u8; 32]> {
     Ok(bytes)
 }
 
-/// Writes files into a directory that has none of them, all or none.
+/// Writes new files into a directory, either all or none.
 ///
 /// # Errors
-/// If one is there already: its key may have signed.
-pub(crate) fn keep(dir: &Path, files: &Files) -> anyhow::Result<()> {
+/// If one already exists: its key may have signed something.
+pub(crate) fn write_new(dir: &Path, files: &Files) -> anyhow::Result<()> {
     let is_new = !dir.exists();
     fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
     fs::set_permissions(dir, fs::Permissions::from_mode(0o700))
         .with_context(|| format!("cannot restrict the permissions of {}", dir.display()))?;
     let mut written = Vec::with_capacity(files.len());
-    let kept = files.iter().try_for_each(|(name, text)| {
+    let result = files.iter().try_for_each(|(name, text)| {
         let path = dir.join(name);
         let mut file = create(&path)?;
         written.push(path);
         file.write_all(text.as_bytes()).with_context(|| format!("cannot write {name}"))?;
         file.sync_all().with_context(|| format!("cannot flush {name}"))
     });
-    let kept = kept.and_then(|()| sync_dir(dir));
-    if kept.is_err() {
-        // Half a set would keep the next call from making a whole one. What can't be removed is named by that call.
+    let result = result.and_then(|()| sync_dir(dir));
+    if result.is_err() {
+        // A partial set would make the next call fail. That call reports any file that cannot be removed
+        // here.
         written.iter().for_each(|path| drop(fs::remove_file(path)));
         if is_new {
             drop(fs::remove_dir(dir));
         }
     }
-    kept
+    result
 }
 
 /// Reads a node's keys.
 ///
 /// # Errors
-/// Names the file that is missing, readable by others, or no key.
+/// Names the file that is missing, readable by others, or not a key.
 pub(crate) fn load(dir: &Path, origin: &str, code: &str, suite: Suite) -> anyhow::Result<NodeKeys> {
     of_seeds(origin, code, suite, |name| read(&dir.join(name)))
 }
@@ -105,11 +107,11 @@ fn of_seeds(
     })
 }
 
-/// Insists that the keys are those that the founding file names for this node.
+/// Checks that the keys are those that the founding file lists for this node.
 ///
 /// # Errors
-/// Names the key that is another.
-pub(crate) fn insist_on(keys: &NodeKeys, founder: &Founder) -> anyhow::Result<()> {
+/// Names the key that differs.
+pub(crate) fn check_keys(keys: &NodeKeys, founder: &Founder) -> anyhow::Result<()> {
     let log = keys.log.as_ref().map(LogKey::verifier_key);
     let same = [
         (ADMISSION, keys.admission.public_key().to_bytes() == founder.admission_key),
@@ -140,7 +142,7 @@ fn sync_dir(dir: &Path) -> anyhow::Result<()> {
 fn read(path: &Path) -> anyhow::Result<[u8; 32]> {
     let about = || format!("key {}", path.display());
     let found = fs::metadata(path).with_context(about)?;
-    // A secret that Kubernetes mounts belongs to root, and to the group of the pod that may read it.
+    // A secret that Kubernetes mounts is owned by root and readable by the pod's group.
     let is_mounted = found.uid() == 0 && !rustix::process::geteuid().is_root();
     let mode = found.mode() & 0o777;
     if mode & (if is_mounted { 0o037 } else { 0o077 }) != 0 {
@@ -161,19 +163,19 @@ mod tests {
     fn keys_are_made_once_and_refused_when_others_may_read_them() {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let keys = dir.path().join("keys");
-        let (made, files) = draw("example/ledger", "hefei", Suite::Sha256).expect("a name");
-        keep(&keys, &files).expect("a fresh directory");
+        let (made, files) = generate("example/ledger", "hefei", Suite::Sha256).expect("a name");
+        write_new(&keys, &files).expect("a fresh directory");
         let read = load(&keys, "example/ledger", "hefei", Suite::Sha256).expect("they are there");
         assert_eq!(made.admission.public_key(), read.admission.public_key());
         assert!(read.log.is_some());
-        let again = keep(&keys, &files).expect_err("they are there");
+        let again = write_new(&keys, &files).expect_err("they are there");
         assert!(format!("{again:#}").contains("never overwritten"), "{again:#}");
         fs::set_permissions(keys.join(COSIGNING), fs::Permissions::from_mode(0o644)).expect("it is ours");
         let open = load(&keys, "example/ledger", "hefei", Suite::Sha256).expect_err("others may read it");
         assert!(open.to_string().contains("chmod 600"), "{open}");
         let first = keys.join(files[0].0);
         fs::remove_file(&first).expect("it is there");
-        keep(&keys, &files).expect_err("the others are there");
+        write_new(&keys, &files).expect_err("the others are there");
         assert!(!first.exists(), "a call that failed leaves nothing");
     }
 }

@@ -1,4 +1,4 @@
-//! `munimentd serve` and `munimentd replica`: a node's life, from its start to a signal or a failure.
+//! `munimentd serve` and `munimentd replica`: runs a node until a signal or a failure stops it.
 
 pub(crate) mod descriptors;
 pub(crate) mod logging;
@@ -15,20 +15,22 @@ use muniment_raft::{AlarmCode, NodeState};
 use muniment_service::StartCheck;
 use tokio::runtime::Runtime;
 
-use crate::cli::Given;
+use crate::cli::ConfigArguments;
 use crate::config::{Config, ReplicaConfig};
+use crate::in_use::InUse;
 use crate::init;
-use crate::own::Own;
-use node::Running;
+use node::RunningMember;
 use replica::RunningReplica;
 use signals::{Signal, Signals};
 
-/// How long the node says that it is not ready before anything of it ends: load balancers and clients turn away.
-const TURN_AWAY: Duration = Duration::from_secs(3);
-/// How long a stop may take: a thread may wait for a disk that never answers. The next start finds the files as after a crash.
+/// How long the node reports not ready before it starts to stop, so that load balancers and clients can move
+/// away.
+const DRAIN_DELAY: Duration = Duration::from_secs(3);
+/// The time limit for shutdown, because a thread may hang on the disk. The next start then recovers as after
+/// a crash.
 const STOP_MAX: Duration = Duration::from_secs(24);
-/// Between two looks at whether the node still runs.
-const LOOK: Duration = Duration::from_millis(200);
+/// The interval between checks that the node has not failed.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A member or a replica that has started.
 pub(crate) trait Served {
@@ -38,36 +40,37 @@ pub(crate) trait Served {
     async fn reload(&self);
 
     /// Reports that it is about to stop, while it still serves everything.
-    fn turn_away(&self);
+    fn start_draining(&self);
 
     async fn stop(self);
 }
 
-/// Runs the node until it is told to stop, or fails.
+/// Runs the node until it gets a stop signal or fails.
 ///
 /// # Errors
-/// What kept it from starting, or what ended it.
-pub(crate) fn run(config: &Config, given: Given) -> anyhow::Result<()> {
+/// Why it could not start, or why it failed.
+pub(crate) fn run(config: &Config, given: ConfigArguments) -> anyhow::Result<()> {
     let _log = logging::start(config.log);
     descriptors::raise();
     descriptors::insist_on(&config.accept)?;
     let runtime = runtime()?;
     let runtime_handle = runtime.handle().clone();
-    // The file may say something else by then.
+    // Check and record the directory now. `start_check` reads the configuration again, which may have changed
+    // by then.
     init::incarnation(&config.data)?;
-    let own = Own::of(config)?;
+    let in_use = InUse::of(config)?;
     let start_check: StartCheck = Arc::new(move || {
         let checked = given.config().and_then(|config| {
-            own.insist_on_data(&config.data)?;
+            in_use.check_data_dir(&config.data)?;
             init::incarnation(&config.data)?;
-            let (files, _) = given.check(&config, &own.ports)?;
-            own.insist_on_port(&config, &files.roster)?;
+            let (files, _) = given.check(&config, &in_use.ports)?;
+            in_use.check_peer_port(&config, &files.roster)?;
             node::introductions(&config, &files, &runtime_handle)
         });
         checked.map_err(|error| format!("{error:#}"))
     });
     let start = async {
-        let running = Running::start(config, start_check).await?;
+        let running = RunningMember::start(config, start_check).await?;
         tracing::info!(
             node = running.node().0,
             version = env!("MUNIMENT_BUILD_VERSION"),
@@ -81,16 +84,16 @@ pub(crate) fn run(config: &Config, given: Given) -> anyhow::Result<()> {
     serve_on(runtime, start)
 }
 
-/// Whether the node ended because it is no member any more, so that no restart can help.
+/// Whether the node stopped because it is no longer a member, so that no restart can help.
 pub(crate) fn was_removed(error: &anyhow::Error) -> bool {
     let code = format!("{}: ", AlarmCode::MemberRemoved);
     error.chain().any(|cause| cause.to_string().starts_with(&code))
 }
 
-/// Runs a read replica until it is told to stop, or fails.
+/// Runs a read replica until it gets a stop signal or fails.
 ///
 /// # Errors
-/// What kept it from starting, or what ended it.
+/// Why it could not start, or why it failed.
 pub(crate) fn replica(config: &ReplicaConfig, is_offline: bool) -> anyhow::Result<()> {
     let _log = logging::start(config.log);
     descriptors::raise();
@@ -107,7 +110,7 @@ fn serve_on(
     start: impl Future<Output = anyhow::Result<impl Served>>,
 ) -> anyhow::Result<()> {
     let done = runtime.block_on(serve(Box::pin(start)));
-    // What still runs is calls whose time is over.
+    // Only calls that outlasted the drain period are still running.
     runtime.shutdown_timeout(Duration::from_secs(1));
     done
 }
@@ -116,14 +119,15 @@ async fn serve(start: impl Future<Output = anyhow::Result<impl Served>>) -> anyh
     let mut signals = Signals::listen()?;
     let running = tokio::select! {
         running = start => running?,
-        // Applying the log again may take a while. Whatever the start has done, the next one finds it as after a crash.
+        // Replaying the log may take a while. An interrupted start is safe: the next one recovers as after a
+        // crash.
         () = signals.stop() => {
             tracing::info!("stop requested during start: exiting immediately");
             return Ok(());
         }
     };
     let failure = loop {
-        match tokio::time::timeout(LOOK, signals.next()).await {
+        match tokio::time::timeout(POLL_INTERVAL, signals.next()).await {
             Ok(Signal::Reload) => running.reload().await,
             Ok(Signal::Stop) => break None,
             Err(_) => {
@@ -135,8 +139,8 @@ async fn serve(start: impl Future<Output = anyhow::Result<impl Served>>) -> anyh
     };
     let stop = async {
         if failure.is_none() {
-            running.turn_away();
-            tokio::time::sleep(TURN_AWAY).await;
+            running.start_draining();
+            tokio::time::sleep(DRAIN_DELAY).await;
         }
         running.stop().await;
     };
@@ -152,7 +156,7 @@ async fn serve(start: impl Future<Output = anyhow::Result<impl Served>>) -> anyh
     }
 }
 
-/// Reads certificates and revocation lists again. What is invalid is logged and not used.
+/// Reloads certificates and revocation lists. Invalid ones are logged and ignored.
 async fn reload(credentials: &[Arc<Credentials>], trust: &Arc<Trust>) {
     for credentials in credentials {
         match credentials.reload() {

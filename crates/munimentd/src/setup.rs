@@ -22,7 +22,7 @@ use muniment_core::{LedgerId, pem};
 
 use crate::config::{Config, Layers};
 use crate::founding::{self, BureauArguments, FOUNDER_FILE, JOIN_REQUEST, KeysArguments, TRUST_FILE};
-use crate::init::{self, Manner};
+use crate::init::{self, InitArguments};
 use crate::secrets;
 use authority::Authority;
 use issue::{Bearer, issue};
@@ -38,7 +38,8 @@ const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// The steps.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Create a directory with a CA, certificates, signing keys, and the files to send for founding or joining.
+    /// Create a directory with a CA, certificates, signing keys, and the files to send for founding or
+    /// joining.
     New {
         /// The directory to create.
         dir: PathBuf,
@@ -52,7 +53,8 @@ pub(crate) enum Command {
         #[arg(long, requires = "from")]
         new_ca: bool,
     },
-    /// Add the founding or invitation file, and create the configuration, the contexts and the data directory.
+    /// Add the founding or invitation file, and create the configuration, the contexts and the data
+    /// directory.
     ///
     /// Until the member has run, repeat it to use a corrected founding file. An existing configuration is
     /// then replaced.
@@ -88,7 +90,8 @@ pub(crate) enum Command {
         dir: PathBuf,
         /// The certificates to revoke; issued/ has a copy of each.
         certificates: Vec<PathBuf>,
-        /// How long the list is valid. After that, members that have it refuse all of the bureau's certificates.
+        /// How long the list is valid. After that, members that have it refuse all of the bureau's
+        /// certificates.
         #[arg(long, default_value_t = DAYS, value_parser = clap::value_parser!(u16).range(1..))]
         days: u16,
     },
@@ -99,7 +102,8 @@ pub(crate) enum Command {
 pub(crate) struct FinishArguments {
     /// The directory that `setup new` created.
     dir: PathBuf,
-    /// The founding file that `munimentd founding` wrote, or the invitation file from `muniment member invite`.
+    /// The founding file that `munimentd founding` wrote, or the invitation file from
+    /// `muniment member invite`.
     #[arg(long, visible_alias = "invitation", value_name = "FILE")]
     founding: PathBuf,
     /// Bootstrap the ledger from this member. Exactly one bureau uses this.
@@ -108,7 +112,8 @@ pub(crate) struct FinishArguments {
     /// Address for /livez, /readyz and /metrics.
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:7445")]
     internal_listen: SocketAddr,
-    /// Raft timing, the same on all members: lan (the default) for round trips up to 10 ms, wan for up to 100 ms.
+    /// Raft timing, the same on all members: lan (the default) for round trips up to 10 ms, wan for up to 100
+    /// ms.
     #[arg(long, value_parser = ["lan", "wan"])]
     network: Option<String>,
 }
@@ -142,9 +147,9 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<String> {
 fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyhow::Result<String> {
     let is_used = fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some());
     ensure!(!is_used, "{} is not empty, and keys are never overwritten; name a new directory", dir.display());
-    // Built beside its place and renamed, so that a mistyped argument leaves nothing behind.
-    let place = path::absolute(dir)?;
-    let parent = place.parent().context("name a directory below the root")?;
+    // Build it next to the target and then rename it, so that a mistyped argument leaves nothing behind.
+    let target = path::absolute(dir)?;
+    let parent = target.parent().context("name a directory below the root")?;
     let draft = fs::create_dir_all(parent)
         .and_then(|()| tempfile::Builder::new().permissions(owner_only()).tempdir_in(parent))
         .with_context(|| format!("cannot create a directory in {}", parent.display()))?;
@@ -165,8 +170,8 @@ fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyho
     let fingerprint = founding::make_keys(&keys)?.fingerprint();
     write(&at("stream.key"), secrets::random()?)?;
     issue(draft.path(), Bearer::Bureau, DAYS)?;
-    let kept = old.map(|old| old.hand_over(draft.path(), dir)).transpose()?.unwrap_or_default();
-    fs::rename(draft.path(), &place)
+    let kept = old.map(|old| old.copy_into(draft.path(), dir)).transpose()?.unwrap_or_default();
+    fs::rename(draft.path(), &target)
         .and_then(|()| File::open(parent)?.sync_all())
         .with_context(|| format!("cannot create {}", dir.display()))?;
     let [founder_file, request] = [FOUNDER_FILE, JOIN_REQUEST].map(|name| dir.join("keys").join(name));
@@ -185,7 +190,7 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
     let is_own = |listed: &&Founder| {
         **listed == Founder { number: listed.number, node_id: listed.node_id, ..own.clone() }
     };
-    // The last, because a replacement may have the keys of the node that it replaces.
+    // Take the last match, because a replacement may have the keys of the node that it replaces.
     let Some(own) = roster.nodes().filter(is_own).last() else {
         bail!(
             "{} does not list this bureau with the keys, CA and addresses in {}; have it created again from the \
@@ -226,7 +231,10 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
     draft.write_all(config.as_bytes())?;
     let given = [format!("founding={}", arguments.founding.display())];
     let layers = Layers::load(Some(draft.path()), std::iter::empty(), &given)?;
-    init::run(&Config::read(&layers)?, Manner { first: arguments.first, if_needed: !arguments.first })?;
+    init::run(
+        &Config::read(&layers)?,
+        InitArguments { first: arguments.first, if_needed: !arguments.first },
+    )?;
 
     let ca = |code: &str| format!("authorities/{code}.pem");
     for founder in &members {
@@ -263,7 +271,7 @@ fn setting(key: &str, value: &str) -> String {
     format!("{key} = {}\n", toml::Value::from(value))
 }
 
-/// What a configuration file says by itself, if it exists.
+/// Loads a configuration file, if it exists, without variables or flags.
 fn settings(file: &Path) -> anyhow::Result<Option<Layers>> {
     file.exists().then(|| Layers::load(Some(file), std::iter::empty(), &[])).transpose()
 }
@@ -276,7 +284,7 @@ fn open_authority(dir: &Path, own: &Founder) -> anyhow::Result<Authority> {
     read_small(&file).and_then(open).with_context(|| format!("cannot sign with {}", file.display()))
 }
 
-/// A key, a certificate, a roster or revocation lists.
+/// Reads a small file: a key, a certificate, a roster or revocation lists.
 fn read_small(file: &Path) -> anyhow::Result<Vec<u8>> {
     Ok(muniment_io::read_small(file, FILE_BYTES_MAX)?)
 }

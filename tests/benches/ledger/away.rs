@@ -1,7 +1,8 @@
-//! How long a member takes to come back that was away for many records, while 1,500 records a second go on.
+//! Measures how long a member takes to rejoin after missing many records, under a load of 1,500 records a
+//! second.
 //!
-//! Held against copying and hashing the files that it lacks, which is the least that coming back can take. All three members share
-//! this machine's cores.
+//! The baseline is copying and hashing the files that it lacks, which is the least that rejoining can take.
+//! All three members share this machine's cores.
 
 use std::fs::File;
 use std::io::{ErrorKind, Read as _, Write as _};
@@ -21,21 +22,22 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 use crate::Outcome;
 
 /// Records of a submission while the member is away.
-const TOGETHER: u64 = 1_000;
-/// Submissions under way at one time.
+const SUBMISSION_RECORDS: u64 = 1_000;
+/// The number of submissions in flight.
 const CONCURRENT: usize = 16;
-/// While it comes back: so many records, so often.
-const GOING_ON: (u64, Duration) = (15, Duration::from_millis(10));
-/// Around records that are written at full speed: in this time the others miss the member, and make the points that they would make
-/// in the eleven minutes that a million records take at 1,500 a second.
+/// The load while the member rejoins: records per submission, and the interval between submissions.
+const ONGOING_LOAD: (u64, Duration) = (15, Duration::from_millis(10));
+/// The pause around records that are written at full speed. It lets the others notice the member's absence,
+/// and certify the snapshots that they would in the eleven minutes that a million records take at 1,500 a
+/// second.
 const SETTLE: Duration = Duration::from_secs(15);
-/// A member that lacks fewer records than this is back: they are on their way at any time.
-const BACK_WITHIN: u64 = 1_500;
+/// A member has caught up once it lags by fewer records than this, because that many are always in flight.
+const CAUGHT_UP_LAG: u64 = 1_500;
 
-/// What the member comes back by.
+/// How the member catches up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
-    /// What the default settings lead to: files up to the newest derived point, and the Raft log from there.
+    /// With the default settings: the newest certified snapshot, and then the Raft log.
     Default,
     /// The Raft log alone, as far as it is ever kept.
     Log,
@@ -44,10 +46,10 @@ pub(crate) enum Way {
 /// Stops one of three members, writes `records`, and starts it again.
 pub(crate) fn measure(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-    runtime.block_on(come_back(suite, dir, records, way))
+    runtime.block_on(rejoin(suite, dir, records, way))
 }
 
-async fn come_back(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<()> {
+async fn rejoin(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<()> {
     let mut options = ClusterOptions::new(suite, 3);
     if way == Way::Log {
         options.limits.short_log_bytes = u64::MAX;
@@ -78,34 +80,36 @@ async fn come_back(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<
     };
     submit(0, 1).await?;
     cluster.remove(away).ok_or("it runs")?.shutdown().await;
-    let first_after = records.div_ceil(TOGETHER) + 1;
-    // What follows the last point comes by the log: of a million records that is none to a fifth, so a tenth here.
+    let first_after = records.div_ceil(SUBMISSION_RECORDS) + 1;
+    // Records after the last snapshot come from the log. Of a million records that is up to a fifth, so use a
+    // tenth here.
     let last_tenth = first_after - first_after / 10;
     for serials in [1..last_tenth, last_tenth..first_after] {
         sleep(SETTLE).await;
-        let mut written =
-            stream::iter(serials).map(|serial| submit(serial, TOGETHER)).buffer_unordered(CONCURRENT);
+        let mut written = stream::iter(serials)
+            .map(|serial| submit(serial, SUBMISSION_RECORDS))
+            .buffer_unordered(CONCURRENT);
         while let Some(outcome) = written.next().await {
             outcome?;
         }
     }
     sleep(SETTLE).await;
-    let point = leader.status().offered_size;
+    let snapshot = leader.status().offered_size;
     let (bytes, copied) = copy_and_hash(suite, &dir_of(NodeId(1)).join("ledger"), &dir.join("copy"))?;
 
     let start = Instant::now();
     let returned = cluster.start(away, Arc::new(FileDisk), dir_of(away)).await?;
-    let (mut next, mut ticks) = (first_after, interval(GOING_ON.1));
+    let (mut next, mut ticks) = (first_after, interval(ONGOING_LOAD.1));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Burst);
-    while size(&returned) + BACK_WITHIN < size(&leader) {
+    while size(&returned) + CAUGHT_UP_LAG < size(&leader) {
         ticks.tick().await;
-        submit(next, GOING_ON.0).await?;
+        submit(next, ONGOING_LOAD.0).await?;
         next += 1;
     }
     let taken = start.elapsed().as_secs_f64();
-    let point = point.map_or(0, |size| size.0);
-    println!("{suite}: the others offered a derived point of {point} leaves");
-    let went_on = (next - first_after) * GOING_ON.0;
+    let snapshot = snapshot.map_or(0, |size| size.0);
+    println!("{suite}: the others offered a derived point of {snapshot} leaves");
+    let went_on = (next - first_after) * ONGOING_LOAD.0;
     println!(
         "{suite}: a member that was away for {records} records is back by the {way:?} way after {taken:.1} s, while {went_on} went on; copying \
          and hashing their {} MB takes {copied:.1} s, {:.0} % of that",
@@ -122,7 +126,7 @@ fn size(node: &Handle<SystemEnvironment>) -> u64 {
     node.view().map_or(0, |view| view.size.0)
 }
 
-/// Copies all files below a directory and hashes their bytes; answers how many there are, and the seconds that it took.
+/// Copies and hashes all files below a directory. Returns their total bytes, and the seconds that it took.
 fn copy_and_hash(suite: Suite, from: &Path, to: &Path) -> Outcome<(u64, f64)> {
     let start = Instant::now();
     let (mut total, mut directories) = (0, vec![(from.to_owned(), to.to_owned())]);
@@ -137,7 +141,7 @@ fn copy_and_hash(suite: Suite, from: &Path, to: &Path) -> Outcome<(u64, f64)> {
                 continue;
             }
             let mut source = match File::open(entry.path()) {
-                // A world dump that a newer one has taken the place of.
+                // A newer state dump has replaced this one.
                 Err(error) if error.kind() == ErrorKind::NotFound => continue,
                 opened => opened?,
             };

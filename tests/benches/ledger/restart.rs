@@ -15,11 +15,11 @@ use muniment_store::FileDisk;
 use crate::Outcome;
 
 /// Records of a submission.
-const TOGETHER: u64 = 1_000;
-/// Submissions under way at one time.
+const SUBMISSION_RECORDS: u64 = 1_000;
+/// The number of submissions in flight.
 const CONCURRENT: usize = 16;
 
-/// Fills a ledger of one node through its front door, stops the node and starts it again.
+/// Fills a one-node ledger with ordinary submissions, and restarts the node.
 pub(crate) fn measure(suite: Suite, dir: &Path, records: u64) -> Outcome<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.block_on(fill_and_restart(suite, dir, records))
@@ -27,7 +27,7 @@ pub(crate) fn measure(suite: Suite, dir: &Path, records: u64) -> Outcome<()> {
 
 async fn fill_and_restart(suite: Suite, dir: &Path, records: u64) -> Outcome<()> {
     let mut options = ClusterOptions::new(suite, 1);
-    // The load is one bureau's, and is to find out what a node can do.
+    // Lift the rate limits, because one bureau sends the whole load.
     options.limits.bureau_rates =
         RateLimits { records_per_second: u64::MAX, bytes_per_second: u64::MAX, ..RateLimits::default() };
     let mut cluster = Cluster::new(SystemEnvironment, options);
@@ -36,9 +36,9 @@ async fn fill_and_restart(suite: Suite, dir: &Path, records: u64) -> Outcome<()>
     node.wait_running().await?;
     let ledger_id = cluster.founding().ledger_id();
     let start = Instant::now();
-    let submissions = stream::iter(0..records.div_ceil(TOGETHER)).map(|serial| {
+    let submissions = stream::iter(0..records.div_ceil(SUBMISSION_RECORDS)).map(|serial| {
         let now = SystemEnvironment.now();
-        node.submit_local(submission(&ledger_id, 1, serial, TOGETHER, now, Wait::Committed))
+        node.submit_local(submission(&ledger_id, 1, serial, SUBMISSION_RECORDS, now, Wait::Committed))
     });
     let mut submissions = submissions.buffer_unordered(CONCURRENT);
     while let Some(outcome) = submissions.next().await {

@@ -1,4 +1,4 @@
-//! A cluster of real nodes in one process, over an in-memory network: on threads and files.
+//! A cluster of real nodes in one process, with threads, files and an in-memory network.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -15,24 +15,24 @@ use muniment_store::disk::Disk;
 
 use crate::ledger;
 
-/// Puts something between a node and its end of the network.
+/// Wraps a node's network endpoint, for example to inject faults.
 pub type TransportOf = Arc<dyn Fn(NodeId, Arc<dyn Transport>) -> Arc<dyn Transport>>;
 
-/// What a cluster's nodes are made of; tests change what they are about.
+/// The configuration of a cluster's nodes. A test overrides the parts that it exercises.
 pub struct ClusterOptions {
     /// Hash suite.
     pub suite: Suite,
     /// Number of bureaus, one node each.
     pub nodes: u32,
-    /// Times.
+    /// The nodes' timings.
     pub timings: Timings,
-    /// Bounds.
+    /// The nodes' limits.
     pub limits: Limits,
-    /// What stands between a node and its end of the network.
+    /// Wraps each node's network endpoint.
     pub transport: TransportOf,
     /// How a node forms its checkpoints.
     pub notary: Arc<dyn Fn(NodeId) -> Arc<dyn Notary>>,
-    /// By which rules a node judges; none = this build's own.
+    /// The rules that a node applies. `None` means this build's own.
     pub rules: Arc<dyn Fn(NodeId) -> Option<Arc<dyn Rules>>>,
 }
 
@@ -84,10 +84,10 @@ impl<R: Environment> Cluster<R> {
     /// Starts a node on a directory of its own.
     ///
     /// # Errors
-    /// What [`Node::start`] answers.
+    /// As for [`Node::start`].
     ///
     /// # Panics
-    /// For an id that the founding file does not name.
+    /// If the founding file does not list the ID.
     pub async fn start(
         &mut self,
         id: NodeId,
@@ -116,7 +116,7 @@ impl<R: Environment> Cluster<R> {
         Ok(handle)
     }
 
-    /// Takes a node off the network and forgets it; it is the caller's to stop it.
+    /// Removes a node from the network and the cluster. The caller must stop it.
     pub fn remove(&mut self, id: NodeId) -> Option<Handle<R>> {
         self.network.detach(id);
         self.nodes.remove(&id)

@@ -1,8 +1,8 @@
-//! A disk in memory that forgets what was not synced.
+//! An in-memory disk that can lose unsynced data in a crash.
 //!
-//! Bytes, lengths and names have a durable state and one that the process sees. A crash keeps any part of the
-//! difference: each unsynced write sector by sector, each unsynced name or length as a whole, in any order. Faults and
-//! what a crash keeps are a function of the seed.
+//! File contents, lengths and names each have a durable state and a visible state. A crash keeps any subset
+//! of the unsynced changes, in any order: writes sector by sector, and each name or length change as a whole.
+//! The seed determines the faults and what a crash keeps.
 
 mod content;
 mod fault;
@@ -33,15 +33,15 @@ struct State {
     next_file: u64,
     names: Names,
     locks: BTreeSet<PathBuf>,
-    /// Grows with each restart: handles of an earlier life answer errors.
-    life: u64,
+    /// Counts restarts. Handles from an earlier boot return errors.
+    boot: u64,
     operations: u64,
     failures: u64,
     crashed: bool,
     faults: Vec<Fault>,
     lie: Lie,
-    /// Below here a crash keeps nothing of what was not synced.
-    forgetful: Option<PathBuf>,
+    /// A crash loses all unsynced data in files below this directory.
+    lossy: Option<PathBuf>,
     capacity: u64,
     /// Bytes of all files, as the process sees them.
     used: u64,
@@ -51,7 +51,7 @@ struct State {
 struct SimLock {
     disk: SimDisk,
     path: PathBuf,
-    life: u64,
+    boot: u64,
 }
 
 impl DiskLock for SimLock {}
@@ -59,7 +59,7 @@ impl DiskLock for SimLock {}
 impl Drop for SimLock {
     fn drop(&mut self) {
         let mut state = self.disk.lock_state();
-        if state.life == self.life {
+        if state.boot == self.boot {
             state.locks.remove(&self.path);
         }
     }
@@ -80,37 +80,38 @@ impl SimDisk {
             next_file: 0,
             names: Names::default(),
             locks: BTreeSet::new(),
-            life: 0,
+            boot: 0,
             operations: 0,
             failures: 0,
             crashed: false,
             faults: Vec::new(),
             lie: Lie::None,
-            forgetful: None,
+            lossy: None,
             capacity: u64::MAX,
             used: 0,
         })))
     }
 
-    /// Adds a fault to come.
+    /// Schedules a fault.
     pub fn inject(&self, fault: Fault) {
         self.lock_state().faults.push(fault);
     }
 
-    /// Takes back the faults that have not come yet.
-    pub fn forget_faults(&self) {
+    /// Cancels the scheduled faults.
+    pub fn clear_faults(&self) {
         self.lock_state().faults.clear();
     }
 
-    /// Makes the disk lie from now on.
+    /// Makes the disk skip a kind of sync from now on.
     pub fn lie(&self, lie: Lie) {
         self.lock_state().lie = lie;
     }
 
-    /// From now on crashes keep nothing of what was not synced in files below `dir`: the mildest that a disk may do, and
-    /// the only thing that a lie about a sync can be hidden behind, since a later write may say what was synced before.
-    pub fn forget_unsynced_below(&self, dir: &Path) {
-        self.lock_state().forgetful = Some(dir.to_owned());
+    /// Makes crashes lose all unsynced data in files below `dir`. This is the mildest crash behaviour, and
+    /// the only one that can hide a skipped sync: a later write that survived could reveal what should have
+    /// been synced before it.
+    pub fn lose_unsynced_below(&self, dir: &Path) {
+        self.lock_state().lossy = Some(dir.to_owned());
     }
 
     /// Bounds the bytes of all files.
@@ -118,19 +119,19 @@ impl SimDisk {
         self.lock_state().capacity = bytes;
     }
 
-    /// Leaves room for so many bytes besides those that are there.
+    /// Limits the free space to `bytes`.
     pub fn leave_room(&self, bytes: u64) {
         let mut state = self.lock_state();
         state.capacity = state.used.saturating_add(bytes);
     }
 
-    /// Operations counted so far, in all lives: names, writes and syncs; reads don't count.
+    /// The number of name changes, writes and syncs so far, across restarts. Reads do not count.
     #[must_use]
     pub fn operations(&self) -> u64 {
         self.lock_state().operations
     }
 
-    /// Operations that a [`Fault::Fail`] has made fail so far, in all lives.
+    /// The number of operations that a [`Fault::Fail`] has failed, across restarts.
     #[must_use]
     pub fn failures(&self) -> u64 {
         self.lock_state().failures
@@ -142,7 +143,7 @@ impl SimDisk {
         self.lock_state().used
     }
 
-    /// Whether a crash has come.
+    /// Whether the disk has crashed and not restarted.
     #[must_use]
     pub fn has_crashed(&self) -> bool {
         self.lock_state().crashed
@@ -153,15 +154,16 @@ impl SimDisk {
         self.lock_state().crashed = true;
     }
 
-    /// Starts again after a crash: `seed` decides what of the unsynced is left. Faults to come are forgotten.
+    /// Restarts after a crash, and cancels the scheduled faults. `seed` decides which unsynced changes
+    /// survive.
     pub fn restart(&self, seed: u64) {
         let mut state = self.lock_state();
         let mut random = Random::new(seed);
-        // Some crashes keep nearly all, some nearly nothing: both ends find other bugs than the middle.
+        // Vary the share that survives: the extremes find different bugs than the middle does.
         let kept_percent = [0, 15, 50, 85, 100][usize::try_from(random.below(5)).expect("below 5")];
-        let forgetful = state.forgetful.as_ref().map(|dir| state.names.files_below(dir)).unwrap_or_default();
+        let lossy = state.lossy.as_ref().map(|dir| state.names.files_below(dir)).unwrap_or_default();
         for (id, content) in &mut state.files {
-            content.crash(&mut random, if forgetful.contains(id) { 0 } else { kept_percent });
+            content.crash(&mut random, if lossy.contains(id) { 0 } else { kept_percent });
         }
         state.names.crash(&mut random, kept_percent);
         let named = state.names.files();
@@ -170,7 +172,7 @@ impl SimDisk {
         state.locks.clear();
         state.faults.clear();
         state.crashed = false;
-        state.life += 1;
+        state.boot += 1;
     }
 
     /// Damages one byte silently, on the medium and in the cache.
@@ -198,13 +200,13 @@ impl SimDisk {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn handle(&self, id: u64, life: u64) -> FileHandle {
-        Arc::new(SimFile { disk: self.clone(), id, life })
+    fn handle(&self, id: u64, boot: u64) -> FileHandle {
+        Arc::new(SimFile { disk: self.clone(), id, boot })
     }
 }
 
-/// What becomes of an operation.
-enum Fate {
+/// The effect of an operation, after faults are applied.
+enum Effect {
     Done,
     /// It takes effect in the cache; then the machine stops.
     Crashes,
@@ -212,18 +214,18 @@ enum Fate {
 }
 
 impl State {
-    fn insist_on_life(&self) -> io::Result<()> {
+    fn check_running(&self) -> io::Result<()> {
         if self.crashed { Err(stopped()) } else { Ok(()) }
     }
 
-    /// Counts an operation and decides its fate.
-    fn fate(&mut self, operation: Operation) -> io::Result<Fate> {
-        self.insist_on_life()?;
+    /// Counts an operation and applies any fault that is due.
+    fn effect(&mut self, operation: Operation) -> io::Result<Effect> {
+        self.check_running()?;
         self.operations += 1;
         let number = self.operations;
         if self.faults.iter().any(|fault| matches!(fault, Fault::Crash { at } if *at <= number)) {
             self.crashed = true;
-            return Ok(Fate::Crashes);
+            return Ok(Effect::Crashes);
         }
         let due = self.faults.iter().position(
             |fault| matches!(fault, Fault::Fail { at, operation: kind, .. } if *at <= number && *kind == operation),
@@ -231,18 +233,18 @@ impl State {
         match due.map(|position| self.faults.remove(position)) {
             Some(Fault::Fail { error, .. }) => {
                 self.failures += 1;
-                Ok(Fate::Fails(error))
+                Ok(Effect::Fails(error))
             }
-            _ => Ok(Fate::Done),
+            _ => Ok(Effect::Done),
         }
     }
 
-    /// Counts an operation on names; it is pending even if the machine stops in it.
+    /// Counts and applies a name change. If the machine crashes during it, the change is still pending.
     fn name<T>(&mut self, change: impl FnOnce(&mut Self) -> io::Result<T>) -> io::Result<T> {
-        match self.fate(Operation::Name)? {
-            Fate::Done => change(self),
-            Fate::Fails(error) => Err(error.into()),
-            Fate::Crashes => change(self).and_then(|_| Err(stopped())),
+        match self.effect(Operation::Name)? {
+            Effect::Done => change(self),
+            Effect::Fails(error) => Err(error.into()),
+            Effect::Crashes => change(self).and_then(|_| Err(stopped())),
         }
     }
 
@@ -252,8 +254,8 @@ impl State {
 
     /// Counts an operation that changes a file's bytes or length.
     fn write(&mut self, id: u64, change: impl FnOnce(&mut Content)) -> io::Result<()> {
-        let fate = self.fate(Operation::Write)?;
-        if let Fate::Fails(error) = fate {
+        let effect = self.effect(Operation::Write)?;
+        if let Effect::Fails(error) = effect {
             return Err(error.into());
         }
         let content = self.content(id)?;
@@ -261,10 +263,10 @@ impl State {
         change(content);
         let after = content.visible().len() as u64;
         self.used = self.used + after - before;
-        if matches!(fate, Fate::Crashes) { Err(stopped()) } else { Ok(()) }
+        if matches!(effect, Effect::Crashes) { Err(stopped()) } else { Ok(()) }
     }
 
-    fn insist_on_room(&mut self, id: u64, end: u64) -> io::Result<()> {
+    fn check_space(&mut self, id: u64, end: u64) -> io::Result<()> {
         let grown = end.saturating_sub(self.content(id)?.visible().len() as u64);
         if grown > 0 && self.used.saturating_add(grown) > self.capacity {
             return Err(io::ErrorKind::StorageFull.into());
@@ -280,13 +282,13 @@ fn stopped() -> io::Error {
 impl Disk for SimDisk {
     fn open(&self, path: &Path) -> io::Result<FileHandle> {
         let state = self.lock_state();
-        state.insist_on_life()?;
-        Ok(self.handle(state.names.file(path)?, state.life))
+        state.check_running()?;
+        Ok(self.handle(state.names.file(path)?, state.boot))
     }
 
     fn create(&self, path: &Path) -> io::Result<FileHandle> {
         let mut state = self.lock_state();
-        let life = state.life;
+        let boot = state.boot;
         let id = state.name(|state| {
             if let Ok(id) = state.names.file(path) {
                 let content = state.content(id)?;
@@ -301,7 +303,7 @@ impl Disk for SimDisk {
             state.files.insert(id, Content::default());
             Ok(id)
         })?;
-        Ok(self.handle(id, life))
+        Ok(self.handle(id, boot))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -318,8 +320,9 @@ impl Disk for SimDisk {
     }
 
     fn remove_dir_all(&self, path: &Path) -> io::Result<()> {
-        self.lock_state().names.insist_on_dir(path)?;
-        // One name after the other, as a file system does it: a crash leaves any of them. The last name goes first.
+        self.lock_state().names.check_dir(path)?;
+        // Remove one name at a time, as a file system does, so that a crash can leave any of them. Start with
+        // the last.
         for entry in self.list(path)?.into_iter().rev() {
             let path = path.join(entry.name);
             if entry.is_dir { self.remove_dir_all(&path)? } else { self.remove_file(&path)? }
@@ -332,7 +335,7 @@ impl Disk for SimDisk {
 
     fn create_dir_all(&self, path: &Path) -> io::Result<()> {
         let mut state = self.lock_state();
-        state.insist_on_life()?;
+        state.check_running()?;
         let missing: Vec<PathBuf> = state.names.missing_dirs(path);
         for dir in missing {
             state.name(|state| state.names.insert(&dir, Node::Dir))?;
@@ -342,34 +345,34 @@ impl Disk for SimDisk {
 
     fn list(&self, path: &Path) -> io::Result<Vec<DirEntry>> {
         let state = self.lock_state();
-        state.insist_on_life()?;
+        state.check_running()?;
         state.names.list(path)
     }
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
         let mut state = self.lock_state();
-        match state.fate(Operation::SyncDir)? {
-            Fate::Done if state.lie == Lie::SkipSyncDir => Ok(()),
-            Fate::Done => state.names.sync_dir(path),
-            Fate::Fails(error) => Err(error.into()),
-            Fate::Crashes => Err(stopped()),
+        match state.effect(Operation::SyncDir)? {
+            Effect::Done if state.lie == Lie::SkipSyncDir => Ok(()),
+            Effect::Done => state.names.sync_dir(path),
+            Effect::Fails(error) => Err(error.into()),
+            Effect::Crashes => Err(stopped()),
         }
     }
 
     fn lock(&self, path: &Path) -> io::Result<Box<dyn DiskLock>> {
         let mut state = self.lock_state();
-        state.insist_on_life()?;
-        // The lock itself is the system's: its file is of no account here.
+        state.check_running()?;
+        // A real lock is held by the operating system, so its file need not be simulated.
         if !state.locks.insert(path.to_owned()) {
             return Err(io::ErrorKind::WouldBlock.into());
         }
-        let life = state.life;
-        Ok(Box::new(SimLock { disk: self.clone(), path: path.to_owned(), life }))
+        let boot = state.boot;
+        Ok(Box::new(SimLock { disk: self.clone(), path: path.to_owned(), boot }))
     }
 
     fn available_bytes(&self, _path: &Path) -> io::Result<u64> {
         let state = self.lock_state();
-        state.insist_on_life()?;
+        state.check_running()?;
         Ok(state.capacity.saturating_sub(state.used))
     }
 }

@@ -1,4 +1,4 @@
-//! Small founded ledgers with keys that follow from numbers, and records for them.
+//! Founding files, deterministic keys and records for small test ledgers.
 
 use bytes::Bytes;
 use muniment_core::contact::Contact;
@@ -66,7 +66,7 @@ pub fn node_entry(number: u32, keys: &NodeKeys) -> Founder {
     }
 }
 
-/// A contact that nothing connects to: the simulated network knows node ids only.
+/// A contact that nothing connects to: the simulated network uses only node IDs.
 #[must_use]
 pub fn contact(code: &str) -> Contact {
     Contact {
@@ -111,7 +111,7 @@ pub fn access(ledger_id: &LedgerId, number: u32, serial: u64, at: UnixMillis) ->
     }
 }
 
-/// A submission of `count` accesses; its request id and blinds follow from `serial`.
+/// A submission of `count` accesses. Its request ID and blinds are computed from `serial`.
 #[must_use]
 pub fn submission(
     ledger_id: &LedgerId,

@@ -1,11 +1,12 @@
-//! What the integration tests share: small ledgers with known keys, clusters of real nodes, faults, and the checker.
+//! The harness of the integration tests: small ledgers with known keys, clusters of real nodes, faults, and
+//! the checker.
 //!
-//! Must never: be used by production code, or put a hook into it. Faults come in through the parameters that a node has
-//! anyway: disk, network, environment, notary, rules.
+//! Must never: be used by production code, or put a hook into it. Faults are injected through a node's
+//! ordinary parameters: disk, network, environment, notary and rules.
 
 pub mod cluster;
 pub mod disk;
 pub mod ledger;
-pub mod made_up;
 pub mod random;
 pub mod swarm;
+pub mod synthetic;

@@ -1,4 +1,4 @@
-//! Random numbers that a seed decides.
+//! Seeded random numbers.
 
 use std::ops::Range;
 
@@ -13,7 +13,7 @@ impl Random {
         Self(seed)
     }
 
-    /// Numbers of their own for `purpose`, so that drawing more for one does not change another.
+    /// An independent generator for `purpose`, so that drawing from one generator does not affect another.
     #[must_use]
     pub const fn fork(&self, purpose: u64) -> Self {
         let mut fork = Self(self.0 ^ purpose.wrapping_mul(0xd6e8_feb8_6659_fd93));
@@ -45,7 +45,7 @@ impl Random {
         self.below(100) < percent
     }
 
-    /// One of `items`; none of an empty list.
+    /// One of `items`, or `None` if there are none.
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> Option<&'a T> {
         if items.is_empty() {
             return None;
@@ -54,7 +54,7 @@ impl Random {
         items.get(usize::try_from(position).ok()?)
     }
 
-    /// Bytes.
+    /// Random bytes.
     pub fn bytes<const N: usize>(&mut self) -> [u8; N] {
         std::array::from_fn(|_| self.next().to_be_bytes()[0])
     }

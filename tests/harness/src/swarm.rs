@@ -1,19 +1,22 @@
-//! A swarm of whole-cluster runs: every fault that the machine can have, every sort of client, one checker.
+//! The deterministic simulation of whole clusters, with every kind of fault and client, and an invariant
+//! checker.
 //!
-//! Machines with a clock, links and a disk under real nodes ([`cluster`]), seeded clients ([`workload`]) and a nemesis, the
-//! history of a run, and the checker of the invariants I1 to I12 (`swarm/violation.rs`), which is itself proven on spoilt
-//! histories. A run follows from its seed alone; a violation names seed, invariant, what was expected and what was seen;
-//! the checker reads histories and files, never what a node believes about itself.
+//! Real nodes run on simulated clocks, links and disks ([`cluster`]). Seeded clients ([`workload`]) and a
+//! fault injector, the nemesis, act on them, and a history records what happens. The checker tests the
+//! invariants I1 to I12 (`swarm/violation.rs`), and is itself tested on corrupted histories. It reads
+//! histories and files, never a node's in-memory state.
+//!
+//! The seed alone determines a run. A violation reports the seed, the invariant, and what was expected and
+//! seen.
 
-pub mod ambush;
-pub mod autopsy;
+pub mod administrators;
 pub mod bare_majority;
 pub mod bounded;
 pub mod bureaus;
 pub mod checker;
 pub mod cluster;
+pub mod disk_inspection;
 pub mod final_state;
-pub mod governor;
 pub mod history;
 pub mod landed;
 pub mod links;
@@ -28,5 +31,6 @@ pub mod reader;
 pub mod rederive;
 pub mod run;
 pub mod setup;
+pub mod timed_faults;
 pub mod violation;
 pub mod workload;

@@ -10,13 +10,13 @@ pub(super) struct Spread {
 }
 
 impl Spread {
-    /// Of an odd number of values.
+    /// The spread of an odd number of values.
     pub(super) fn of(mut values: Vec<f64>) -> Self {
         values.sort_by(f64::total_cmp);
         Self { lowest: values[0], median: values[values.len() / 2], highest: values[values.len() - 1] }
     }
 
-    /// Of the first values, of the second ones, and of their ratios.
+    /// The spreads of the first values, of the second ones, and of their ratios.
     pub(super) fn of_pairs(pairs: &[[f64; 2]]) -> [Self; 3] {
         let picks: [fn(&[f64; 2]) -> f64; 3] = [|pair| pair[0], |pair| pair[1], |pair| pair[0] / pair[1]];
         picks.map(|pick| Self::of(pairs.iter().map(pick).collect()))

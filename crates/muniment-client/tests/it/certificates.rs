@@ -1,4 +1,5 @@
-//! The client's own certificate: refused, it is said so and nothing is unknown; replaced, it is used.
+//! The client's own certificate: a refusal is reported and leaves no write in doubt, and a replacement is
+//! picked up.
 
 use std::time::{Duration, Instant};
 
@@ -8,38 +9,41 @@ use muniment_client::{Class, Client, Error, StreamOptions, WatchOptions};
 use muniment_peer::tls::AcceptOptions;
 use muniment_proto::submission::Level;
 
-use crate::ledger::{Ca, GOOD, Ledger, Wanted};
+use crate::ledger::{Ca, CertificateSpec, GOOD, Ledger};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_refused_certificate_is_named_as_the_reason_and_no_write_is_unknown() {
+async fn a_refused_certificate_is_reported_and_leaves_no_write_in_doubt() {
     let ledger = Ledger::start(AcceptOptions::default()).await;
     let (stranger, namesake) = (Ca::new("stranger"), Ca::new("hefei"));
     ledger.revoke(2, 99);
-    let rows: [(&str, &Ca, Wanted, &str); 5] = [
-        ("expired", &ledger.ca, Wanted { years: (2020, 2021), ..GOOD }, "expired"),
+    let rows: [(&str, &Ca, CertificateSpec, &str); 5] = [
+        ("expired", &ledger.ca, CertificateSpec { years: (2020, 2021), ..GOOD }, "expired"),
         ("of another CA", &stranger, GOOD, "CA of the bureau that it names, or an intermediate CA's"),
         ("of a CA of the same name", &namesake, GOOD, "it is invalid"),
-        ("revoked", &ledger.ca, Wanted { serial: 99, ..GOOD }, "revoked"),
-        ("a node's", &ledger.ca, Wanted { role: "node", ..GOOD }, "name or role"),
+        ("revoked", &ledger.ca, CertificateSpec { serial: 99, ..GOOD }, "revoked"),
+        ("a node's", &ledger.ca, CertificateSpec { role: "node", ..GOOD }, "name or role"),
     ];
     for (what, ca, wanted, why) in rows {
-        let client = ledger.client(ledger.put(ca, wanted));
-        // A write that fails before it is sent must not leave its caller in doubt: often, because what is at stake is a race
-        // between the member's alert and its reset.
+        let client = ledger.client(ledger.install(ca, wanted));
+        // A write that fails before it is sent must have a definite outcome. Repeat, because the member's
+        // alert races with its connection reset.
         for serial in 0..20 {
             let since = Instant::now();
             let prepared = ledger.prepare(&client, serial);
             let error = client.submit(&prepared, Level::Committed).await.expect_err(what);
-            let told = error.to_string();
-            assert!(matches!(error, Error::CertificateRefused { .. }), "{what}: {told}");
-            assert!(told.contains(why) && error.advice().contains("your bureau's CA"), "{what}: {told}");
+            let message = error.to_string();
+            assert!(matches!(error, Error::CertificateRefused { .. }), "{what}: {message}");
+            assert!(
+                message.contains(why) && error.advice().contains("your bureau's CA"),
+                "{what}: {message}"
+            );
             assert_eq!(error.class(), Class::NotPermitted, "{what}");
             assert!(since.elapsed() < Duration::from_secs(10), "{what}: no retry helps");
         }
         let error = client.checkpoint(None).await.expect_err(what);
         assert!(matches!(error, Error::CertificateRefused { .. }), "{what}: {error}");
         let since = Instant::now();
-        for error in [of_stream(&ledger, &client).await, of_watch(&client).await] {
+        for error in [stream_error(&ledger, &client).await, watch_error(&client).await] {
             assert!(matches!(error, Error::CertificateRefused { .. }), "{what}: {error}");
             assert!(since.elapsed() < Duration::from_secs(10), "{what}: before half the deadline is over");
         }
@@ -52,13 +56,13 @@ async fn a_refused_certificate_is_named_as_the_reason_and_no_write_is_unknown() 
 }
 
 /// The error of a stream of one record.
-async fn of_stream(ledger: &Ledger, client: &Client) -> Error {
+async fn stream_error(ledger: &Ledger, client: &Client) -> Error {
     let records = futures::stream::iter([ledger.prepare(client, 1_000)]);
     let mut answers = std::pin::pin!(client.submit_stream(records, StreamOptions::default()));
     answers.next().await.expect("it says something").expect_err("nothing is taken")
 }
 
-async fn of_watch(client: &Client) -> Error {
+async fn watch_error(client: &Client) -> Error {
     let mut watch = std::pin::pin!(client.watch(WatchOptions::default()));
     watch.next().await.expect("it says something").expect_err("nothing is delivered")
 }
@@ -66,7 +70,7 @@ async fn of_watch(client: &Client) -> Error {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_certificate_revoked_under_a_stream_and_a_watch_ends_both_at_once() {
     let ledger = Ledger::start(AcceptOptions::default()).await;
-    let client = ledger.client(ledger.put(&ledger.ca, GOOD));
+    let client = ledger.client(ledger.install(&ledger.ca, GOOD));
     let (mut records, source) = mpsc::channel(2);
     let mut answers = std::pin::pin!(client.submit_stream(source, StreamOptions::default()));
     records.send(ledger.prepare(&client, 1)).await.expect("it is read");
@@ -96,7 +100,7 @@ async fn a_certificate_revoked_under_a_stream_and_a_watch_ends_both_at_once() {
 async fn a_port_that_is_full_leaves_no_write_in_doubt() {
     let accept = AcceptOptions { connections_per_bureau_max: 1, ..AcceptOptions::default() };
     let ledger = Ledger::start(accept).await;
-    let identity = ledger.put(&ledger.ca, GOOD);
+    let identity = ledger.install(&ledger.ca, GOOD);
     let first = ledger.client(identity.clone());
     first.submit(&ledger.prepare(&first, 1), Level::Committed).await.expect("it has the one place");
     let second = ledger.client(identity);
@@ -109,13 +113,14 @@ async fn a_port_that_is_full_leaves_no_write_in_doubt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_certificate_that_is_replaced_on_disk_is_shown_at_the_next_connection() {
+async fn a_certificate_that_is_replaced_on_disk_is_used_for_the_next_connection() {
     let ledger = Ledger::start(AcceptOptions::default()).await;
-    let client = ledger.client(ledger.put(&ledger.ca, GOOD));
+    let client = ledger.client(ledger.install(&ledger.ca, GOOD));
     client.submit(&ledger.prepare(&client, 1), Level::Committed).await.expect("it is good");
 
-    // Half a rotation: the key is not the certificate's, and what was shown before is shown.
-    let renewed = ledger.put(&ledger.ca, Wanted { serial: 8, ..GOOD });
+    // In the middle of a rotation the key does not match the certificate, so the client keeps the previous
+    // pair.
+    let renewed = ledger.install(&ledger.ca, CertificateSpec { serial: 8, ..GOOD });
     let key = std::fs::read(&renewed.key).expect("read");
     std::fs::write(&renewed.key, b"no key yet").expect("write");
     assert_eq!(ledger.revoke(2, 6), 0, "somebody else's");

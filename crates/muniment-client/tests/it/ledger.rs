@@ -11,7 +11,7 @@ use muniment_client::{Authority, Client, IdentityFiles, Options, Prepared};
 use muniment_core::founding::Founding;
 use muniment_core::trust::TrustFile;
 use muniment_core::{BureauNumber, NodeId, Suite, UnixMillis};
-use muniment_peer::Introductions;
+use muniment_peer::PeerProbe;
 use muniment_peer::tls::{AcceptOptions, ClosedCounts, Credentials, Trust};
 use muniment_raft::{
     Handle, Limits, MemoryNetwork, Node, Options as NodeOptions, OwnState, PerfectLinks, SystemEnvironment,
@@ -36,16 +36,16 @@ pub(crate) struct Ca {
     pem: String,
 }
 
-/// What a client's certificate says beside its good name.
+/// The role, validity and serial number of a test certificate.
 #[derive(Clone, Copy)]
-pub(crate) struct Wanted {
+pub(crate) struct CertificateSpec {
     pub(crate) role: &'static str,
     pub(crate) years: (i32, i32),
     pub(crate) serial: u64,
 }
 
-/// Good as it is.
-pub(crate) const GOOD: Wanted = Wanted { role: "client", years: (2020, 2100), serial: 7 };
+/// A valid client certificate.
+pub(crate) const GOOD: CertificateSpec = CertificateSpec { role: "client", years: (2020, 2100), serial: 7 };
 
 /// One running member.
 pub(crate) struct Ledger {
@@ -71,8 +71,8 @@ impl Ca {
     }
 
     /// A certificate of the bureau's trust domain, and its key, PEM.
-    fn issue(&self, wanted: Wanted) -> (String, String) {
-        let Wanted { role, years, serial } = wanted;
+    fn issue(&self, spec: CertificateSpec) -> (String, String) {
+        let CertificateSpec { role, years, serial } = spec;
         let mut params = CertificateParams::default();
         let uri = format!("spiffe://hefei.example/{role}/one");
         params.subject_alt_names = vec![SanType::URI(uri.try_into().expect("ASCII"))];
@@ -106,7 +106,7 @@ impl Ca {
 }
 
 impl Ledger {
-    /// A ledger that takes records.
+    /// Starts a ledger that accepts records.
     pub(crate) async fn start(accept: AcceptOptions) -> Self {
         let dir = tempfile::tempdir().expect("a directory");
         let ca = Ca::new("hefei");
@@ -121,7 +121,7 @@ impl Ledger {
         let trust_file = TrustFile::of_founding(&founding).to_json();
         std::fs::write(dir.path().join("trust.json"), trust_file).expect("write the trust file");
         let network = MemoryNetwork::new(Arc::new(PerfectLinks));
-        let node = Node::start_here(NodeOptions {
+        let node = Node::start_on_system(NodeOptions {
             environment: SystemEnvironment,
             disk: Arc::new(FileDisk),
             data_dir: dir.path().join("data"),
@@ -140,7 +140,7 @@ impl Ledger {
         network.attach(NodeId(1), node.service());
         node.initialize().await.expect("the ledger begins");
         node.wait_running().await.expect("it recovers");
-        let (certificate, key) = write(&dir, "node", ca.issue(Wanted { role: "node", ..GOOD }));
+        let (certificate, key) = write(&dir, "node", ca.issue(CertificateSpec { role: "node", ..GOOD }));
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let credentials = Credentials::load(&certificate, &key).expect("they fit");
         let (trusted, shown) = (Arc::clone(&trust), Arc::clone(&credentials));
@@ -153,8 +153,8 @@ impl Ledger {
             limits: ServiceLimits::default(),
             tls,
             peer: Some(ObservedPort { closed: ClosedCounts::default(), credentials }),
-            introductions: Introductions::default(),
-            start_check: Arc::new(|| Ok(Introductions::default())),
+            introductions: PeerProbe::default(),
+            start_check: Arc::new(|| Ok(PeerProbe::default())),
             public_address: any,
             internal_address: any,
         });
@@ -162,13 +162,13 @@ impl Ledger {
         Self { dir, founding, ca, trust, node, server, _network: network }
     }
 
-    /// Puts a certificate where a client looks for it.
-    pub(crate) fn put(&self, ca: &Ca, wanted: Wanted) -> IdentityFiles {
-        let (certificate, key) = write(&self.dir, "client", ca.issue(wanted));
+    /// Issues a client certificate, and writes it to the client's identity files.
+    pub(crate) fn install(&self, ca: &Ca, spec: CertificateSpec) -> IdentityFiles {
+        let (certificate, key) = write(&self.dir, "client", ca.issue(spec));
         IdentityFiles { certificate, key }
     }
 
-    /// Revokes a serial number from now on; answers how many connections that cut.
+    /// Revokes a serial number, and returns how many connections that closed.
     pub(crate) fn revoke(&self, number: u64, serial: u64) -> usize {
         let list = self.ca.revoke(number, &[serial]);
         std::fs::write(self.dir.path().join("hefei.crl"), list).expect("write the list");
@@ -188,14 +188,14 @@ impl Ledger {
         options
     }
 
-    /// A record unlike any other, by `serial`.
+    /// A record that `serial` makes unique.
     pub(crate) fn prepare(&self, client: &Client, serial: u64) -> Prepared {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_millis();
         let now = UnixMillis(u64::try_from(now).expect("64 bits"));
         client.prepare(access(&self.founding.ledger_id(), 1, serial, now)).expect("a valid record")
     }
 
-    /// Leaves of the tree.
+    /// The number of leaves.
     pub(crate) async fn size(&self) -> u64 {
         self.node.read_index().await.expect("it leads").size.0
     }

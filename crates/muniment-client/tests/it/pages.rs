@@ -1,4 +1,4 @@
-//! Lists and watches: every record comes with its place in a tree that was signed.
+//! Lists and watches: every record is proven to be in a cosigned tree.
 
 use futures::StreamExt as _;
 use muniment_client::{ListOptions, WatchOptions, Watched};
@@ -10,7 +10,7 @@ use crate::ledger::{GOOD, Ledger};
 #[tokio::test(flavor = "multi_thread")]
 async fn listed_and_watched_records_are_proven() {
     let ledger = Ledger::start(AcceptOptions::default()).await;
-    let client = ledger.client(ledger.put(&ledger.ca, GOOD));
+    let client = ledger.client(ledger.install(&ledger.ca, GOOD));
     for serial in 0..7 {
         client.submit(&ledger.prepare(&client, serial), Level::Committed).await.expect("it is taken");
     }

@@ -1,4 +1,4 @@
-//! Records one after another, of which the ledger refuses some.
+//! Streams of records, some of which the ledger refuses.
 
 use futures::{StreamExt as _, stream};
 use muniment_client::{Client, Error, StreamOptions};
@@ -8,11 +8,11 @@ use muniment_proto::submission::Level;
 
 use crate::ledger::{GOOD, Ledger};
 
-/// The second refusal was called an unknown outcome, and ended the stream.
+/// The second refusal must not count as an unknown outcome, which would end the stream.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_goes_on_after_each_refused_record() {
     let ledger = Ledger::start(AcceptOptions::default()).await;
-    let client = ledger.client(ledger.put(&ledger.ca, GOOD));
+    let client = ledger.client(ledger.install(&ledger.ca, GOOD));
     let mut records: Vec<_> = (0..5).map(|serial| ledger.prepare(&client, serial)).collect();
     let now = records[0].request_id.time().0;
     records[1].request_id = RequestId::new(UnixMillis(now + 3_600_000), [1; 10]);
@@ -29,7 +29,7 @@ async fn a_stream_goes_on_after_each_refused_record() {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_record_of_a_stream_gets_its_own_receipt_in_order() {
     let ledger = Ledger::start(AcceptOptions::default()).await;
-    let client = ledger.client(ledger.put(&ledger.ca, GOOD));
+    let client = ledger.client(ledger.install(&ledger.ca, GOOD));
     let mut records: Vec<_> = (0..700).map(|serial| ledger.prepare(&client, serial)).collect();
     records[3].request_id = RequestId::new(UnixMillis(1), [3; 10]);
     let options = StreamOptions { skip_refused: true, ..StreamOptions::default() };
@@ -47,7 +47,7 @@ async fn each_record_of_a_stream_gets_its_own_receipt_in_order() {
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_is_written_for_a_receipt_if_the_pin_cannot_be_stored() {
     let ledger = Ledger::start(AcceptOptions::default()).await;
-    let mut options = ledger.options(ledger.put(&ledger.ca, GOOD));
+    let mut options = ledger.options(ledger.install(&ledger.ca, GOOD));
     options.state_dir = Some(options.trust_file.join("state"));
     let client = Client::new(&options).unwrap();
     let record = ledger.prepare(&client, 0);

@@ -1,20 +1,22 @@
-//! An admission's tree by groups of its records.
+//! The upper part of an admission's tree: one root for each group of records.
 
 use super::leaves;
 use crate::tree::{MemoryTree, MissingNode, ProveError, TreeAt, root_of};
 use crate::{Hash, LeafIndex, Suite, Tree};
 
-/// Records of a group, whose root is kept: a path needs the digests of one group, not of all records.
+/// The number of records in a group. Group roots are stored, so an inclusion path needs the digests of only
+/// one group.
 pub const GROUP_RECORDS: u32 = 1 << GROUP_LEVEL;
 const GROUP_LEVEL: u8 = 5;
 
-/// An admission's tree without what lies below its groups of [`GROUP_RECORDS`] records: the root over each, the last over
-/// what is left. Since RFC 9162 2.1.1 splits at powers of two, the tree over these roots is the upper part of the whole.
+/// The root of each group of [`GROUP_RECORDS`] records in an admission; the last group may be smaller. RFC
+/// 9162 2.1.1 splits at powers of two, so the tree over these roots is the upper part of the admission's
+/// tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupRoots(pub(super) Vec<Hash>);
 
 impl GroupRoots {
-    /// Of record digests in order.
+    /// Computes the group roots from the record digests, in order.
     #[must_use]
     pub fn over(suite: Suite, record_digests: impl IntoIterator<Item = Hash>) -> Self {
         let tree = MemoryTree::over(suite, Tree::Admission, leaves(suite, record_digests));
@@ -34,10 +36,11 @@ impl GroupRoots {
         root_of(suite, Tree::Admission, self.0.iter().copied())
     }
 
-    /// Inclusion path of the record at `position`, given the digests of its group's records in order.
+    /// Returns the inclusion path of the record at `position`, given the digests of its group's records in
+    /// order.
     ///
     /// # Errors
-    /// [`ProveError`] if it is not among them.
+    /// [`ProveError`] if the record is not among them.
     pub fn inclusion_path(
         &self,
         suite: Suite,
@@ -54,7 +57,7 @@ impl GroupRoots {
         Ok(hashes)
     }
 
-    /// How many an admission of so many records has.
+    /// The number of groups in an admission with this many records.
     pub(super) fn count(records: u64) -> u64 {
         records.div_ceil(u64::from(GROUP_RECORDS))
     }
@@ -66,7 +69,7 @@ mod tests {
     use crate::limits::BATCH_RECORDS_MAX;
 
     #[test]
-    fn a_path_through_groups_is_that_through_the_whole_tree() {
+    fn a_path_through_groups_equals_the_path_through_the_whole_tree() {
         let suite = Suite::Blake3;
         let digests: Vec<Hash> =
             (0..BATCH_RECORDS_MAX).map(|record| suite.hash(&[&record.to_be_bytes()])).collect();

@@ -1,28 +1,29 @@
-//! What a member keeps of an admission.
+//! The form in which a member stores an admission.
 
 use thiserror::Error;
 
 use super::groups::GroupRoots;
 use super::{Admission, AdmissionError};
 use crate::Hash;
-use crate::derived::{DerivedError, DerivedStatement};
 use crate::reader::{Reader, ShapeError};
+use crate::state_digest::{SnapshotStatement, SnapshotStatementError};
 
-/// What stays for ever of a part of a batch that became at least one leaf (`docs/internals/node-format.md`, "Admissions file").
+/// The permanently stored form of a batch part that produced at least one leaf
+/// (`docs/internals/node-format.md`, "Admissions file").
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KeptAdmission {
-    /// A signed admission, and what its records that became no leaf were: with the digests of those that did, its root
-    /// can be computed again.
+    /// A signed admission, with the digests of its records that produced no leaf. These and the leaves'
+    /// digests suffice to recompute its root.
     Admission {
         /// The statement with its signature.
         admission: Admission,
-        /// Position in the admission and record digest of each record that became no leaf, ascending.
+        /// The position in the admission and the digest of each record that produced no leaf, ascending.
         absent: Vec<(u32, Hash)>,
         /// The upper part of its tree: a receipt reads this instead of every record's digest.
         groups: GroupRoots,
     },
-    /// The signatures under a leaf of kind 200.
-    Derived(DerivedStatement),
+    /// The signed statement of a derived leaf (kind 200).
+    Derived(SnapshotStatement),
 }
 
 /// Why bytes are not a kept admission.
@@ -31,26 +32,27 @@ pub enum KeptAdmissionError {
     /// Too few or too many bytes.
     #[error("kept admission: {0}")]
     Shape(#[from] ShapeError),
-    /// The admission itself.
+    /// The admission is malformed.
     #[error("kept admission: {0}")]
     Admission(#[from] AdmissionError),
-    /// The derived statement itself.
+    /// The snapshot statement is malformed.
     #[error("kept admission: {0}")]
-    Derived(#[from] DerivedError),
-    /// The positions without a leaf.
+    Derived(#[from] SnapshotStatementError),
+    /// The positions of the records without a leaf are invalid.
     #[error("kept admission: positions without a leaf must ascend and be fewer than the {records} records")]
     Absent {
-        /// Records of the admission.
+        /// The number of records in the admission.
         records: u64,
     },
 }
 
-/// First byte of a kept derived statement: no admission is of version 0.
+/// The first byte of a stored snapshot statement. It is unambiguous because no admission has version 0.
 const KEPT_DERIVED: u8 = 0;
 
 impl KeptAdmission {
-    /// An admission: its encoding, count u32, then position u32 and digest of each record that became no leaf, then the
-    /// roots of its groups if it has more than one. A derived statement: 0 u8, then its encoding.
+    /// An admission is stored as its encoding, a count (u32), the position (u32) and digest of each record
+    /// that produced no leaf, and its group roots if it has more than one group. A snapshot statement is
+    /// stored as 0 (u8) and its encoding.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         match self {
@@ -71,7 +73,7 @@ impl KeptAdmission {
         }
     }
 
-    /// Reads what [`KeptAdmission::encode`] wrote. Signatures and root are the caller's to check.
+    /// Reads the output of [`KeptAdmission::encode`]. The caller must check the signatures and the root.
     ///
     /// # Errors
     /// [`KeptAdmissionError`].
@@ -79,7 +81,7 @@ impl KeptAdmission {
         let mut reader = Reader::new(bytes);
         if reader.clone().u8()? == KEPT_DERIVED {
             reader.u8()?;
-            let statement = DerivedStatement::read(&mut reader)?;
+            let statement = SnapshotStatement::read(&mut reader)?;
             reader.end()?;
             return Ok(Self::Derived(statement));
         }
@@ -110,8 +112,8 @@ impl KeptAdmission {
 mod tests {
     use super::*;
     use crate::admission::Submission;
-    use crate::derived::Derived;
     use crate::keys::SigningKey;
+    use crate::state_digest::StateDigest;
     use crate::{LogIndex, RaftTerm, RequestId, RulesVersion, Suite, TreeSize, UnixMillis};
 
     fn kept(records: u8, absent: Vec<(u32, Hash)>) -> KeptAdmission {
@@ -124,24 +126,24 @@ mod tests {
         KeptAdmission::Admission { admission, absent, groups }
     }
 
-    fn derived() -> DerivedStatement {
-        let values = Derived {
+    fn snapshot_statement() -> SnapshotStatement {
+        let state_digest = StateDigest {
             size: TreeSize(7),
             log_index: LogIndex(8),
             raft_term: RaftTerm(1),
             index_root: Hash([1; 32]),
-            world_digest: Hash([2; 32]),
+            state_digest: Hash([2; 32]),
             members_digest: Hash([3; 32]),
             rules: RulesVersion(1),
         };
-        let signature = values.sign("example/ledger", &SigningKey::from_seed(&[1; 32]));
-        DerivedStatement { derived: values, signatures: vec![signature] }
+        let signature = state_digest.sign("example/ledger", &SigningKey::from_seed(&[1; 32]));
+        SnapshotStatement { state_digest, signatures: vec![signature] }
     }
 
     #[test]
-    fn what_is_kept_survives_its_bytes_and_no_cut_of_them_does() {
+    fn a_kept_admission_round_trips_and_truncations_are_rejected() {
         let absent = vec![(0, Hash([1; 32])), (2, Hash([3; 32]))];
-        let all = [kept(3, absent.clone()), kept(200, absent), KeptAdmission::Derived(derived())];
+        let all = [kept(3, absent.clone()), kept(200, absent), KeptAdmission::Derived(snapshot_statement())];
         for kept in all {
             let bytes = kept.encode();
             assert_eq!(KeptAdmission::decode(&bytes), Ok(kept));

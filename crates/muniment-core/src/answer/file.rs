@@ -1,5 +1,5 @@
-//! A saved answer: a title, a head line, and a line for each page. It is read line by line, since it has no size
-//! limit.
+//! A saved answer: a title, a head line, and a line for each page. It is read line by line, since it has no
+//! size limit.
 
 use super::{AnswerFailure, AnswerLeaf, AnswerVerifier};
 use crate::canonical::{self, CanonicalError};
@@ -11,9 +11,9 @@ use crate::trust::TrustFile;
 use crate::verify::Outcome;
 use crate::{TreeSize, v1};
 
-/// What the first line of every version begins with.
+/// The start of the first line, in every version.
 pub const TITLE_START: &str = "muniment/answer@";
-/// The longest line, without its 0a.
+/// The maximum length of a line, without its line feed.
 pub const LINE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
 /// The first two lines of a file.
@@ -45,8 +45,8 @@ impl<'a> FileVerifier<'a> {
         Self { trust, line: 0, has_title: false, answer: None, handed_over: Vec::new() }
     }
 
-    /// Skips the complete lines of white space with which `bytes` start, and returns their length. This is much
-    /// faster than passing each to [`Self::line`].
+    /// Skips the complete lines of white space with which `bytes` start, and returns their length. This is
+    /// much faster than passing each to [`Self::line`].
     pub fn skip_blank_lines(&mut self, bytes: &[u8]) -> usize {
         let mut skipped = 0;
         for (at, byte) in bytes.iter().take(LINE_BYTES_MAX).enumerate() {
@@ -59,8 +59,8 @@ impl<'a> FileVerifier<'a> {
         skipped
     }
 
-    /// Verifies the next line, and returns its records. Blank lines, spaces around a line and a byte order mark
-    /// are ignored, since mail and editors add them.
+    /// Verifies the next line, and returns its records. Blank lines, spaces around a line and a byte order
+    /// mark are ignored, since mail and editors add them.
     ///
     /// # Errors
     /// [`AnswerFailure`].

@@ -23,7 +23,7 @@ use crate::{Blind, BureauNumber, Hash, LeafIndex, LedgerId, Tree, v1};
 pub struct AnswerFailure {
     /// The step's name in `docs/reference/data-format.md`.
     pub step: &'static str,
-    /// What that means for the answer.
+    /// The resulting outcome for the answer.
     pub outcome: Outcome,
     /// What is wrong, for people.
     pub reason: String,
@@ -101,8 +101,8 @@ impl AnswerVerifier {
         Self { needs_signatures: false, ..self }
     }
 
-    /// Accepts withheld matches of a question [by days](crate::v1::Question::is_by_days), and checks them by their stubs. Other
-    /// verifiers reject such an answer, so it must not be saved.
+    /// Accepts withheld matches of a question [by days](crate::v1::Question::is_by_days), and checks them by
+    /// their stubs. Other verifiers reject such an answer, so it must not be saved.
     #[must_use]
     pub fn by_days(self) -> Self {
         Self { allows_withheld: self.allows_withheld || self.question.is_by_days(), ..self }
@@ -114,7 +114,7 @@ impl AnswerVerifier {
         &self.question
     }
 
-    /// The checkpoint up to which the answer goes.
+    /// The checkpoint that the answer covers.
     #[must_use]
     pub const fn checkpoint(&self) -> &ValidCheckpoint {
         &self.checkpoint
@@ -237,7 +237,7 @@ impl AnswerVerifier {
     }
 }
 
-/// A page's parts, if they have the right shape.
+/// Splits a page into its parts and checks their shape.
 fn read(page: &v1::AnswerPage) -> Result<(Statement, Vec<LeafProof>, Vec<Hash>), AnswerFailure> {
     let malformed = |reason: &str| AnswerFailure::format(Outcome::Malformed, reason);
     if page.statement.first().is_some_and(|version| *version > Statement::VERSION) {

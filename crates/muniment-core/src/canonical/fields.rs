@@ -1,10 +1,10 @@
 //! Reads the fields of a message in one pass, and only in canonical form.
 //!
-//! `build.rs` generates a [`Schema::read`] for each message that asks for its fields in ascending order. A field that is
-//! unknown, repeated or out of order is never asked for, so it is left over at the end. `None` always means that the
-//! bytes are not canonical.
+//! `build.rs` generates a [`Schema::read`] for each message, which reads its fields in ascending order. A
+//! field that is unknown, repeated or out of order is never read, so it is left over at the end. `None`
+//! always means that the bytes are not canonical.
 //!
-//! Values are overwritten in place. That spares moving large messages, and lets a caller reuse their memory.
+//! Values are overwritten in place. That avoids moving large messages, and lets a caller reuse their memory.
 
 use crate::schema::{Schema, varint};
 

@@ -1,4 +1,4 @@
-//! What happened to data: accesses, deliveries, usage, recall and destruction.
+//! Field rules for records of data use: accesses, deliveries, usage, recall and destruction.
 
 use super::rule::{
     any, digest, identifier, item_codes, known, known_or_unstated, optional, optional_digest, printable,
@@ -86,7 +86,7 @@ shapes! {
     }
 }
 
-/// The root of the set stands for the tags when there are more than a record holds.
+/// A record has either subject tags or, if there are too many, the root of their set; never both.
 fn subjects_stated_once(access: &AccessExecuted) -> Checked {
     if access.subject_set.is_empty() || access.subject_tags.is_empty() {
         return Ok(());
@@ -95,7 +95,8 @@ fn subjects_stated_once(access: &AccessExecuted) -> Checked {
         .at("subject_set")
 }
 
-/// Refuses personal data in a record's exchange ID. With the claimed time, a serial number of that date passes.
+/// Refuses personal data in a record's exchange ID. With the claimed time, a serial number of that date
+/// passes.
 pub(crate) fn exchange_id(record: &Record, claimed: Option<Time>) -> Checked {
     let Some(body) = &record.body else { return Ok(()) };
     let id = match body {

@@ -8,7 +8,7 @@ use super::shapes;
 use crate::limits::REPEATED_MAX;
 use crate::v1::{Item, ShareClass, SharingMode};
 
-/// Most items of one catalogue entry.
+/// The maximum number of items in a catalogue entry.
 const ITEMS_MAX: usize = 256;
 
 shapes! {

@@ -51,7 +51,7 @@ shapes! {
     } => ends_after_it_starts;
 }
 
-/// The body, and the fields of a record that depend on each other.
+/// Checks the body, and the fields of a record that depend on each other.
 fn whole_record(record: &Record) -> Checked {
     body(record.body.as_ref())?;
     super::exchange_id(record, record.occurred_at)?;
@@ -91,7 +91,7 @@ fn ends_after_it_starts(period: &Period) -> Checked {
     .at("to_ms")
 }
 
-/// The body by its kind's table. Paths begin with the kind: a oneof is no field.
+/// Checks the body by its kind's table. Error paths begin with the kind, because a oneof is not a field.
 fn body(body: Option<&Body>) -> Checked {
     macro_rules! each {
         ($body:expr, $($kind:ident)+) => { match $body { $(Body::$kind(body) => body.check()),+ } };

@@ -7,17 +7,17 @@ use super::{At as _, Checked, shapes};
 use crate::v1::anchor::Anchored;
 use crate::v1::{Anchor, Word};
 
-/// Most bytes of a policy document.
+/// The maximum size of a policy document.
 const POLICY_BYTES_MAX: usize = 32 * 1024;
-/// Most words of a vocabulary.
+/// The maximum number of words in a vocabulary.
 const WORDS_MAX: usize = 512;
-/// Most bytes of a note verifier key.
+/// The maximum length of a note verifier key.
 const KEY_BYTES_MAX: usize = 512;
-/// Most bytes of a recovery's checkpoint note.
+/// The maximum size of a recovery's checkpoint note.
 const RECOVERY_CHECKPOINT_BYTES_MAX: usize = 8 * 1024;
-/// Most bytes of an anchored note or token.
+/// The maximum size of an anchored note or token.
 const ANCHOR_BYTES_MAX: usize = 16 * 1024;
-/// The rules version is one byte of the stub; 0 is none.
+/// The rules version is one byte of the stub. No version is 0.
 const RULES_MAX: u32 = 255;
 
 shapes! {
@@ -73,7 +73,7 @@ shapes! {
     } => one_anchor;
 }
 
-/// Paths name the alternative: a oneof is no field.
+/// Error paths name the alternative, because a oneof is not a field.
 fn one_anchor(anchor: &Anchor) -> Checked {
     let bounded = blob(1..=ANCHOR_BYTES_MAX);
     match &anchor.anchored {

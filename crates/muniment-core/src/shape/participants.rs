@@ -8,9 +8,9 @@ use super::shapes;
 use crate::limits::REPEATED_MAX;
 use crate::v1::Role;
 
-/// Most certificates above the end entity's.
+/// The maximum number of certificates above the end entity's.
 const CHAIN_MAX: usize = 8;
-/// Most bytes of one DER certificate.
+/// The maximum size of a DER certificate.
 const CERTIFICATE_BYTES_MAX: usize = 8 * 1024;
 
 shapes! {

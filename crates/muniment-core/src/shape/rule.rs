@@ -1,4 +1,4 @@
-//! The rules that fields keep. Each constructor answers a function of the field's value.
+//! Validation rules for fields. Each constructor returns a function that checks the field's value.
 
 use std::fmt::Display;
 use std::ops::RangeInclusive;
@@ -10,11 +10,11 @@ use crate::keys::SIGNATURE_LENGTH;
 use crate::limits::{IDENTIFIER_BYTES_MAX, REPEATED_MAX, TEXT_BYTES_MAX};
 use crate::personal_data::{self, PersonalData};
 
-/// Bytes of a digest, a tag, a fingerprint or a public key.
+/// The length of a digest, a tag, a fingerprint or a public key.
 const DIGEST_BYTES: usize = 32;
 /// The last millisecond of the year 9999.
 const TIME_MS_MAX: u64 = 253_402_300_799_999;
-/// Most data sets of one record: each is an index term, and a record has at most 16 of those.
+/// The maximum number of data sets in a record. Each is an index term, and a record has at most 16 of those.
 pub(super) const DATA_SETS_MAX: usize = 8;
 
 /// No bound beyond the field's type.
@@ -23,8 +23,8 @@ pub(super) fn any<T>(_value: &T) -> Checked {
     Ok(())
 }
 
-/// Text of so many bytes, without control characters: a code, a label of a machine. No person's number either, but long
-/// numbers are let pass that only look like a card's: one number in ten does.
+/// A code or a machine's label: bounded text without control characters or personal numbers. Bank card
+/// numbers are not detected here, because one long number in ten looks like one.
 pub(super) fn text(bytes: RangeInclusive<usize>) -> impl Fn(&String) -> Checked {
     move |value| {
         length(value.len(), &bytes, "bytes")?;
@@ -33,12 +33,12 @@ pub(super) fn text(bytes: RangeInclusive<usize>) -> impl Fn(&String) -> Checked 
     }
 }
 
-/// Text of so many bytes, without control characters. A rule over the whole record looks for personal data in it.
+/// Bounded text without control characters. A rule over the whole record checks it for personal data.
 pub(super) fn printable(bytes: RangeInclusive<usize>) -> impl Fn(&String) -> Checked {
     move |value| length(value.len(), &bytes, "bytes").and_then(|()| without_controls(value))
 }
 
-/// Text that a person wrote: of so many bytes, without control characters and without personal data.
+/// Text that a person wrote: bounded, without control characters and without personal data.
 pub(super) fn free_text(bytes: RangeInclusive<usize>) -> impl Fn(&String) -> Checked {
     move |value| {
         length(value.len(), &bytes, "bytes")?;
@@ -55,7 +55,7 @@ pub(super) fn without_personal_data(found: Option<PersonalData>) -> Checked {
     })
 }
 
-/// Free text of the usual bound; may be empty.
+/// Free text with the default length limit; may be empty.
 pub(super) fn remark() -> impl Fn(&String) -> Checked {
     free_text(0..=TEXT_BYTES_MAX)
 }
@@ -101,7 +101,7 @@ pub(super) fn optional_signature() -> impl Fn(&Vec<u8>) -> Checked {
     }
 }
 
-/// So many bytes of another format.
+/// Opaque bytes of a bounded length.
 pub(super) fn blob(bytes: RangeInclusive<usize>) -> impl Fn(&Vec<u8>) -> Checked {
     move |value| length(value.len(), &bytes, "bytes")
 }
@@ -127,7 +127,7 @@ pub(super) fn time_ms() -> impl Fn(&u64) -> Checked {
     }
 }
 
-/// A value of an enumeration; 0 is allowed and says "not stated".
+/// A value of an enumeration; 0 is allowed and means "not stated".
 pub(super) fn known_or_unstated<E: TryFrom<i32>>() -> impl Fn(&i32) -> Checked {
     |value| match E::try_from(*value) {
         Ok(_) => Ok(()),
@@ -140,7 +140,7 @@ pub(super) fn known<E: TryFrom<i32>>() -> impl Fn(&i32) -> Checked {
     |value| if *value == 0 { missing() } else { known_or_unstated::<E>()(value) }
 }
 
-/// A message that must be there.
+/// A required message.
 pub(super) fn required<M: Shape>() -> impl Fn(&Option<M>) -> Checked {
     |value| value.as_ref().map_or_else(missing, Shape::check)
 }
@@ -150,7 +150,7 @@ pub(super) fn optional<M: Shape>() -> impl Fn(&Option<M>) -> Checked {
     |value| value.as_ref().map_or(Ok(()), Shape::check)
 }
 
-/// A list of so many values, each by `rule`, in any order.
+/// A list of bounded length, in any order, whose values each satisfy `rule`.
 pub(super) fn list<T>(
     count: RangeInclusive<usize>,
     rule: impl Fn(&T) -> Checked,
@@ -161,7 +161,7 @@ pub(super) fn list<T>(
     }
 }
 
-/// A list of so many values, each by `rule`, strictly ascending.
+/// A strictly ascending list of bounded length, whose values each satisfy `rule`.
 pub(super) fn ascending<T: PartialOrd>(
     count: RangeInclusive<usize>,
     rule: impl Fn(&T) -> Checked,
@@ -173,7 +173,7 @@ pub(super) fn ascending<T: PartialOrd>(
     }
 }
 
-/// A list of so many messages, strictly ascending by a key.
+/// A list of messages of bounded length, strictly ascending by a key.
 pub(super) fn ascending_messages<M: Shape, K: PartialOrd + ?Sized>(
     count: RangeInclusive<usize>,
     key: impl Fn(&M) -> &K,
@@ -205,7 +205,7 @@ pub(super) fn leaves(count: RangeInclusive<usize>) -> impl Fn(&Vec<u64>) -> Chec
     ascending(count, any)
 }
 
-/// The field is not there.
+/// The error for a missing field.
 pub(super) fn missing() -> Checked {
     Err(Fault::invalid("is missing: set it"))
 }
@@ -235,10 +235,11 @@ fn too_large(found: usize, most: usize, unit: &str) -> Box<Fault> {
     Fault::new(Reason::RecordTooLarge, format!("has {found} {unit}, at most {most} are allowed"))
 }
 
-/// The control characters of ASCII are single bytes in UTF-8, and no byte of a longer code point is one.
+/// Refuses control and invisible characters. In UTF-8, ASCII controls are single bytes that never occur in a
+/// longer code point.
 fn without_controls(value: &str) -> Checked {
     let is_control = |byte: u8| byte < 0x20 || byte == 0x7f;
-    // Without a way out of the loop the compiler looks at 16 bytes at a time.
+    // A scan without an early exit is vectorised, 16 bytes at a time.
     let found = value.bytes().fold(false, |any, byte| any | is_control(byte) | !byte.is_ascii());
     let at = found.then(|| value.find(is_hidden)).flatten();
     at.map_or(Ok(()), |at| {

@@ -1,6 +1,6 @@
-//! Inputs of many hashes, laid out one behind the other.
+//! The inputs of many hashes, in one contiguous buffer.
 
-/// Inputs that are hashed side by side where the suite can do so: see [`Suite::hash_each`](super::Suite::hash_each).
+/// Inputs that are hashed in parallel where the suite can: see [`Suite::hash_each`](super::Suite::hash_each).
 #[derive(Clone, Debug, Default)]
 pub struct HashInputs {
     bytes: Vec<u8>,
@@ -9,13 +9,13 @@ pub struct HashInputs {
 }
 
 impl HashInputs {
-    /// No inputs.
+    /// An empty list.
     #[must_use]
     pub const fn new() -> Self {
         Self { bytes: Vec::new(), ends: Vec::new() }
     }
 
-    /// No inputs, and room for so many of so many bytes in all.
+    /// An empty list with capacity for `inputs` inputs of `bytes` bytes in total.
     #[must_use]
     pub fn with_capacity(inputs: usize, bytes: usize) -> Self {
         Self { bytes: Vec::with_capacity(bytes), ends: Vec::with_capacity(inputs) }
@@ -27,7 +27,7 @@ impl HashInputs {
         self.ends.push(self.bytes.len());
     }
 
-    /// Forgets the inputs and keeps their memory.
+    /// Removes the inputs and keeps the allocated memory.
     pub fn clear(&mut self) {
         self.bytes.clear();
         self.ends.clear();

@@ -1,9 +1,9 @@
-//! The fields of index terms, numbered once for ever.
+//! The fields of index terms. Their numbers never change.
 
 /// Declares the append-only table of fields.
 macro_rules! fields {
     ($($(#[$doc:meta])* $number:literal $variant:ident $name:literal),+ $(,)?) => {
-        /// What an index term says about a record. Numbers are append-only.
+        /// The field of an index term. Numbers are append-only.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(u8)]
         pub enum Field {

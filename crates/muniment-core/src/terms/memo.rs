@@ -1,9 +1,10 @@
-//! Keys of terms that the record before had, too.
+//! A cache of the previous record's term keys.
 
 use super::{Field, Term};
 use crate::{Hash, Suite, Verdict};
 
-/// The terms of the record before and their keys, by position: records that follow each other mostly share provider, consumer and data set.
+/// The previous record's index terms and their keys, by position. Consecutive records mostly share provider,
+/// consumer and data set.
 #[derive(Debug)]
 pub struct TermMemo {
     suite: Suite,
@@ -18,13 +19,13 @@ struct KnownTerm {
 }
 
 impl TermMemo {
-    /// Knows no term yet.
+    /// An empty cache.
     #[must_use]
     pub const fn new(suite: Suite) -> Self {
         Self { suite, known: Vec::new() }
     }
 
-    /// What [`term_keys`](super::term_keys) answers.
+    /// Returns the same as [`term_keys`](super::term_keys).
     pub fn keys(&mut self, terms: &[Term<'_>], verdict: Verdict) -> Vec<Hash> {
         let mut keys = Vec::with_capacity(terms.len() + verdict.0.count_ones() as usize);
         let terms = terms.iter().copied().chain(verdict.bits().map(Term::flag));

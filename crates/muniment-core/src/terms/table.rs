@@ -4,15 +4,15 @@ use super::{Field, Term};
 use crate::v1::record::Body;
 use crate::v1::{self, AuthorisationGranted};
 
-/// Collects the terms of one record.
+/// Collects the index terms of one record.
 pub(super) struct Terms<'a> {
     pub(super) terms: Vec<Term<'a>>,
-    /// Whether subjects, holder and licence stay out.
+    /// Whether subjects, holder and licence are left out.
     pub(super) confidential: bool,
 }
 
 impl<'a> Terms<'a> {
-    /// A value that is there; an empty one is not stated.
+    /// Adds an index term, unless its value is empty or confidential.
     pub(super) fn bytes(&mut self, field: Field, value: &'a [u8]) {
         let hidden =
             self.confidential && matches!(field, Field::SubjectTag | Field::Licence | Field::HolderTag);
@@ -64,7 +64,7 @@ impl<'a> Terms<'a> {
         }
     }
 
-    /// The table: which fields of which kind are terms.
+    /// Adds the index terms of a body, by kind.
     pub(super) fn body(&mut self, body: &'a Body) {
         match body {
             Body::AccessExecuted(b) => {
@@ -121,7 +121,7 @@ impl<'a> Terms<'a> {
         }
     }
 
-    /// The table, continued: licences, conduct, oversight; kinds left out have no terms of their own.
+    /// Continues `body` for licences, data use and oversight. Kinds that are not listed add no index terms.
     fn other_body(&mut self, body: &'a Body) {
         match body {
             Body::LicenceIssued(b) => {

@@ -62,7 +62,7 @@ impl MemoryTree {
         self.frontier.size()
     }
 
-    /// Root of the tree as it is.
+    /// The current root.
     #[must_use]
     pub fn root(&self) -> Hash {
         self.frontier.root()

@@ -20,7 +20,7 @@ pub trait HashReader {
 /// Why a proof can't be made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum ProveError<E> {
-    /// No tree is that large.
+    /// The size exceeds the maximum tree size.
     #[error("tree size {0} is over 2^62")]
     Size(TreeSize),
     /// The leaf or subtree is not in the tree.
@@ -31,7 +31,7 @@ pub enum ProveError<E> {
         /// The tree's size.
         size: TreeSize,
     },
-    /// The older tree is not the smaller one.
+    /// The older size is larger than the tree.
     #[error("a tree of {from} leaves cannot be an earlier state of one of {size}")]
     From {
         /// The older size asked for.
@@ -39,7 +39,7 @@ pub enum ProveError<E> {
         /// The tree's size.
         size: TreeSize,
     },
-    /// Leaves of a multiproof ascend, each once.
+    /// The leaves of a multiproof are not strictly ascending.
     #[error("the leaves of a multiproof must ascend, each once")]
     NotAscending,
     /// A hash could not be read.
@@ -127,7 +127,8 @@ impl TreeAt {
                 a = middle;
             }
         }
-        // The older tree ends at b: it is a whole subtree of the newer one, which the verifier knows only from size 0 on.
+        // The subtree `[a, b)` ends where the older tree ends. If it starts at 0, it is the older tree, whose
+        // root the verifier already has.
         if a > 0 {
             path.push(self.range(reader, a, b)?);
         }
@@ -135,8 +136,8 @@ impl TreeAt {
         Ok(path)
     }
 
-    /// Compact multiproof of several leaves, ascending: the hash of each largest subtree without any of them, from left
-    /// to right (`docs/reference/data-format.md`, "Multiproof").
+    /// Compact multiproof of several leaves, ascending: the hash of each largest subtree without any of them,
+    /// from left to right (`docs/reference/data-format.md`, "Multiproof").
     ///
     /// # Errors
     /// [`ProveError`].
@@ -157,7 +158,7 @@ impl TreeAt {
         Ok(proof)
     }
 
-    /// recurse(a, b) of the format. Depth is at most 62.
+    /// `recurse(a, b)` of the format's specification. The depth is at most 62.
     fn emit<R: HashReader>(
         &self,
         reader: &R,
@@ -177,7 +178,8 @@ impl TreeAt {
         Ok(())
     }
 
-    /// Hash over the leaves [a, b), a range that splitting the tree yields: only its right end may be ragged.
+    /// The hash over the leaves `[a, b)`. The range must result from splitting the tree, so only its right
+    /// edge may be incomplete.
     fn range<R: HashReader>(&self, reader: &R, a: u64, b: u64) -> Result<Hash, ProveError<R::Error>> {
         let count = b - a;
         if count == 0 {

@@ -8,7 +8,7 @@ use crate::{Hash, LeafIndex, TreeSize};
 /// Why a proof is refused.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ProofError {
-    /// No tree is that large.
+    /// The size exceeds the maximum tree size.
     #[error("tree size {0} is over 2^62")]
     Size(TreeSize),
     /// The leaf or subtree is not in the tree.
@@ -19,7 +19,7 @@ pub enum ProofError {
         /// The tree's size.
         size: TreeSize,
     },
-    /// The older tree is not the smaller one.
+    /// The older size is larger than the tree.
     #[error("a tree of {from} leaves cannot be an earlier state of one of {size}")]
     From {
         /// The older size claimed.
@@ -27,7 +27,7 @@ pub enum ProofError {
         /// The tree's size.
         size: TreeSize,
     },
-    /// Not as long as sizes and index say.
+    /// The proof's length does not match the sizes and the index.
     #[error("proof has {found} hashes, expected {expected} for this position and tree size")]
     Length {
         /// Hashes found.
@@ -35,15 +35,15 @@ pub enum ProofError {
         /// Hashes needed.
         expected: usize,
     },
-    /// Leaves of a multiproof ascend, each once.
+    /// The leaves of a multiproof are not strictly ascending.
     #[error("the leaves of a multiproof must ascend, each once")]
     NotAscending,
-    /// The proof leads elsewhere.
+    /// The proof leads to a different root.
     #[error("the proof does not lead to this root")]
     Root,
 }
 
-/// The side on which a path's hash stands.
+/// The side of a sibling hash in a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Sibling {
     Left,
@@ -51,7 +51,7 @@ enum Sibling {
 }
 
 impl TreeAt {
-    /// Verifies that the leaf hash stands at `index` under `root` (RFC 9162 2.1.3.2).
+    /// Verifies that the leaf hash is at `index` under `root` (RFC 9162 2.1.3.2).
     ///
     /// # Errors
     /// [`ProofError`].
@@ -65,8 +65,8 @@ impl TreeAt {
         self.verify_subtree(0, index.0, leaf, path, root)
     }
 
-    /// Verifies that the complete subtree of 2^`level` leaves at position `index` of that level has this hash under
-    /// `root`.
+    /// Verifies that the complete subtree of 2^`level` leaves at position `index` of that level has this hash
+    /// under `root`.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -102,8 +102,8 @@ impl TreeAt {
         leads_to(hash, root)
     }
 
-    /// Verifies that the tree of `from` leaves under `old_root` is the beginning of this one under `root` (RFC 9162
-    /// 2.1.4.2).
+    /// Verifies that the tree of `from` leaves under `old_root` is a prefix of this one under `root` (RFC
+    /// 9162 2.1.4.2).
     ///
     /// # Errors
     /// [`ProofError`].
@@ -134,7 +134,8 @@ impl TreeAt {
                 a = middle;
             }
         }
-        // The subtree [a, b) that ends where the older tree ends: the older tree itself, or the path's first hash.
+        // The subtree [a, b) that ends where the older tree ends: the older tree itself, or the path's first
+        // hash.
         exact_length(path, siblings.len() + usize::from(a > 0))?;
         let (seed, path) = match path.split_first() {
             Some((first, rest)) if a > 0 => (*first, rest),
@@ -154,7 +155,7 @@ impl TreeAt {
         leads_to(new, root)
     }
 
-    /// Verifies that these leaf hashes, ascending by index, stand under `root`.
+    /// Verifies that these leaf hashes, ascending by index, are included under `root`.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -177,7 +178,7 @@ impl TreeAt {
         leads_to(hash, root)
     }
 
-    /// recurse(a, b) of the format, from the leaves up. `None` when the hashes run out.
+    /// `recurse(a, b)` of the format's specification, from the leaves up. `None` if the hashes run out.
     fn fold(
         &self,
         a: u64,
@@ -206,7 +207,7 @@ impl TreeAt {
     }
 }
 
-/// Hashes that a multiproof of these leaves has.
+/// The number of hashes in a multiproof of these leaves.
 fn count(a: u64, b: u64, leaves: &[(LeafIndex, Hash)]) -> usize {
     if leaves.is_empty() {
         return 1;

@@ -1,21 +1,23 @@
-//! Which flags a record could have got. Without this a verdict without flags reads as if every rule had been kept.
+//! Which flags a record could have received. Without this, an empty verdict would suggest that the record
+//! passed every rule.
 
 use crate::record::{is_confidential, is_import_stream};
 use crate::v1::Record;
 use crate::v1::record::Body;
 use crate::{Flag, Kind, Nature, RulesVersion, Stub, Verdict};
 
-/// The flags whose rules had something to judge in a record (`docs/reference/data-format.md`, "Verdict"). That any other flag is missing
-/// says nothing.
+/// The flags whose rules applied to a record (`docs/reference/data-format.md`, "Verdict"). The absence of any
+/// other flag means nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Judged {
-    /// Judged, and raised or not.
+    /// The flags that were judged, whether raised or not.
     pub flags: Verdict,
-    /// Of a withheld record: judged if it states what the rule is about.
+    /// For a withheld record, the flags that were judged only if the record has the field that the rule
+    /// checks.
     pub if_stated: Verdict,
 }
 
-/// What a record states, as far as rules have nothing to judge without it.
+/// The optional fields of a record that decide whether a rule applies.
 #[derive(Clone, Copy)]
 struct Stated {
     stream: bool,
@@ -26,9 +28,9 @@ struct Stated {
     certificate: bool,
 }
 
-/// What a stub says about a leaf, as far as it decides what is judged.
+/// The fields of a stub that decide which flags are judged.
 #[derive(Clone, Copy)]
-struct Marks {
+struct StubFields {
     rules: RulesVersion,
     kind: Kind,
     historic: bool,
@@ -37,8 +39,8 @@ struct Marks {
 }
 
 impl Judged {
-    /// What was judged in a leaf, whose record is `None` if it is withheld. `None` if this build does not know the kind or the rules
-    /// version.
+    /// Returns the flags that were judged for a leaf; `record` is `None` if it is withheld. Returns `None` if
+    /// this build does not know the kind or the rules version.
     #[must_use]
     pub fn of_leaf(stub: &Stub, record: Option<&Record>) -> Option<Self> {
         let verdict = stub.verdict;
@@ -47,7 +49,8 @@ impl Judged {
         }
         Verdict::judged_by(stub.rules)?;
         let kind = Kind::from_number(stub.kind)?;
-        // The verdict tells some of what the record states: an access without A01 cites an authorisation, one with I01 has no stream.
+        // The verdict reveals some fields: an access without A01 cites an authorisation, and one with I01 has
+        // no stream.
         let may_cite = !verdict.has(Flag::A01);
         let cites = is_use(kind) && may_cite;
         let stated = |is_stated: bool, authorisation| Stated {
@@ -59,25 +62,25 @@ impl Judged {
             certificate: is_stated,
         };
         let Stub { rules, historic, confidential, .. } = *stub;
-        let marks = Marks { rules, kind, historic, confidential, verdict };
+        let fields = StubFields { rules, kind, historic, confidential, verdict };
         let [Verdict(least), Verdict(most)] =
-            [stated(false, cites), stated(true, may_cite)].map(|stated| marks.judged(stated));
+            [stated(false, cites), stated(true, may_cite)].map(|stated| fields.judged(stated));
         let flags = least & most | verdict.0;
         Some(Self { flags: Verdict(flags), if_stated: Verdict((least | most) & !flags) })
     }
 
-    /// What was judged in a record that got this verdict.
+    /// Returns the flags that were judged for a record with this verdict.
     #[must_use]
     pub fn of_record(rules: RulesVersion, verdict: Verdict, record: &Record) -> Option<Self> {
         Verdict::judged_by(rules)?;
         let body = record.body.as_ref()?;
         let (kind, confidential) = (Kind::of(body), is_confidential(record));
-        let marks = Marks { rules, kind, historic: record.historic, confidential, verdict };
-        Some(Self { flags: marks.judged(Stated::in_record(record, body)), if_stated: Verdict::NONE })
+        let fields = StubFields { rules, kind, historic: record.historic, confidential, verdict };
+        Some(Self { flags: fields.judged(Stated::in_record(record, body)), if_stated: Verdict::NONE })
     }
 }
 
-impl Marks {
+impl StubFields {
     fn judged(self, stated: Stated) -> Verdict {
         let Self { rules, kind, historic, confidential, verdict } = self;
         let first = judged(kind, historic, verdict, stated);
@@ -120,12 +123,12 @@ impl Stated {
     }
 }
 
-/// Whether the rules ask a record of this kind for an authorisation.
+/// Whether a record of this kind must cite an authorisation.
 const fn is_use(kind: Kind) -> bool {
     matches!(kind, Kind::AccessExecuted | Kind::DataDelivered)
 }
 
-/// What rules version 1 judges.
+/// The flags that rules version 1 judges.
 fn judged(kind: Kind, historic: bool, verdict: Verdict, stated: Stated) -> Verdict {
     let nature = kind.row().nature;
     if nature == Nature::Ledger {
@@ -133,7 +136,8 @@ fn judged(kind: Kind, historic: bool, verdict: Verdict, stated: Stated) -> Verdi
     }
     let judged = Verdict::NONE.with(Flag::X01);
     let judged = if stated.stream { judged.with(Flag::S01).with(Flag::S02) } else { judged.with(Flag::I01) };
-    // Of a decision the rest is refused, not flagged; and a rule that failed leaves no verdict of the others.
+    // A decision that breaks another rule is refused, not flagged. If a rule failed (X01), the others leave
+    // no flags.
     if nature != Nature::Fact || verdict.has(Flag::X01) {
         return judged;
     }
@@ -147,12 +151,12 @@ fn judged(kind: Kind, historic: bool, verdict: Verdict, stated: Stated) -> Verdi
     if stated.authorisation {
         judged.0 |= against_authorisation(kind, verdict, stated).0;
     }
-    // What was imported comes late, and its authorisation after it, without a fault.
+    // An imported record is expected to be late, and its authorisation to be recorded after the event.
     let late = Verdict::NONE.with(Flag::T01).with(Flag::A04);
     if historic { Verdict(judged.0 & !late.0) } else { judged }
 }
 
-/// What is judged against the authorisation that a fact cites.
+/// The flags that are judged against the authorisation that a fact cites.
 fn against_authorisation(kind: Kind, verdict: Verdict, stated: Stated) -> Verdict {
     let known = match kind {
         Kind::AccessExecuted | Kind::DataDelivered | Kind::LicenceUsed => !verdict.has(Flag::A02),
@@ -185,8 +189,8 @@ mod tests {
     use crate::{BureauNumber, Hash, RetentionClass, UnixMillis};
 
     #[test]
-    fn of_a_withheld_record_no_more_is_said_than_its_stub_tells() {
-        let told = |rules, kind, verdict| {
+    fn the_judged_flags_of_a_withheld_record_follow_from_its_stub() {
+        let describe = |rules, kind, verdict| {
             let stub = Stub {
                 kind,
                 rules: RulesVersion(rules),
@@ -210,8 +214,8 @@ mod tests {
             (36, Verdict::NONE.with(Flag::I01), "I01 X01, perhaps "),
             (201, Verdict::NONE, ", perhaps "),
         ] {
-            assert_eq!(told(1, kind, verdict).as_deref(), Some(expected), "kind {kind}, flags {verdict}");
-            assert_eq!(told(4, kind, verdict), None, "nobody knows what a later version judges");
+            assert_eq!(describe(1, kind, verdict).as_deref(), Some(expected), "kind {kind}, flags {verdict}");
+            assert_eq!(describe(4, kind, verdict), None, "nobody knows what a later version judges");
         }
         for (kind, expected) in [
             (50, "A01 A02 A03 A04 A05 A07 A09 A10 A11 T01 T02 S03 S04 X01, perhaps C01 T03 S01 S02 I01"),
@@ -220,9 +224,9 @@ mod tests {
             (100, "X01, perhaps S01 S02 I01"),
         ] {
             for rules in [2, 3] {
-                assert_eq!(told(rules, kind, Verdict::NONE).as_deref(), Some(expected), "kind {kind}");
+                assert_eq!(describe(rules, kind, Verdict::NONE).as_deref(), Some(expected), "kind {kind}");
             }
         }
-        assert_eq!(told(1, 199, Verdict::NONE), None, "a later kind");
+        assert_eq!(describe(1, 199, Verdict::NONE), None, "a later kind");
     }
 }

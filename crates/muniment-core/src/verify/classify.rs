@@ -1,5 +1,5 @@
-//! Which outcome an error means. Exhaustive where it matters: an error that a later format could cause is *undecidable*, one in
-//! the file's shape is *malformed*, any other *tampered*.
+//! Maps errors to outcomes, exhaustively where it matters. An error that a later format could cause is
+//! *undecidable*, one in the file's shape is *malformed*, and any other is *tampered*.
 
 use std::fmt;
 
@@ -26,7 +26,7 @@ impl Failure {
         Self { step, ..self }
     }
 
-    /// The text's shape: never tampering, since nothing was compared yet.
+    /// A decoding error is never tampering, since nothing has been compared yet.
     pub(super) fn of_receipt(error: &ReceiptError) -> Self {
         let outcome = match error {
             ReceiptError::UnknownTitle(_)

@@ -1,4 +1,4 @@
-//! What a verification answers: the steps that held, the one that did not, and what is proven.
+//! The result of a verification: the steps that passed, the one that failed, and what is proven.
 
 use crate::checkpoint::{Checkpoint, CheckpointBody, CosignedAt};
 use crate::members::MemberList;
@@ -7,15 +7,16 @@ use crate::{Hash, LeafIndex, Stub, UnixMillis, v1};
 /// How a verification ended; the exit code of `muniment verify`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// Everything that the file binds holds.
+    /// Every check passed.
     Verified,
     /// Not a file of this format.
     Malformed,
-    /// A file of this format that does not hold.
+    /// A well-formed file that fails a check.
     Tampered,
-    /// A conflict file that holds: a bureau's key signed two statements that can't both be honest.
+    /// A valid conflict file: a bureau's key signed two contradictory checkpoints.
     Convicted,
-    /// This verifier or this trust file can't tell: it is of a later format, of another ledger, or of members unknown to it.
+    /// This verifier or trust file cannot decide: the file has a later format, is from another ledger, or has
+    /// unknown members.
     Undecidable,
 }
 
@@ -49,23 +50,24 @@ impl Outcome {
 pub enum Step {
     /// The file is of a known format, in its one canonical form.
     Format,
-    /// It is of the trust file's ledger: origin and suite.
+    /// Its origin and suite match the trust file.
     Ledger,
     /// The stub is of a known version, without unknown bits.
     Stub,
-    /// The record is canonical, of this ledger, and what the stub says of it holds.
+    /// The record is canonical, belongs to this ledger, and matches the stub.
     Record,
-    /// The stub's content digest is that of the record and its terms.
+    /// The stub's content digest matches the record and its index terms.
     Content,
     /// The stub is the leaf at that index of the checkpoint's tree.
     Inclusion,
-    /// Every handover to an epoch that the trust file does not know holds.
+    /// Every handover to an epoch that the trust file does not know is valid.
     Handover,
     /// The members of the checkpoint's epoch are known, and were in force at its size.
     Members,
-    /// q bureaus of that epoch cosigned the checkpoint, and no line fails.
+    /// q bureaus of that epoch cosigned the checkpoint, and no known key's signature is invalid.
     Cosignatures,
-    /// The submitter signed for the record: by its member's node, or by a key that an earlier record bound to it.
+    /// The submitter signed the record's admission, with its member's key or a key that an earlier record
+    /// bound to it.
     Admission,
     /// A conflict file: one key signed both statements.
     Conflict,
@@ -96,30 +98,32 @@ impl Step {
 pub struct Failure {
     /// The step.
     pub step: Step,
-    /// What that means for the file.
+    /// The resulting outcome for the file.
     pub outcome: Outcome,
     /// What is wrong, for people.
     pub reason: String,
 }
 
-/// When the record existed, as far as the evidence says.
+/// When the record existed, according to the receipt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Existed {
     /// When the ledger accepted it, by the proposing member's clock.
     pub accepted_at: UnixMillis,
-    /// The second, since 1970 UTC, by whose end a bureau that no single liar can be had signed: the min(q, max(f, 1) + 1)-th
-    /// smallest cosignature time.
+    /// The second, since 1970 UTC, by whose end an honest bureau had signed: the min(q, max(f, 1) + 1)-th
+    /// smallest cosignature time, so that no single dishonest bureau sets it.
     pub no_later_than_s: u64,
 }
 
 impl Existed {
-    /// The last instant by which the record existed: cosigners count whole seconds.
+    /// The latest instant by which the record existed. It is rounded up, because cosignatures have whole
+    /// seconds.
     #[must_use]
     pub const fn no_later_than(&self) -> UnixMillis {
         UnixMillis(self.no_later_than_s.saturating_mul(1_000).saturating_add(999))
     }
 
-    /// Whether the record existed before it was accepted. Clocks differ: the receipt holds all the same.
+    /// Whether the cosignatures say that the record existed before it was accepted. Clocks differ, so the
+    /// receipt is still valid.
     #[must_use]
     pub const fn contradicts_itself(&self) -> bool {
         self.no_later_than().0 < self.accepted_at.0
@@ -139,19 +143,22 @@ pub struct Proven {
     pub body_withheld: bool,
     /// The record's digest.
     pub record_digest: Hash,
-    /// The bureau in whose name it was signed: its code, or `bureau` and its number if it has no member; none for records of
-    /// the ledger.
+    /// The bureau that signed the admission: its code, or `bureau` and its number if it has no member. `None`
+    /// for records that the ledger wrote.
     pub submitter: Option<String>,
-    /// Where the ledger bound the client's key that signed; none if a member's node did. That the key was not revoked by then
-    /// is attested by the cosigners and not shown.
+    /// The leaf that bound the signing client's key; `None` if a member's node signed. The receipt does not
+    /// prove that the key was still unrevoked; the cosigners attest to that.
     pub key_bound_at: Option<LeafIndex>,
     /// The checkpoint.
     pub checkpoint: CheckpointBody,
     /// The members whose cosignatures counted.
     pub members: MemberList,
-    /// Whether nothing else speaks for it than keys that others may have got hold of since: those of an epoch that is over. So it is
-    /// with a checkpoint of such an epoch, by the trust file, that is not the last one that the file names; and with one of an epoch
-    /// that the file does not know yet, since the members before it vouch for its own.
+    /// Whether the proof depends only on keys of an ended epoch, which may have been compromised since. This
+    /// is true in two cases:
+    ///
+    /// - The trust file shows that the checkpoint's epoch has ended, and does not name this checkpoint as its
+    ///   last.
+    /// - The trust file does not know the epoch yet, so only the previous members vouch for its members.
     pub rests_on_old_keys: bool,
     /// Who cosigned, and when.
     pub cosigned: CosignedAt,
@@ -177,9 +184,9 @@ pub struct ValidCheckpoint {
 pub struct Verification {
     /// How it ended.
     pub outcome: Outcome,
-    /// The steps that held.
+    /// The steps that passed.
     pub steps: Vec<Step>,
-    /// The step that did not.
+    /// The step that failed, if any.
     pub failure: Option<Failure>,
     /// What is proven, if the outcome is [`Outcome::Verified`].
     pub proven: Option<Box<Proven>>,

@@ -1,4 +1,4 @@
-//! Base64 as the formats have it.
+//! Standard base64, as the formats use it.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -35,7 +35,7 @@ fn the_quorum_is_that_of_the_design() {
 }
 
 #[test]
-fn founding_files_and_member_lists_survive_their_texts() {
+fn founding_files_and_member_lists_round_trip() {
     for suite in Suite::ALL {
         let founding = founding(suite, &bureaus(suite, 4));
         assert_eq!(Founding::decode(&founding.encode()), Ok(founding.clone()));
@@ -67,7 +67,7 @@ fn a_changed_text_is_refused_or_is_another_list() {
 }
 
 #[test]
-fn member_lists_that_can_not_be_are_refused() {
+fn invalid_member_lists_are_refused() {
     let suite = Suite::Sha256;
     let good = founding(suite, &bureaus(suite, 4)).members();
     let check = |what: &str, change: &dyn Fn(&mut MemberList)| {
@@ -99,7 +99,7 @@ fn member_lists_that_can_not_be_are_refused() {
 }
 
 #[test]
-fn a_checkpoint_needs_q_bureaus_and_its_time_outlives_f_liars() {
+fn a_checkpoint_needs_q_bureaus_and_its_time_tolerates_f_dishonest_ones() {
     for suite in Suite::ALL {
         let bureaus = bureaus(suite, 4);
         let members = founding(suite, &bureaus).members();
@@ -114,7 +114,7 @@ fn a_checkpoint_needs_q_bureaus_and_its_time_outlives_f_liars() {
         let few = cosigned(body.clone(), &bureaus[..2]);
         let too_few = CheckpointError::TooFew { epoch: 0, found: 2, needed: 3 };
         assert_eq!(few.verify(&members), Err(too_few.clone()));
-        // One bureau that signs twice is one bureau.
+        // A bureau that signs twice counts once.
         let mut twice = few.clone();
         twice.lines.push(bureaus[0].cosigning.sign(&body, TIME_S + 9));
         assert_eq!(twice.verify(&members), Err(too_few));
@@ -123,7 +123,7 @@ fn a_checkpoint_needs_q_bureaus_and_its_time_outlives_f_liars() {
 }
 
 #[test]
-fn no_single_byte_change_of_a_checkpoint_keeps_a_quorum_that_needs_every_line() {
+fn any_single_byte_change_of_a_checkpoint_with_exactly_q_signatures_is_refused() {
     for suite in Suite::ALL {
         let bureaus = bureaus(suite, 3);
         let members = founding(suite, &bureaus).members();
@@ -156,9 +156,9 @@ fn unknown_and_reordered_body_lines_are_refused() {
     assert!(matches!(CheckpointBody::parse(&large), Err(CheckpointError::Size(_))));
 }
 
-/// The same key under another signature type has another key id: it is nobody's line, and nobody's quorum.
+/// The same key under another signature type has another key ID, so its signature counts for no member.
 #[test]
-fn lines_of_c2sp_types_do_not_count_outside_sha256() {
+fn signatures_of_c2sp_types_do_not_count_outside_sha256() {
     for suite in [Suite::Blake3, Suite::Sm3] {
         let bureaus = bureaus(suite, 3);
         let members = founding(suite, &bureaus).members();
@@ -179,8 +179,8 @@ fn lines_of_c2sp_types_do_not_count_outside_sha256() {
     }
 }
 
-/// With three members f is 0, and yet one of them may lie about the time: its word alone would date a record before it was
-/// made, or long after.
+/// With three members f is 0, but one of them may still lie about the time. It must not be able to date a
+/// record too early or too late on its own.
 #[test]
 fn no_single_signer_sets_the_time_by_which_a_record_existed() {
     let suite = Suite::Blake3;
@@ -198,7 +198,7 @@ fn no_single_signer_sets_the_time_by_which_a_record_existed() {
 }
 
 #[test]
-fn a_known_keys_line_that_fails_refuses_the_note_even_beyond_the_quorum() {
+fn an_invalid_signature_by_a_known_key_is_refused_even_with_a_quorum() {
     for suite in Suite::ALL {
         let bureaus = bureaus(suite, 3);
         let members = founding(suite, &bureaus).members();
@@ -214,7 +214,7 @@ fn a_known_keys_line_that_fails_refuses_the_note_even_beyond_the_quorum() {
 }
 
 #[test]
-fn a_cosignature_of_one_suite_never_holds_in_another() {
+fn a_cosignature_of_one_suite_is_invalid_in_another() {
     let sm3 = Bureau::new(Suite::Sm3, 1);
     let blake3 = Bureau::new(Suite::Blake3, 1);
     let members = founding(Suite::Sm3, &bureaus(Suite::Sm3, 3)).members();
@@ -258,7 +258,7 @@ fn verifier_keys_have_one_text() {
 }
 
 #[test]
-fn a_note_has_from_one_line_to_a_hundred() {
+fn a_note_has_from_one_to_a_hundred_signatures() {
     let bureau = Bureau::new(Suite::Blake3, 1);
     let members = founding(Suite::Blake3, &bureaus(Suite::Blake3, 3)).members();
     let body = body(Suite::Blake3, &members, 5, Hash([7; 32]));

@@ -1,4 +1,4 @@
-//! Conflict files: what a third party can prove against a key that lied.
+//! Conflict files: what a third party can prove against a dishonest signer.
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
 use muniment_core::conflict::{Conflict, ConflictError, Ground, SubtreeProof};
@@ -9,12 +9,12 @@ use muniment_core::{Hash, Suite, Tree, TreeSize};
 
 use crate::fixture::{TIME_S, body, bureaus, founding};
 
-/// A liar's two trees of 5 and 7 leaves, which differ in leaf 2.
+/// A dishonest member's two trees of 5 and 7 leaves, which differ in leaf 2.
 struct Case {
     conflict: Conflict,
     trust: TrustFile,
     honest: Checkpoint,
-    /// A subtree that both trees have alike.
+    /// A subtree that is the same in both trees.
     common: Ground,
 }
 
@@ -62,7 +62,7 @@ fn check_proves(conflict: &Conflict, trust: &TrustFile) {
     assert!(failure.reason.contains(conflict.key.name()), "names the key: {}", failure.reason);
 }
 
-/// One conflict a ground, and a trust file that knows the liar.
+/// One conflict for each ground, and a trust file with the dishonest member's key.
 pub(crate) fn samples(suite: Suite) -> (TrustFile, [Conflict; 3]) {
     let Case { conflict, trust, .. } = case(suite);
     let resign = |checkpoint: &Checkpoint, size, time_s| {
@@ -106,7 +106,7 @@ fn honest_statements_are_no_conflict() {
             second: twice,
             ..conflict.clone()
         });
-        // Another ledger of the same bureaus is another matter.
+        // Checkpoints of different ledgers do not conflict.
         let mut elsewhere = honest.clone();
         elsewhere.body.origin = "other.example/ledger".to_owned();
         elsewhere.lines = vec![bureaus(suite, 4)[2].cosigning.sign(&elsewhere.body, TIME_S)];
@@ -116,7 +116,7 @@ fn honest_statements_are_no_conflict() {
             second: elsewhere,
             ..conflict.clone()
         });
-        // The same time for two sizes is a matter of clocks that count seconds.
+        // Two sizes may have the same time, because times are in whole seconds.
         let mut first = conflict.first.clone();
         first.lines = vec![bureaus(suite, 4)[2].cosigning.sign(&first.body, TIME_S + 1)];
         check(Conflict { ground: Ground::TimeWentBack, first, ..conflict });

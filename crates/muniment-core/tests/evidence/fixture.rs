@@ -1,4 +1,4 @@
-//! A small founded ledger with known keys, for the tests at the crate's boundary.
+//! A small ledger's founders, with known keys, for the evidence tests.
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
 use muniment_core::contact::Contact;
@@ -27,7 +27,7 @@ pub(crate) struct Bureau {
     pub(crate) log: LogKey,
 }
 
-/// The seed of a bureau's key: role 1 cosigns, 2 admits, 3 is the log key.
+/// The seed of a bureau's key. Role 1 is the cosigning key, 2 the admission key and 3 the log key.
 pub(crate) fn seed(role: u8, number: u32) -> [u8; 32] {
     let mut seed = [role; 32];
     seed[..4].copy_from_slice(&number.to_be_bytes());
@@ -35,7 +35,7 @@ pub(crate) fn seed(role: u8, number: u32) -> [u8; 32] {
 }
 
 impl Bureau {
-    /// The bureau of a number; its keys follow from it.
+    /// The bureau with this number, from which its keys are derived.
     pub(crate) fn new(suite: Suite, number: u32) -> Self {
         let names = ["hefei", "bozhou", "wuhu", "anqing", "bengbu", "chuzhou", "fuyang", "huaibei"];
         let code = names[usize::try_from(number - 1).expect("small") % names.len()].to_owned();
@@ -94,8 +94,8 @@ pub(crate) fn body(suite: Suite, members: &MemberList, size: u64, root: Hash) ->
     }
 }
 
-/// A checkpoint that these bureaus cosign, each a second after the one before; the first one's log key signs too in a
-/// sha256 ledger.
+/// A checkpoint that these bureaus cosign, each a second after the one before; the first one's log key signs
+/// too in a sha256 ledger.
 pub(crate) fn cosigned<'a>(
     body: CheckpointBody,
     signers: impl IntoIterator<Item = &'a Bureau>,

@@ -1,4 +1,5 @@
-//! Any bytes at all: every decoder answers, none panics, nothing that was not made by the members verifies.
+//! Arbitrary bytes: every decoder returns without a panic, and nothing verifies that the members did not
+//! sign.
 
 use std::sync::OnceLock;
 
@@ -18,10 +19,10 @@ use crate::receipt::check_harmless;
 
 /// Built once for all random cases.
 static TEXTS: OnceLock<Vec<Vec<u8>>> = OnceLock::new();
-/// The trust files of those texts' ledgers.
+/// The ledgers of those texts.
 static LEDGERS: OnceLock<[Ledger; 3]> = OnceLock::new();
 
-/// Feeds every decoder; only that they answer matters here.
+/// Runs every decoder, and returns how many accepted the bytes.
 fn decode_all(bytes: &[u8]) -> usize {
     let text = String::from_utf8_lossy(bytes);
     // A receipt has the shape of a note as well, so that one is not counted.
@@ -58,14 +59,14 @@ fn texts() -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn every_cut_of_every_text_is_refused() {
+fn every_truncation_of_every_text_is_refused() {
     let trust = Ledger::sample(Suite::Sha256).trust();
     for text in texts() {
         assert_eq!(decode_all(&text), 1, "whole, it is of one format");
         for end in (0..text.len()).filter(|end| *end < 300 || end % 7 == 0 || text.len() - end < 300) {
             let cut = &text[..end];
-            // Whole lines may be a shorter list, or a note with fewer signatures: its digest or its quorum tells.
-            // A JSON file without its last newline is JSON.
+            // A cut after a whole line may leave a shorter list, or a note with fewer signatures; the digest
+            // or the quorum detects that. A JSON file without its last newline is still JSON.
             let is_json = text.starts_with(b"{") && end + 1 == text.len();
             assert!(decode_all(cut) == 0 || cut.ends_with(b"\n") || is_json, "cut at {end}");
             assert_ne!(verify(cut, &trust).outcome.exit_code(), 0, "cut at {end}");

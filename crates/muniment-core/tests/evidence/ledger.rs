@@ -2,7 +2,6 @@
 
 use muniment_core::admission::{Admission, Submission};
 use muniment_core::checkpoint::Checkpoint;
-use muniment_core::derived::Derived;
 use muniment_core::digest::{content_digest, record_digest};
 use muniment_core::founding::Founding;
 use muniment_core::handover::Handover;
@@ -10,6 +9,7 @@ use muniment_core::keys::SigningKey;
 use muniment_core::leaf::{Content, LeafProof, leaf_terms_digest};
 use muniment_core::members::{MemberList, quorum};
 use muniment_core::receipt::{AdmissionProof, KeyBinding, Receipt};
+use muniment_core::state_digest::StateDigest;
 use muniment_core::tree::{MemoryTree, TreeAt};
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
@@ -41,14 +41,14 @@ pub(crate) struct Ledger {
     pub(crate) handovers: Vec<Handover>,
     pub(crate) leaves: Vec<Leaf>,
     pub(crate) admissions: Vec<Admission>,
-    /// How far the clock of who proposes is ahead of the cosigners'.
+    /// How far the leader's clock is ahead of the cosigners' clocks.
     pub(crate) clock_ms: u64,
     tree: MemoryTree,
 }
 
 impl Ledger {
-    /// A ledger that four bureaus found; without leaves.
-    pub(crate) fn found(suite: Suite) -> Self {
+    /// An empty ledger with four founders.
+    pub(crate) fn new(suite: Suite) -> Self {
         let bureaus = bureaus(suite, 4);
         let founding = founding(suite, &bureaus);
         let epochs = vec![founding.members()];
@@ -57,10 +57,10 @@ impl Ledger {
         Self { suite, founding, bureaus, epochs, handovers, leaves, admissions, clock_ms: 0, tree }
     }
 
-    /// A ledger of ten leaves in two epochs: two admissions of accesses, a member that leaves, a derived statement, one
-    /// more access under the new members.
+    /// A ledger of ten leaves in two epochs: two admissions of accesses, a member's removal, a derived leaf,
+    /// and one more access under the new members.
     pub(crate) fn sample(suite: Suite) -> Self {
-        let mut ledger = Self::found(suite);
+        let mut ledger = Self::new(suite);
         ledger.admit(1, (0..3).map(|number| access(&ledger, 1, number)).collect());
         ledger.admit(2, (3..7).map(|number| access(&ledger, 2, number)).collect());
         ledger.remove_member(4);
@@ -79,12 +79,12 @@ impl Ledger {
         self.tree.size()
     }
 
-    /// Its tree as it is.
+    /// Its current tree.
     pub(crate) const fn tree(&self) -> &MemoryTree {
         &self.tree
     }
 
-    /// Appends a leaf, and answers its stub with the content digest that binds the record and its terms.
+    /// Appends a leaf, after setting its stub's content digest from the record and its index terms.
     fn push(&mut self, mut stub: Stub, blind: Blind, record: Vec<u8>, admission: Option<AdmissionProof>) {
         let suite = self.suite;
         let message = admission.as_ref().map(|_| record::decode(&record, None).expect("a valid record"));
@@ -105,7 +105,7 @@ impl Ledger {
         self.admit_by(&key, self.accepted_at(), bureau, records);
     }
 
-    /// The same, signed by any key at any time.
+    /// As `admit`, but signed by any key at any time.
     pub(crate) fn admit_by(
         &mut self,
         key: &SigningKey,
@@ -153,20 +153,20 @@ impl Ledger {
         self.admissions.push(admission);
     }
 
-    /// Appends a derived statement, a record that the ledger writes itself.
+    /// Appends a derived leaf, which the ledger writes itself.
     pub(crate) fn derive(&mut self) {
         self.derive_with(Blind::ZERO, |_| ());
     }
 
-    /// Appends a derived statement as an honest ledger never does.
+    /// Appends a derived leaf with a blind or stub that an honest ledger never writes.
     pub(crate) fn derive_with(&mut self, blind: Blind, change: impl Fn(&mut Stub)) {
         let suite = self.suite;
-        let derived = Derived {
+        let derived = StateDigest {
             size: self.size(),
             log_index: LogIndex(3),
             raft_term: RaftTerm(1),
             index_root: suite.empty(Tree::Runs),
-            world_digest: Hash([5; 32]),
+            state_digest: Hash([5; 32]),
             members_digest: self.epochs[0].digest(suite),
             rules: RulesVersion(1),
         };
@@ -210,7 +210,7 @@ impl Ledger {
         self.handovers.push(self.handover_at(from));
     }
 
-    /// The handover to the newest epoch as of a size, from the epoch's first one on.
+    /// The handover to the newest epoch, with a checkpoint of this size.
     pub(crate) fn handover_at(&self, size: TreeSize) -> Handover {
         let new = self.epochs.last().expect("epoch 0");
         let tree = TreeAt { suite: self.suite, tree: Tree::Ledger, size };
@@ -273,7 +273,7 @@ pub(crate) fn envelope(ledger: &Ledger, bureau: u32, body: Body) -> v1::Record {
     }
 }
 
-/// An access by exchange number.
+/// An access with this exchange number.
 pub(crate) fn access(ledger: &Ledger, bureau: u32, number: u64) -> v1::Record {
     let body = v1::AccessExecuted {
         side: v1::Side::Provider.into(),

@@ -13,13 +13,13 @@ use crate::ledger::Ledger;
 
 static LEDGER: LazyLock<Ledger> = LazyLock::new(|| Ledger::sample(Suite::Sha256));
 
-/// It has a handover.
+/// A receipt with a handover.
 fn receipt() -> String {
     LEDGER.receipt(9, TreeSize(10)).to_string()
 }
 
 #[test]
-fn a_damaged_line_of_a_known_key_stays_and_the_verifier_stays_strict() {
+fn a_damaged_signature_of_a_known_key_is_kept_and_the_verifier_stays_strict() {
     let damaged = receipt().replace("/hefei ", "/hefei !");
     assert_eq!(without_foreign_signatures(damaged.as_bytes(), &LEDGER.trust()), Some(damaged.into_bytes()));
     for changed in [receipt().replace('\n', "\r\n"), receipt() + "\u{2014} 见证 AAAAAAAA\n"] {
@@ -28,10 +28,10 @@ fn a_damaged_line_of_a_known_key_stays_and_the_verifier_stays_strict() {
 }
 
 #[test]
-fn a_founding_file_with_windows_line_ends_is_told_so() {
+fn windows_line_ends_in_a_founding_file_are_reported() {
     let text = String::from_utf8(LEDGER.founding.encode()).expect("text").replace('\n', "\r\n");
-    let told = Founding::decode(text.as_bytes()).expect_err("it is not canonical").to_string();
-    assert_eq!(told.matches("Windows line ends").count(), 1, "{told}");
+    let message = Founding::decode(text.as_bytes()).expect_err("it is not canonical").to_string();
+    assert_eq!(message.matches("Windows line ends").count(), 1, "{message}");
 }
 
 proptest! {

@@ -1,6 +1,7 @@
-//! What the crate promises about evidence, tested at its boundary.
+//! Tests of the evidence formats through the crate's public interface.
 
 mod base64;
+mod bulk;
 mod checkpoint;
 mod conflict;
 mod fixture;
@@ -10,6 +11,5 @@ mod mailed;
 mod receipt;
 mod roster;
 mod tampering;
-mod together;
 mod tree;
 mod vectors;

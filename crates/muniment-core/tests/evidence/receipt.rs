@@ -72,14 +72,14 @@ fn a_receipt_without_the_body_still_verifies_and_says_so() {
     }
 }
 
-/// Leaves of the receipt's record its digests.
+/// Replaces the receipt's record with its digests.
 pub(crate) fn withhold(ledger: &Ledger, receipt: &mut Receipt) {
     let checked = receipt.leaf.check(ledger.suite, &ledger.founding.ledger_id()).expect("an honest leaf");
     receipt.leaf.withhold(&checked);
 }
 
-/// Asserts that a changed text which verifies differs in nothing but lines of keys that no bureau cosigns with, and
-/// handovers to epochs that the trust file has.
+/// Asserts that a changed text which verifies differs only in signatures that are not cosignatures of
+/// members, and in handovers to epochs that the trust file has.
 #[track_caller]
 pub(crate) fn check_harmless(
     what: &str,
@@ -91,8 +91,8 @@ pub(crate) fn check_harmless(
     let cosigned = |bytes: &[u8]| {
         let mut receipt = Receipt::decode(bytes).expect("it verified");
         receipt.handovers.retain(|handover| trust.epoch(handover.checkpoint.body.members_epoch).is_none());
-        let handed_over = receipt.handovers.iter_mut().map(|handover| &mut handover.checkpoint);
-        for checkpoint in handed_over.chain([&mut receipt.checkpoint]) {
+        let handover_checkpoints = receipt.handovers.iter_mut().map(|handover| &mut handover.checkpoint);
+        for checkpoint in handover_checkpoints.chain([&mut receipt.checkpoint]) {
             checkpoint.lines.retain(|line| epochs.iter().any(|list| list.by_cosigning_line(line).is_some()));
         }
         receipt
@@ -100,7 +100,7 @@ pub(crate) fn check_harmless(
     assert_eq!(cosigned(changed), cosigned(text), "{what}");
 }
 
-/// Asserts that no single-byte change of a text verifies as anything else than the text.
+/// Asserts that no single-byte change of a text verifies with a different meaning.
 fn single_byte_changes(
     what: &str,
     text: &[u8],
@@ -108,16 +108,16 @@ fn single_byte_changes(
     values: impl Fn(u8) -> Vec<u8>,
 ) {
     let mut changed = text.to_vec();
-    // Whoever has verified the unchanged text before must not be taken in either.
-    let remembering = ReceiptVerifier::new(trust.clone(), HeldSignatures::default());
-    assert_eq!(remembering.verify(text).outcome, Outcome::Verified);
+    // A verifier that has cached the unchanged text must not be fooled either.
+    let caching = ReceiptVerifier::new(trust.clone(), HeldSignatures::default());
+    assert_eq!(caching.verify(text).outcome, Outcome::Verified);
     let mut refused = 0_u32;
     for at in 0..text.len() {
         let old = text[at];
         for new in values(old).into_iter().filter(|new| *new != old) {
             changed[at] = new;
             let verification = verify(&changed, trust);
-            assert_eq!(remembering.verify(&changed), verification, "{what}: byte {at}");
+            assert_eq!(caching.verify(&changed), verification, "{what}: byte {at}");
             if verification.outcome == Outcome::Verified {
                 let what = format!("{what}: byte {at} from {old:#04x} to {new:#04x}");
                 check_harmless(&what, text, &changed, trust, epochs);
@@ -131,7 +131,7 @@ fn single_byte_changes(
 }
 
 /// Values that stay inside base64, digits and line structure, where a change is most likely to be overlooked.
-fn likely(old: u8) -> Vec<u8> {
+fn subtle_values(old: u8) -> Vec<u8> {
     let next = match old {
         b'Z' => b'A',
         b'z' => b'a',
@@ -146,7 +146,7 @@ fn no_single_byte_change_of_a_receipt_verifies() {
     for suite in Suite::ALL {
         let ledger = Ledger::sample(suite);
         let receipt = ledger.receipt(4, TreeSize(7)).encode();
-        single_byte_changes(suite.name(), &receipt, (&ledger.trust(), &ledger.epochs), likely);
+        single_byte_changes(suite.name(), &receipt, (&ledger.trust(), &ledger.epochs), subtle_values);
     }
 }
 
@@ -155,11 +155,11 @@ fn no_single_byte_change_of_a_receipt_with_a_handover_verifies() {
     for suite in Suite::ALL {
         let ledger = Ledger::sample(suite);
         let receipt = ledger.receipt(9, ledger.size()).encode();
-        let two = |old| likely(old)[..2].to_vec();
+        let two = |old| subtle_values(old)[..2].to_vec();
         single_byte_changes(suite.name(), &receipt, (&ledger.trust(), &ledger.epochs), two);
-        // A trust file that has the epoch already changes nothing about that.
+        // The same is true with a trust file that already has the epoch.
         let trust = TrustFile { epochs: ledger.epochs.clone(), ..ledger.trust() };
-        let one = |old| likely(old)[..1].to_vec();
+        let one = |old| subtle_values(old)[..1].to_vec();
         single_byte_changes(suite.name(), &receipt, (&trust, &ledger.epochs), one);
     }
 }
@@ -204,7 +204,8 @@ fn no_other_text_of_a_receipt_is_accepted() {
         refused("a JSON view", format!("{{\"receipt\": {text:?}}}"));
         let lines: Vec<&str> = text.split_inclusive('\n').collect();
         for at in 0..lines.len() {
-            // A log key's line is for C2SP's tools; without it q bureaus still vouch for all that it says.
+            // A log key's signature is for C2SP tools. Without it, q bureaus have still signed the
+            // checkpoint.
             if !lines[at].starts_with(&format!("\u{2014} {ORIGIN} ")) {
                 let without: String = [&lines[..at], &lines[at + 1..]].concat().concat();
                 refused(&format!("line {} left out", at + 1), without);
@@ -217,7 +218,7 @@ fn no_other_text_of_a_receipt_is_accepted() {
                 refused(&format!("lines {at} and {} swapped", at + 1), swapped.concat());
             }
         }
-        // Base64 whose last character has slack bits: every other value of them is another text of the same bytes.
+        // If the last base64 character has unused bits, changing them gives another text for the same bytes.
         for (at, line) in lines.iter().enumerate().filter(|(_, line)| line.trim_end().ends_with('=')) {
             let trimmed = line.trim_end();
             let last = trimmed.trim_end_matches('=').chars().last().expect("not padding alone");
@@ -233,7 +234,7 @@ fn no_other_text_of_a_receipt_is_accepted() {
 }
 
 #[test]
-fn each_step_names_what_it_found() {
+fn each_change_fails_at_its_step() {
     for suite in Suite::ALL {
         let ledger = Ledger::sample(suite);
         for change in CHANGES {
@@ -245,7 +246,7 @@ fn each_step_names_what_it_found() {
 }
 
 #[test]
-fn another_trust_file_is_not_satisfied() {
+fn a_receipt_fails_with_another_trust_file() {
     for suite in Suite::ALL {
         let ledger = Ledger::sample(suite);
         let receipt = ledger.receipt(9, ledger.size());
@@ -261,7 +262,7 @@ fn another_trust_file_is_not_satisfied() {
             ..ledger.founding.clone()
         };
         check_refused(&receipt, &TrustFile::of_founding(&other), Step::Record, Outcome::Undecidable);
-        // All four must sign here, and three handed over.
+        // This trust file requires all four signatures, but the handover has three.
         let lists = TrustFile { epochs: vec![MemberList { q: 4, ..good.epochs[0].clone() }], ..good.clone() };
         check_refused(&receipt, &lists, Step::Handover, Outcome::Tampered);
         // A trust file that knows other members for the epoch that the receipt's handover leads to.
@@ -269,7 +270,7 @@ fn another_trust_file_is_not_satisfied() {
         others[1].q = 3;
         let others = TrustFile { epochs: others, ..good.clone() };
         check_refused(&receipt, &others, Step::Members, Outcome::Tampered);
-        // A trust file that begins after the leaf can say nothing about who signed for it.
+        // A trust file that begins after the leaf cannot identify its signer.
         let late = TrustFile { epochs: vec![ledger.epochs[1].clone()], ..good };
         let mut early_leaf = ledger.receipt(0, ledger.size());
         early_leaf.handovers.clear();
@@ -277,7 +278,7 @@ fn another_trust_file_is_not_satisfied() {
     }
 }
 
-/// It was called tampered: without its record nothing in it says which ledger it is from but the keys.
+/// Without its record, only the keys show which ledger a receipt is from.
 #[test]
 fn a_withheld_receipt_of_another_ledger_with_the_same_origin_is_not_called_tampered() {
     for suite in Suite::ALL {
@@ -289,7 +290,7 @@ fn a_withheld_receipt_of_another_ledger_with_the_same_origin_is_not_called_tampe
             TrustFile::of_founding(&Founding { founders, ..ledger.founding.clone() })
         };
         check_refused(&receipt, &trust(4..8), Step::Members, Outcome::Undecidable);
-        // One of those who signed it is a member there, too.
+        // One of its signers is also a member in this trust file.
         check_refused(&receipt, &trust(1..5), Step::Members, Outcome::Tampered);
     }
 }
@@ -311,12 +312,12 @@ fn a_removed_bureaus_key_counts_no_more_from_the_handovers_size_on() {
 #[test]
 fn another_bureaus_node_can_not_sign_for_a_submitter() {
     for suite in Suite::ALL {
-        let mut ledger = Ledger::found(suite);
+        let mut ledger = Ledger::new(suite);
         // Bureau 2's node admits a record that names bureau 1 as submitter.
         let record = crate::ledger::access(&ledger, 2, 1);
         ledger.admit(2, vec![record]);
         let honest = ledger.receipt(0, TreeSize(1));
-        let mut forged = Ledger::found(suite);
+        let mut forged = Ledger::new(suite);
         forged.bureaus.swap(0, 1);
         let record = crate::ledger::access(&forged, 2, 1);
         forged.admit(2, vec![record]);
@@ -332,7 +333,7 @@ pub(crate) fn with_client(
     submitter: u32,
     change: impl Fn(&mut v1::CertificateBound),
 ) -> (Ledger, SigningKey) {
-    let (mut ledger, client) = (Ledger::found(suite), SigningKey::from_seed(&[0x77; 32]));
+    let (mut ledger, client) = (Ledger::new(suite), SigningKey::from_seed(&[0x77; 32]));
     let mut bound = v1::CertificateBound {
         fingerprint: vec![3; 32],
         admission_key: client.public_key().to_bytes().to_vec(),
@@ -358,8 +359,10 @@ fn a_clients_own_signature_counts_by_the_record_that_bound_its_key() {
         assert_eq!(Receipt::decode(&text).as_ref(), Ok(&receipt), "one text a receipt");
         let proven = verified(&text, &trust).proven.expect("verified");
         assert_eq!((proven.submitter.as_deref(), proven.key_bound_at), (Some("hefei"), Some(LeafIndex(0))));
-        single_byte_changes(suite.name(), &text, (&trust, &ledger.epochs), |old| likely(old)[..2].to_vec());
-        // The service may be honest: its receipt lacks a part, and nobody has tampered.
+        single_byte_changes(suite.name(), &text, (&trust, &ledger.epochs), |old| {
+            subtle_values(old)[..2].to_vec()
+        });
+        // A missing binding is not tampering: the service may be honest.
         let mut without = receipt.clone();
         without.binding = None;
         check_refused(&without, &trust, Step::Admission, Outcome::Undecidable);
@@ -379,7 +382,7 @@ fn a_record_that_binds_another_key_bureau_or_time_does_not_count() {
     refused(1, &|bound| bound.admission_key = vec![9; 32]);
     refused(1, &|bound| bound.bureau = 2);
     refused(1, &|bound| bound.valid = Some(v1::Period { from_ms: 1, to_ms: 2 }));
-    // A key that a record bound may not bind further ones.
+    // A bound client key may not bind further keys.
     let (mut ledger, client) = with_client(Suite::Blake3, 1, |_| ());
     let second = SigningKey::from_seed(&[0x78; 32]);
     let bound = v1::CertificateBound {
@@ -395,19 +398,20 @@ fn a_record_that_binds_another_key_bureau_or_time_does_not_count() {
     ledger.admit_by(&second, now, 1, vec![record]);
     ledger.leaves[3].bound_by = Some(2);
     check_refused(&ledger.receipt(3, TreeSize(4)), &ledger.trust(), Step::Admission, Outcome::Tampered);
-    // Nor does a later record bind what was signed before.
+    // A binding does not cover records that precede it.
     ledger.leaves[1].bound_by = Some(2);
     check_refused(&ledger.receipt(1, TreeSize(4)), &ledger.trust(), Step::Admission, Outcome::Tampered);
 }
 
-/// Clocks differ, and the end of the named second counts: such a receipt holds, and says that its times do not agree.
+/// Clocks differ, so such a receipt is valid but reports the contradiction. The end of the cosigned second
+/// counts.
 #[test]
-fn an_interval_that_ends_before_it_begins_is_told_and_no_fault() {
+fn contradictory_times_are_reported_and_the_receipt_still_verifies() {
     for (accepted_at, contradicts) in [(1_000, false), (1_999, false), (2_000, true)] {
         let existed = Existed { accepted_at: UnixMillis(accepted_at), no_later_than_s: 1 };
         assert_eq!(existed.contradicts_itself(), contradicts, "accepted at {accepted_at} ms");
     }
-    let mut ledger = Ledger::found(Suite::Blake3);
+    let mut ledger = Ledger::new(Suite::Blake3);
     ledger.clock_ms = 60_000;
     let record = access(&ledger, 1, 1);
     ledger.admit(1, vec![record]);
@@ -417,10 +421,10 @@ fn an_interval_that_ends_before_it_begins_is_told_and_no_fault() {
 }
 
 #[test]
-fn a_signature_counts_for_two_minutes() {
+fn an_admission_is_valid_for_two_minutes() {
     for (off_ms, outcome) in [(0, None), (120_000, None), (120_001, Some(Outcome::Tampered))] {
         for sign in [1, -1] {
-            let mut ledger = Ledger::found(Suite::Blake3);
+            let mut ledger = Ledger::new(Suite::Blake3);
             let record = access(&ledger, 1, 1);
             let signed_at = UnixMillis(ledger.accepted_at().0.strict_add_signed(off_ms * sign));
             let key = ledger.bureaus[0].admission.clone();
@@ -432,7 +436,8 @@ fn a_signature_counts_for_two_minutes() {
     }
 }
 
-/// A trust file is renewed when members change, and a receipt is kept for years: no newer one may condemn an older receipt.
+/// A trust file is renewed when members change, and a receipt is kept for years. A newer trust file must
+/// accept older receipts.
 #[test]
 fn a_receipt_verifies_with_every_trust_file_of_its_time_and_later() {
     for suite in Suite::ALL {
@@ -460,7 +465,7 @@ fn a_receipt_verifies_with_every_trust_file_of_its_time_and_later() {
 }
 
 #[test]
-fn a_handover_holds_at_every_size_of_its_epoch() {
+fn a_handover_is_valid_at_every_size_of_its_epoch() {
     for suite in Suite::ALL {
         let ledger = Ledger::sample(suite);
         let mut receipt = ledger.receipt(9, ledger.size());
@@ -471,9 +476,10 @@ fn a_handover_holds_at_every_size_of_its_epoch() {
     }
 }
 
-/// The keys of an epoch that has ended can be stolen later: they may not speak for more than the epoch did.
+/// The keys of an ended epoch can be stolen later, so they must not be able to sign a larger tree than the
+/// epoch did.
 #[test]
-fn an_ended_epochs_last_checkpoint_is_the_last() {
+fn an_ended_epoch_cannot_sign_beyond_its_last_checkpoint() {
     for suite in Suite::ALL {
         let ledger = Ledger::sample(suite);
         let last = ledger.checkpoint(TreeSize(6)).body;
@@ -488,7 +494,8 @@ fn an_ended_epochs_last_checkpoint_is_the_last() {
             let proven = verified(&ledger.receipt(0, TreeSize(size)).encode(), trust).proven;
             proven.expect("verified").rests_on_old_keys
         };
-        // Nothing leads from a smaller size to the last one: honest receipts verify, and so do those that the old keys make later.
+        // No proof links a smaller size to the last one, so honest receipts verify, and so would later
+        // forgeries with the old keys.
         for size in 1..=6 {
             assert_eq!(rests_on_old_keys(size, &trust), size < 6, "{suite}: size {size}");
         }
@@ -508,12 +515,12 @@ fn an_ended_epochs_last_checkpoint_is_the_last() {
     }
 }
 
-/// Members that sign such leaves are in error all together: a verifier that recomputes refuses them still.
+/// Even if all members wrongly sign such leaves, the verifier's own checks refuse them.
 #[test]
 fn what_no_ledger_can_have_written_is_refused_though_q_bureaus_signed_it() {
     for suite in Suite::ALL {
         let check = |what: &str, blind, withheld, change: &dyn Fn(&mut Stub)| {
-            let mut ledger = Ledger::found(suite);
+            let mut ledger = Ledger::new(suite);
             ledger.derive_with(blind, change);
             let mut receipt = ledger.receipt(0, TreeSize(1));
             if withheld {
@@ -532,20 +539,20 @@ fn what_no_ledger_can_have_written_is_refused_though_q_bureaus_signed_it() {
     }
 }
 
-/// Later versions give these classes a meaning: whoever does not know it can't call the record forged.
+/// A later version may define these classes, so an older verifier must not report the record as tampered.
 #[test]
 fn a_record_about_a_later_retention_class_is_not_tampered_with() {
     for (class, found) in [(4, None), (5, Some((Step::Record, Outcome::Undecidable)))] {
-        let mut ledger = Ledger::found(Suite::Blake3);
+        let mut ledger = Ledger::new(Suite::Blake3);
         ledger.prune(class);
         let failure = verify(&ledger.receipt(0, TreeSize(1)).encode(), &ledger.trust()).failure;
         assert_eq!(failure.map(|failure| (failure.step, failure.outcome)), found, "class {class}");
     }
 }
 
-/// Later kinds of keys join as further lines: they must not break receipts for whoever does not know them.
+/// Future key types will add signatures, which must not break receipts for older verifiers.
 #[test]
-fn lines_of_unknown_keys_are_passed_over_wherever_they_stand() {
+fn signatures_of_unknown_keys_are_skipped_in_checkpoints_and_handovers() {
     for suite in Suite::ALL {
         let ledger = Ledger::sample(suite);
         let mut receipt = ledger.receipt(9, ledger.size());
@@ -559,7 +566,7 @@ fn lines_of_unknown_keys_are_passed_over_wherever_they_stand() {
 }
 
 #[test]
-fn a_trust_file_survives_its_json_and_refuses_what_it_does_not_know() {
+fn a_trust_file_round_trips_and_invalid_json_is_refused() {
     for suite in Suite::ALL {
         let ledger = Ledger::sample(suite);
         let trust = TrustFile { epochs: ledger.epochs.clone(), ..ledger.trust() };

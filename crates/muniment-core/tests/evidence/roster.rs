@@ -93,7 +93,8 @@ fn a_node_is_invited_then_a_member_and_votes_until_its_removal_is_complete() {
 fn a_member_list_needs_both_quorums_and_a_join_request_for_its_keys() {
     let suite = Suite::Blake3;
     let ((mut roster, list), all) = (invited(suite), bureaus(suite, 4));
-    // Two founders are a quorum of three members only; a founder and the new bureau are none.
+    // Two founders are a quorum of the old list only. One founder and the new bureau are a quorum of neither
+    // list.
     for signers in [&all[..2], &all[2..]] {
         assert!(matches!(roster.hand_over(handover(suite, &list, signers)), Err(RosterError::Handover(_))));
     }

@@ -1,4 +1,5 @@
-//! What can be wrong with a receipt, and which step finds it. One table for the tests and for the shared vectors.
+//! What can be wrong with a receipt, and which step finds it. One table for the tests and for the shared
+//! vectors.
 
 use muniment_core::TreeSize;
 use muniment_core::receipt::Receipt;
@@ -7,13 +8,13 @@ use muniment_core::verify::Step;
 
 use crate::ledger::Ledger;
 
-/// A change of a receipt's content, whole and encoded anew.
+/// A change to a decoded receipt, which is then encoded again.
 pub(crate) struct Change {
     /// What is changed.
     pub(crate) name: &'static str,
     /// The step that finds it.
     pub(crate) step: Step,
-    /// What it finds.
+    /// The expected outcome.
     pub(crate) outcome: Outcome,
     /// Makes the change.
     pub(crate) apply: fn(&Ledger, &mut Receipt),
@@ -23,7 +24,7 @@ pub(crate) struct Change {
 pub(crate) struct TextChange {
     /// What is changed.
     pub(crate) name: &'static str,
-    /// What the step "format" finds.
+    /// The expected outcome of the step "format".
     pub(crate) outcome: Outcome,
     /// Makes the change.
     pub(crate) apply: fn(&str) -> String,
@@ -125,7 +126,7 @@ pub(crate) const TEXT_CHANGES: &[TextChange] = &[
     text("two spaces", Malformed, |text| text.replace("index 9\n", "index  9\n")),
     text("a trailing space", Malformed, |text| text.replace("index 9\n", "index 9 \n")),
     text("base64 without padding", Malformed, |text| text.replace("=\n", "\n")),
-    text("base64 with slack bits", Malformed, slack_bits),
+    text("base64 with slack bits", Malformed, set_unused_bit),
     text("signature lines in another order", Malformed, last_lines_swapped),
     text("a signature line twice", Malformed, last_line_twice),
     text("a body line of a later format", Undecidable, |text| {
@@ -155,8 +156,8 @@ fn last_line_twice(text: &str) -> String {
     format!("{text}{}", &text[last + 1..])
 }
 
-/// Sets a slack bit in the path's first hash, whose 32 bytes leave two.
-fn slack_bits(text: &str) -> String {
+/// Sets an unused base64 bit in the path's first hash, whose 32 bytes leave two.
+fn set_unused_bit(text: &str) -> String {
     let at = text.find("index 9\n").expect("the index") + "index 9\n".len() + 42;
     let last = char::from(text.as_bytes()[at] + 1);
     format!("{}{last}{}", &text[..at], &text[at + 1..])

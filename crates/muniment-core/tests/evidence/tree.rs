@@ -1,4 +1,5 @@
-//! Trees and their proofs, held against the certificate-transparency reference tree and a naive recursive tree.
+//! Trees and their proofs, compared with the certificate-transparency reference tree and a naive recursive
+//! tree.
 
 use muniment_core::tree::{Frontier, MemoryTree, ProofError, TREE_SIZE_MAX, TreeAt, root_of};
 use muniment_core::{Hash, LeafIndex, Suite, Tree, TreeSize};
@@ -83,7 +84,7 @@ fn hash(text: &str) -> Hash {
     Hash(unhex(text).try_into().expect("32 bytes"))
 }
 
-/// RFC 9162 2.1.1, word by word.
+/// A literal implementation of RFC 9162 2.1.1.
 fn naive_root(suite: Suite, leaves: &[Hash]) -> Hash {
     match leaves {
         [] => suite.empty(Tree::Ledger),
@@ -95,7 +96,7 @@ fn naive_root(suite: Suite, leaves: &[Hash]) -> Hash {
     }
 }
 
-/// RFC 9162 2.1.3.1, word by word.
+/// A literal implementation of RFC 9162 2.1.3.1.
 fn naive_inclusion(suite: Suite, m: usize, leaves: &[Hash]) -> Vec<Hash> {
     if leaves.len() == 1 {
         return Vec::new();
@@ -111,7 +112,7 @@ fn naive_inclusion(suite: Suite, m: usize, leaves: &[Hash]) -> Vec<Hash> {
     path
 }
 
-/// RFC 9162 2.1.4.1, word by word.
+/// A literal implementation of RFC 9162 2.1.4.1.
 fn naive_consistency(suite: Suite, m: usize, leaves: &[Hash], whole: bool) -> Vec<Hash> {
     if m == leaves.len() {
         return if whole { Vec::new() } else { vec![naive_root(suite, leaves)] };
@@ -127,7 +128,7 @@ fn naive_consistency(suite: Suite, m: usize, leaves: &[Hash], whole: bool) -> Ve
     path
 }
 
-/// The design's recurse(a, b), word by word.
+/// A literal implementation of `recurse(a, b)` in the format's specification.
 fn naive_multiproof(suite: Suite, first: usize, leaves: &[Hash], wanted: &[usize]) -> Vec<Hash> {
     let inside = wanted.iter().any(|index| (first..first + leaves.len()).contains(index));
     if !inside {
@@ -223,7 +224,7 @@ fn every_tree_up_to_200_leaves_is_the_naive_tree() {
             let mut frontier = Frontier::new(suite, Tree::Ledger);
             leaves.iter().for_each(|leaf| frontier.push(*leaf, |_, _, _| ()));
             assert_eq!(frontier.root(), root, "{suite} size {size}");
-            // Every index at sizes around the powers of two and a few others; all pairs would take a minute.
+            // Every index in small trees and every seventh in larger ones; all pairs would take a minute.
             for leaf in (0..size).step_by(if size < 40 { 1 } else { 7 }) {
                 let path = tree_at.inclusion_path(&tree, index(leaf)).expect("inside");
                 assert_eq!(path, naive_inclusion(suite, leaf, leaves), "{suite} leaf {leaf} of {size}");
@@ -299,7 +300,7 @@ proptest! {
 }
 
 #[test]
-fn a_path_proves_one_leaf_at_one_place_of_one_size_only() {
+fn a_path_proves_only_one_leaf_at_one_index_and_size() {
     for suite in Suite::ALL {
         let leaves = leaves(suite, 33);
         let tree = memory(suite, &leaves);
@@ -366,7 +367,7 @@ fn consistency_proofs_with_any_hash_changed_removed_or_added_are_refused() {
 }
 
 #[test]
-fn nothing_and_everything_are_consistent_with_the_empty_tree_alone() {
+fn consistency_from_size_0_needs_the_empty_root_and_an_empty_path() {
     let suite = Suite::Blake3;
     let (leaves, empty) = (leaves(suite, 9), suite.empty(Tree::Ledger));
     let root = naive_root(suite, &leaves);

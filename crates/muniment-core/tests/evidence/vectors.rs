@@ -1,7 +1,7 @@
-//! The shared vectors in `tests/vectors/`: other implementations read them, this test says that they are still true.
+//! Checks the shared vectors in `tests/vectors/`, which other implementations read, against this build.
 //!
-//! `MUNIMENT_BLESS=1 cargo test -p muniment-core --test evidence vectors` writes them anew. Formats are for ever, so a
-//! changed vector is a changed format: look twice.
+//! `MUNIMENT_BLESS=1 cargo test -p muniment-core --test evidence vectors` rewrites them. Formats are
+//! permanent, and a changed vector means a changed format, so review any change carefully.
 
 #[cfg(test)]
 mod answers;
@@ -15,14 +15,14 @@ use muniment_core::Hash;
 use serde::Serialize as _;
 use serde_json::{Value, json};
 
-/// Bytes of all vectors together, at most: people read them in reviews.
+/// The maximum total size of the vectors, so that people can review them.
 const BYTES_MAX: usize = 256 * 1024;
 
 fn directory() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/vectors")
 }
 
-/// The files and what they must hold.
+/// The files and their expected contents.
 fn files() -> Vec<(&'static str, Value)> {
     vec![
         ("admission.json", receipts::admission()),
@@ -60,7 +60,7 @@ fn hashes(hashes: &[Hash]) -> Value {
 }
 
 #[test]
-fn the_vectors_say_what_this_build_computes() {
+fn the_vectors_match_what_this_build_computes() {
     let bless = std::env::var_os("MUNIMENT_BLESS").is_some();
     let mut bytes_total = 0;
     for (name, value) in files() {

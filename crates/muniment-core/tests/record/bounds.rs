@@ -1,4 +1,4 @@
-//! The bounds of the schema, each broken on its own: reason and path of the field.
+//! Breaks each bound of the schema on its own, and checks the error's reason and field path.
 
 use muniment_core::v1::record::Body;
 use muniment_core::v1::*;

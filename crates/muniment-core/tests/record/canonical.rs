@@ -1,4 +1,4 @@
-//! Encodings of a valid record that other encoders may write, built by hand, one by one: all refused.
+//! Hand-built non-canonical encodings of a valid record, which other encoders might write. All are refused.
 
 use muniment_core::{Reason, RecordError, record};
 
@@ -48,7 +48,7 @@ fn decode(fields: &[Vec<u8>]) -> Result<(), RecordError> {
     record::decode(&fields.concat(), None).map(|_| ())
 }
 
-/// Where the fields from `position` on begin.
+/// The offset of the field at `position`.
 fn offset(position: usize) -> usize {
     fields()[..position].concat().len()
 }
@@ -58,7 +58,8 @@ fn the_record_built_by_hand_is_valid() {
     assert_eq!(decode(&fields()), Ok(()));
 }
 
-/// Changes the fields; the first byte that differs from the canonical encoding must be named.
+/// Changes the fields, and expects the error to report the first byte that differs from the canonical
+/// encoding.
 fn check_not_canonical(what: &str, at: usize, change: impl FnOnce(&mut Vec<Vec<u8>>)) {
     let mut fields = fields();
     change(&mut fields);
@@ -69,7 +70,7 @@ fn check_not_canonical(what: &str, at: usize, change: impl FnOnce(&mut Vec<Vec<u
 }
 
 #[test]
-fn every_other_encoding_of_the_same_record_is_refused_and_the_first_byte_named() {
+fn every_other_encoding_of_a_record_is_refused_at_the_first_differing_byte() {
     check_not_canonical("fields out of order", 0, |fields| fields.swap(SCHEMA_VERSION, SUBMITTER));
     check_not_canonical("a body before the envelope", 0, |fields| fields.rotate_right(1));
     check_not_canonical("a singular number twice", 2, |fields| {
@@ -111,7 +112,7 @@ fn every_other_encoding_of_the_same_record_is_refused_and_the_first_byte_named()
     });
 }
 
-/// Adds a field of a later schema; its number must be named.
+/// Adds a field of a later schema, and expects the error to report its number.
 fn check_unknown(what: &str, number: u64, change: impl FnOnce(&mut Vec<Vec<u8>>)) {
     let mut fields = fields();
     change(&mut fields);
@@ -132,7 +133,7 @@ fn what_the_schema_does_not_know_is_refused_by_its_number() {
 }
 
 #[test]
-fn groups_and_a_second_body_are_refused_and_the_first_byte_named() {
+fn groups_and_a_second_body_are_refused_at_the_first_differing_byte() {
     let end = fields().concat().len();
     check_not_canonical("a group", end, |fields| fields.push(vec![0xfb, 0x07, 0x08, 0x01, 0xfc, 0x07]));
     check_not_canonical("nine groups in each other", end, |fields| {
@@ -145,7 +146,7 @@ fn groups_and_a_second_body_are_refused_and_the_first_byte_named() {
     });
 }
 
-/// Changes the fields so that they are no encoding of a record at all.
+/// Changes the fields so that they do not decode at all.
 fn check_malformed(what: &str, change: impl FnOnce(&mut Vec<Vec<u8>>)) {
     let mut fields = fields();
     change(&mut fields);
@@ -187,7 +188,7 @@ fn a_record_over_64_kib_is_refused_before_it_is_read() {
 }
 
 #[test]
-fn no_bytes_at_all_are_a_record_without_anything() {
+fn an_empty_input_is_refused_for_its_missing_schema_version() {
     let error = record::decode(&[], None).expect_err("nothing is stated");
     assert_eq!((error.reason, error.field.as_str()), (Reason::InvalidRecord, "schema_version"));
 }

@@ -1,4 +1,4 @@
-//! Valid records of every kind for proptest, which makes up and shrinks the bytes that they are drawn from.
+//! Valid records of every kind for proptest, which generates and shrinks the bytes that they are drawn from.
 
 use muniment_core::v1::Record;
 pub(crate) use muniment_intake::specimen::{Draw, example, submitted_kinds};

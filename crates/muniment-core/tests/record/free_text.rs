@@ -1,4 +1,5 @@
-//! Free text: what looks like a person's number is refused, the field is named and the value never shown.
+//! Free text that looks like a personal number is refused. The error names the field and never shows the
+//! value.
 
 use muniment_core::identifier::credit_code_check;
 use muniment_core::personal_data::{self, PersonalData};
@@ -9,7 +10,7 @@ use proptest::prelude::*;
 
 use crate::draw::example;
 
-/// Puts a text into a field of free text; answers the error as people see it.
+/// Puts a text into a free-text field, and returns the error's reason, field and printed forms.
 fn refused_note(note: String) -> (Reason, String, String) {
     let mut annotated = example(Kind::Annotated);
     let Some(Body::Annotated(body)) = &mut annotated.body else { panic!("an annotation") };
@@ -18,14 +19,14 @@ fn refused_note(note: String) -> (Reason, String, String) {
     (error.reason, error.field.clone(), error.to_string() + &format!("{error:?}"))
 }
 
-/// The check character of 17 digits by ISO 7064 MOD 11-2, from the definition.
+/// Appends the ISO 7064 MOD 11-2 check character to 17 digits, computed from the definition.
 fn resident_number(first: &str) -> String {
     let sum = first.bytes().fold(0, |sum, digit| (sum + u32::from(digit - b'0')) * 2 % 11);
     let check = (12 - sum) % 11;
     if check == 10 { format!("{first}X") } else { format!("{first}{check}") }
 }
 
-/// Sixteen digits with the check digit of Luhn, from the definition.
+/// Appends the Luhn check digit to 15 digits, computed from the definition.
 fn card_number(first: &str) -> String {
     let sum: u32 = first
         .bytes()
@@ -38,7 +39,7 @@ fn card_number(first: &str) -> String {
     format!("{first}{}", (10 - sum % 10) % 10)
 }
 
-/// Text around a number that has no digits of its own.
+/// Text without digits, to surround a number.
 fn around() -> impl Strategy<Value = String> {
     "[a-z字。, ()]{0,20}"
 }
@@ -146,7 +147,7 @@ fn the_guard_reaches_free_text_inside_lists() {
 }
 
 #[test]
-fn what_was_found_is_named_in_words() {
+fn each_type_of_personal_data_has_a_description() {
     let found = [
         PersonalData::ResidentNumber,
         PersonalData::MobileNumber,

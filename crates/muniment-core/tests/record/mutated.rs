@@ -1,4 +1,5 @@
-//! The one-pass decoder against the definition of the canonical form: prost encodes what it decoded to the same bytes.
+//! Compares the one-pass decoder with the definition of the canonical form: prost re-encodes what it decoded
+//! to the same bytes.
 //!
 //! `MUNIMENT_MUTATIONS` sets the number of mutated records.
 
@@ -19,9 +20,9 @@ const TEXTS: [&[u8]; 9] =
 #[derive(Clone)]
 struct Field {
     tag: u64,
-    /// Of a varint.
+    /// The value, if it is a varint.
     value: u64,
-    /// Of a length-delimited field.
+    /// The content, if it is a length-delimited field.
     content: Vec<u8>,
     /// Whether the tag, and the value or length, have a needless byte.
     padded: [bool; 2],
@@ -87,7 +88,7 @@ fn mutated_records_decode_exactly_if_prost_encodes_them_to_the_same_bytes() {
     let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[48; 32]);
     let mut below = |bound: usize| random.next_u32() as usize % bound;
     let originals = Specimens::new(48).flat_map(|record| std::iter::repeat_n(record.encode_to_vec(), 20));
-    // It is never reset, so nothing may be left of an earlier record, valid or not.
+    // The record is never reset, which tests that decoding leaves nothing of an earlier record, valid or not.
     let (mut reused, mut accepted) = (Record::default(), 0);
     for original in originals.take(count) {
         let bytes = (0..=below(2)).fold(original, |bytes, _| mutate(&bytes, &mut below));

@@ -1,4 +1,4 @@
-//! Numbers that stand in hashed or signed bytes are given once, for ever: the golden file may only grow.
+//! Numbers that appear in hashed or signed bytes never change: the golden file may only grow.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -11,11 +11,12 @@ use prost_types::FileDescriptorSet;
 
 use crate::draw::{Draw, submitted_kinds};
 
-/// What the build compiled `proto/` to.
+/// The descriptors that the build compiled from `proto/`.
 const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/vectors/numbering.txt");
 
-/// The schema as the build read it: one row "message field number type label" per field, and the enumerations' values.
+/// The schema as the build read it: one row "message field number type label" per field, and the
+/// enumerations' values.
 struct Schema {
     /// Fields: (message, name, number, type's number or message's name, repeated).
     fields: Vec<(String, String, i32, String, bool)>,
@@ -129,7 +130,7 @@ fn every_number_leads_back_to_its_row() {
     }
 }
 
-/// How many messages lie inside each other below a message, itself included.
+/// The nesting depth of a message, including itself.
 fn depth(schema: &Schema, message: &str, outer: usize) -> usize {
     assert!(outer < 100, "{message} holds itself");
     let inner = schema.fields.iter().filter(|(owner, ..)| owner == message);
@@ -150,7 +151,7 @@ fn the_schema_is_one_that_has_a_canonical_form() {
     assert!(depth(&schema, "Record", 0) <= 8, "messages lie at most 8 deep");
 }
 
-/// The term that a field of a body is, by its name alone: the rule of docs/reference/data-format.md.
+/// The index term field for a body's field, by its name alone, as in docs/reference/data-format.md.
 fn term_of_name(name: &str) -> Option<Field> {
     Some(match name {
         "authorisation" => Field::Authorisation,
@@ -166,7 +167,7 @@ fn term_of_name(name: &str) -> Option<Field> {
     })
 }
 
-/// The terms that a message's fields are, those of a nested grant or catalogue entry included.
+/// The index term fields of a message, including those of a nested grant or catalogue entry.
 fn terms_by_name(schema: &Schema, message: &str) -> BTreeSet<Field> {
     let fields = schema.fields.iter().filter(|(owner, ..)| owner == message);
     fields

@@ -1,4 +1,4 @@
-//! Every valid record survives its bytes, and whatever decodes is the one encoding of itself.
+//! Every valid record round-trips, and any bytes that decode are the canonical encoding.
 
 use muniment_core::limits::TERMS_MAX;
 use muniment_core::v1::record::Body;
@@ -8,7 +8,7 @@ use proptest::prelude::*;
 
 use crate::draw::{example, submitted_kinds, valid_record};
 
-/// Whatever is done to a record's bytes: no panic, and what decodes encodes to the same bytes.
+/// Checks that decoding does not panic, and that a decoded record encodes to the same bytes.
 fn check_decodes_to_itself_or_not_at_all(bytes: &[u8]) {
     if let Ok(decoded) = record::decode(bytes, None) {
         assert_eq!(record::encode(&decoded).as_deref(), Ok(bytes));
@@ -16,7 +16,7 @@ fn check_decodes_to_itself_or_not_at_all(bytes: &[u8]) {
 }
 
 #[test]
-fn an_example_of_every_kind_survives_its_bytes() {
+fn an_example_of_every_kind_round_trips() {
     for kind in submitted_kinds() {
         let example = example(kind);
         let bytes = record::encode(&example).unwrap_or_else(|error| panic!("{kind:?}: {error}"));
@@ -100,7 +100,8 @@ fn a_record_for_another_ledger_is_refused() {
     assert_eq!((error.reason, error.field.as_str()), (Reason::LedgerIdMismatch, "ledger_id"));
 }
 
-/// A sealed amendment of a grant of as many data sets as may be, in a stream, by a certificate: no record has more terms.
+/// The record with the most index terms: a confidential amendment with the maximum of data sets, a stream and
+/// a certificate.
 #[test]
 fn the_record_with_the_most_terms_keeps_to_their_bound() {
     let mut amended = example(Kind::AuthorisationAmended);

@@ -1,6 +1,6 @@
-//! `tests/vectors/record.json`: records, their terms and digests, and refused encodings, for every implementation in
-//! any language. `judged.json` has the flags that later rules versions judge. The files are data, never made anew: what they
-//! hold must stay true.
+//! `tests/vectors/record.json`: records, their index terms and digests, and refused encodings, for
+//! implementations in any language. `judged.json` has the flags that later rules versions judge. The files
+//! are never regenerated: their contents must stay true.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Scripted cases for the flags of rules version 2, each beside a record that is in order.
+//! Scripted cases for the flags of rules version 2, each beside a valid record.
 
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{
@@ -20,10 +20,10 @@ const CONSENTING: &str = "licence:with-consent";
 const QUOTA_ROWS: u64 = 10;
 const MINUTE_MS: u64 = 60_000;
 
-/// A fact of the cases, with the flags that the ledger must raise for it.
+/// A scripted fact, with the flags that the ledger must raise for it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Case {
-    /// The record. Its stream and sequence number are its alone.
+    /// The record. No other record has the same stream and sequence number.
     pub submission: Submission,
     /// Its flags, if any.
     pub verdict: Verdict,
@@ -68,8 +68,8 @@ impl Traffic {
         entries.into_iter().chain(licences).chain(grants).map(|body| self.submission(0, body))
     }
 
-    /// Step 6: facts that break each rule of version 2, as often as the options ask. `decisions` are the leaves of
-    /// step 5, in order.
+    /// Step 6: facts that break each rule of version 2, as often as the options ask. `decisions` are the
+    /// leaves of step 5, in order.
     pub fn cases(&self, decisions: &[LeafIndex]) -> impl Iterator<Item = Case> {
         (0..self.options.violations).flat_map(move |round| {
             let grant = decisions.iter().rev().nth(round as usize).map(|leaf| Leaf { index: leaf.0 });

@@ -1,10 +1,9 @@
-//! When offices work: times drawn along a working day's curve.
+//! Random times that follow the traffic curve of a working day.
 
 use muniment_core::UnixMillis;
 
 use crate::random::{Random, running_sums};
 
-/// Milliseconds of an hour.
 const HOUR_MS: u64 = 60 * 60 * 1000;
 /// Beijing time is eight hours ahead of UTC, all year.
 const BEIJING_HOURS: u64 = 8;
@@ -13,10 +12,10 @@ pub(super) const SPAN_HOURS: u64 = 20;
 /// Traffic by the hour of the day in Beijing: two peaks around the lunch break, night batches at one.
 const BY_HOUR: [u64; 24] =
     [4, 6, 3, 2, 2, 3, 6, 20, 70, 120, 130, 100, 45, 50, 110, 120, 105, 80, 35, 20, 16, 12, 8, 5];
-/// Saturday and Sunday carry one part in this many.
+/// The factor by which traffic is lower on Saturday and Sunday.
 const WEEKEND_DIVISOR: u64 = 4;
 
-/// Draws times in the last hours before an end.
+/// Draws times from the hours before an end time.
 #[derive(Clone, Debug)]
 pub(super) struct WorkingHours {
     start_ms: u64,
@@ -36,7 +35,7 @@ impl WorkingHours {
     }
 }
 
-/// Traffic of the hour that starts at a time; always over 0. 1970-01-01 was a Thursday.
+/// The weight of the hour that starts at `unix_ms`, always above 0. 1970-01-01 was a Thursday.
 fn weight(unix_ms: u64) -> u64 {
     let hours = unix_ms / HOUR_MS + BEIJING_HOURS;
     let hour = usize::try_from(hours % 24).expect("below 24");

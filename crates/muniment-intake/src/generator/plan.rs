@@ -1,21 +1,21 @@
-//! Who publishes what, and who may read it.
+//! The data sets and grants of the synthetic province.
 
 use muniment_core::LeafIndex;
 use muniment_core::v1::{
     AuthorisationGranted, CataloguePublished, Item, Leaf, Period, ShareClass, SharingApplied, SharingMode,
 };
 
-use super::place::{CITIES, DEPARTMENTS, credit_code};
+use super::cities::{CITIES, DEPARTMENTS, credit_code};
 use super::{Options, violation};
 use crate::random::{Random, running_sums};
 
-/// Consumers of each data set.
+/// The number of consumers of each data set.
 const GRANTS_PER_SET: usize = 3;
-/// Items of each data set.
+/// The number of items in each data set.
 const ITEMS: usize = 4;
 /// Grants are in force from 2020-01-01.
 const VALID_FROM_MS: u64 = 1_577_836_800_000;
-/// Milliseconds of 30 days.
+/// 30 days.
 const MONTH_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
 /// A department of a city.
@@ -27,7 +27,6 @@ pub(super) struct Department {
     pub(super) number: usize,
 }
 
-/// A data set.
 #[derive(Clone, Debug)]
 pub(super) struct DataSet {
     pub(super) code: String,
@@ -35,7 +34,7 @@ pub(super) struct DataSet {
     rank: usize,
 }
 
-/// A grant that somebody holds.
+/// A consumer's grant for one data set.
 #[derive(Clone, Debug)]
 pub(super) struct Grant {
     pub(super) data_set: usize,
@@ -43,11 +42,11 @@ pub(super) struct Grant {
     valid: Period,
 }
 
-/// The province before its traffic.
+/// The data sets and grants that exist before the traffic starts.
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
     pub(super) data_sets: Vec<DataSet>,
-    /// Those in force, then those that expired before the traffic.
+    /// The grants in force, followed by those that expired before the traffic.
     pub(super) grants: Vec<Grant>,
     /// How many of the grants are in force.
     pub(super) in_force: usize,
@@ -98,8 +97,8 @@ fn item(code: String) -> Item {
 }
 
 impl Plan {
-    /// Draws data sets and grants. Data sets come by rank: the first carries most of the traffic. `weights` are
-    /// the cities' shares.
+    /// Draws data sets and grants. Data sets are ordered by rank, and the first gets the most traffic.
+    /// `weights` are the cities' shares.
     pub(super) fn draw(options: &Options, weights: impl Iterator<Item = u64>, random: &mut Random) -> Self {
         let by_city = running_sums(weights);
         let sets = usize::try_from(options.data_sets.max(2)).expect("at least 32 bits");
@@ -142,7 +141,7 @@ impl Plan {
         Self { data_sets, grants, in_force }
     }
 
-    /// The application that a grant answers.
+    /// The application for a grant.
     pub(super) fn application(&self, grant: &Grant) -> SharingApplied {
         SharingApplied {
             applicant: grant.consumer.identifier(),

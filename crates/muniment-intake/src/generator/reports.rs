@@ -1,4 +1,4 @@
-//! The exchanges as both sides report them, before anything goes wrong.
+//! Both sides' reports of the exchanges, before violations are injected.
 
 use muniment_core::UnixMillis;
 use muniment_core::v1::Side;
@@ -32,7 +32,8 @@ pub(super) struct Report {
     pub(super) side: Side,
     pub(super) exchange: String,
     pub(super) occurred_at: UnixMillis,
-    /// Kept by an older system, since it happened before its grant came into the ledger.
+    /// Whether it is marked as imported from an older system, because it occurred before its grant was
+    /// recorded.
     pub(super) historic: bool,
     pub(super) cited: Cited,
     pub(super) data_set: usize,
@@ -41,7 +42,7 @@ pub(super) struct Report {
     pub(super) request_bytes: u64,
 }
 
-/// Draws the reports, by time.
+/// Draws the reports, sorted by time.
 pub(super) fn draw(options: &Options, plan: &Plan, hours: &WorkingHours, random: &mut Random) -> Vec<Report> {
     let by_rank = popularity(plan);
     let exchanges = (0..options.exchanges).map(|_| exchange(plan, &by_rank, |it| hours.draw(it), random));
@@ -67,14 +68,14 @@ pub(super) fn exchange(
     let grants: Vec<_> =
         (0..plan.in_force).filter(|grant| plan.grants[*grant].data_set == data_set).collect();
     let grant = grants[random.index(grants.len())];
-    let asked_at = time(random);
+    let requested_at = time(random);
     let consumer = plan.grants[grant].consumer;
-    let asked = Report {
+    let request = Report {
         city: consumer.city,
         sequence: 0,
         side: Side::Consumer,
         exchange: exchange_id(random),
-        occurred_at: asked_at,
+        occurred_at: requested_at,
         historic: true,
         cited: Cited::Grant(grant),
         data_set,
@@ -82,16 +83,16 @@ pub(super) fn exchange(
         rows: 1 + random.below(40),
         request_bytes: 300 + random.below(1_700),
     };
-    let answered = Report {
+    let response = Report {
         city: plan.data_sets[data_set].provider.city,
         side: Side::Provider,
-        occurred_at: UnixMillis(asked_at.0 + 5 + random.below(200)),
-        ..asked.clone()
+        occurred_at: UnixMillis(requested_at.0 + 5 + random.below(200)),
+        ..request.clone()
     };
-    [asked, answered]
+    [request, response]
 }
 
-/// A name for an exchange: 128 drawn bits.
+/// Draws a 128-bit exchange ID.
 pub(super) fn exchange_id(random: &mut Random) -> String {
     format!("{:016x}{:016x}", random.next(), random.next())
 }

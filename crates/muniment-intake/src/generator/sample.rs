@@ -1,7 +1,8 @@
 //! A month of traffic between the departments of a new ledger's bureaus.
 //!
-//! The ledger accepts all of it within seconds, so earlier records are marked `historic`, as in a migration from an
-//! older system. Only the last minutes' reports and a few late ones are not, and only they have a reporting delay.
+//! The ledger accepts all of it within seconds, so earlier records are marked `historic`, as in a migration
+//! from an older system. Only the last minutes' reports and a few late ones are not, and only they have a
+//! reporting delay.
 
 mod month;
 mod names;
@@ -20,7 +21,7 @@ const DAY_MS: u64 = 86_400_000;
 const DAYS: u64 = 30;
 /// The party lists, data sets and grants are dated this many days back, before the traffic.
 const SET_UP_DAYS: u64 = 60;
-/// Cases of rules version 2: one round of them, since all have today's date.
+/// The number of records in one round of cases. The sample has only one round, since all have today's date.
 const CASES: usize = 12;
 
 /// The records of `munimentd dev --sample`. Apart from their times, they depend only on the cities.
@@ -46,8 +47,8 @@ pub struct Omission {
 }
 
 impl Sample {
-    /// Draws the month before `until`. `cities` names the city of each bureau, from bureau 1 on. Returns `None`
-    /// unless the first is Hefei and all are among [`CITIES`].
+    /// Draws the month before `until`. `cities` names the city of each bureau, from bureau 1 on. Returns
+    /// `None` unless the first is Hefei and all are among [`CITIES`].
     #[must_use]
     pub fn new(ledger_id: LedgerId, cities: &[&str], until: UnixMillis) -> Option<Self> {
         let find = |name: &&str| CITIES.iter().position(|city| city.name == *name);
@@ -122,8 +123,8 @@ impl Sample {
         submission
     }
 
-    /// The scripted cases. The sample has no other certificates or confidential records, so the cases of C01 and V01
-    /// would give those flags a rate of 100 %, and are left out.
+    /// The scripted cases. The sample has no other certificates or confidential records, so the cases of C01
+    /// and V01 would give those flags a rate of 100 %, and are left out.
     fn cases(&self, decisions: &[LeafIndex]) -> impl Iterator<Item = Submission> {
         let round = self.traffic.cases(decisions).take(CASES);
         let kept = round.filter(|case| !case.verdict.has(Flag::C01) && !case.verdict.has(Flag::V01));
@@ -153,7 +154,8 @@ impl Sample {
     }
 }
 
-/// A case's record and, if it is an access, the consumer's report of it. One bureau owns all names of the cases.
+/// A case's record and, if it is an access, the consumer's report of it. One bureau owns all names of the
+/// cases.
 fn with_consumer_side(provided: Submission) -> Vec<Submission> {
     let mut consumed = provided.clone();
     let Some(Body::AccessExecuted(access)) = &mut consumed.record.body else { return vec![provided] };

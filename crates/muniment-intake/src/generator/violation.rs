@@ -1,4 +1,4 @@
-//! Violations: what goes wrong on purpose, and the list of it.
+//! Injects violations into the traffic and lists them.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +9,11 @@ use super::reports::{Cited, Report, exchange_id};
 use super::{Options, stream_name};
 use crate::random::Random;
 
-/// Grants made only to have expired.
+/// The maximum number of expired grants to generate.
 pub(super) const LAPSED_MAX: u32 = 10_000;
-/// Milliseconds of an hour.
 const HOUR_MS: u64 = 60 * 60 * 1000;
 
-/// Declares the sorts of violation with the flags that each must raise.
+/// Declares the types of violation with the flags that each must raise.
 macro_rules! violations {
     ($($(#[$doc:meta])* $name:ident $($flag:ident)+),+ $(,)?) => {
         /// What one access does wrong.
@@ -24,7 +23,7 @@ macro_rules! violations {
         }
 
         impl Violation {
-            /// Every sort.
+            /// Every type of violation.
             pub const ALL: &[Self] = &[$(Self::$name),+];
 
             /// The flags that the ledger must raise for it, and no others.
@@ -45,55 +44,55 @@ violations! {
     Expired A03,
     /// Reads a data set that the grant does not cover.
     WrongDataSet A05,
-    /// Reads under somebody else's grant.
+    /// Cites another consumer's grant.
     WrongRecipient A07,
-    /// Uses an exchange id again for another exchange.
+    /// Reuses an exchange ID for another exchange.
     DuplicateExchange S03,
-    /// Comes days after it happened, under a grant that was recorded since.
+    /// Is submitted days after it occurred, under a grant that was recorded in between.
     Late T01 A04,
     /// Is dated in the future.
     Future T02,
     /// Leaves a gap in its stream before it.
     StreamGap S01,
-    /// Uses a sequence of its stream again for another access.
+    /// Reuses a sequence number of its stream for another access.
     StreamReuse S02,
 }
 
-/// One violation that was injected: names one access of the traffic.
+/// An injected violation, and the access that has it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Injected {
     /// What is wrong with it.
     pub violation: Violation,
     /// Its stream.
     pub stream: String,
-    /// Its sequence in the stream. A reused sequence names two accesses; the exchange tells them apart.
+    /// Its sequence number. Two accesses that share one are distinguished by their exchange IDs.
     pub sequence: u64,
     /// Its exchange.
     pub exchange: String,
 }
 
-/// Injects violations of every sort into the reports, numbers every stream, and lists what was done.
+/// Injects violations of every type into the reports, numbers every stream, and returns the violations.
 pub(super) fn inject(
     options: &Options,
     plan: &Plan,
     reports: &mut Vec<Report>,
     random: &mut Random,
 ) -> Vec<Injected> {
-    let victims = draw_victims(options, reports, random);
+    let targets = draw_targets(options, reports, random);
     let mut marked = Vec::with_capacity(reports.len());
     let mut next_sequence = BTreeMap::new();
     let mut injected = Vec::new();
     let lapsed = plan.grants.len() - plan.in_force;
     let mut lapsed_used = 0;
     for (position, mut report) in std::mem::take(reports).into_iter().enumerate() {
-        let violation = victims.get(&position).copied();
+        let violation = targets.get(&position).copied();
         let sequence: &mut u64 = next_sequence.entry(report.city).or_default();
         if violation == Some(Violation::StreamGap) {
             *sequence += 1 + random.below(9);
         }
         report.sequence = *sequence;
         *sequence += 1;
-        // These two are a second access beside one that is in order.
+        // The first two violations add a second access beside a valid one.
         let second = match violation {
             Some(Violation::StreamReuse) => {
                 Some(Report { exchange: exchange_id(random), rows: report.rows + 1, ..report.clone() })
@@ -109,7 +108,7 @@ pub(super) fn inject(
                 None
             }
             Some(violation) => {
-                spoil(violation, options, plan, &mut report, random);
+                apply_violation(violation, options, plan, &mut report, random);
                 None
             }
             None => None,
@@ -128,8 +127,9 @@ pub(super) fn inject(
     injected
 }
 
-/// Draws as many reports for each sort as the options ask, no report twice and none that opens its stream.
-fn draw_victims(options: &Options, reports: &[Report], random: &mut Random) -> BTreeMap<usize, Violation> {
+/// Draws as many reports for each type of violation as the options ask. None is drawn twice or is the first
+/// of its stream.
+fn draw_targets(options: &Options, reports: &[Report], random: &mut Random) -> BTreeMap<usize, Violation> {
     let mut opened = [false; super::CITIES.len()];
     let mut later = Vec::new();
     for (position, report) in reports.iter().enumerate() {
@@ -142,7 +142,7 @@ fn draw_victims(options: &Options, reports: &[Report], random: &mut Random) -> B
     later.into_iter().zip(wanted).collect()
 }
 
-/// Turns a report into one under a grant that had expired.
+/// Makes a report cite an expired grant.
 pub(super) fn cite_lapsed(plan: &Plan, grant: usize, report: &mut Report) {
     if let Some(lapsed) = plan.grants.get(grant) {
         report.cited = Cited::Grant(grant);
@@ -151,8 +151,8 @@ pub(super) fn cite_lapsed(plan: &Plan, grant: usize, report: &mut Report) {
     }
 }
 
-/// Changes what a report says.
-pub(super) fn spoil(
+/// Changes a report so that it has this violation.
+pub(super) fn apply_violation(
     violation: Violation,
     options: &Options,
     plan: &Plan,
@@ -168,16 +168,16 @@ pub(super) fn spoil(
         }
         Violation::WrongRecipient => {
             let Department { city, number } = report.consumer;
-            let number = (number + 1 + random.index(super::place::DEPARTMENTS.len() - 1))
-                % super::place::DEPARTMENTS.len();
+            let number = (number + 1 + random.index(super::cities::DEPARTMENTS.len() - 1))
+                % super::cities::DEPARTMENTS.len();
             report.consumer = Department { city, number };
         }
         Violation::Late => {
             report.historic = false;
-            // All by the same time, so that their stream's clock does not fall back.
+            // Shift all by the same amount, so that their times in the stream do not go backwards.
             report.occurred_at = UnixMillis(report.occurred_at.0.saturating_sub(3 * 24 * HOUR_MS));
         }
-        // Later than any clock allows while the traffic is submitted.
+        // Beyond any tolerated clock skew while the traffic is submitted.
         Violation::Future => {
             report.occurred_at = UnixMillis(options.until.0 + 24 * HOUR_MS + random.below(24 * HOUR_MS));
         }

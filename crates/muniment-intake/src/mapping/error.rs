@@ -1,4 +1,4 @@
-//! What can be wrong with a mapping file.
+//! Errors in a mapping file.
 
 use std::io;
 
@@ -12,10 +12,10 @@ pub enum MappingError {
     Unreadable {
         /// Name of the file.
         file: String,
-        /// The system's reason.
+        /// The operating system's error.
         source: io::Error,
     },
-    /// The file says something that means nothing.
+    /// The file's content is invalid.
     #[error("mapping file {file}, line {line}: {fault}")]
     Faulty {
         /// Name of the file.
@@ -30,10 +30,10 @@ pub enum MappingError {
 /// What is wrong at a line of a mapping file.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum MappingFault {
-    /// No TOML.
+    /// The file is not valid TOML, or a regular expression is invalid.
     #[error("{0}")]
     Syntax(String),
-    /// A key that means nothing here.
+    /// A key is not allowed here.
     #[error("unknown key `{key}`; known here: {known}")]
     UnknownKey {
         /// The key.
@@ -41,21 +41,21 @@ pub enum MappingFault {
         /// The keys that are known at this place.
         known: String,
     },
-    /// A key that is needed here.
+    /// A required key is missing.
     #[error("`{key}` is missing")]
     MissingKey {
         /// The key.
         key: &'static str,
     },
-    /// A value of another type.
+    /// A value has the wrong type.
     #[error("`{key}` must be {expected}")]
     WrongType {
         /// The key.
         key: String,
-        /// What it takes.
+        /// The expected type.
         expected: &'static str,
     },
-    /// A value that is none of the names allowed.
+    /// A value is not one of the allowed names.
     #[error("`{key}` can't be `{value}`; one of: {known}")]
     UnknownName {
         /// The key.

@@ -1,4 +1,4 @@
-//! Reads a mapping file: every finding names its line, and a key that means nothing is a finding.
+//! Parses a mapping file. Every error names its line, and an unknown key is an error.
 
 use chrono::FixedOffset;
 use encoding_rs::Encoding;
@@ -14,7 +14,7 @@ use super::template::Template;
 use super::time::{Precision, TimeRule, Zone};
 use super::{Format, Mapping, ROW_BYTES_MAX};
 use crate::container::Stream;
-use crate::fields::plain;
+use crate::fields::scalar_text;
 use crate::quotes::Quotes;
 use crate::target::{self, Slot, Target};
 
@@ -58,7 +58,7 @@ const STREAMS: &[(&str, Stream)] = &[("stdout", Stream::Stdout), ("stderr", Stre
 const UNITS: &[(&str, u64)] = &[("s", 1_000_000_000), ("ms", 1_000_000), ("us", 1_000), ("ns", 1)];
 
 type Value<'text> = Spanned<DeValue<'text>>;
-/// A fault and the byte of the text where it is.
+/// A result whose error has the byte offset of the fault.
 type Located<T> = Result<T, (usize, MappingFault)>;
 
 /// Reads a mapping file's text. `file` is for errors.
@@ -146,8 +146,9 @@ fn rows(value: &Value<'_>, format: &Value<'_>) -> Located<String> {
     text_of("rows", value).map(str::to_owned)
 }
 
-/// The list for each of whose items a record is made. Rows without IDs are recognised by their position in the
-/// file, which items would share, so this is only for kinds that are recognised by their content.
+/// Reads the path of the list whose items each give one record. Rows without IDs are recognised by their
+/// position in the file, which items would share, so this is only for kinds that are recognised by their
+/// content.
 fn each(value: &Value<'_>, kind: Kind) -> Located<String> {
     if kind.row().nature != Nature::Decision {
         let what = "`each` at the top of a mapping is for catalogue entries and authorisations".to_owned();
@@ -182,7 +183,7 @@ fn formers_of(value: &Value<'_>, kind: Kind) -> Located<Vec<Vec<Rule>>> {
         .collect()
 }
 
-/// Adds a mapping's earlier forms, of which each changes the one before it in the list.
+/// Adds a mapping's former versions. Each is a change to the one before it in the list.
 fn with_formers(mapping: Mapping, formers: Vec<Vec<Rule>>) -> Mapping {
     let mut earlier = mapping.clone();
     let undo = |rules: Vec<Rule>| {
@@ -201,7 +202,7 @@ fn format(value: &Value<'_>, row: Option<&Value<'_>>) -> Located<Format> {
         (1, None) => Ok(Format::Json),
         (2, None) => Ok(Format::Csv),
         (3, Some(row)) => {
-            // What the pattern leaves out of a line might be another row.
+            // Match whole lines, because an unmatched remainder might be another row.
             whole_lines("row", row).map(Format::Text)
         }
         _ => {
@@ -211,7 +212,7 @@ fn format(value: &Value<'_>, row: Option<&Value<'_>>) -> Located<Format> {
     }
 }
 
-/// A regular expression for lines from their first sign to their last.
+/// Compiles a regular expression that must match a whole line.
 fn whole_lines(key: &'static str, value: &Value<'_>) -> Located<Regex> {
     let text = text_of(key, value)?;
     let whole = Regex::new(text).and_then(|_| Regex::new(&format!("^(?:{text})$")));
@@ -308,7 +309,7 @@ fn source(target: &Target, value: &Value<'_>) -> Located<Source> {
     })
 }
 
-/// What stands in the place of a text that the ledger refuses. Empty text is none.
+/// Reads the substitute for a text that the ledger refuses. It may be empty.
 fn refused(value: &Value<'_>) -> Located<Template> {
     let text = value.get_ref().as_str().ok_or_else(|| wrong_type("refused", value, "text"))?;
     Template::parse(text).map_err(|fault| (value.span().start, fault))
@@ -378,7 +379,7 @@ fn conversion(target: &Target, table: &DeTable<'_>, at: usize) -> Located<Conver
                 zone: table.get("offset").map(zone_of).transpose()?,
                 unlikely: table.get("unlikely").map_or(Ok(false), |value| boolean_of("unlikely", value))?,
             };
-            if let (Some(value), Some(expected)) = (table.get("pattern"), rule.fault_of_pattern()) {
+            if let (Some(value), Some(expected)) = (table.get("pattern"), rule.pattern_fault()) {
                 return Err(wrong_type("pattern", value, expected));
             }
             Ok(Conversion::Time(rule))
@@ -397,11 +398,11 @@ fn conversion(target: &Target, table: &DeTable<'_>, at: usize) -> Located<Conver
 
 fn pattern(value: &Value<'_>) -> Located<String> {
     let text = text_of("pattern", value)?;
-    // Many programs write no minutes where a zone has none.
+    // Many programs omit an offset's minutes if they are zero.
     Ok(if text.contains("%%") { text.to_owned() } else { text.replace("%z", "%#z") })
 }
 
-/// One condition, or a list of such.
+/// Reads one condition or a list of them.
 fn conditions(value: &Value<'_>) -> Located<Vec<Condition>> {
     let list = value.get_ref().as_array().map_or(std::slice::from_ref(value), |list| &**list);
     list.iter().map(condition).collect()
@@ -416,8 +417,8 @@ fn condition(value: &Value<'_>) -> Located<Condition> {
     let equals = equals.get_ref().as_array().map_or(one, |list| &**list).iter();
     let equals = equals.map(|value| {
         let constant = constant(value)?;
-        let text =
-            plain(&constant).ok_or_else(|| wrong_type("equals", value, "a plain value or a list of such"))?;
+        let text = scalar_text(&constant)
+            .ok_or_else(|| wrong_type("equals", value, "a plain value or a list of such"))?;
         Ok(text.into_owned())
     });
     Ok(Condition {

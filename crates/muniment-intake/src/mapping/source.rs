@@ -1,4 +1,4 @@
-//! Where the value of one field comes from, and how it gets there.
+//! The sources of a record's fields, and the conversion of their values.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -7,10 +7,10 @@ use muniment_core::v1::{Record, Time};
 use muniment_core::{LeafIndex, record};
 use serde_json::Value;
 
-use super::template::{NOTHING, Template, Unfilled};
+use super::template::{EMPTY, Template, Unfilled};
 use super::time::TimeRule;
 use crate::error::RowFault;
-use crate::fields::{Fields, items, plain};
+use crate::fields::{Fields, items, scalar_text};
 use crate::grant::{Fit, Grant};
 use crate::rows::Import;
 use crate::spelling::Spelling;
@@ -26,26 +26,26 @@ pub(super) struct Rule {
 /// One source of a value.
 #[derive(Clone, Debug)]
 pub(super) struct Source {
-    /// Applies only to rows of which this holds.
+    /// The source applies only to rows that meet this condition.
     pub(super) when: Option<Condition>,
-    /// Whether it is passed over when its field is absent.
+    /// Whether the source is skipped if its field is absent.
     pub(super) optional: bool,
-    /// The list for each of whose items it gives a value.
+    /// The path of a list whose items each give one value.
     pub(super) each: Option<String>,
     pub(super) origin: Origin,
     pub(super) conversion: Conversion,
-    /// What is said where the ledger refuses the value.
+    /// The substitute for a value that the ledger refuses.
     pub(super) refused: Option<Template>,
 }
 
-/// A field's value as text equals one of these.
+/// The condition that a field's value, as text, equals one of these.
 #[derive(Clone, Debug)]
 pub(super) struct Condition {
     pub(super) field: String,
     pub(super) equals: Vec<String>,
 }
 
-/// Where the bare value comes from.
+/// Where the unconverted value comes from.
 #[derive(Clone, Debug)]
 pub(super) enum Origin {
     Constant(Value),
@@ -56,10 +56,10 @@ pub(super) enum Origin {
     GrantedTo(Template),
 }
 
-/// How the bare value is read.
+/// How the value is converted.
 #[derive(Clone, Debug)]
 pub(super) enum Conversion {
-    /// As the field takes it.
+    /// According to the type of the record's field.
     Plain,
     /// By the table `values`.
     Values(Vec<(String, i32)>),
@@ -72,24 +72,25 @@ pub(super) enum Conversion {
 pub(crate) struct Notes {
     /// Whether a field took a constant because the row lacks its optional source.
     pub(crate) is_fallback: bool,
-    /// Whether a release would have spelled a field differently.
+    /// Whether an earlier release would have spelled a field differently.
     pub(crate) is_respelled: bool,
     /// Whether `granted_to` found an authorisation that covers the row.
     pub(crate) is_covered: bool,
 }
 
-/// Texts of which the ledger takes one in the place of a template's fields, if it takes any there: of no scheme, of those that have rules
-/// of their own (`catalogue`, `gbt2260`, `uscc`), and a whole identifier.
-const HARMLESS: [&str; 5] = ["a", "1", "340100", "91350100M000100Y43", "aa:a"];
+/// Test values for a template's fields. If the ledger accepts any value there, it accepts one of these: one
+/// for ordinary schemes, one for each scheme with its own rules (`catalogue`, `gbt2260`, `uscc`), and a whole
+/// identifier.
+const PROBE_VALUES: [&str; 5] = ["a", "1", "340100", "91350100M000100Y43", "aa:a"];
 
 /// Which field of the row is at fault, and how.
 pub(crate) type Fault = (Option<String>, RowFault);
 
 impl Condition {
-    pub(super) fn holds(&self, fields: &Fields) -> bool {
+    pub(super) fn matches(&self, fields: &Fields) -> bool {
         fields
             .get(&self.field)
-            .and_then(plain)
+            .and_then(scalar_text)
             .is_some_and(|text| self.equals.iter().any(|equals| fields.spelling.equals(&text, equals)))
     }
 }
@@ -111,24 +112,25 @@ impl Rule {
         }
     }
 
-    /// Whether it fills this field of a record, as the ledger's checks call it.
+    /// Whether the rule fills `field`, a path as the ledger's checks report it.
     pub(super) fn fills(&self, field: &str) -> bool {
         let before = field.strip_suffix(self.target.path);
         before.is_some_and(|before| before.is_empty() || before.ends_with('.'))
     }
 
-    /// How many of these refused values were its field's.
+    /// The number of entries in `refused` that name the rule's field.
     pub(super) fn refusals(&self, refused: &[String]) -> usize {
         refused.iter().filter(|field| self.fills(field)).count()
     }
 
-    /// How many things are said in the place of a value that the ledger refuses, one after the other, at most.
+    /// The most substitutes that any source can try for a refused value.
     pub(super) fn substitutes(&self, default: Option<&Template>) -> usize {
         let of_source = |source: &Source| source.substitutes(self.target, default).count();
         self.sources.iter().map(of_source).max().unwrap_or_default()
     }
 
-    /// Whether the ledger refuses the rule's field of `record`, which it calls `field`, whatever the row says: by the mapping's own words.
+    /// Whether the mapping's own text makes the ledger refuse `field` of `record`, whatever values the row
+    /// has.
     pub(super) fn is_always_refused(
         &self,
         fields: &Fields,
@@ -137,13 +139,13 @@ impl Rule {
         field: &str,
     ) -> bool {
         let applies = |source: &&Source| {
-            let is_passed_over =
+            let is_skipped =
                 || source.optional && matches!(source.value(fields, import), Err((_, RowFault::Missing)));
-            source.when.as_ref().is_none_or(|condition| condition.holds(fields)) && !is_passed_over()
+            source.when.as_ref().is_none_or(|condition| condition.matches(fields)) && !is_skipped()
         };
-        let is_refused = |source: &Source, template: &Template, harmless: &str| {
-            let there = template.fields().filter(|name| fields.get(name).is_some());
-            let row = there.map(|name| (name.to_owned(), Value::from(harmless))).collect();
+        let is_refused = |source: &Source, template: &Template, probe: &str| {
+            let present = template.fields().filter(|name| fields.get(name).is_some());
+            let row = present.map(|name| (name.to_owned(), Value::from(probe))).collect();
             let mut record = record.clone();
             let is_set = filled(template, &row).is_ok_and(|text| {
                 source.set(self.target, &text, (fields, import), &mut record, &mut Notes::default()).is_ok()
@@ -153,14 +155,14 @@ impl Rule {
         self.sources.iter().find(applies).is_some_and(|source| match &source.origin {
             Origin::Constant(_) => true,
             Origin::Template(template) => {
-                HARMLESS.iter().all(|harmless| is_refused(source, template, harmless))
+                PROBE_VALUES.iter().all(|probe| is_refused(source, template, probe))
             }
             Origin::Field(_) | Origin::Citation(_) | Origin::GrantedTo(_) => false,
         })
     }
 
-    /// Fills the rule's field of `record`, unless every source is passed over. Where the ledger refused its value, `substitute` has the number
-    /// of what is said instead, and the mapping's own.
+    /// Fills the rule's field of `record`, unless every source is skipped. If the ledger refused the value,
+    /// `substitute` has the index of the substitute to use, and the mapping's default substitute.
     pub(super) fn apply(
         &self,
         fields: &Fields,
@@ -171,7 +173,7 @@ impl Rule {
     ) -> Result<(), Fault> {
         let mut was_absent = false;
         for source in &self.sources {
-            if source.when.as_ref().is_some_and(|condition| !condition.holds(fields)) {
+            if source.when.as_ref().is_some_and(|condition| !condition.matches(fields)) {
                 continue;
             }
             let instead =
@@ -202,7 +204,8 @@ impl Rule {
         Ok(())
     }
 
-    /// A field that every row lacks which has no other fields than these, though the rule needs it; none where it depends on the row.
+    /// Returns a required field that every row would lack if rows had only these fields. Returns `None` if
+    /// that depends on the row's values.
     pub(super) fn missing(&self, fields: &Fields, import: &Import) -> Option<String> {
         let applies = |condition: &Condition| fields.get(&condition.field).is_some();
         for source in self.sources.iter().filter(|source| source.when.as_ref().is_none_or(applies)) {
@@ -217,15 +220,15 @@ impl Rule {
 }
 
 impl Source {
-    /// What is said in the place of its value, one after the other: its own words, then the mapping's.
+    /// The substitutes for a refused value, in order: the source's own, then the mapping's.
     fn substitutes<'a>(
         &'a self,
         target: Target,
         default: Option<&'a Template>,
     ) -> impl Iterator<Item = &'a Template> {
         let default = default.filter(|_| matches!(target.slot, Slot::Text(_)));
-        // An id that many exchanges have would make one of them.
-        let default = default.map(|default| if target.path == EXCHANGE { &NOTHING } else { default });
+        // A shared substitute ID would merge many exchanges into one.
+        let default = default.map(|default| if target.path == EXCHANGE { &EMPTY } else { default });
         self.refused.iter().chain(default)
     }
 
@@ -285,10 +288,11 @@ impl Source {
             }
             Origin::GrantedTo(template) => {
                 let filled = filled(template, fields)?;
-                // A field alone holds the whole identifier.
+                // A template that is just one field holds the whole identifier.
                 let whole = template.only_field().and_then(|name| fields.get(name));
                 let names = whole.into_iter().chain([&filled]).filter_map(Value::as_str);
-                // The readings of the grantee's name. The rest of the record decides which has a grant to cite.
+                // The possible spellings of the grantee's name. The rest of the record decides which has a
+                // grant to cite.
                 let names = names.flat_map(|name| [fields.spelling.field(name, true), name.into()]);
                 Ok(Cow::Owned(names.collect()))
             }
@@ -363,12 +367,12 @@ fn filled(template: &Template, fields: &Fields) -> Result<Value, Fault> {
 }
 
 fn text(value: &Value) -> Result<Cow<'_, str>, RowFault> {
-    let text = plain(value).ok_or(RowFault::WrongType { expected: "text, a number, true or false" })?;
+    let text = scalar_text(value).ok_or(RowFault::WrongType { expected: "text, a number, true or false" })?;
     if text.contains('\u{fffd}') { Err(RowFault::LostCharacter) } else { Ok(text) }
 }
 
 fn number(value: &Value) -> Result<u64, RowFault> {
-    let text = plain(value).ok_or(RowFault::WrongType { expected: "a whole number" })?;
+    let text = scalar_text(value).ok_or(RowFault::WrongType { expected: "a whole number" })?;
     // Data frames write whole numbers as `3.0` once a column has a gap.
     // `3.000` is not read: in many countries that is three thousand.
     let text = text.strip_suffix(".0").or_else(|| text.strip_suffix(".00")).unwrap_or(&text);

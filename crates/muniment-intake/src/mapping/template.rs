@@ -1,12 +1,13 @@
 //! Templates: `xroad:{instance}/{class}[/{subsystem}]`.
 //!
-//! A field's value stands in for `{field}`; `[...]` is left out when a field within is absent. In values `%`, `/`
-//! and spaces become `%25`, `%2F` and `%20` (as in X-Road's own REST paths): no two rows with different parts share an identifier.
+//! A field's value stands in for `{field}`; `[...]` is left out when a field within is absent. In values `%`,
+//! `/` and spaces become `%25`, `%2F` and `%20` (as in X-Road's own REST paths): no two rows with different
+//! parts share an identifier.
 
 use muniment_core::spelling;
 
 use super::error::MappingFault;
-use crate::fields::{Fields, plain};
+use crate::fields::{Fields, scalar_text};
 
 /// A parsed template.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,8 +15,8 @@ pub(crate) struct Template {
     parts: Vec<Part>,
 }
 
-/// Of no text.
-pub(crate) static NOTHING: Template = Template { parts: Vec::new() };
+/// The empty template.
+pub(crate) static EMPTY: Template = Template { parts: Vec::new() };
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
@@ -29,7 +30,7 @@ enum Part {
 pub(crate) enum Unfilled {
     /// The field is absent.
     Absent(String),
-    /// The field's value is no plain value.
+    /// The field's value is not a scalar.
     Unusable(String),
 }
 
@@ -67,17 +68,17 @@ impl Template {
         parser.finish().map_err(|what| MappingFault::Template { what, column: text.chars().count() })
     }
 
-    /// Whether any field stands in it.
+    /// Whether the template contains a field.
     pub(crate) fn has_field(&self) -> bool {
         self.parts.iter().any(|part| !matches!(part, Part::Literal(_)))
     }
 
-    /// The field, if it has nothing else.
+    /// The field's name, if the template consists of just that field.
     pub(crate) fn only_field(&self) -> Option<&str> {
         if let [Part::Field(name)] = &self.parts[..] { Some(name) } else { None }
     }
 
-    /// What stands in it for every row.
+    /// The literal text outside optional parts.
     pub(crate) fn literals(&self) -> String {
         let literals = self.parts.iter().filter_map(|part| match part {
             Part::Literal(text) => Some(text.as_str()),
@@ -86,7 +87,7 @@ impl Template {
         literals.collect()
     }
 
-    /// The fields that stand in it.
+    /// The names of the template's fields.
     pub(crate) fn fields(&self) -> impl Iterator<Item = &str> {
         let within = self.parts.iter().flat_map(|part| match part {
             Part::Optional(group) => group.as_slice(),
@@ -98,10 +99,10 @@ impl Template {
         })
     }
 
-    /// Fills it from a row.
+    /// Fills the template from a row.
     ///
     /// # Errors
-    /// [`Unfilled`] names the first field outside `[...]` that is absent, or any that is no plain value.
+    /// [`Unfilled`] names the first field outside `[...]` that is absent, or any field that is not a scalar.
     pub(crate) fn fill(&self, fields: &Fields) -> Result<String, Unfilled> {
         fill(&self.parts, fields)
     }
@@ -165,7 +166,7 @@ fn fill(parts: &[Part], fields: &Fields) -> Result<String, Unfilled> {
             Part::Literal(literal) => text.push_str(literal),
             Part::Field(field) => {
                 let value = fields.get(field).ok_or_else(|| Unfilled::Absent(field.clone()))?;
-                let value = plain(value).ok_or_else(|| Unfilled::Unusable(field.clone()))?;
+                let value = scalar_text(value).ok_or_else(|| Unfilled::Unusable(field.clone()))?;
                 // Fields have their spelling already, so this gives `spelling::part` of the log's text.
                 text.push_str(&spelling::escape(&value));
             }
@@ -211,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_faulty_template_is_refused_with_its_place() {
+    fn an_invalid_template_is_refused_with_its_column() {
         for (text, column) in [
             ("{a", 1),
             ("a}", 2),

@@ -1,4 +1,4 @@
-//! Times as logs write them: numbers with a unit, and words.
+//! Parses the times in logs: numbers with a unit, and formatted text.
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;
@@ -15,14 +15,14 @@ use serde_json::Value;
 
 use crate::error::RowFault;
 use crate::event::is_rounded;
-use crate::fields::plain;
+use crate::fields::scalar_text;
 
-/// 2000-01-01: a time before it is more often a wrong unit than a time.
+/// 2000-01-01. An earlier time usually means a wrong unit.
 const LIKELY_FROM_MS: i64 = 946_684_800_000;
 /// How far a log's clock may be ahead of the importer's.
 const AHEAD_MS: u64 = 10 * 60 * 1000;
-/// Times with their zone, besides RFC 3339: with a space before it, as web servers write them, without seconds (ISO 8601), and without a zone's
-/// minutes, as PostgreSQL writes them.
+/// Patterns with a zone, besides RFC 3339: with a space before the zone, as web servers write them, without
+/// seconds (ISO 8601), and without the offset's minutes, as PostgreSQL writes them.
 const ZONED: &[&str] = &[
     "%Y-%m-%d %H:%M:%S%.f %#z",
     "%Y-%m-%dT%H:%M:%S%.f%#z",
@@ -30,10 +30,10 @@ const ZONED: &[&str] = &[
     "%Y-%m-%dT%H:%M%#z",
     "%Y-%m-%d %H:%M %#z",
 ];
-/// The same patterns, read once: that takes longer than to read a time by them.
+/// `ZONED`, parsed once, because parsing a pattern takes longer than parsing a time with it.
 static ZONED_ITEMS: LazyLock<Vec<(Vec<Item<'static>>, Precision)>> =
     LazyLock::new(|| ZONED.iter().map(|pattern| items(pattern)).collect());
-/// Times without.
+/// Patterns without a zone.
 const LOCAL: &[&str] = &[
     "%Y-%m-%d %H:%M:%S%.f",
     "%Y-%m-%dT%H:%M:%S%.f",
@@ -42,10 +42,10 @@ const LOCAL: &[&str] = &[
     "%Y-%m-%dT%H:%M",
     "%Y/%m/%d %H:%M",
 ];
-/// Days.
+/// Patterns with only a date.
 const DATES: &[&str] = &["%Y-%m-%d", "%Y/%m/%d"];
 
-/// How exactly a log knows when something happened.
+/// The precision of a log's times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Precision {
     Millisecond,
@@ -55,17 +55,17 @@ pub(super) enum Precision {
     Month,
 }
 
-/// Whose clocks local times are of.
+/// The time zone of local times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Zone {
-    /// They always differ from UTC by as much.
+    /// A fixed offset from UTC.
     Offset(FixedOffset),
-    /// They were changed when the IANA database says, as for summer.
+    /// A zone of the IANA database, with its daylight saving changes.
     Named(Tz),
 }
 
 impl Zone {
-    /// When these clocks showed a time: once, twice, or never.
+    /// Resolves a local time to one instant, two, or none.
     fn local(self, time: NaiveDateTime) -> MappedLocalTime<DateTime<FixedOffset>> {
         match self {
             Self::Offset(offset) => offset.from_local_datetime(&time),
@@ -73,7 +73,7 @@ impl Zone {
         }
     }
 
-    /// What they showed at an instant.
+    /// Converts an instant to local time.
     fn at(self, time: DateTime<Utc>) -> DateTime<FixedOffset> {
         match self {
             Self::Offset(offset) => time.with_timezone(&offset),
@@ -82,30 +82,30 @@ impl Zone {
     }
 }
 
-/// A time as words say it.
-struct Told {
+/// A time parsed from text.
+struct ParsedTime {
     time: DateTime<FixedOffset>,
     precision: Precision,
-    /// How much later it was, perhaps: the clocks showed it twice when they were put back.
+    /// How much later the time may be, if it occurred twice because the clocks were put back.
     or_later: TimeDelta,
 }
 
 /// How a mapping reads times.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TimeRule {
-    /// Nanoseconds of what a number counts.
+    /// The unit of numeric times, in nanoseconds.
     pub(super) unit_ns: Option<u64>,
-    /// How words are written, if not in a way that is known.
+    /// The format of text times, if it is not a built-in one.
     pub(super) pattern: Option<String>,
-    /// How exact a time is; none = as exact as it is written.
+    /// The precision of times. If `None`, it is the precision that they are written with.
     pub(super) precision: Option<Precision>,
-    /// Whose clocks days and months are of, and times without a zone.
+    /// The zone of days, months, and times without a zone.
     pub(super) zone: Option<Zone>,
-    /// Whether unlikely times are meant.
+    /// Whether implausible times are accepted.
     pub(super) unlikely: bool,
 }
 
-/// How exact a time is that this pattern reads.
+/// The precision of times in this pattern.
 fn precision(pattern: &str) -> Precision {
     let has_seconds = |item| {
         let numeric = matches!(item, Item::Numeric(Numeric::Second | Numeric::Timestamp, _));
@@ -114,20 +114,21 @@ fn precision(pattern: &str) -> Precision {
     if StrftimeItems::new(pattern).any(has_seconds) { Precision::Millisecond } else { Precision::Minute }
 }
 
-/// The parts of a pattern, and how exact a time is that it reads.
+/// Returns a pattern's items and the precision of its times.
 fn items(pattern: &str) -> (Vec<Item<'_>>, Precision) {
     (StrftimeItems::new(pattern).collect(), precision(pattern))
 }
 
 impl TimeRule {
-    /// What the pattern must be instead, if times can't be read by it. One that lacks a part of the time of day would make each time a whole day.
-    pub(super) fn fault_of_pattern(&self) -> Option<&'static str> {
+    /// Describes a valid pattern, if this one cannot parse times. A pattern with an incomplete time of day
+    /// would turn each time into a whole day.
+    pub(super) fn pattern_fault(&self) -> Option<&'static str> {
         let pattern = self.pattern.as_deref()?;
         let has = |is_wanted: fn(&Item<'_>) -> bool| StrftimeItems::new(pattern).any(|item| is_wanted(&item));
         if has(|item| *item == Item::Error) {
             return Some("a pattern such as \"%d.%m.%Y %H:%M:%S\"");
         }
-        let is_of_day = |item: &Item<'_>| {
+        let is_time_of_day = |item: &Item<'_>| {
             use Numeric::{Hour, Hour12, Minute, Nanosecond, Second};
             matches!(
                 item,
@@ -135,22 +136,22 @@ impl TimeRule {
                     | Item::Fixed(Fixed::LowerAmPm | Fixed::UpperAmPm)
             )
         };
-        // Offsets as they can be written and read.
+        // Replace offset specifiers by ones that can be both formatted and parsed.
         let offsets = [("%#z", "%z"), ("%:::z", "%:z"), ("%::z", "%:z")];
         let writable = offsets.iter().fold(pattern.to_owned(), |text, (from, to)| text.replace(from, to));
         let mut written = String::new();
         write!(written, "{}", DateTime::from_timestamp_millis(LIKELY_FROM_MS)?.format(&writable)).ok()?;
-        let says_zone =
+        let has_zone =
             matches!(self.zone, Some(Zone::Named(_))) || DateTime::parse_from_str(&written, pattern).is_ok();
-        if has(|item| *item == Item::Fixed(Fixed::TimezoneName)) && !says_zone {
+        if has(|item| *item == Item::Fixed(Fixed::TimezoneName)) && !has_zone {
             return Some(
                 "a pattern without %Z, because zone abbreviations are ambiguous, unless `offset` names the \
                  zone, such as \"Europe/Tallinn\"",
             );
         }
-        let is_of_days = matches!(self.precision, Some(Precision::Day | Precision::Month));
-        match (Self { zone: Some(Zone::Named(Tz::UTC)), ..self.clone() }).words(&written) {
-            Ok(Told { precision: Precision::Day, .. }) if has(is_of_day) && !is_of_days => {
+        let is_day_or_month = matches!(self.precision, Some(Precision::Day | Precision::Month));
+        match (Self { zone: Some(Zone::Named(Tz::UTC)), ..self.clone() }).parse_text(&written) {
+            Ok(ParsedTime { precision: Precision::Day, .. }) if has(is_time_of_day) && !is_day_or_month => {
                 Some("a pattern with the hour (%H, or %I and %p) and the minute (%M)")
             }
             Ok(_) => None,
@@ -158,14 +159,14 @@ impl TimeRule {
         }
     }
 
-    /// The time of a value.
+    /// Parses a value as a time.
     pub(super) fn read(&self, value: &Value, now: UnixMillis) -> Result<Time, RowFault> {
-        let text = plain(value).ok_or(RowFault::NoTime)?;
+        let text = scalar_text(value).ok_or(RowFault::NoTime)?;
         // ISO 8601 lets a fraction begin with a comma, and many programs' logs do.
         let text = if self.pattern.is_none() { text.replace(',', ".") } else { text.into_owned() };
         let text = text.trim();
-        if self.pattern.is_none() && is_cut(text) {
-            return Err(RowFault::CutTime);
+        if self.pattern.is_none() && is_rounded_time(text) {
+            return Err(RowFault::RoundedTime);
         }
         let number = if self.pattern.is_none() { decimal(text) } else { None };
         let (ms, precision, or_later) = match number {
@@ -174,7 +175,7 @@ impl TimeRule {
                 (milliseconds(number, unit_ns), Precision::Millisecond, TimeDelta::zero())
             }
             None => {
-                let Told { time, precision, or_later } = self.words(text)?;
+                let ParsedTime { time, precision, or_later } = self.parse_text(text)?;
                 (Some(time.timestamp_millis()), precision, or_later)
             }
         };
@@ -191,7 +192,7 @@ impl TimeRule {
             .filter(|(from, until)| from.timestamp_millis() >= 0 && until.year() < 10_000)
             .ok_or(RowFault::OutOfRange { expected })?;
         if !self.unlikely {
-            likely(from, now)?;
+            check_plausible(from, now)?;
         }
         let at = |time: DateTime<FixedOffset>| u64::try_from(time.timestamp_millis()).unwrap_or_default();
         let until_ms = match precision {
@@ -202,28 +203,28 @@ impl TimeRule {
         Ok(Time { from_ms: at(from), until_ms })
     }
 
-    fn words(&self, text: &str) -> Result<Told, RowFault> {
+    fn parse_text(&self, text: &str) -> Result<ParsedTime, RowFault> {
         let own = self.pattern.as_deref();
         let (local, dates) = match own.as_slice() {
             [] => (LOCAL, DATES),
             own => (own, own),
         };
         if let Some(time) = DateTime::parse_from_rfc3339(text).ok().filter(|_| own.is_none()) {
-            return Ok(Told { time, precision: Precision::Millisecond, or_later: TimeDelta::zero() });
+            return Ok(ParsedTime { time, precision: Precision::Millisecond, or_later: TimeDelta::zero() });
         }
         let with_zone = |(items, precision): &(Vec<Item<'_>>, Precision)| {
             let mut parsed = Parsed::new();
             parse(&mut parsed, text, items.iter()).ok()?;
-            Some(Told {
+            Some(ParsedTime {
                 time: parsed.to_datetime().ok()?,
                 precision: *precision,
                 or_later: TimeDelta::zero(),
             })
         };
-        if let Some(told) =
+        if let Some(zoned) =
             own.map_or_else(|| ZONED_ITEMS.iter().find_map(with_zone), |own| with_zone(&items(own)))
         {
-            return Ok(told);
+            return Ok(zoned);
         }
         let local = local.iter().find_map(|pattern| {
             Some((NaiveDateTime::parse_from_str(text, pattern).ok()?, precision(pattern)))
@@ -236,36 +237,36 @@ impl TimeRule {
             .ok_or(RowFault::NoTime)?;
         let is_day = matches!(precision, Precision::Day | Precision::Month);
         match self.zone.ok_or(RowFault::NoZone)?.local(time) {
-            MappedLocalTime::Single(time) => Ok(Told { time, precision, or_later: TimeDelta::zero() }),
+            MappedLocalTime::Single(time) => Ok(ParsedTime { time, precision, or_later: TimeDelta::zero() }),
             MappedLocalTime::Ambiguous(time, later) => {
                 let or_later = if is_day { TimeDelta::zero() } else { later - time };
-                Ok(Told { time, precision, or_later })
+                Ok(ParsedTime { time, precision, or_later })
             }
-            // In some zones days begin at one o'clock when summer does.
+            // In some zones, the first day of daylight saving time begins at 01:00.
             MappedLocalTime::None if is_day => {
                 let noon = self.zone.and_then(|zone| zone.local(time + TimeDelta::hours(12)).earliest());
-                Ok(Told { time: noon.ok_or(RowFault::NoTime)?, precision, or_later: TimeDelta::zero() })
+                Ok(ParsedTime { time: noon.ok_or(RowFault::NoTime)?, precision, or_later: TimeDelta::zero() })
             }
             MappedLocalTime::None => Err(RowFault::SkippedTime),
         }
     }
 }
 
-/// Questions what is most often a mistake: what is in the ledger is there for ever.
-fn likely(time: DateTime<FixedOffset>, now: UnixMillis) -> Result<(), RowFault> {
+/// Rejects a time that is probably a mistake, because a record is permanent.
+fn check_plausible(time: DateTime<FixedOffset>, now: UnixMillis) -> Result<(), RowFault> {
     let ms = time.timestamp_millis();
     if ms < LIKELY_FROM_MS {
         return Err(RowFault::LongAgo { year: time.to_utc().year() });
     }
     let ahead_ms = u64::try_from(ms).unwrap_or_default().saturating_sub(now.0);
     if ahead_ms > AHEAD_MS {
-        return Err(RowFault::StillToCome { minutes: ahead_ms / 60_000 });
+        return Err(RowFault::InFuture { minutes: ahead_ms / 60_000 });
     }
     Ok(())
 }
 
 impl Precision {
-    /// The second, minute, day or month in which an instant lies, by a zone's clocks.
+    /// Returns the bounds of the second, minute, day or month that contains an instant in a zone.
     fn span(self, time: DateTime<Utc>, zone: Zone) -> Option<(DateTime<FixedOffset>, DateTime<FixedOffset>)> {
         let time = zone.at(time);
         let local = time.naive_local();
@@ -286,29 +287,32 @@ impl Precision {
                 (from, from.checked_add_months(Months::new(1))?)
             }
         };
-        let is_of_days = matches!(self, Self::Day | Self::Month);
+        let is_day_or_month = matches!(self, Self::Day | Self::Month);
         let at = |local: NaiveDateTime| match zone.local(local) {
-            MappedLocalTime::Single(time) | MappedLocalTime::Ambiguous(time, _) if is_of_days => Some(time),
-            // Where midnight is skipped, the day begins when summer does.
-            MappedLocalTime::None if is_of_days => {
+            MappedLocalTime::Single(time) | MappedLocalTime::Ambiguous(time, _) if is_day_or_month => {
+                Some(time)
+            }
+            // If midnight is skipped, the day begins with daylight saving time.
+            MappedLocalTime::None if is_day_or_month => {
                 let before = zone.local(local - TimeDelta::hours(3)).latest()?;
                 local.and_local_timezone(*before.offset()).single()
             }
-            // What is shorter than an hour has one offset.
+            // A span shorter than an hour has one offset.
             _ => local.and_local_timezone(*time.offset()).single(),
         };
         Some((at(from)?, at(until)?))
     }
 }
 
-/// Whether a spreadsheet kept the first six digits of a number only, as in `1.79738E+12`: they say which hours it was.
-fn is_cut(text: &str) -> bool {
+/// Whether a spreadsheet rounded a number to six digits, as in `1.79738E+12`. Such a time is only accurate to
+/// hours.
+fn is_rounded_time(text: &str) -> bool {
     let digits = text.split(['E', 'e']).next().unwrap_or_default();
-    // Java writes no plus, and all digits.
+    // Java writes all digits, and no plus sign.
     text.contains("E+") && is_rounded(text) && digits.bytes().filter(u8::is_ascii_digit).count() <= 6
 }
 
-/// A number with a fraction, as whole part and billionths; none where the text is no number.
+/// Parses a decimal number into its whole part and billionths. Returns `None` if the text is not a number.
 fn decimal(text: &str) -> Option<(i128, i128)> {
     if text.contains(['e', 'E']) {
         // An exponent, as some programs write large numbers.
@@ -325,7 +329,7 @@ fn decimal(text: &str) -> Option<(i128, i128)> {
     Some((whole.parse().ok()?, billionths))
 }
 
-/// Milliseconds since 1970 of a number that counts so many nanoseconds.
+/// Converts a number in units of `unit_ns` nanoseconds to milliseconds.
 fn milliseconds((whole, billionths): (i128, i128), unit_ns: u64) -> Option<i64> {
     let unit_ns = i128::from(unit_ns);
     let ns = whole.checked_mul(unit_ns)? + billionths * unit_ns / 1_000_000_000;

@@ -1,29 +1,30 @@
-//! Finds a table's header, and the mapping's columns in it.
+//! Finds a CSV file's header, and the mapping's columns in it.
 
 use serde_json::Value;
 
 use super::{Import, read_error};
+use crate::csv_parser::CsvParser;
 use crate::error::{FileError, RowFault};
 use crate::fields::Fields;
 use crate::lines::without_end;
 use crate::mapping::Mapping;
 use crate::spelling::{Spelling, column_name};
-use crate::table::Table;
-use crate::texts::{TITLE_ROWS_MAX, Texts};
+use crate::texts::{RowReader, TITLE_ROWS_MAX};
 
 /// The most characters of a header that an error shows.
 const SHOWN_MAX: usize = 200;
-/// The most further rows in which a header is looked for, to say where it is.
+/// The most further rows to search for a header, in order to report its line.
 const SEARCHED_MAX: usize = 1_000;
 
-/// A table's header. Other formats, and empty files, have the default.
+/// A CSV header. Other formats and empty files have the default.
 #[derive(Default)]
 pub(super) struct Header {
-    /// As the file has it.
+    /// The header as it is in the file.
     pub(super) text: Vec<u8>,
     /// Each column's name in the mapping; empty if it is not mapped.
     pub(super) names: Vec<String>,
-    /// The same, of only the columns that release 0.1.0 found: those spelled as in the mapping.
+    /// Like `names`, but only for the columns that release 0.1.0 found: those spelled exactly as in the
+    /// mapping.
     pub(super) exact_names: Vec<String>,
     pub(super) warnings: Vec<String>,
 }
@@ -32,7 +33,7 @@ impl Header {
     /// Reads up to the first row that has all required columns. Rows above it are titles.
     pub(super) fn read(
         file: &str,
-        texts: &mut Texts,
+        texts: &mut RowReader,
         mapping: &Mapping,
         import: &Import,
     ) -> Result<Self, FileError> {
@@ -47,9 +48,9 @@ impl Header {
             }
             let cells: Vec<Vec<u8>> = texts.columns().into_iter().flatten().map(<[u8]>::to_vec).collect();
             match found.and_then(|()| Self::of(&cells, texts, mapping, import)) {
-                // A row of data above the header is no title: skipping it would lose it.
+                // A data row above the header is not a title, and skipping it would lose it.
                 Ok(header) if titles.iter().any(|(title, _)| header.is_row(title, mapping, import)) => break,
-                Ok(header) => return Ok(header.below(titles.len())),
+                Ok(header) => return Ok(header.with_titles(titles.len())),
                 Err(what @ (RowFault::NoColumn | RowFault::MissingColumn { .. })) => {
                     titles.push((cells, what))
                 }
@@ -70,13 +71,14 @@ impl Header {
     /// Fails with the header's line, if one of the next rows is a header with any separator.
     fn refuse_further_down(
         file: &str,
-        texts: &mut Texts,
+        texts: &mut RowReader,
         mapping: &Mapping,
         import: &Import,
     ) -> Result<(), FileError> {
         for _ in 0..SEARCHED_MAX {
             let Ok(Some(_)) = texts.advance() else { break };
-            let cells: Vec<Vec<u8>> = Table::of_row(texts.text()).columns().map(<[u8]>::to_vec).collect();
+            let cells: Vec<Vec<u8>> =
+                CsvParser::from_row(texts.text()).columns().map(<[u8]>::to_vec).collect();
             if Self::of(&cells, texts, mapping, import).is_ok() {
                 return Err(faulty(file, &cells, RowFault::ManyTitles { line: texts.at.line }));
             }
@@ -84,7 +86,12 @@ impl Header {
         Ok(())
     }
 
-    fn of(cells: &[Vec<u8>], texts: &Texts, mapping: &Mapping, import: &Import) -> Result<Self, RowFault> {
+    fn of(
+        cells: &[Vec<u8>],
+        texts: &RowReader,
+        mapping: &Mapping,
+        import: &Import,
+    ) -> Result<Self, RowFault> {
         let wanted = mapping.fields();
         let exact =
             |cell: &[u8]| wanted.iter().find(|name| name.as_bytes() == cell).cloned().unwrap_or_default();
@@ -101,7 +108,7 @@ impl Header {
             return Err(RowFault::WrongType { expected: "a header with unique column names" });
         }
         let lacking: Vec<&String> = wanted.iter().filter(|name| !names.contains(name)).collect();
-        // ASCII is the same in almost every encoding, so that only another name may be there unseen.
+        // ASCII is the same in almost every encoding, so a wrong encoding can hide only other column names.
         if texts.is_garbled && lacking.iter().any(|name| !name.is_ascii()) {
             return Err(RowFault::NotUtf8);
         }
@@ -116,17 +123,17 @@ impl Header {
         let warn =
             |name: &String| format!("the header has no column `{name}`, so that is absent from every row");
         let warnings = lacking.into_iter().map(warn).collect();
-        let released = texts.table().and_then(|table| table.as_released(texts.text()));
-        let exact_names = released.map_or(exact_names, |table| table.columns().map(exact).collect());
+        let legacy = texts.table().and_then(|table| table.as_legacy(texts.text()));
+        let exact_names = legacy.map_or(exact_names, |table| table.columns().map(exact).collect());
         Ok(Self { text: without_end(&texts.raw).to_vec(), names, exact_names, warnings })
     }
 
-    fn below(mut self, titles: usize) -> Self {
+    fn with_titles(mut self, titles: usize) -> Self {
         self.warnings.extend((titles > 0).then(|| format!("skipped {titles} title rows above the header")));
         self
     }
 
-    /// Whether cells have a time where this header says. No time that a program writes is a title or a name.
+    /// Whether the cells have a valid time in this header's time column. A title or header never does.
     pub(super) fn is_row(&self, cells: &[impl AsRef<[u8]>], mapping: &Mapping, import: &Import) -> bool {
         let value = |(name, cell): (&String, &[u8])| {
             let text = str::from_utf8(super::without_padding(cell)).ok()?;

@@ -1,7 +1,7 @@
 //! The records of one row: those to write, and those that an earlier import may have made of it.
 //!
-//! A row is recognised by its record. That depends on the mapping's sources, on the [`Spelling`] and on the rules version,
-//! so the row is also read with each earlier combination of them.
+//! A row is recognised by its record. That depends on the mapping's sources, on the [`Spelling`] and on the
+//! rules version, so the row is also read with each earlier combination of them.
 
 use muniment_core::v1::Record;
 use muniment_core::{RulesVersion, record};
@@ -13,14 +13,14 @@ use crate::fields::Fields;
 use crate::mapping::{Fault, Format, Mapping, Notes};
 use crate::spelling::Spelling;
 
-/// A record of a row, and how it came about.
+/// A row's record, with details of how it was made.
 pub(super) struct Reading {
     pub(super) record: Record,
     pub(super) refused_id: Option<Vec<u8>>,
     pub(super) formers: Vec<Former>,
     /// Values that were replaced because the ledger refuses them.
     pub(super) withheld: u64,
-    /// Whether rules before version 3 take its exchange ID for a resident number.
+    /// Whether rules before version 3 mistake its exchange ID for a resident number.
     pub(super) is_serial: bool,
     pub(super) notes: Notes,
     /// Why it cites no authorisation, if it must.
@@ -28,7 +28,7 @@ pub(super) struct Reading {
 }
 
 impl Reading {
-    /// Whether it is unknown what it should cite. That matters only if the ledger does not have the row.
+    /// Whether the authorisation to cite is unknown. That matters only if the ledger does not have the row.
     const fn is_undecided(&self) -> bool {
         matches!(self.uncited, Some((_, RowFault::ChangedHands { .. })))
     }
@@ -48,13 +48,14 @@ fn may_have_differed(mapping: &Mapping, fields: &Fields, current: &[Reading]) ->
     fields.is_respelled || !mapping.compares_plain_texts || current.iter().any(differs)
 }
 
-/// Whether a mapping makes one record of a row, the same under all rules and spellings, and replaces no value.
+/// Whether a mapping makes one record of a row, the same under all rules and spellings, and replaces no
+/// value.
 fn reads_alike(mapping: &Mapping, fields: &Fields, current: &[Reading]) -> bool {
     matches!(current, [Reading { withheld: 0, .. }]) && !may_have_differed(mapping, fields, current)
 }
 
 impl Rows {
-    /// A record of the row read last.
+    /// Builds the `Row` for one record of the current row.
     pub(super) fn row(&self, reading: Reading, number: u64, is_unfinished: bool) -> Row {
         let (Reading { record, refused_id, formers, uncited, .. }, at) = (reading, self.texts.at);
         let unwritable =
@@ -62,7 +63,8 @@ impl Rows {
         Row { number, at, is_unfinished, record, refused_id, formers, unwritable }
     }
 
-    /// The records of the row read last, which has these values: one, or one for each item if the mapping has `each`.
+    /// Returns the records of the current row, which has these values: one, or one for each item if the
+    /// mapping has `each`.
     pub(super) fn readings(&self, fields: &Fields, is_garbled: bool) -> Result<Vec<Reading>, Fault> {
         let mut readings = self.items(&self.mapping, fields, self.import.rules, is_garbled)?;
         let mut is_plain = reads_alike(&self.mapping, fields, &readings);
@@ -70,7 +72,8 @@ impl Rows {
         let earlier = is_needed.then(|| self.earlier(&self.mapping, fields, &readings, is_garbled));
         for earlier in earlier.unwrap_or_default() {
             for (reading, mut earlier) in readings.iter_mut().zip(earlier) {
-                // An authorisation that a release imported covers its names only in that release's spelling.
+                // An authorisation that an earlier release imported covers its names only in that release's
+                // spelling.
                 let may_be_covered =
                     earlier.notes.is_covered || earlier.is_undecided() && !reading.is_undecided();
                 if may_be_covered && !reading.notes.is_covered {
@@ -96,8 +99,8 @@ impl Rows {
         decided.find_map(|reading| reading.uncited.take()).map_or(Ok(readings), Err)
     }
 
-    /// What a mapping made of the row under earlier rules and spellings, newest first. None if they cannot differ from
-    /// `current`, as for most rows.
+    /// What a mapping made of the row under earlier rules and spellings, newest first. None if they cannot
+    /// differ from `current`, as for most rows.
     fn earlier(
         &self,
         mapping: &Mapping,
@@ -129,7 +132,7 @@ impl Rows {
         is_garbled: bool,
     ) -> Result<Vec<Reading>, Fault> {
         match &mapping.each {
-            _ if !mapping.is_meant(fields) => Ok(Vec::new()),
+            _ if !mapping.selects(fields) => Ok(Vec::new()),
             None => Ok(vec![self.reading(mapping, fields, rules, is_garbled)?]),
             Some(list) => {
                 let items = fields.each(list).map_err(|fault| (Some(list.clone()), fault))?;
@@ -150,7 +153,7 @@ impl Rows {
             let (mut record, mut notes) = mapping.record(fields, &self.import, &mut refused, is_garbled)?;
             record.ledger_id = self.import.ledger_id.0.to_vec();
             record.submitter = self.import.submitter.0;
-            event::name_if_nameless(&mut record);
+            event::mark_missing_id(&mut record);
             let checked = record::check(&record, None).and_then(|()| {
                 record::check_rules(&record, RulesVersion::MEMBERSHIP).or_else(|_| {
                     is_serial = true;
@@ -159,7 +162,7 @@ impl Rows {
             });
             let Err(error) = checked else {
                 let id = mapping.refused_id(&refused, (fields, &self.import), self.raw());
-                let refused_id = id.or_else(|| event::imitated(&mut record).map(String::into_bytes));
+                let refused_id = id.or_else(|| event::imitated_id(&mut record).map(String::into_bytes));
                 let uncited = mapping.cite(fields, &self.import, &mut record, &mut notes).err();
                 let withheld = mapping.withheld(&refused);
                 return Ok(Reading {

@@ -1,4 +1,4 @@
-//! Logs of which a part was lost or forged: it costs no other row, and no text that somebody sent becomes a row.
+//! Damaged and forged logs: no other row is lost, and no text from a caller becomes a row.
 
 use muniment_core::v1::record::Body;
 use muniment_intake::{IntakeError, Mapping, Row, RowFault, Rows};
@@ -9,7 +9,7 @@ const CLOUDEVENTS: &str = include_str!("../../../../mappings/cloudevents.toml");
 const KUBERNETES: &str = include_str!("../../../../mappings/kubernetes-audit.toml");
 const FHIR: &str = include_str!("../../../../mappings/fhir-audit-event.toml");
 
-/// Who accessed, by each row that became a record, and the faults of the others.
+/// Returns the consumer of each row that became a record, and the faults of the other rows.
 fn consumers(log: &str, mapping: &str) -> (Vec<String>, Vec<RowFault>) {
     let folder = tempfile::tempdir().unwrap();
     let rows = read(&file(&folder, "log", log.as_bytes()), mapping);
@@ -42,11 +42,11 @@ fn docker(text: &str) -> String {
     format!("{{\"log\":\"{text}\\n\",\"stream\":\"stdout\",\"time\":\"2026-12-16T01:30:00.1Z\"}}\n")
 }
 
-/// All rows behind the line were objects without the field that `only` names: passed over, and nobody was told.
+/// If the later rows were not unwrapped, they would lack the field that `only` tests and be silently skipped.
 #[test]
-fn a_damaged_line_of_docker_s_that_is_an_object_is_told_and_hides_no_other_one() {
+fn a_damaged_docker_line_that_is_valid_json_is_reported_and_hides_no_row() {
     let rows: Vec<String> = (1..=4).map(|number| docker(&request(number, number))).collect();
-    // Of the second and the third line a part is missing that begins in one text and ends in another.
+    // Remove a span from a string in the second line to a string in the third.
     let (begin, end) = (rows[1].find("stdout").unwrap() + 3, rows[2].find("one-id").unwrap());
     let damaged = [&rows[1][..begin], "\"}\n", &rows[2][end..]].concat();
     for log in [
@@ -56,12 +56,12 @@ fn a_damaged_line_of_docker_s_that_is_an_object_is_told_and_hides_no_other_one()
         let (consumers, faults) = consumers(&log, KUBERNETES);
         assert_eq!(consumers, ["k8s:u1", "k8s:u4"], "{log}");
         assert_eq!(faults.len(), 2, "{faults:?}");
-        assert_eq!(faults[0], RowFault::UnlikeOthers);
+        assert_eq!(faults[0], RowFault::NotContainerLine);
     }
 }
 
 #[test]
-fn a_damaged_first_line_of_docker_s_costs_no_other_event() {
+fn a_damaged_first_docker_line_loses_no_other_event() {
     let rows: String = (2..=5).map(|number| docker(&cloud_event(number, ""))).collect();
     for first in ["\n".to_owned(), docker(&cloud_event(1, ""))[40..].to_owned()] {
         let (consumers, faults) = consumers(&format!("{first}{rows}"), CLOUDEVENTS);
@@ -70,9 +70,9 @@ fn a_damaged_first_line_of_docker_s_costs_no_other_event() {
     }
 }
 
-/// The next row, whole and on a line of its own, was taken for the rest of the one whose last part was damaged.
+/// The next row, complete and on its own line, must not be read as the rest of the damaged one.
 #[test]
-fn a_damaged_last_part_of_a_row_costs_no_other_row() {
+fn a_damaged_last_part_of_a_row_loses_no_other_row() {
     let long = docker(&cloud_event(1, &format!(r#","note":"{}""#, "x".repeat(17_000))));
     let text = long.find("xxxx").unwrap() + 16_384;
     let first = format!("{}\",\"stream\":\"stdout\",\"time\":\"2026-12-16T01:30:00.1Z\"}}\n", &long[..text]);
@@ -80,13 +80,13 @@ fn a_damaged_last_part_of_a_row_costs_no_other_row() {
     let log = [&first, &second[5..], &docker(&cloud_event(2, "")), &docker(&cloud_event(3, ""))].concat();
     let (found, faults) = consumers(&log, CLOUDEVENTS);
     assert_eq!((found, faults.len()), (vec!["org:2".to_owned(), "org:3".to_owned()], 2));
-    // Its beginning was dropped without a word.
-    assert!(faults.contains(&RowFault::Cut), "{faults:?}");
+    // The row's first part is reported too.
+    assert!(faults.contains(&RowFault::IncompleteLine), "{faults:?}");
 }
 
-/// Whoever might put a list into an event's data wrote accesses, under any name.
+/// Otherwise a caller who can put a list into an event's data could forge accesses under any name.
 #[test]
-fn an_event_within_an_event_whose_beginning_is_lost_is_none() {
+fn events_nested_in_an_event_without_its_start_are_not_imported() {
     let forged = format!(r#","items":[{},{}]"#, cloud_event(8, ""), cloud_event(9, ""));
     let event = cloud_event(1, &forged);
     for cut in 1..event.len() {
@@ -95,9 +95,9 @@ fn an_event_within_an_event_whose_beginning_is_lost_is_none() {
     }
 }
 
-/// Half an address and a whole one behind it were an address that nobody has.
+/// Together they would form an address that does not exist.
 #[test]
-fn half_an_address_and_the_next_line_are_no_address() {
+fn a_partial_address_joined_to_the_next_line_is_rejected() {
     let rest = r#" - - [20/Dec/2026:10:00:01 +0000] "GET /a HTTP/1.1" 200 5 "-" "x""#;
     for (address, is_one) in [
         ("2001:db2001:db8::3", false),
@@ -111,55 +111,55 @@ fn half_an_address_and_the_next_line_are_no_address() {
     }
 }
 
-/// What was left of a row behind zeros was a row: by 2.168.10.3, an address that was never there.
+/// The rest of a row after NUL bytes could give an access from 2.168.10.3, which never made one.
 #[test]
-fn what_follows_zeros_within_a_log_may_lack_its_beginning() {
+fn a_row_after_nul_bytes_within_a_log_is_reported() {
     let rest = r#" - - [20/Dec/2026:10:00:01 +0000] "GET /a HTTP/1.1" 200 5 "-" "x""#;
     let log = format!("10.0.0.1{rest}\n\0\0\0.168.10.3{rest}\n\0\0\x002.168.10.3{rest}\n10.0.0.4{rest}\n");
     let (found, faults) = consumers(&log, NGINX);
     assert_eq!(found, ["ip:10.0.0.1", "ip:10.0.0.4"]);
-    assert_eq!(faults[1], RowFault::BehindZeros, "{faults:?}");
-    // Zeros on a line of their own, and those that begin a log which was emptied, leave the next row whole.
+    assert_eq!(faults[1], RowFault::AfterNulBytes, "{faults:?}");
+    // NUL bytes on their own line, or at the start of a truncated log, leave the next row intact.
     let log = format!("\0\0\x0010.0.0.1{rest}\n\0\0\0\n10.0.0.2{rest}\n");
     assert_eq!(consumers(&log, NGINX), (vec!["ip:10.0.0.1".to_owned(), "ip:10.0.0.2".to_owned()], vec![]));
-    let table = "id,day,ok\na1,0,yes\n\0\0\x003,0,yes\na4,0,yes\n";
-    assert_eq!(consumers(table, CSV).1, [RowFault::BehindZeros]);
+    let csv = "id,day,ok\na1,0,yes\n\0\0\x003,0,yes\na4,0,yes\n";
+    assert_eq!(consumers(csv, CSV).1, [RowFault::AfterNulBytes]);
 }
 
-/// The access behind it was lost, and its caller stood in the one before.
+/// Otherwise the second access would be lost, and its caller attributed to the first.
 #[test]
-fn a_row_that_follows_half_a_quoted_cell_on_its_line_is_named() {
-    let table = "id,day,note,ok\n1,0,\"a\",yes\n2,0,\"call from th3,0,\"c\",yes\n4,0,\"d\",yes\n";
-    for said in [CSV, &CSV.replace("row_bytes_max", "quotes = \"doubled\"\nrow_bytes_max")] {
-        let (found, faults) = consumers(table, said);
-        assert_eq!((found.len(), faults), (2, vec![RowFault::TextBehindQuote]));
+fn a_row_after_a_partial_quoted_cell_on_its_line_is_reported() {
+    let csv = "id,day,note,ok\n1,0,\"a\",yes\n2,0,\"call from th3,0,\"c\",yes\n4,0,\"d\",yes\n";
+    for mapping in [CSV, &CSV.replace("row_bytes_max", "quotes = \"doubled\"\nrow_bytes_max")] {
+        let (found, faults) = consumers(csv, mapping);
+        assert_eq!((found.len(), faults), (2, vec![RowFault::TextAfterQuote]));
     }
-    // Some programs fill cells up.
+    // Some programs pad cells.
     assert_eq!(consumers("id,day,note,ok\n1,0,\"a\"  ,yes\n2,0,\"b\"\0,yes\n", CSV).1, []);
 }
 
-/// Who may write a cell wrote rows, by a sign that no editor shows.
+/// Otherwise the author of a cell could forge rows with a character that editors do not show.
 #[test]
-fn a_carriage_return_in_a_cell_ends_no_row_where_others_end_with_their_line() {
+fn a_carriage_return_ends_no_row_if_other_rows_end_with_a_line_feed() {
     let forged = "id,day,ok,note\na,0,yes,hi\rb,0,yes,x\nc,0,yes,\n";
     let (found, faults) = consumers(forged, CSV);
     assert_eq!((found.len(), faults), (1, vec![RowFault::RowInCell]));
     for end in ["\r", "\n", "\r\n"] {
-        let table = "id,day,ok,note\na,0,yes,\nb,0,no,\"x\"\n".replace('\n', end);
-        assert_eq!(consumers(&table, CSV).0.len(), 2, "{end:?}");
+        let csv = "id,day,ok,note\na,0,yes,\nb,0,no,\"x\"\n".replace('\n', end);
+        assert_eq!(consumers(&csv, CSV).0.len(), 2, "{end:?}");
     }
 }
 
-/// The whole table passed for its header, with exit code 0.
+/// The whole file must not be read as its header.
 #[test]
-fn a_header_s_cell_may_have_a_line_end_that_is_not_the_table_s() {
-    let table = "id,day,ok,\"two\nlines\"\ra,0,yes,\rb,0,yes,";
-    assert_eq!(consumers(table, CSV).0.len(), 2);
+fn a_header_cell_may_contain_another_line_ending_than_the_file_uses() {
+    let csv = "id,day,ok,\"two\nlines\"\ra,0,yes,\rb,0,yes,";
+    assert_eq!(consumers(csv, CSV).0.len(), 2);
 }
 
-/// A client names its requests itself, and hid one behind another.
+/// A client chooses its own request IDs, and could otherwise hide one request behind another.
 #[test]
-fn requests_of_a_kubernetes_client_that_share_an_id_are_two() {
+fn kubernetes_requests_that_share_an_id_are_separate_exchanges() {
     let folder = tempfile::tempdir().unwrap();
     let log = format!("{}\n{}\n", request(1, 123_100), request(1, 123_600));
     let exchanges: Vec<String> = read(&file(&folder, "log", log.as_bytes()), KUBERNETES)
@@ -172,22 +172,22 @@ fn requests_of_a_kubernetes_client_that_share_an_id_are_two() {
     assert_ne!(exchanges[0], exchanges[1]);
 }
 
-/// An API server logs these at one stage only, at which it logs other requests for the first time.
+/// The API server logs such requests only at the stage at which it first logs other requests.
 #[test]
-fn a_request_of_somebody_whom_kubernetes_does_not_know_is_an_access() {
+fn an_unauthenticated_kubernetes_request_is_an_access() {
     let refused = r#"{"kind":"Event","auditID":"two","stage":"ResponseStarted","verb":"list","user":{},"sourceIPs":["10.6.6.6"],"responseStatus":{"status":"Failure","code":401},"requestReceivedTimestamp":"2026-12-02T09:00:01.000001Z"}"#;
     let started = request(1, 1).replace("ResponseComplete", "ResponseStarted");
     let list = format!(r#"{{"kind":"EventList","items":[{}]}}"#, request(2, 2));
     let log = [&started, &request(1, 1), refused, &list].map(|line| format!("{line}\n")).concat();
     let (consumers, faults) = consumers(&log, KUBERNETES);
-    // What is logged when it begins and when it ends has one id, and is written once.
+    // A request that is logged at its start and at its end has one ID, and is written once.
     assert_eq!(consumers, ["k8s:u1", "k8s:u1", "k8s:unauthenticated/10.6.6.6", "k8s:u2"]);
     assert_eq!(faults, []);
 }
 
-/// Whoever sent a long event wrote as many others as stood in it.
+/// The events nested in a long event must not be imported.
 #[test]
-fn an_event_that_is_too_long_is_told_whatever_stands_in_it_and_however_it_is_laid_out() {
+fn an_overlong_event_is_reported_whatever_its_content_and_layout() {
     let within = vec![cloud_event(0, ""); 9_000].join(",");
     let long = cloud_event(2, &format!(r#","items":[{within}]"#));
     let events = [&cloud_event(1, ""), &long, &cloud_event(3, "")].map(|event| {
@@ -205,23 +205,26 @@ fn an_event_that_is_too_long_is_told_whatever_stands_in_it_and_however_it_is_lai
     }
 }
 
-/// Names and data sets were exchanged in all rows behind it.
+/// Otherwise names and data sets would be swapped in all later rows.
 #[test]
-fn another_header_in_a_table_ends_the_import_where_its_columns_stand_elsewhere() {
+fn a_second_csv_header_with_other_columns_ends_the_import() {
     let folder = tempfile::tempdir().unwrap();
     let read = |second: &str| {
-        let table = format!("id,day,ok\na,0,yes\n{second}\nb,0,yes\n");
-        read(&file(&folder, "table.csv", table.as_bytes()), CSV)
+        let csv = format!("id,day,ok\na,0,yes\n{second}\nb,0,yes\n");
+        read(&file(&folder, "table.csv", csv.as_bytes()), CSV)
     };
     assert_eq!(read("\"id\",\"day\",\"ok\"").into_iter().filter(Result::is_ok).count(), 2);
     for second in ["day,id,ok", "id,more,day,ok", "Day,Number,OK", "c,0,yesid,ok,day"] {
         let rows = read(second);
-        let told = rows.last().unwrap().as_ref().unwrap_err().to_string();
-        assert!(rows.len() == 2 && told.contains("line 3: a second header has different columns"), "{told}");
+        let message = rows.last().unwrap().as_ref().unwrap_err().to_string();
+        assert!(
+            rows.len() == 2 && message.contains("line 3: a second header has different columns"),
+            "{message}"
+        );
     }
 }
 
-/// The ledger takes no telephone number, and whoever put one into a request stayed out of it.
+/// The ledger refuses telephone numbers, so a caller could evade it by putting one in a request.
 #[test]
 fn a_request_can_not_keep_itself_out_of_the_ledger() {
     let number = "13800138000";
@@ -235,7 +238,7 @@ fn a_request_can_not_keep_itself_out_of_the_ledger() {
         let request = request(1, 1).replace("one-id", id);
         assert_eq!(consumers(&request, KUBERNETES), (vec!["k8s:u1".to_owned()], vec![]), "{request}");
     }
-    // Nobody else is named instead.
+    // The access is not attributed to anyone else.
     let user = request(1, 1).replace("u1", number);
     assert_eq!(consumers(&user, KUBERNETES), (vec!["k8s:name-withheld".to_owned()], vec![]));
     let event = format!(
@@ -244,49 +247,51 @@ fn a_request_can_not_keep_itself_out_of_the_ledger() {
     assert_eq!(consumers(&event, FHIR), (vec!["fhir:name-withheld".to_owned()], vec![]));
 }
 
-/// PHP, Spark and others write a backslash before quotes that are text: the cell seemed to end there, and whoever wrote it the next row.
+/// PHP, Spark and others escape quotes with a backslash. If the cell ended there, its author could forge the
+/// next row.
 #[test]
-fn a_cell_with_quotes_behind_backslashes_ends_no_row() {
+fn a_backslash_escaped_quote_does_not_end_a_cell() {
     let row = |id: &str, note: &str| format!("{id},0,yes,{note}\n");
-    let table = |notes: &[&str]| {
+    let csv = |notes: &[&str]| {
         let rows = notes.iter().enumerate().map(|(id, note)| row(&id.to_string(), note)).collect::<String>();
         let (consumers, faults) = consumers(&format!("id,day,ok,note\n{rows}"), CSV);
         (consumers.len(), faults)
     };
     let forged = "\"\\\"\n9100,0,yes,\\\"\"";
-    assert_eq!(table(&["a", forged, "b"]), (2, vec![RowFault::RowInCell]));
+    assert_eq!(csv(&["a", forged, "b"]), (2, vec![RowFault::RowInCell]));
     for notes in [
         ["\"say \\\"hi, there\\\"\"", "\"two\n\\\"lines\\\"\"", "b"],
-        // By doubled quotes the second row would go on in the third.
+        // Read with doubled quotes, the second row would continue into the third.
         ["a", "\"monitor, 27\\\"\"", "\"say \\\"hi\\\"\""],
-        // Cells that end with a backslash, as names of directories do.
+        // Cells that end with a backslash, as directory names do.
         ["\"C:\\\"", "\"D:\\\"", "\"E:\\\""],
     ] {
-        assert_eq!(table(&notes), (3, vec![]), "{notes:?}");
+        assert_eq!(csv(&notes), (3, vec![]), "{notes:?}");
     }
-    // The file may end within what somebody wrote.
+    // The file may end within a caller's text.
     let folder = tempfile::tempdir().unwrap();
     let mapping = Mapping::parse("table.toml", CSV).unwrap();
     for note in ["\"\\\"\"", "\"\\\""] {
-        let table = format!("id,day,ok,note\n{}9100,0,yes,\n", row("1", note));
-        let opened = Rows::open(&file(&folder, "t.csv", table.as_bytes()), &mapping, import());
-        let told = opened.err().expect("nothing tells how it was written").to_string();
-        assert!(told.contains("set `quotes = "), "{told}");
+        let csv = format!("id,day,ok,note\n{}9100,0,yes,\n", row("1", note));
+        let opened = Rows::open(&file(&folder, "t.csv", csv.as_bytes()), &mapping, import());
+        let message = opened.err().expect("nothing tells how it was written").to_string();
+        assert!(message.contains("set `quotes = "), "{message}");
     }
 }
 
-/// A quote that was open for longer than a row may be passed for one that nobody closed, and the text behind it for rows.
+/// A quote that stays open beyond the row size limit must not count as unclosed, or the cell's lines would
+/// become rows.
 #[test]
 fn a_cell_that_is_far_too_long_becomes_no_rows() {
     let long = "9100,0,yes,\n".repeat(50_000);
-    let table = format!("id,day,ok,note\n1,0,yes,\"x\n{long}\"\n2,0,yes,\n");
-    let (consumers, faults) = consumers(&table, CSV);
+    let csv = format!("id,day,ok,note\n1,0,yes,\"x\n{long}\"\n2,0,yes,\n");
+    let (consumers, faults) = consumers(&csv, CSV);
     assert_eq!((consumers.len(), faults), (1, vec![RowFault::TooLarge { bytes_max: 64 }]));
 }
 
-/// The end of an old row and the beginning of a new one were an access.
+/// Parts of an old row and a new row must not combine into one access.
 #[test]
-fn a_log_that_is_emptied_while_it_is_read_is_told() {
+fn a_log_that_is_rewritten_while_it_is_read_is_reported() {
     let folder = tempfile::tempdir().unwrap();
     let log = |path: &str| {
         format!("10.0.0.1 - - [20/Dec/2026:10:00:01 +0000] \"GET /{path}/x HTTP/1.1\" 200 5\n").repeat(3_000)
@@ -296,13 +301,13 @@ fn a_log_that_is_emptied_while_it_is_read_is_told() {
     let mut rows = Rows::open(&path, &mapping, import()).unwrap();
     rows.next().unwrap().unwrap();
     std::fs::write(&path, log("wages")).unwrap();
-    let told = rows.find_map(Result::err).expect("it is told").to_string();
-    assert!(told.contains("was truncated or rewritten while it was read"), "{told}");
+    let message = rows.find_map(Result::err).expect("it is told").to_string();
+    assert!(message.contains("was truncated or rewritten while it was read"), "{message}");
 }
 
-/// Whatever people write into a column that nobody maps, and however their program writes quotes.
+/// For random text in an unmapped column, with either way of escaping quotes.
 #[test]
-fn no_text_in_a_table_hides_a_row_or_becomes_one() {
+fn no_text_in_a_csv_cell_hides_a_row_or_becomes_one() {
     const PARTS: [&str; 8] = ["\"", "\\", ",", "\n", "27", "\"\"", "\n9100,0,yes,", " x"];
     let write = |text: &str, quotes: &str| {
         let is_plain = !text.contains([',', '\n', '"']);
@@ -317,14 +322,14 @@ fn no_text_in_a_table_hides_a_row_or_becomes_one() {
     let folder = tempfile::tempdir().unwrap();
     for quotes in ["\"\"", "\\\""] {
         for _ in 0..2_000 {
-            let mut table = "id,day,ok,note\n".to_owned();
+            let mut csv = "id,day,ok,note\n".to_owned();
             for id in 1..=4 {
                 let note: String = (0..next(5)).map(|_| PARTS[usize::try_from(next(8)).unwrap()]).collect();
-                table += &format!("{id},0,yes,{}\n", write(&note, quotes));
+                csv += &format!("{id},0,yes,{}\n", write(&note, quotes));
             }
             let mapping = Mapping::parse("table.toml", CSV).unwrap();
-            // One of which nothing tells how it was written is refused.
-            let path = file(&folder, "table.csv", table.as_bytes());
+            // A file with ambiguous quoting is refused.
+            let path = file(&folder, "table.csv", csv.as_bytes());
             let Ok(rows) = Rows::open(&path, &mapping, import()) else { continue };
             let rows: Vec<_> = rows.collect();
             let has_fault = rows.iter().any(Result::is_err);
@@ -333,8 +338,8 @@ fn no_text_in_a_table_hides_a_row_or_becomes_one() {
                 other => panic!("{other:?}"),
             };
             let found: Vec<String> = rows.into_iter().flatten().map(exchange).collect();
-            assert!(found.iter().all(|id| id.len() == 1), "{found:?} of {table}");
-            assert!(found.len() == 4 || has_fault, "{found:?} of {table}");
+            assert!(found.iter().all(|id| id.len() == 1), "{found:?} of {csv}");
+            assert!(found.len() == 4 || has_fault, "{found:?} of {csv}");
         }
     }
 }

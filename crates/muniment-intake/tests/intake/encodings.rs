@@ -1,4 +1,4 @@
-//! What files are written in: rows become what somebody wrote, or are named.
+//! File encodings: each row is decoded correctly or reported.
 
 use muniment_core::v1::record::Body;
 use muniment_intake::{IntakeError, Mapping, RowFault, Rows};
@@ -22,7 +22,7 @@ fn a_file_is_read_in_its_encoding_by_name_or_mark() {
         (&utf16, named("utf-16le")),
         (&marked, mapping.clone()),
         (&marked, named("gbk")),
-        // As `--rejects` keeps rows, whatever they came from.
+        // `--rejects` saves rows like this, whatever their original encoding.
         (&in_utf8, named("gbk")),
         (&in_utf8, named("utf-16le")),
     ] {
@@ -40,12 +40,14 @@ fn a_file_is_read_in_its_encoding_by_name_or_mark() {
     }
 }
 
-/// Rows with this sign in their id, as a file of each format has them, and the mapping that reads them.
-fn formats(sign: &str) -> [(String, String); 5] {
+/// Returns, for each format, a mapping and a file whose rows have this character in their ID.
+fn formats(character: &str) -> [(String, String); 5] {
     let numbers = 1..4;
-    let objects: String =
-        numbers.clone().map(|n| format!("{{\"id\":\"{sign}-{n}\",\"day\":0,\"ok\":\"yes\"}}\n")).collect();
-    let lines: String = numbers.map(|n| format!("{sign}-{n},0,yes\n")).collect();
+    let objects: String = numbers
+        .clone()
+        .map(|n| format!("{{\"id\":\"{character}-{n}\",\"day\":0,\"ok\":\"yes\"}}\n"))
+        .collect();
+    let lines: String = numbers.map(|n| format!("{character}-{n},0,yes\n")).collect();
     let format = |format: &str| CSV.replace("format = \"csv\"", format);
     let text = "format = \"text\"\nrow = '(?<id>[^,]+),(?<day>[^,]+),(?<ok>[^,]+)'";
     let container = objects.lines().map(|line| {
@@ -62,43 +64,44 @@ fn formats(sign: &str) -> [(String, String); 5] {
     ]
 }
 
-/// They came as they had been misread, so that nobody could read them rightly any more.
+/// Rejected rows must keep their original bytes, or they could never be decoded correctly.
 #[test]
 fn a_row_that_was_read_in_the_wrong_encoding_can_be_read_again_in_the_right_one() {
     let folder = tempfile::tempdir().unwrap();
-    // In GBK the second bytes of these signs are a backslash, braces and a bar.
-    let sign = encoding_rs::GBK.decode(b"\x81\x5c\x81\x7b\x81\x7d\x81\x7c").0;
-    for (mapping, text) in formats(&sign) {
-        let said = |encoding: &str| format!("encoding = \"{encoding}\"\n{mapping}");
+    // In GBK, the second bytes of these characters are a backslash, braces and a bar.
+    let character = encoding_rs::GBK.decode(b"\x81\x5c\x81\x7b\x81\x7d\x81\x7c").0;
+    for (mapping, text) in formats(&character) {
+        let with_encoding = |encoding: &str| format!("encoding = \"{encoding}\"\n{mapping}");
         let expected: Vec<_> =
             read(&file(&folder, "log", text.as_bytes()), &mapping).into_iter().map(Result::unwrap).collect();
         assert_eq!(expected.len(), 3);
         let in_gbk = encoding_rs::GBK.encode(&text).0.into_owned();
-        for (log, lie, truth) in [
+        for (log, wrong, right) in [
             (text.as_bytes(), "gb18030", "utf-8"),
             (text.as_bytes(), "shift_jis", "utf-8"),
             (text.as_bytes(), "utf-16le", "utf-8"),
             (&in_gbk, "utf-8", "gbk"),
             (&in_gbk, "windows-1252", "gbk"),
         ] {
-            let lying = Mapping::parse("lie", &said(lie)).unwrap();
-            let mut rows = Rows::open(&file(&folder, "log", log), &lying, import()).unwrap();
+            let wrong_mapping = Mapping::parse("lie", &with_encoding(wrong)).unwrap();
+            let mut rows = Rows::open(&file(&folder, "log", log), &wrong_mapping, import()).unwrap();
             let mut kept = format!("{}\n", muniment_intake::KEPT_AS_IS).into_bytes();
             kept.extend([rows.header(), if rows.header().is_empty() { b"" } else { b"\n" }].concat());
             while rows.next().is_some() {
                 kept.extend([rows.raw(), b"\n"].concat());
             }
-            let again = read(&file(&folder, "again", &kept), &said(truth)).into_iter().map(Result::unwrap);
+            let again =
+                read(&file(&folder, "again", &kept), &with_encoding(right)).into_iter().map(Result::unwrap);
             let again: Vec<_> = again.map(|row| row.record).collect();
             let expected: Vec<_> = expected.iter().map(|row| row.record.clone()).collect();
-            assert_eq!(again, expected, "{lie}: {mapping}");
+            assert_eq!(again, expected, "{wrong}: {mapping}");
         }
     }
 }
 
-/// Without its mark the text was read as bytes with zeros between them.
+/// The files have no byte order mark.
 #[test]
-fn utf_16_is_seen_by_its_zeros() {
+fn utf_16_is_detected_by_its_nul_bytes() {
     let folder = tempfile::tempdir().unwrap();
     for (mapping, text) in formats("\u{7532}") {
         let expected: Vec<_> =
@@ -106,17 +109,17 @@ fn utf_16_is_seen_by_its_zeros() {
         let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
         for content in [&little, &big, &gzip(&little)] {
-            for said in ["", "encoding = \"gbk\"\n", "encoding = \"utf-16le\"\n"] {
-                let rows = read(&file(&folder, "log", content), &format!("{said}{mapping}"));
+            for setting in ["", "encoding = \"gbk\"\n", "encoding = \"utf-16le\"\n"] {
+                let rows = read(&file(&folder, "log", content), &format!("{setting}{mapping}"));
                 let rows: Vec<_> = rows.into_iter().map(Result::unwrap).collect();
-                assert_eq!(rows, expected, "{said}{mapping}");
+                assert_eq!(rows, expected, "{setting}{mapping}");
             }
         }
     }
-    // What a crash leaves in a log is no UTF-16.
+    // The NUL bytes that a crash leaves in a log are not UTF-16.
     let good = xroad_line("Client", "RestTest", "");
     let objects = XROAD.replace("json-lines", "json");
-    // A program that was started anew goes on behind the zeros, on their line.
+    // A restarted program continues after the NUL bytes, on the same line.
     for (mapping, end) in [(XROAD, "\n"), (XROAD, ""), (&objects, "\n"), (&objects, "")] {
         for zeros in [1, 2, 4_001] {
             let log = format!("{good}\n{}{end}{good}\n", "\0".repeat(zeros));
@@ -130,7 +133,7 @@ fn utf_16_is_seen_by_its_zeros() {
 
 /// Rows in one encoding would be read in the other.
 #[test]
-fn kept_rows_in_two_encodings_are_not_read_as_one_file() {
+fn rejects_in_two_encodings_are_not_read_as_one_file() {
     let folder = tempfile::tempdir().unwrap();
     let good = xroad_line("Client", "RestTest", "");
     let file_of = |first: &str| format!("{first}\n{good}\n");
@@ -138,8 +141,11 @@ fn kept_rows_in_two_encodings_are_not_read_as_one_file() {
     for (one, other) in [(&utf8, &as_is), (&as_is, &utf8)] {
         let rows = read(&file(&folder, "all", [one.as_str(), one, other].concat().as_bytes()), XROAD);
         assert_eq!(rows.len(), 3);
-        let said = rows[2].as_ref().unwrap_err().to_string();
-        assert!(said.contains("all: line 5: the encoding or container log format changes here"), "{said}");
+        let message = rows[2].as_ref().unwrap_err().to_string();
+        assert!(
+            message.contains("all: line 5: the encoding or container log format changes here"),
+            "{message}"
+        );
     }
 }
 
@@ -162,11 +168,11 @@ fn in_gbk(text: &str) -> Vec<u8> {
     encoding_rs::GBK.encode(text).0.into_owned()
 }
 
-/// Beyond a file's first 64 KiB other names came out, for ever, and nothing was said of it.
+/// Garbled names would be permanent, so detection must reach beyond a file's first 64 KiB.
 #[test]
-fn utf_8_that_the_mapping_calls_something_else_is_no_record_wherever_it_stands() {
+fn utf_8_declared_as_another_encoding_is_rejected_anywhere_in_the_file() {
     let folder = tempfile::tempdir().unwrap();
-    // An even number of signs can be read in GBK, too.
+    // An even number of characters is also valid GBK.
     for ((mapping, plain), (_, log)) in formats("plain").into_iter().zip(formats("\u{7532}\u{4e59}")) {
         let log = plain.repeat(1_000) + log.strip_prefix("id,day,ok\n").unwrap_or(&log);
         let log = log.replace("yes\nid,day,ok\n", "yes\n");
@@ -176,18 +182,18 @@ fn utf_8_that_the_mapping_calls_something_else_is_no_record_wherever_it_stands()
             assert_eq!(rows.len(), 3_003);
             assert!(rows[..3_000].iter().all(Result::is_ok));
             for row in &rows[3_000..] {
-                let said = row.as_ref().unwrap_err().to_string();
-                assert!(said.contains("looks like UTF-8"), "{encoding}: {said}");
-                assert!(said.contains("remove `encoding`"), "{encoding}: {said}");
+                let message = row.as_ref().unwrap_err().to_string();
+                assert!(message.contains("looks like UTF-8"), "{encoding}: {message}");
+                assert!(message.contains("remove `encoding`"), "{encoding}: {message}");
             }
         }
     }
 }
 
-/// Three of a hundred names in GBK can be read as UTF-8, too, and became others.
+/// Three in a hundred GBK names are also valid UTF-8, with other characters.
 #[test]
-fn gbk_that_reads_as_utf_8_is_taken_for_what_the_file_is() {
-    // "China", which is no UTF-8, and "system" and "contents", which could be.
+fn gbk_that_is_valid_utf_8_is_judged_by_the_rest_of_the_file() {
+    // "China", which is not valid UTF-8, and "system" and "contents", which are.
     let [china, system, contents] = ["\u{4e2d}\u{56fd}", "\u{7cfb}\u{7edf}", "\u{76ee}\u{5f55}"].map(in_gbk);
     let jose = "Jos\u{e9}".as_bytes().to_vec();
     let damaged = b"Jos\xc3".to_vec();
@@ -203,39 +209,43 @@ fn gbk_that_reads_as_utf_8_is_taken_for_what_the_file_is() {
     // The only word that is not English.
     assert_eq!(records_of(&[system.clone(), b"root".to_vec()], gbk), (2, vec![]));
     assert_eq!(records_of(&[system.clone(), b"root".to_vec()], "").0, 1);
-    // Names in UTF-8 stay such beside a damaged one.
+    // Names in UTF-8 are still accepted beside a damaged one.
     let names = [jose.clone(), damaged, jose.clone(), "\u{4e2d}".into()];
     assert_eq!(records_of(&names, "").0, 3);
     assert_eq!(records_of(&names, gbk).0, 0);
-    // One that can't be UTF-8 says of those that hardly are what they are, however many others there may be.
+    // One invalid name makes the implausible ones count as another encoding, despite the valid names.
     let joined = [jose.clone(), jose.clone(), jose.clone(), china.clone(), system.clone()];
     assert_eq!(records_of(&joined, "").0, 3);
-    // Whoever knows better says so.
+    // `encoding_is_certain` overrides the detection.
     let certain = |encoding: &str| format!("encoding = \"{encoding}\"\nencoding_is_certain = true");
     assert_eq!(records_of(&[jose], &certain("gbk")), (1, vec![]));
     assert_eq!(records_of(&[china, system], &certain("utf-8")).0, 1);
 }
 
-/// Names in Big5 or Shift_JIS can be read in GBK, and became others for ever.
+/// Names in Big5 or Shift_JIS are also valid GBK, and would be permanently garbled.
 #[test]
-fn a_file_in_another_encoding_than_the_mapping_names_is_no_record() {
-    let signs = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
-    let names = signs.iter().flat_map(|first| signs.map(|last| format!("{first}{last}")));
+fn a_file_in_another_encoding_than_declared_is_rejected() {
+    let characters = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
+    let names = characters.iter().flat_map(|first| characters.map(|last| format!("{first}{last}")));
     let names = names.collect::<Vec<_>>();
     for written in [encoding_rs::GBK, encoding_rs::BIG5, encoding_rs::SHIFT_JIS] {
         let log = names.iter().map(|name| written.encode(name).0.into_owned()).collect::<Vec<_>>();
-        for said in [encoding_rs::GBK, encoding_rs::BIG5, encoding_rs::SHIFT_JIS, encoding_rs::GB18030] {
-            let (written, said) = (written.name(), said.name());
-            let (records, faults) = records_of(&log, &format!("encoding = \"{said}\""));
-            let is_right = written == said || (written, said) == ("GBK", "gb18030");
-            assert_eq!(records, if is_right { names.len() } else { 0 }, "{written} as {said}: {faults:?}");
-            let certain = format!("encoding = \"{said}\"\nencoding_is_certain = true");
-            assert!(is_right || records_of(&log, &certain).0 > 0, "{written} as {said}");
+        for declared in [encoding_rs::GBK, encoding_rs::BIG5, encoding_rs::SHIFT_JIS, encoding_rs::GB18030] {
+            let (written, declared) = (written.name(), declared.name());
+            let (records, faults) = records_of(&log, &format!("encoding = \"{declared}\""));
+            let is_right = written == declared || (written, declared) == ("GBK", "gb18030");
+            assert_eq!(
+                records,
+                if is_right { names.len() } else { 0 },
+                "{written} as {declared}: {faults:?}"
+            );
+            let certain = format!("encoding = \"{declared}\"\nencoding_is_certain = true");
+            assert!(is_right || records_of(&log, &certain).0 > 0, "{written} as {declared}");
         }
     }
 }
 
-/// Texts that tell too little, or look odd, were refused though the mapping was right.
+/// Texts that are unusual or give little evidence must not be refused if the mapping is right.
 #[test]
 fn a_file_in_the_encoding_that_the_mapping_names_is_read_whatever_its_texts_are() {
     use encoding_rs::{BIG5, EUC_JP, EUC_KR, GB18030, GBK, SHIFT_JIS, WINDOWS_1251};
@@ -251,7 +261,7 @@ fn a_file_in_the_encoding_that_the_mapping_names_is_read_whatever_its_texts_are(
             .collect::<Vec<_>>()
     };
     let (russian, kana) = (letters(0x430, 32), letters(0xff71, 40));
-    // Names as logs hide them.
+    // Names that the log has masked.
     let hidden = |first: u32| {
         (0..60).map(move |name| format!("{}** {name}", char::from_u32(first + 7 * name).unwrap()))
     };
@@ -272,10 +282,10 @@ fn a_file_in_the_encoding_that_the_mapping_names_is_read_whatever_its_texts_are(
         (&chinese, GBK),
     ] {
         let log = texts.iter().map(|text| encoding.encode(text).0.into_owned()).collect::<Vec<_>>();
-        let said = format!("encoding = \"{}\"", encoding.name());
-        assert_eq!(records_of(&log, &said), (log.len(), vec![]), "{}: {texts:?}", encoding.name());
+        let setting = format!("encoding = \"{}\"", encoding.name());
+        assert_eq!(records_of(&log, &setting), (log.len(), vec![]), "{}: {texts:?}", encoding.name());
     }
-    // Cyrillic letters are no Latin ones.
+    // Cyrillic text is not accepted in a Latin or another Cyrillic encoding.
     let log = russian.iter().map(|text| WINDOWS_1251.encode(text).0.into_owned()).collect::<Vec<_>>();
     for other in ["windows-1252", "koi8-r", "iso-8859-5"] {
         let (records, faults) = records_of(&log, &format!("encoding = \"{other}\""));
@@ -283,9 +293,9 @@ fn a_file_in_the_encoding_that_the_mapping_names_is_read_whatever_its_texts_are(
     }
 }
 
-/// The whole file was read as UTF-16: the first access was lost, and another one had signs that nobody wrote.
+/// Reading the whole file as UTF-16 would lose the first access and garble another.
 #[test]
-fn a_log_that_goes_on_in_utf_16_keeps_its_rows_and_names_the_others() {
+fn a_log_that_switches_to_utf_16_keeps_its_earlier_rows_and_reports_the_rest() {
     let folder = tempfile::tempdir().unwrap();
     let utf16 = "bob,0,yes\r\ncarl,0,yes\r\ndora,0,yes\r\n".encode_utf16().flat_map(u16::to_le_bytes);
     let log = [&b"a-long-name-of-somebody,0,yes\n"[..], &utf16.collect::<Vec<u8>>()].concat();
@@ -295,14 +305,14 @@ fn a_log_that_goes_on_in_utf_16_keeps_its_rows_and_names_the_others() {
     assert!(rows.len() > 3 && rows[0].is_ok() && rows[1..].iter().all(Result::is_err), "{rows:?}");
 }
 
-/// The rows in ASCII became the beginning of the next one's first value, and were lost.
+/// The ASCII rows would otherwise be lost, as the start of the next row's first value.
 #[test]
-fn lines_in_ascii_within_utf_16_are_named() {
+fn ascii_lines_within_utf_16_are_reported() {
     let folder = tempfile::tempdir().unwrap();
     let utf16 = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>();
     let mapping =
         CSV.replace("format = \"csv\"", "format = \"text\"\nrow = '(?<id>[^,]+),(?<day>[^,]+),(?<ok>.*)'");
-    // The row that the others become is longer than these are.
+    // The merged row is longer than the ordinary ones.
     let mapping = mapping.replace("row_bytes_max = 64", "row_bytes_max = 640");
     for ascii in ["carl,0,yes\r\ndora,0,yes\r\n", "carla,0,yes\r\ndora,0,yes\r\n"] {
         let log =
@@ -311,7 +321,7 @@ fn lines_in_ascii_within_utf_16_are_named() {
         assert!(rows[0].is_ok(), "{rows:?}");
         let fault = rows[1].as_ref().unwrap_err().to_string();
         assert!(fault.contains("line 2: contains ASCII lines"), "{fault}");
-        // Also where the ASCII has an odd number of bytes, so that all signs behind it are made of halves.
+        // This is also true if the ASCII has an odd length, which misaligns the characters after it.
         assert_eq!(rows.iter().filter(|row| row.is_ok()).count(), 2);
     }
     let chinese =
@@ -320,7 +330,7 @@ fn lines_in_ascii_within_utf_16_are_named() {
     assert!(rows[0].is_ok(), "{rows:?}");
 }
 
-/// A row was passed over because the word that decides was garbled.
+/// A row must not be skipped because the value that `only` tests is garbled.
 #[test]
 fn bytes_that_the_named_encoding_does_not_have_make_a_row_unreadable() {
     let only = "encoding = \"gbk\"\nonly = { field = \"id\", equals = \"\u{4e2d}\" }";
@@ -328,7 +338,7 @@ fn bytes_that_the_named_encoding_does_not_have_make_a_row_unreadable() {
     let (records, faults) = records_of(&[in_gbk("\u{4e2d}"), garbled], only);
     assert_eq!((records, faults.len()), (1, 1));
     assert!(faults[0].to_string().contains("not valid GBK"), "{faults:?}");
-    // What nobody maps may hold anything.
+    // An unmapped column may hold anything.
     let folder = tempfile::tempdir().unwrap();
     let mapping = format!("encoding = \"gbk\"\n{CSV}");
     first(&folder, b"id,day,ok,remark\na,0,yes,\xff\n", &mapping).unwrap();
@@ -336,9 +346,9 @@ fn bytes_that_the_named_encoding_does_not_have_make_a_row_unreadable() {
 }
 
 #[test]
-fn kept_rows_are_read_as_their_first_line_says() {
+fn the_first_line_of_a_rejects_file_sets_its_encoding() {
     let folder = tempfile::tempdir().unwrap();
-    // Without its mark, which an editor took away.
+    // An editor has removed the byte order mark.
     let kept = format!("{}\nid,day,ok\n\u{7532}\u{4e59},0,yes\n", muniment_intake::KEPT);
     let row = first(&folder, kept.as_bytes(), &format!("encoding = \"gbk\"\n{CSV}")).unwrap();
     let Some(Body::AccessExecuted(access)) = &row.record.body else { panic!("{row:?}") };
@@ -346,7 +356,7 @@ fn kept_rows_are_read_as_their_first_line_says() {
 }
 
 #[test]
-fn a_column_that_nobody_maps_may_hold_anything() {
+fn an_unmapped_column_may_hold_anything() {
     let folder = tempfile::tempdir().unwrap();
     first(&folder, b"id,day,ok,remark\na,0,yes,\xbc\xd7\n", CSV).unwrap();
     let good = xroad_line("Client", "RestTest", r#","remark":"?""#).into_bytes();
@@ -354,24 +364,31 @@ fn a_column_that_nobody_maps_may_hold_anything() {
     first(&folder, &other, XROAD).unwrap();
 }
 
-/// Who cuts a text at so many bytes may cut a sign in two.
+/// A program that truncates a text to a number of bytes may split a character.
 #[test]
-fn half_a_sign_in_a_column_that_nobody_maps_costs_no_row_where_the_encoding_is_certain() {
+fn half_a_character_in_an_unmapped_column_is_ignored_if_the_encoding_is_certain() {
     let folder = tempfile::tempdir().unwrap();
-    let table = b"id,day,ok,note\n\xbc\xd7-1,0,yes,\xb1\xb8\xd7\n";
+    let csv = b"id,day,ok,note\n\xbc\xd7-1,0,yes,\xb1\xb8\xd7\n";
     let named = CSV.replace("[record]", "encoding = \"gbk\"\n[record]");
-    assert_eq!(first(&folder, table, &named).unwrap_err(), RowFault::NotIn { encoding: "GBK" });
+    assert_eq!(first(&folder, csv, &named).unwrap_err(), RowFault::InvalidEncoding { encoding: "GBK" });
     let certain = named.replace("[record]", "encoding_is_certain = true\n[record]");
-    first(&folder, table, &certain).unwrap();
+    first(&folder, csv, &certain).unwrap();
     let in_mapped = b"id,day,ok,note\n\xbc\xd7-\xbc,0,yes,\n";
-    assert_eq!(first(&folder, in_mapped, &certain).unwrap_err(), RowFault::NotIn { encoding: "GBK" });
+    assert_eq!(
+        first(&folder, in_mapped, &certain).unwrap_err(),
+        RowFault::InvalidEncoding { encoding: "GBK" }
+    );
 }
 
-/// Thirty names in UTF-8, which any caller may send, kept all rows of a log in GBK out of the ledger.
+/// Any caller can send thirty names in UTF-8. That must not keep the other rows of a GBK log out of the
+/// ledger.
 #[test]
-fn a_few_texts_in_another_encoding_keep_out_nobody_else_s_rows() {
-    let signs = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
-    let words = signs.iter().flat_map(|first| signs.map(|last| format!("{first}{last}"))).collect::<Vec<_>>();
+fn a_few_texts_in_another_encoding_do_not_block_other_rows() {
+    let characters = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
+    let words = characters
+        .iter()
+        .flat_map(|first| characters.map(|last| format!("{first}{last}")))
+        .collect::<Vec<_>>();
     let names = words.iter().flat_map(|first| words.iter().take(4).map(move |last| format!("{first}{last}")));
     let good: Vec<_> = names.map(|name| in_gbk(&name)).collect();
     let mapping = "encoding = \"gb18030\"";
@@ -384,32 +401,32 @@ fn a_few_texts_in_another_encoding_keep_out_nobody_else_s_rows() {
     assert_eq!((records, faults.len()), (144, 30), "{faults:?}");
     // Also where there are fewer others.
     assert_eq!(records_of(&[&utf8[..], &good[..20]].concat(), mapping).0, 20);
-    // What can be read in the encoding of the log is whatever its sender says it is.
+    // Text that is valid in the log's encoding may be accepted, whatever its sender meant.
     let (records, faults) = records_of(&[&sent(encoding_rs::BIG5)[..], &good].concat(), mapping);
     assert!(records >= 144 && records + faults.len() == 174, "{faults:?}");
-    // Bytes that are no text in any encoding tell nothing of the others.
+    // Bytes that are not text in any encoding are no evidence about the other rows.
     let noise = vec![b"a\xff".to_vec(); 9];
     assert_eq!(records_of(&[&noise[..], &good[..9]].concat(), mapping).0, 9);
     let jose = "Jos\u{e9}".as_bytes().to_vec();
     assert_eq!(records_of(&[&noise[..], &[jose]].concat(), "").0, 1);
-    // Nor do a few that the log's encoding does not have.
+    // Nor are a few bytes that are invalid in the log's encoding.
     let broken: Vec<_> = (0x81..0x85).map(|byte| vec![b'a', byte]).collect();
     for count in [9, 26, 144] {
         assert_eq!(records_of(&[&broken[..], &good[..count]].concat(), mapping).0, count, "{count}");
     }
 }
 
-/// Thirty names that somebody sent first kept all others out, where these were of fewer people.
+/// Thirty names that one caller sends first must not outweigh many rows from fewer people.
 #[test]
-fn a_few_people_s_names_tell_of_a_log_s_encoding_where_they_sent_most_of_it() {
+fn a_few_names_that_fill_most_of_a_log_decide_its_encoding() {
     use encoding_rs::{Encoding, GBK, SHIFT_JIS};
-    let in_signs = |signs: [&str; 6], encoding: &'static Encoding| {
-        let names = signs.iter().flat_map(|first| signs.map(|last| format!("{first}{last}")));
+    let encode_names = |characters: [&str; 6], encoding: &'static Encoding| {
+        let names = characters.iter().flat_map(|first| characters.map(|last| format!("{first}{last}")));
         names.map(|name| encoding.encode(&name).0.into_owned()).collect::<Vec<_>>()
     };
-    let signs = ["\u{4f50}", "\u{85e4}", "\u{9234}", "\u{6728}", "\u{9ad8}", "\u{6a4b}"];
-    let japanese = in_signs(signs, SHIFT_JIS);
-    let chinese = in_signs(["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"], GBK);
+    let characters = ["\u{4f50}", "\u{85e4}", "\u{9234}", "\u{6728}", "\u{9ad8}", "\u{6a4b}"];
+    let japanese = encode_names(characters, SHIFT_JIS);
+    let chinese = encode_names(["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"], GBK);
     let often = |names: &[Vec<u8>]| names[..25].iter().cycle().take(2_000).cloned().collect::<Vec<_>>();
     let (good, _) = records_of(&[&japanese[..30], &often(&chinese)].concat(), "encoding = \"gb18030\"");
     assert!(good >= 2_000, "{good}");
@@ -417,19 +434,19 @@ fn a_few_people_s_names_tell_of_a_log_s_encoding_where_they_sent_most_of_it() {
     assert_eq!(good, 0);
 }
 
-/// One byte that somebody sent kept everybody out whose name has no other letters than these.
+/// One caller's invalid byte must not block every name that has only these letters.
 #[test]
-fn a_few_bytes_that_are_no_utf_8_make_no_arabic_name_doubtful() {
+fn a_few_invalid_bytes_do_not_block_arabic_names() {
     let names = ["\u{645}\u{62d}\u{645}\u{62f}", "\u{631}\u{634}\u{627}", "\u{644}\u{64a}\u{644}\u{649}"];
     let mut ids: Vec<Vec<u8>> = names.iter().cycle().take(300).map(|name| name.as_bytes().to_vec()).collect();
     ids.push(b"caf\xe9".to_vec());
     assert_eq!(records_of(&ids, ""), (300, vec![RowFault::NotUtf8]));
 }
 
-/// The word for "system" in GBK is UTF-8, too: it became two Greek letters for ever.
+/// The GBK word for "system" is also valid UTF-8, and would permanently become two Greek letters.
 #[test]
-fn a_word_in_gbk_is_no_utf_8_where_little_of_the_file_tells() {
+fn a_gbk_word_is_not_read_as_utf_8_in_a_short_file() {
     let folder = tempfile::tempdir().unwrap();
-    let table = b"id,day,ok,note\n\xcf\xb5\xcd\xb3,0,yes,\xcd\xf5\n";
-    assert_eq!(first(&folder, table, CSV).unwrap_err(), RowFault::NotUtf8);
+    let csv = b"id,day,ok,note\n\xcf\xb5\xcd\xb3,0,yes,\xcd\xf5\n";
+    assert_eq!(first(&folder, csv, CSV).unwrap_err(), RowFault::NotUtf8);
 }

@@ -65,7 +65,7 @@ fn a_bad_item_is_reported_by_its_line_and_kept_alone() {
     rows.next().unwrap().unwrap();
     let Some(Err(IntakeError::Row(error))) = rows.next() else { panic!("the second has no user") };
     assert_eq!((error.at.line, error.fault), (8, RowFault::Missing));
-    assert_eq!(serde_json::from_slice::<Value>(&rows.to_keep()).unwrap(), events[1]);
+    assert_eq!(serde_json::from_slice::<Value>(&rows.for_rejects()).unwrap(), events[1]);
     assert_eq!(rows.next().unwrap().unwrap().number, 3);
 }
 

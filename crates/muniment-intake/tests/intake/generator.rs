@@ -1,4 +1,4 @@
-//! Made-up traffic: the same for one seed, right but for what it lists as wrong.
+//! Synthetic traffic is the same for one seed, and valid except for its listed violations.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -80,7 +80,7 @@ fn equal_options_give_equal_records_and_another_seed_others() {
 }
 
 #[test]
-fn what_is_injected_is_what_is_wrong_and_nothing_else() {
+fn the_listed_violations_are_exactly_those_in_the_traffic() {
     for seed in 0..8 {
         let traffic = traffic(seed);
         let (decisions, accesses) = all(&traffic);

@@ -1,4 +1,4 @@
-//! Mapping files: what is understood, and the line of what is not.
+//! Mapping files: valid ones are parsed, and errors name their line.
 
 use muniment_core::Kind;
 use muniment_intake::{Mapping, MappingError, MappingFault};
@@ -28,7 +28,7 @@ fn check(line: usize, replacement: &str, expected: impl Fn(&MappingFault) -> boo
 }
 
 #[test]
-fn a_mapping_tells_what_it_makes_and_cites() {
+fn a_mapping_reports_its_name_kind_and_citations() {
     let mapping = Mapping::parse("m.toml", GOOD).unwrap();
     assert_eq!(mapping.name(), "access");
     assert_eq!(mapping.kind(), Kind::AccessExecuted);
@@ -36,7 +36,7 @@ fn a_mapping_tells_what_it_makes_and_cites() {
 }
 
 #[test]
-fn an_unknown_key_is_named_with_its_line() {
+fn an_unknown_key_is_reported_with_its_line() {
     let unknown = |name: &'static str| move |fault: &MappingFault| matches!(fault, MappingFault::UnknownKey { key, .. } if key == name);
     check(4, "strict = true", unknown("strict"));
     check(6, "occured_at = { field = \"time\", unit = \"s\" }", unknown("occured_at"));
@@ -47,7 +47,7 @@ fn an_unknown_key_is_named_with_its_line() {
 }
 
 #[test]
-fn a_value_that_means_nothing_is_named_with_its_line() {
+fn an_invalid_value_is_reported_with_its_line() {
     let name = |fault: &MappingFault| matches!(fault, MappingFault::UnknownName { .. });
     check(2, "format = \"xml\"", name);
     check(3, "kind = \"authorisation_revoked\"", name);
@@ -59,7 +59,7 @@ fn a_value_that_means_nothing_is_named_with_its_line() {
     check(6, "occurred_at = { field = \"time\", unit = \"s\", offset = \"8:00\" }", kind);
     check(6, "occurred_at = { field = \"time\", unit = \"s\", offset = \"+26:00\" }", kind);
     check(6, "occurred_at = { field = \"time\", pattern = \"%Y-%Q\" }", kind);
-    // Every time became a whole day, or one in another zone.
+    // These patterns would turn every time into a whole day, or put it in another zone.
     for pattern in ["%d/%m/%Y %I:%M:%S", "%Y%m%d%H", "%Y-%m-%d %H:%M:%S %Z", "%b %d %H:%M:%S"] {
         check(
             6,
@@ -89,7 +89,7 @@ fn sources_that_contradict_each_other_are_refused() {
 }
 
 #[test]
-fn a_missing_mapping_file_is_named() {
+fn a_missing_mapping_file_is_reported() {
     let error = Mapping::read("no/such/mapping.toml".as_ref()).unwrap_err();
     assert!(matches!(error, MappingError::Unreadable { .. }), "{error:?}");
     assert!(error.to_string().starts_with("mapping file no/such/mapping.toml: can't be read: "), "{error}");

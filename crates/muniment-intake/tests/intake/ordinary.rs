@@ -34,7 +34,7 @@ pub(crate) fn access(mapping: &str, text: &str) -> AccessExecuted {
 }
 
 #[test]
-fn variants_of_a_table_give_the_same_record() {
+fn variants_of_a_csv_file_give_the_same_record() {
     let (clean, warnings) = imported(&GATEWAY.replace(r"e\u0301", "é"), CLEAN).unwrap();
     let expected = body(&clean[0].record);
     assert_eq!((&*expected.consumer, &*expected.purpose, expected.rows), ("org:Café", "marketing", 3));
@@ -60,13 +60,13 @@ fn variants_of_a_table_give_the_same_record() {
 }
 
 #[test]
-fn what_may_be_a_mistake_is_warned_of_or_refused_with_the_header_that_was_found() {
+fn likely_mistakes_give_a_warning_or_an_error_that_shows_the_header() {
     let warning = |text: &str| imported(GATEWAY, text).unwrap().1.join("\n");
     assert!(warning(&CLEAN.replace("purpose", "why")).contains("no column `purpose`"));
     assert!(warning(&format!("Accesses\n{CLEAN}")).contains("skipped 1 title rows"));
     assert!(warning("").contains("warning: it has no rows"));
     let row = CLEAN.lines().last().unwrap();
-    for (text, told) in [
+    for (text, message) in [
         (
             CLEAN.replace("consumer", "who"),
             "header \"id, time, who, dataset, purpose, rows\": has no column `consumer`",
@@ -77,7 +77,7 @@ fn what_may_be_a_mistake_is_warned_of_or_refused_with_the_header_that_was_found(
         (CLEAN.replace(",3", ",3.5"), "not a whole number"),
     ] {
         let error = imported(GATEWAY, &text).unwrap_err();
-        assert!(error.contains(told), "{text}: {error}");
+        assert!(error.contains(message), "{text}: {error}");
     }
 }
 
@@ -98,14 +98,14 @@ fn a_quoted_cell_after_a_space_is_one_cell() {
 }
 
 #[test]
-fn a_file_that_is_no_table_is_named_for_what_it_is() {
+fn a_file_that_is_not_csv_is_reported_with_its_type() {
     let folder = tempfile::tempdir().unwrap();
     let titles = |count: usize| "Accesses of December\n".repeat(count) + &CLEAN.replace(',', ";");
     let html =
         "\r\n<HTML xmlns:x=\"urn:schemas-microsoft-com:office:excel\"><table><tr><td>id</td></tr></table>";
     let utf16: Vec<u8> = format!("\u{feff}{html}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     assert_eq!(access(GATEWAY, &titles(20)).consumer, "org:Café");
-    for (content, told) in [
+    for (content, message) in [
         (&b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\0\0\0\0"[..], "Excel 97-2003 workbook"),
         (html.as_bytes(), "an HTML or XML document"),
         (&utf16, "an HTML or XML document"),
@@ -116,7 +116,7 @@ fn a_file_that_is_no_table_is_named_for_what_it_is() {
         let mapping = Mapping::parse("m", GATEWAY).unwrap();
         let error =
             Rows::open(&file(&folder, "log.xls", content), &mapping, import()).err().unwrap().to_string();
-        assert!(error.contains(told) && !error.contains("encoding"), "{error}");
+        assert!(error.contains(message) && !error.contains("encoding"), "{error}");
     }
 }
 
@@ -158,7 +158,7 @@ fn xroad_rows_have_sizes_by_either_name_and_denials_and_need_no_citation() {
 }
 
 #[test]
-fn only_the_requestor_is_a_fhir_event_s_consumer() {
+fn only_the_requestor_is_the_consumer_of_a_fhir_event() {
     let log = include_str!("../../../../tests/compat/logs/fhir-audit-event.log");
     let (rows, _) = imported(FHIR, log).unwrap();
     let parties =
@@ -169,13 +169,13 @@ fn only_the_requestor_is_a_fhir_event_s_consumer() {
 }
 
 #[test]
-fn a_cloud_event_without_a_time_is_told_how_to_get_one_and_that_works() {
+fn the_advice_for_a_cloud_event_without_a_time_works() {
     let event = r#"{"specversion":"1.0","id":"1","source":"a","type":"read"}"#;
     let folder = tempfile::tempdir().unwrap();
-    let told =
+    let message =
         read(&file(&folder, "events", event.as_bytes()), CLOUDEVENTS).remove(0).unwrap_err().to_string();
     let source = r#"{ constant = "2026-12-16", offset = "+08:00" }"#;
-    assert!(told.contains("`occurred_at`") && told.contains(source), "{told}");
+    assert!(message.contains("`occurred_at`") && message.contains(source), "{message}");
     let sources = format!(r#"[{{ field = "time", optional = true }}, {source}]"#);
     assert_eq!(access(&CLOUDEVENTS.replace(r#"{ field = "time" }"#, &sources), event).data_set, "ce:read");
 }

@@ -1,4 +1,4 @@
-//! Data files: rows in, records and typed errors out, nothing lost in between.
+//! Data files: every row gives a record or a typed error.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -66,24 +66,21 @@ pub(crate) fn xroad_line(kind: &str, service: &str, more: &str) -> String {
     )
 }
 
-/// Ten minutes after an import from a pipe had begun, each new row was questioned as still to come.
+/// Otherwise an import from a pipe would reject each new row after ten minutes, as being in the future.
 #[test]
-fn a_row_is_held_against_the_time_at_which_it_is_read() {
+fn a_row_is_compared_with_the_time_at_which_it_is_read() {
     static NOW_MS: AtomicU64 = AtomicU64::new(1_603_800_000_000);
     let folder = tempfile::tempdir().unwrap();
     let path = file(&folder, "live", (xroad_line("Producer", "RestTest", "") + "\n").repeat(2).as_bytes());
     let import = Import { now: || UnixMillis(NOW_MS.load(Ordering::Relaxed)), ..import() };
     let mut rows = Rows::open(&path, &Mapping::parse("m", XROAD).unwrap(), import).unwrap();
     let early = rows.next().unwrap().unwrap_err();
-    assert!(
-        matches!(early, IntakeError::Row(RowError { fault: RowFault::StillToCome { .. }, .. })),
-        "{early}"
-    );
+    assert!(matches!(early, IntakeError::Row(RowError { fault: RowFault::InFuture { .. }, .. })), "{early}");
     NOW_MS.fetch_add(3_600_000, Ordering::Relaxed);
     rows.next().unwrap().unwrap();
 }
 
-/// The mapping named what is unknown by a path that the ledger never takes.
+/// The mapping's placeholder for an unknown party must be an identifier that the ledger accepts.
 #[test]
 fn an_xroad_row_of_a_request_that_was_refused_early_becomes_an_access() {
     let folder = tempfile::tempdir().unwrap();
@@ -103,14 +100,14 @@ fn an_xroad_row_of_a_request_that_was_refused_early_becomes_an_access() {
         parties.collect::<Vec<_>>(),
         [("org:unknown", "xroad:DEV/ORG/1234567-8"), ("xroad:DEV/ORG/1234567-8/TEST", "org:unknown")]
     );
-    // Nor does a client's half speak in the name of the provider.
+    // A client's report is not attributed to the provider either.
     let half = without("client").replace("Producer", "Client");
     let path = file(&folder, "half.jsonl", half.as_bytes());
     let record = read(&path, XROAD).remove(0).unwrap().record;
     assert_eq!(record.actor.unwrap().system, "system:unknown");
     let wrong = XROAD.replace("\"org:unknown\"", "\"xroad:unknown\"");
-    let told = Mapping::parse("wrong.toml", &wrong).unwrap_err().to_string();
-    assert!(told.contains("the ledger never takes `xroad:unknown`"), "{told}");
+    let message = Mapping::parse("wrong.toml", &wrong).unwrap_err().to_string();
+    assert!(message.contains("the ledger never takes `xroad:unknown`"), "{message}");
 }
 
 #[test]
@@ -172,7 +169,7 @@ fn a_csv_row_is_mapped_by_its_header() {
 
 /// The first of March begins in Beijing while it is still February in Greenwich.
 #[test]
-fn a_day_or_a_month_is_that_of_the_logs_own_clocks() {
+fn days_and_months_follow_the_time_zone_of_the_log() {
     let folder = tempfile::tempdir().unwrap();
     let march_in_beijing = 1_772_294_400_i64;
     let path = file(&folder, "a.csv", format!("id,day,ok\na,{},yes\n", march_in_beijing + 5).as_bytes());
@@ -202,7 +199,7 @@ fn gzip_is_known_by_its_first_bytes_and_gives_the_same_records() {
     let (head, tail) = text.split_at(text.len() / 3);
     let zipped = [gzip(head.as_bytes()), gzip(tail.as_bytes())].concat();
     assert_eq!(plain_rows.len(), 500);
-    // What is packed already is packed again on its way.
+    // A compressed file may be compressed again in transit.
     for zipped in [gzip(&zipped), zipped] {
         let zipped = file(&folder, "same.jsonl", &zipped);
         let zipped_rows: Vec<_> = read(&zipped, XROAD).into_iter().map(Result::unwrap).collect();
@@ -210,9 +207,9 @@ fn gzip_is_known_by_its_first_bytes_and_gives_the_same_records() {
     }
 }
 
-/// `gzip -d` accepts them, and the import called the file damaged. What follows them was not read.
+/// `gzip -d` accepts such NUL bytes too. Members after them must be read.
 #[test]
-fn zeros_after_gzip_data_are_no_damage_and_anything_else_is_read_or_named() {
+fn nul_bytes_after_gzip_data_are_skipped_and_other_bytes_are_reported() {
     let folder = tempfile::tempdir().unwrap();
     let row = format!("{}\n", xroad_line("Client", "RestTest", ""));
     let member = gzip(row.as_bytes());
@@ -228,13 +225,13 @@ fn zeros_after_gzip_data_are_no_damage_and_anything_else_is_read_or_named() {
         let path = file(&folder, "tape.gz", &[&two[..], rest].concat());
         let rows = read(&path, XROAD);
         assert_eq!(rows.len(), 3);
-        let said = rows[2].as_ref().unwrap_err().to_string();
-        assert!(said.contains("damaged after row 2: trailing bytes are neither gzip data"), "{said}");
+        let message = rows[2].as_ref().unwrap_err().to_string();
+        assert!(message.contains("damaged after row 2: trailing bytes are neither gzip data"), "{message}");
     }
 }
 
 #[test]
-fn a_bad_row_is_a_typed_error_and_costs_no_other_row() {
+fn a_bad_row_is_a_typed_error_and_loses_no_other_row() {
     let folder = tempfile::tempdir().unwrap();
     let good = xroad_line("Client", "RestTest", "");
     let long = xroad_line("Client", "RestTest", &format!(r#","note":"{}""#, "x".repeat(1_100_000)));
@@ -289,7 +286,7 @@ fn a_bad_row_is_a_typed_error_and_costs_no_other_row() {
 }
 
 #[test]
-fn a_csv_row_of_another_width_or_size_costs_no_other_row() {
+fn a_csv_row_of_the_wrong_width_or_size_loses_no_other_row() {
     let folder = tempfile::tempdir().unwrap();
     let long = "x".repeat(99);
     let text = format!("id,day,ok\na,0,yes\nb,0\nc,0,yes,1\n{long},0,yes\nd,0,perhaps\ne,0,no");
@@ -339,13 +336,13 @@ fn truncated_gzip_says_after_which_row_at_every_length() {
     assert_eq!(most, 40, "with only the trailer missing every row is there");
 }
 
-/// Rows were in the ledger when the checksum told that they were none of the log.
+/// Rows must not reach the ledger before the checksum is verified.
 #[test]
 fn damaged_gzip_data_gives_no_row_unless_it_can_be_read_only_once() {
     let folder = tempfile::tempdir().unwrap();
     let row = format!("{}\n", xroad_line("Client", "RestTest", ""));
     let (member, mapping) = (gzip(row.as_bytes()), Mapping::parse("m", XROAD).unwrap());
-    // Of the last member: its checksum, its length, its text, and how it begins.
+    // Damage the last member's checksum, length, content and header.
     for at in [8, 4, member.len() / 2, member.len() - 2] {
         let mut damaged = member.repeat(3);
         let at = damaged.len() - at;
@@ -439,7 +436,7 @@ fn timed(source: &str) -> String {
 }
 
 #[test]
-fn times_are_read_in_numbers_and_words() {
+fn times_are_read_from_numbers_and_text() {
     let folder = tempfile::tempdir().unwrap();
     let good = xroad_line("Client", "RestTest", "");
     let at = 1_781_573_400_000; // 2026-06-16T01:30:00Z
@@ -472,7 +469,7 @@ fn times_are_read_in_numbers_and_words() {
         (r#""16.06.2026 09.30+08""#, r#", pattern = "%d.%m.%Y %H.%M%z""#, at, minute),
         (r#""09:30:00 on 06/16/26""#, r#", offset = "+08:00", pattern = "%T on %D""#, at, 0),
         ("1.781573400125e9", r#", unit = "s""#, at + 125, 0),
-        // In Tallinn clocks are an hour further from March to October.
+        // Tallinn is an hour further ahead from March to October.
         (r#""2026-06-16 04:30:00""#, r#", offset = "Europe/Tallinn""#, at, 0),
         (r#""2026-01-15 12:00""#, r#", offset = "Europe/Tallinn""#, 1_768_471_200_000, minute),
         (r#""2026-03-29""#, r#", offset = "Europe/Tallinn""#, 1_774_735_200_000, 23 * 60 * minute),
@@ -491,7 +488,7 @@ fn times_are_read_in_numbers_and_words() {
             day,
         ),
         (r#""2026-06-16 04:30:00 +0300 EEST""#, r#", pattern = "%Y-%m-%d %H:%M:%S %z %Z""#, at, 0),
-        // They showed it twice: it may have been an hour later.
+        // This local time occurred twice, so it may have been an hour later.
         (r#""2025-10-26 03:30:00""#, r#", offset = "Europe/Tallinn""#, 1_761_438_600_000, 60 * minute + 1),
         (r#""2025-10-26 03:30""#, r#", offset = "Europe/Tallinn""#, 1_761_438_600_000, 61 * minute),
         // As Java writes a floating-point number.
@@ -508,20 +505,20 @@ fn times_are_read_in_numbers_and_words() {
     }
 }
 
-/// A record is for ever: what is most often a wrong unit or zone is asked about before.
+/// A record is permanent, so a time that suggests a wrong unit or zone is rejected.
 #[test]
-fn an_unlikely_time_is_questioned() {
+fn an_unlikely_time_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let good = xroad_line("Client", "RestTest", "");
     let cases = [
         ("1781573400", r#", unit = "ms""#, RowFault::LongAgo { year: 1970 }),
-        ("1797803600000", r#", unit = "ms""#, RowFault::StillToCome { minutes: 60 }),
+        ("1797803600000", r#", unit = "ms""#, RowFault::InFuture { minutes: 60 }),
         ("1781573400", "", RowFault::NoUnit),
         (r#""2026-06-16 09:30:00""#, "", RowFault::NoZone),
         (r#""yesterday""#, "", RowFault::NoTime),
         (r#""2026-03-29 03:30:00""#, r#", offset = "Europe/Tallinn""#, RowFault::SkippedTime),
         // As Excel saves a number of 13 digits.
-        (r#""1.79738E+12""#, r#", unit = "ms""#, RowFault::CutTime),
+        (r#""1.79738E+12""#, r#", unit = "ms""#, RowFault::RoundedTime),
     ];
     for (time, source, fault) in cases {
         let line = good.replace("1603802102192", time);
@@ -531,9 +528,9 @@ fn an_unlikely_time_is_questioned() {
     first(&folder, good.replace("1603802102192", "1781573400").as_bytes(), &meant).unwrap();
 }
 
-/// Five rows with ids of 24 digits became one: as floating point they were equal.
+/// IDs of 24 digits would be equal as floating-point numbers.
 #[test]
-fn a_number_keeps_every_digit_wherever_it_stands() {
+fn a_number_keeps_every_digit_at_any_depth() {
     let folder = tempfile::tempdir().unwrap();
     let good = xroad_line("Client", "RestTest", "");
     let id = good.split(r#""messageId":"#).nth(1).unwrap().split(['}', ',']).next().unwrap();
@@ -552,9 +549,9 @@ fn a_number_keeps_every_digit_wherever_it_stands() {
     assert!(matches!(fault, RowFault::NotAnObject { .. }), "{fault:?}");
 }
 
-/// Excel's "CSV (Macintosh)" ends lines with a carriage return alone: the whole file passed for its header.
+/// Excel's "CSV (Macintosh)" ends lines with a carriage return alone.
 #[test]
-fn a_table_is_read_with_any_line_end() {
+fn csv_is_read_with_any_line_ending() {
     let folder = tempfile::tempdir().unwrap();
     let text = "id,day,ok,note\na,0,yes,\"two\nlines\"\n\nb,0,yes,\nc,0,yes,\"open\nd,0,yes,";
     for (end, quoted_lines) in [("\n", 2), ("\r\n", 2), ("\r", 2)] {
@@ -571,9 +568,9 @@ fn a_table_is_read_with_any_line_end() {
     }
 }
 
-/// Each of these ended with "rows 0" or fewer rows than there were, as if all had been well.
+/// None of these may look like a successful import with no rows or too few.
 #[test]
-fn a_file_of_which_nothing_can_be_read_is_named() {
+fn a_wholly_unreadable_file_is_reported() {
     let folder = tempfile::tempdir().unwrap();
     let csv = Mapping::parse("m", CSV).unwrap();
     for (content, advice) in [
@@ -595,7 +592,7 @@ fn a_file_of_which_nothing_can_be_read_is_named() {
 }
 
 #[test]
-fn a_line_of_text_is_described_whole_or_named() {
+fn a_text_line_that_does_not_match_whole_is_reported() {
     let folder = tempfile::tempdir().unwrap();
     let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples/nginx.log");
     let sample = fs::read_to_string(samples).unwrap();
@@ -606,13 +603,13 @@ fn a_line_of_text_is_described_whole_or_named() {
     }
     let common = lines[0].rsplitn(5, '"').last().unwrap().trim_end();
     first(&folder, common.as_bytes(), NGINX).unwrap();
-    // As a directory of a company's people has them.
+    // User names from a company directory contain spaces.
     let (address, rest) = common.split_once(" - - ").unwrap();
     first(&folder, format!("{address} - John Smith {rest}").as_bytes(), NGINX).unwrap();
     assert_eq!(first(&folder, format!("x {}", lines[0]).as_bytes(), NGINX), Err(RowFault::Joined));
 }
 
-/// It ended every import of a public server's log with an error that nobody could mend.
+/// Otherwise every import of a public server's log would end with an error that the user cannot fix.
 #[test]
 fn whatever_comes_to_a_public_port_is_an_access() {
     let folder = tempfile::tempdir().unwrap();
@@ -632,18 +629,22 @@ fn whatever_comes_to_a_public_port_is_an_access() {
     let lines: String = requests.iter().map(|request| line("-", request)).collect();
     let path = file(&folder, "access.log", (lines + &line("john", "GET /a HTTP/1.1")).as_bytes());
     let rows: Vec<Row> = read(&path, NGINX).into_iter().map(|row| row.unwrap()).collect();
-    let asked = |row: &Row| match &row.record.body {
+    let consumer_and_data_set = |row: &Row| match &row.record.body {
         Some(Body::AccessExecuted(access)) => (access.consumer.clone(), access.data_set.clone()),
         other => panic!("{other:?}"),
     };
     assert_eq!(rows.len(), 9);
-    assert!(rows[..8].iter().all(|row| asked(row) == ("ip:203.0.113.9".to_owned(), "http:other".to_owned())));
-    assert_eq!(asked(&rows[8]), ("user:john".to_owned(), "http:GET/a".to_owned()));
+    assert!(
+        rows[..8]
+            .iter()
+            .all(|row| consumer_and_data_set(row) == ("ip:203.0.113.9".to_owned(), "http:other".to_owned()))
+    );
+    assert_eq!(consumer_and_data_set(&rows[8]), ("user:john".to_owned(), "http:GET/a".to_owned()));
 }
 
-/// A log was imported while it was written: the second halves of rows became accesses that never were.
+/// If a log is imported while it is written, the second half of a row must not become an access.
 #[test]
-fn what_follows_half_a_row_is_no_row() {
+fn the_rest_of_an_unfinished_row_is_not_a_row() {
     let folder = tempfile::tempdir().unwrap();
     let row = |address: &str| {
         format!("{address} - - [18/Dec/2026:10:00:02 +0000] \"GET /a HTTP/1.1\" 200 157 \"-\" \"-\"\n")
@@ -659,9 +660,9 @@ fn what_follows_half_a_row_is_no_row() {
     assert!(rows.next().is_none(), "the rest comes with the next import");
 }
 
-/// Each of a million rows was named for the same column.
+/// The missing column is reported once, not for each of a million rows.
 #[test]
-fn a_table_lacks_a_column_where_no_row_can_do_without() {
+fn a_header_is_refused_if_it_lacks_a_column_that_every_row_needs() {
     let folder = tempfile::tempdir().unwrap();
     let path = file(&folder, "a.csv", b"id,day\na,0\n");
     let outcome = "outcome = { field = \"ok\", values = { yes = \"succeeded\", no = \"refused\" } }";
@@ -691,7 +692,7 @@ fn a_table_lacks_a_column_where_no_row_can_do_without() {
 }
 
 #[test]
-fn cells_with_line_ends_are_read_and_an_open_quote_costs_its_own_line() {
+fn multi_line_cells_are_read_and_an_open_quote_loses_only_its_line() {
     let folder = tempfile::tempdir().unwrap();
     let check = |text: &str, expected: &[(u64, Option<RowFault>)]| {
         let found = read(&file(&folder, "a.csv", text.as_bytes()), CSV);
@@ -707,13 +708,13 @@ fn cells_with_line_ends_are_read_and_an_open_quote_costs_its_own_line() {
         "id,day,ok,note\na,0,yes,\"two\nlines\"\nb,0,yes,\"open\nc,0,yes,\nd,0,yes,\n",
         &[(2, None), (4, open.clone()), (5, None), (6, None)],
     );
-    // The quotes of other rows seemed to close the cell: these rows were lost without a word.
+    // The quotes of later rows seem to close the cell. Those rows must not be silently lost.
     for quoted in ["\"x\"", "\"x, \"\"y\"\"\"", "\"cut"] {
         let text = format!("id,day,ok,note\na,0,yes,\"cut\nb,0,yes,\nc,0,yes,{quoted}\nd,0,yes,\"z\"\n");
         let last = open.clone().filter(|_| quoted == "\"cut");
         check(&text, &[(2, open.clone()), (3, None), (4, last), (5, None)]);
     }
-    // Whoever writes the file may be within the cell, and its lines are no rows.
+    // The writer may still be within the cell, so its lines are not rows.
     let path = file(&folder, "a.csv", b"id,day,ok,note\na,0,yes,\"cell\nb,0,yes,\n");
     let rows = Rows::open(&path, &Mapping::parse("mapping.toml", CSV).unwrap(), import()).unwrap();
     let rows: Vec<_> = rows.growing(true).collect();
@@ -728,17 +729,17 @@ fn cells_with_line_ends_are_read_and_an_open_quote_costs_its_own_line() {
         )
     };
     assert!(rows.len() == 1 && rows.iter().all(is_unfinished), "{rows:?}");
-    // Nothing stands before the quote: these passed for empty rows.
+    // Nothing precedes the quote, but these are not empty rows.
     for cut in ["\"a,0,yes,", ",,\"yes,"] {
         check(&format!("id,day,ok,note\n{cut}\nb,0,yes,\n"), &[(2, open.clone()), (3, None)]);
     }
     check("id,day,ok,note\na,0,yes,\"cut\nb,0,yes,5\"\nc,0,yes,\n", &[(2, hides.clone()), (4, None)]);
-    // Somebody may write a cell, and no rows.
+    // The author of a cell must not be able to forge rows.
     check("id,day,ok,note\na,0,yes,\"cell\nb,0,yes,\nend\"\nc,0,yes,\n", &[(2, hides), (5, None)]);
     check("note,id,day,ok\n\"two\nlines, \"\"b\"\"\",a,0,yes\n\"c\nd\",b,0,yes\n", &[(2, None), (4, None)]);
     check("day,note,id,ok\n0,\"Dear all, thanks, yes\nbye\",a,yes\n", &[(2, None)]);
     check("id,note,day,ok\na,\"Dear\nall, bye\",0,yes\n", &[(2, None)]);
-    // Of two rows one was made, of the first one's beginning and the second one's end.
+    // The start of one row and the end of the next must not combine into a row.
     let hides = Some(RowFault::RowInCell);
     check("day,note,id,ok\n0,\",a,yes\n0,\",b,yes\n0,,c,yes\n", &[(2, hides.clone()), (4, None)]);
     check("note,id,day,ok\n\",a,0,yes\n\",b,0,yes\n,c,0,yes\n", &[(2, hides.clone()), (4, None)]);
@@ -760,9 +761,9 @@ fn a_time_that_the_mapping_misreads_names_the_setting_to_change() {
     }
 }
 
-/// Inputs that an earlier importer could not read, or read wrongly without a word.
+/// Inputs that are easy to misread without an error.
 #[test]
-fn small_inputs_of_the_field_are_read_or_the_way_out_is_named() {
+fn real_state_samples_are_read_or_the_error_gives_a_remedy() {
     let Some(folder) = public_data("field") else { return };
     let as_is = |text: String| text;
     let here = |text: String| text.replace(r#"unit = "s""#, r#"offset = "+08:00""#);
@@ -796,14 +797,14 @@ fn small_inputs_of_the_field_are_read_or_the_way_out_is_named() {
 }
 
 #[test]
-fn a_row_without_an_id_gets_the_beginning_of_one() {
+fn a_row_without_an_id_gets_the_prefix_of_generated_ids() {
     let folder = tempfile::tempdir().unwrap();
     let mapping = CSV.replace(r#"exchange = { field = "id" }"#, "");
-    // Tracers write zeros where there is no trace: equal rows passed for one access.
+    // Tracers write an all-zero ID if there is no trace. Equal rows must not count as one access then.
     let no_trace = "00000000-0000-0000-0000-000000000000";
     let joined = CSV.replace(r#"exchange = { field = "id" }"#, r#"exchange = { template = "here/{id}" }"#);
     let none = ["-", "--", "?", "0", no_trace, "NULL", "<nil>", "N/A", "unknown", "not set"];
-    // What spreadsheets make of long numbers, and of cells that are gone.
+    // Spreadsheets write these for long numbers and deleted cells.
     let none = none.into_iter().chain([
         "2.02612E+17",
         "2E+17",
@@ -819,7 +820,7 @@ fn a_row_without_an_id_gets_the_beginning_of_one() {
     for (mapping, id) in none.chain([(&*mapping, "a")]) {
         let row = first(&folder, format!("id,day,ok\n{id},0,yes\n").as_bytes(), mapping).unwrap();
         let Some(Body::AccessExecuted(access)) = row.record.body else { panic!("{row:?}") };
-        assert_eq!(access.exchange, muniment_intake::event::MADE, "{id}");
+        assert_eq!(access.exchange, muniment_intake::event::GENERATED, "{id}");
     }
     for id in [
         "10",
@@ -840,7 +841,7 @@ fn a_row_without_an_id_gets_the_beginning_of_one() {
     }
 }
 
-/// Counts records by what they say, so that a mapping which maps everything to one thing is seen.
+/// Counts records by outcome, to detect a mapping that maps every row to the same one.
 fn check_shipped(name: &str, paths: &[PathBuf], records: usize, outcomes: &[(Outcome, usize)]) -> Vec<Row> {
     let mapping = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../mappings").join(name);
     let mapping = fs::read_to_string(mapping).unwrap();
@@ -858,8 +859,8 @@ fn check_shipped(name: &str, paths: &[PathBuf], records: usize, outcomes: &[(Out
 fn the_shipped_mappings_read_synthetic_nhs_and_fhir_files() {
     let rows = check_shipped("nhs-register.toml", &[synthetic("nhs-register.jsonl")], 2, &[]);
     let Some(Body::DataDelivered(first)) = &rows[0].record.body else { panic!("{:?}", rows[0]) };
-    let said = [&first.exchange, &first.provider, &first.consumer, &first.data_set];
-    assert_eq!(said, ["FILE-1", "org:nhs-england", "dars:EXAMPLE-1-v1.0", "nhs:Ward%20Visits%20(WV)"]);
+    let values = [&first.exchange, &first.provider, &first.consumer, &first.data_set];
+    assert_eq!(values, ["FILE-1", "org:nhs-england", "dars:EXAMPLE-1-v1.0", "nhs:Ward%20Visits%20(WV)"]);
 
     let outcomes = [(Outcome::Succeeded, 1), (Outcome::Failed, 1)];
     let rows = check_shipped("fhir-audit-event.toml", &[synthetic("fhir-audit-events.json")], 2, &outcomes);
@@ -886,10 +887,10 @@ fn the_shipped_mappings_read_the_logs_of_real_systems() {
     if let Some(path) = public_data("nhs_data_uses_register_sample.jsonl") {
         let rows = check_shipped("nhs-register.toml", &[path], 140, &[]);
         let Some(Body::DataDelivered(first)) = &rows[0].record.body else { panic!("{:?}", rows[0]) };
-        let said = [&first.exchange, &first.provider, &first.consumer, &first.data_set];
+        let values = [&first.exchange, &first.provider, &first.consumer, &first.data_set];
         let data_set =
             "nhs:Hospital%20Episode%20Statistics%20Accident%20and%20Emergency%20(HES%20A%20and%20E)";
-        assert_eq!(said, ["FILE0074357", "org:nhs-england", "dars:DARS-NIC-00574-V2H1F-v4.2", data_set]);
+        assert_eq!(values, ["FILE0074357", "org:nhs-england", "dars:DARS-NIC-00574-V2H1F-v4.2", data_set]);
     }
     if let Some(folder) = public_data("fhir-audit-events") {
         let files: Vec<PathBuf> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();

@@ -1,4 +1,4 @@
-//! Whoever sends a request chooses much of what its log says, and must not keep it out of the ledger by that.
+//! A caller chooses much of a request's log row, and must not be able to keep it out of the ledger that way.
 
 use muniment_core::v1::record::Body;
 use muniment_intake::{IntakeError, Mapping, Row, RowFault, Rows};
@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::rows::{CSV, NGINX, XROAD, file, import, read, xroad_line};
 
-/// What the ledger refuses in most texts, or what is no text at all.
+/// Values that the ledger refuses in most fields, or that are not valid text.
 const CHOSEN: [&str; 9] = [
     "\u{a0}",
     "\u{fffd}",
@@ -19,7 +19,7 @@ const CHOSEN: [&str; 9] = [
     r#"\"},{""#,
 ];
 
-/// Puts `chosen` in the place of one text after the other, except those below `fixed` names.
+/// Returns copies of `event` with each string in turn replaced by `chosen`, except under the `fixed` names.
 fn variants(event: &Value, fixed: &[&str], chosen: &Value) -> Vec<Value> {
     match event {
         Value::Object(fields) => {
@@ -51,7 +51,7 @@ fn variants(event: &Value, fixed: &[&str], chosen: &Value) -> Vec<Value> {
 }
 
 #[test]
-fn whatever_a_sender_chooses_his_request_is_in_the_ledger() {
+fn a_request_is_imported_whatever_values_its_sender_chooses() {
     const KUBERNETES: &str = r#"{"kind":"Event","auditID":"a1","stage":"ResponseComplete","requestURI":"/x","verb":"list","user":{"username":"eve"},"sourceIPs":["10.0.0.1"],"userAgent":"curl","objectRef":{"resource":"pods","subresource":"log","apiGroup":"apps","apiVersion":"v1"},"responseStatus":{"code":200},"requestReceivedTimestamp":"2026-12-20T11:00:00.000001Z"}"#;
     const FHIR: &str = r#"{"resourceType":"AuditEvent","id":"e1","type":{"code":"rest"},"subtype":[{"code":"read"}],"recorded":"2026-12-20T11:00:00Z","outcome":"0","purposeOfEvent":[{"coding":[{"code":"TREAT"}]}],"agent":[{"who":{"identifier":{"value":"dr"},"reference":"Device/1"},"altId":"6","requestor":true,"network":{"address":"10.0.0.1"}}]}"#;
     const CLOUD_EVENT: &str = r#"{"specversion":"1.0","type":"read","source":"/s","id":"e1","time":"2026-12-20T11:00:00Z","data":{"consumer":"org:a"}}"#;
@@ -61,7 +61,7 @@ fn whatever_a_sender_chooses_his_request_is_in_the_ledger() {
         include_str!("../../../../mappings/cloudevents.toml"),
         include_str!("../../../../mappings/fhir-audit-event.toml"),
     );
-    // What the server itself writes, or what a program must have to be one.
+    // The fixed fields are those that the server writes itself, or that a valid event must have.
     let logs: [(&str, &str, &[&str]); 4] = [
         (kubernetes, KUBERNETES, &["kind", "stage", "requestReceivedTimestamp"]),
         (fhir, FHIR, &["resourceType", "type", "recorded", "outcome"]),
@@ -79,11 +79,11 @@ fn whatever_a_sender_chooses_his_request_is_in_the_ledger() {
             let mut events = variants(&event, fixed, &Value::from(chosen));
             assert!(events.len() > 1);
             if chosen == "-" {
-                // What is no text at all.
+                // Values that are not strings.
                 events.extend(variants(&event, fixed, &serde_json::json!(["x"])));
                 events.extend(variants(&event, fixed, &serde_json::json!({"x": {}})));
             }
-            // An empty id is none: the server gives another.
+            // The server replaces an empty ID by its own.
             let has_id = |event: &&Value| event["auditID"] != "" && (event["id"] != "" || mapping == fhir);
             for event in events.iter().filter(has_id) {
                 let rows = read(&file(&folder, "log", format!("{event}\n").as_bytes()), mapping);
@@ -93,7 +93,7 @@ fn whatever_a_sender_chooses_his_request_is_in_the_ledger() {
     }
 }
 
-/// As nginx itself wrote them. Half a line before another one is told all the same.
+/// The names are as nginx itself logged them. A partial line joined to the next is still reported.
 #[test]
 fn a_caller_of_any_name_is_in_the_ledger() {
     let folder = tempfile::tempdir().unwrap();
@@ -126,16 +126,16 @@ fn a_caller_of_any_name_is_in_the_ledger() {
     for cut in 1..line.len() - 1 {
         for address in ["10.0.0.2", "2001:db8::3", "unix:"] {
             let rows = read(&format!("{}{address} - -{rest}\n", &line[..cut]));
-            // Of what is left of an address nobody can tell that it was longer.
-            let is_told = cut < "10.0.0.1".len() || rows.iter().all(Result::is_err);
-            assert!(is_told, "{} and {address}: {rows:?}", &line[..cut]);
+            // A cut within the address cannot be detected.
+            let is_reported = cut < "10.0.0.1".len() || rows.iter().all(Result::is_err);
+            assert!(is_reported, "{} and {address}: {rows:?}", &line[..cut]);
         }
     }
 }
 
-/// Half an IPv6 address and a whole one.
+/// Half an IPv6 address followed by a whole one.
 #[test]
-fn two_addresses_are_none() {
+fn two_joined_addresses_are_rejected() {
     let folder = tempfile::tempdir().unwrap();
     let rest = r#" - - [20/Dec/2026:10:00:01 +0000] "GET /a HTTP/1.1" 200 5 "-" "x""#;
     for address in ["2001:db8:10.0.0.2", "2001:db8::2001:db8::7", "2001:db8:1:2:3:4:2001:db8:1:2:3:4:5:6"] {
@@ -144,9 +144,9 @@ fn two_addresses_are_none() {
     }
 }
 
-/// What else stands in an event may be anything, and costs no neighbour.
+/// Unmapped fields may hold anything, and do not affect neighbouring events.
 #[test]
-fn what_nobody_maps_keeps_no_event_out() {
+fn unmapped_fields_block_no_event() {
     let folder = tempfile::tempdir().unwrap();
     let cloud = include_str!("../../../../mappings/cloudevents.toml");
     let event = |note: &str| {
@@ -162,7 +162,7 @@ fn what_nobody_maps_keeps_no_event_out() {
     let at = bytes.iter().position(|byte| *byte == b'@').unwrap();
     bytes[at] = 0xff;
     assert!(matches!(&read(&file(&folder, "log", &bytes), cloud)[..], [Ok(_)]));
-    // One that lost its beginning costs itself.
+    // An event without its start loses only itself.
     let damaged = events[0].split_once("\"source\"").unwrap().1;
     let log =
         [&events[0], &format!("\"source\"{damaged}"), &events[1]].map(|line| format!("{line}\n")).concat();
@@ -171,59 +171,56 @@ fn what_nobody_maps_keeps_no_event_out() {
     assert_eq!(rows.len(), 3);
 }
 
-/// Who gave up on a long cell read what its writer had sent as rows.
+/// Giving up on a long cell would read its author's text as rows.
 #[test]
-fn no_cell_is_so_long_that_it_makes_rows() {
+fn the_lines_of_a_huge_cell_do_not_become_rows() {
     let folder = tempfile::tempdir().unwrap();
-    let said = CSV.replace("row_bytes_max = 64", "quotes = \"doubled\"");
+    let mapping = CSV.replace("row_bytes_max = 64", "quotes = \"doubled\"");
     for bytes in [4_300_000, 17_000_000] {
         let note = format!("{}\n9100,0,yes,\nbye", "x".repeat(bytes));
-        let table = format!("id,day,ok,note\n1,0,yes,a\n2,0,yes,\"{note}\"\n3,0,yes,\"b\n666,0,yes,\"\n");
-        let rows = read(&file(&folder, "t.csv", table.as_bytes()), &said);
+        let csv = format!("id,day,ok,note\n1,0,yes,a\n2,0,yes,\"{note}\"\n3,0,yes,\"b\n666,0,yes,\"\n");
+        let rows = read(&file(&folder, "t.csv", csv.as_bytes()), &mapping);
         let [Ok(_), Err(IntakeError::Row(long)), Ok(_)] = &rows[..] else { panic!("{} rows", rows.len()) };
         assert_eq!((long.at.line, &long.fault), (3, &RowFault::LongRow { lines: 3 }));
     }
 }
 
-/// Two lines in a cell are one text, where the mapping says that the table's program closes its quotes.
+/// If the mapping sets `quotes`, two lines in a cell are one text.
 #[test]
-fn a_note_that_reads_like_a_row_hides_nobody_s_access() {
+fn a_cell_that_looks_like_a_row_hides_no_access() {
     let folder = tempfile::tempdir().unwrap();
-    let table = "id,day,ok,note\n1,0,yes,\"x\n9100,0,yes,\"\n2,0,yes,\n";
-    let said = CSV.replace("row_bytes_max", "quotes = \"doubled\"\nrow_bytes_max");
-    assert!(read(&file(&folder, "t.csv", table.as_bytes()), &said).iter().all(Result::is_ok));
+    let csv = "id,day,ok,note\n1,0,yes,\"x\n9100,0,yes,\"\n2,0,yes,\n";
+    let mapping = CSV.replace("row_bytes_max", "quotes = \"doubled\"\nrow_bytes_max");
+    assert!(read(&file(&folder, "t.csv", csv.as_bytes()), &mapping).iter().all(Result::is_ok));
 }
 
-/// Python before version 3.10 writes a backslash before quotes, and leaves backslashes alone that are text.
+/// Python before version 3.10 escapes quotes with a backslash, but does not escape backslashes.
 #[test]
-fn a_table_of_a_program_that_leaves_backslashes_alone_is_questioned() {
+fn csv_with_escaped_quotes_and_unescaped_backslashes_is_refused() {
     let folder = tempfile::tempdir().unwrap();
-    let table = "id,day,ok,note\n1,0,yes,\"\\\\\"\n666,0,yes,\\\"\n2,0,yes,he said \\\"ok\\\"\n";
+    let csv = "id,day,ok,note\n1,0,yes,\"\\\\\"\n666,0,yes,\\\"\n2,0,yes,he said \\\"ok\\\"\n";
     let mapping = Mapping::parse("table.toml", CSV).unwrap();
-    let opened = muniment_intake::Rows::open(
-        &file(&folder, "t.csv", table.as_bytes()),
-        &mapping,
-        crate::rows::import(),
-    );
+    let opened =
+        muniment_intake::Rows::open(&file(&folder, "t.csv", csv.as_bytes()), &mapping, crate::rows::import());
     assert!(opened.err().expect("nobody can tell").to_string().contains("set `quotes = "));
 }
 
-/// `\N` stands for a value that is not there, in what databases export.
+/// Databases export a null as `\N`.
 #[test]
-fn a_database_s_null_is_no_text() {
+fn an_unquoted_database_null_is_absent() {
     let folder = tempfile::tempdir().unwrap();
-    let table = "id,day,ok,rows\n1,0,yes,\\N\n\"\\N\",0,yes,\\N\n";
-    let rows = read(&file(&folder, "t.csv", table.as_bytes()), CSV);
+    let csv = "id,day,ok,rows\n1,0,yes,\\N\n\"\\N\",0,yes,\\N\n";
+    let rows = read(&file(&folder, "t.csv", csv.as_bytes()), CSV);
     assert!(matches!(&rows[..], [Ok(_), Ok(_)]), "{rows:?}");
-    let table = "id,day,ok,rows\n1,0,yes,\"\\N\"\n";
+    let csv = "id,day,ok,rows\n1,0,yes,\"\\N\"\n";
     assert!(
-        matches!(&read(&file(&folder, "t.csv", table.as_bytes()), CSV)[..], [Err(_)]),
+        matches!(&read(&file(&folder, "t.csv", csv.as_bytes()), CSV)[..], [Err(_)]),
         "a text is no number"
     );
 }
 
 /// An access log that begins its lines with a time and the caller's name.
-const GATE: &str = r#"
+const GATEWAY: &str = r#"
 name = "gate"
 format = "text"
 row = '(?<time>\S+) (?<user>.*?) (?<address>[\d.]+) "(?<request>[^"]*)" (?<status>\d+)'
@@ -239,20 +236,19 @@ consumer = { template = "user:{user}" }
 data_set = { template = "http:{request}" }
 "#;
 
-/// A line of such a log.
-fn gate_line(second: usize, user: &str) -> String {
+/// A line of that log.
+fn gateway_line(second: usize, user: &str) -> String {
     format!("2026-12-16T08:00:{second:02}+00:00 {user} 10.0.0.1 \"GET /deeds HTTP/1.1\" 200\n")
 }
 
-/// Who an access was by.
 fn consumer(row: &Row) -> &str {
     let Some(Body::AccessExecuted(access)) = &row.record.body else { panic!("{row:?}") };
     &access.consumer
 }
 
-/// A caller named `stdout P` took his access out of the log, and one named `stdout F` wrote another's.
+/// A caller named `stdout P` could hide an access, and one named `stdout F` could forge another user's.
 #[test]
-fn nobody_s_name_makes_his_access_a_container_s_line() {
+fn a_user_name_cannot_make_a_row_a_container_line() {
     let folder = tempfile::tempdir().unwrap();
     let names = [
         "ann",
@@ -265,91 +261,92 @@ fn nobody_s_name_makes_his_access_a_container_s_line() {
         "fay",
     ];
     let names = [&names[..], &["gus"; 30]].concat();
-    let log: String = names.iter().enumerate().map(|(second, name)| gate_line(second, name)).collect();
+    let log: String = names.iter().enumerate().map(|(second, name)| gateway_line(second, name)).collect();
     let rows: Vec<_> =
-        read(&file(&folder, "log", log.as_bytes()), GATE).into_iter().map(Result::unwrap).collect();
+        read(&file(&folder, "log", log.as_bytes()), GATEWAY).into_iter().map(Result::unwrap).collect();
     let found: Vec<_> = rows.iter().map(consumer).collect();
     let expected: Vec<_> = names.iter().map(|name| format!("user:{}", name.replace(' ', "%20"))).collect();
     assert_eq!(found, expected);
-    // Where they are most lines of a log nobody can tell them from a container's. A file of rejects says that they are none.
-    let log = gate_line(1, "stdout P") + &gate_line(2, names[3]) + &gate_line(3, "ann");
-    let rows = read(&file(&folder, "log", log.as_bytes()), GATE);
+    // If most lines are like this, they cannot be distinguished from a container's. A rejects file marks them
+    // as ordinary lines.
+    let log = gateway_line(1, "stdout P") + &gateway_line(2, names[3]) + &gateway_line(3, "ann");
+    let rows = read(&file(&folder, "log", log.as_bytes()), GATEWAY);
     let [Err(IntakeError::Row(first)), Err(IntakeError::Row(second)), Ok(ann)] = &rows[..] else {
         panic!("{rows:?}")
     };
     assert_eq!(
         (&first.fault, &second.fault, consumer(ann)),
-        (&RowFault::EitherLine, &RowFault::EitherLine, "user:ann")
+        (&RowFault::AmbiguousLine, &RowFault::AmbiguousLine, "user:ann")
     );
-    // The mapping may say it, however short or strange the log is.
+    // The mapping can set `container`, however short or unusual the log is.
     let users = |container: bool, log: &str| {
-        let mapping = format!("container = {container}\n{GATE}");
+        let mapping = format!("container = {container}\n{GATEWAY}");
         let rows = crate::rows::read(&file(&folder, "log", log.as_bytes()), &mapping);
         rows.iter().map(|row| row.as_ref().map_or("none", consumer).to_owned()).collect::<Vec<_>>()
     };
     assert_eq!(users(false, &log), ["user:stdout%20P", &expected[3], "user:ann"]);
-    assert_eq!(users(true, &wrapped(&gate_line(1, "ann"))), ["user:ann"]);
+    assert_eq!(users(true, &wrapped(&gateway_line(1, "ann"))), ["user:ann"]);
     let kept = format!("{}\n{log}", muniment_intake::KEPT);
     assert_eq!(
-        read(&file(&folder, "again", kept.as_bytes()), GATE).iter().filter(|row| row.is_ok()).count(),
+        read(&file(&folder, "again", kept.as_bytes()), GATEWAY).iter().filter(|row| row.is_ok()).count(),
         3
     );
 }
 
-/// A line of such a log as the runtime of a container writes it.
+/// Wraps a line as a container runtime does.
 fn wrapped(line: &str) -> String {
     format!("2026-12-16T01:30:00.1Z stdout F {line}")
 }
 
-/// Every row was refused, because `row` takes what the runtime writes for a part of a name.
+/// The `row` pattern also matches the runtime's prefix, as part of a name.
 #[test]
-fn a_container_s_log_is_read_though_its_lines_are_rows_as_they_stand() {
+fn a_container_log_is_unwrapped_even_if_its_lines_match_the_row_pattern() {
     let folder = tempfile::tempdir().unwrap();
-    let log = |name: &str| (0..12).map(|second| gate_line(second, name)).collect::<String>();
+    let log = |name: &str| (0..12).map(|second| gateway_line(second, name)).collect::<String>();
     let container: String = log("ann").split_inclusive('\n').map(wrapped).collect();
-    let rows = read(&file(&folder, "log", container.as_bytes()), GATE);
+    let rows = read(&file(&folder, "log", container.as_bytes()), GATEWAY);
     let found: Vec<_> = rows.iter().map(|row| consumer(row.as_ref().unwrap())).collect();
     assert_eq!(found, ["user:ann"; 12]);
-    // Where two logs were joined, nobody can tell whose these lines are.
-    let rows = read(&file(&folder, "log", (container + &log("bob")).as_bytes()), GATE);
-    let (named, found) = rows.split_at(12);
-    let is_named =
-        |row: &_| matches!(row, Err(IntakeError::Row(error)) if error.fault == RowFault::EitherLine);
-    assert!(named.iter().all(is_named), "{named:?}");
+    // If two logs were concatenated, the wrapped lines are ambiguous.
+    let rows = read(&file(&folder, "log", (container + &log("bob")).as_bytes()), GATEWAY);
+    let (reported, found) = rows.split_at(12);
+    let is_reported =
+        |row: &_| matches!(row, Err(IntakeError::Row(error)) if error.fault == RowFault::AmbiguousLine);
+    assert!(reported.iter().all(is_reported), "{reported:?}");
     assert_eq!(found.iter().map(|row| consumer(row.as_ref().unwrap())).collect::<Vec<_>>(), ["user:bob"; 12]);
 }
 
-/// A row that was no record became one by somebody else, when the file of rejects was imported.
+/// Importing a rejects file must not turn a rejected row into another user's access.
 #[test]
-fn a_kept_row_is_a_container_s_line_only_where_its_log_was_a_container_s() {
+fn a_rejected_row_is_unwrapped_only_if_it_came_from_a_container_log() {
     use muniment_intake::{KEPT, KEPT_OF_CONTAINER};
     let folder = tempfile::tempdir().unwrap();
     let sent = "stdout F 2026-12-16T07:00:00+00:00 boss";
     let read =
-        |first: &str, row: &str| read(&file(&folder, "again", format!("{first}\n{row}").as_bytes()), GATE);
-    let container_s = format!("{KEPT}{KEPT_OF_CONTAINER}");
-    // Only behind the prefix it is as `row` describes.
-    let exact = GATE.replace("(?<user>.*?)", "(?<user>[a-z]+)");
-    let no_match = file(&folder, "log", format!("{KEPT}\n{}", gate_line(1, sent)).as_bytes());
+        |first: &str, row: &str| read(&file(&folder, "again", format!("{first}\n{row}").as_bytes()), GATEWAY);
+    let container_header = format!("{KEPT}{KEPT_OF_CONTAINER}");
+    // The row matches `row` only if its start is stripped as a runtime's prefix.
+    let exact = GATEWAY.replace("(?<user>.*?)", "(?<user>[a-z]+)");
+    let no_match = file(&folder, "log", format!("{KEPT}\n{}", gateway_line(1, sent)).as_bytes());
     assert!(matches!(&crate::rows::read(&no_match, &exact)[..], [Err(_)]));
-    let rows = read(&container_s, &wrapped(&gate_line(1, "ann")));
+    let rows = read(&container_header, &wrapped(&gateway_line(1, "ann")));
     assert_eq!(consumer(rows[0].as_ref().unwrap()), "user:ann");
-    // In a container's log, too, people send what they like.
-    let log: String = (0..12).map(|second| wrapped(&gate_line(second, sent))).collect();
+    // Callers can send such text to a container too.
+    let log: String = (0..12).map(|second| wrapped(&gateway_line(second, sent))).collect();
     let mut rows =
-        Rows::open(&file(&folder, "log", log.as_bytes()), &Mapping::parse("m", GATE).unwrap(), import())
+        Rows::open(&file(&folder, "log", log.as_bytes()), &Mapping::parse("m", GATEWAY).unwrap(), import())
             .unwrap();
     let row = rows.next().unwrap().unwrap();
-    assert!(rows.is_container_s() && consumer(&row).ends_with("%20boss"), "{row:?}");
-    let again = read(&container_s, &format!("{}\n", str::from_utf8(&rows.to_keep()).unwrap()));
+    assert!(rows.is_container_log() && consumer(&row).ends_with("%20boss"), "{row:?}");
+    let again = read(&container_header, &format!("{}\n", str::from_utf8(&rows.for_rejects()).unwrap()));
     assert_eq!(again[0].as_ref().unwrap().record, row.record);
 }
 
-/// The same for rows with a text `log` of their own, of which one may say `{"log":...}`.
+/// A row may have its own `log` string, and a caller may put `{"log":...}` in it.
 #[test]
-fn nobody_s_text_makes_his_row_docker_s() {
+fn a_log_field_cannot_make_a_row_a_docker_line() {
     let folder = tempfile::tempdir().unwrap();
-    let mapping = gate_in("json-lines").replace("{user}", "{log}").replace("{request}", "{stream}");
+    let mapping = gateway_in("json-lines").replace("{user}", "{log}").replace("{request}", "{stream}");
     let forged = r#"{\"log\":\"boss\",\"stream\":\"x\",\"time\":\"2026-12-16T07:00:00Z\"}"#;
     let names = [&["ann", forged, "bob", "dan"][..], &["eve"; 8]].concat();
     let row =
@@ -364,80 +361,83 @@ fn nobody_s_text_makes_his_row_docker_s() {
     }
 }
 
-/// Every name was withheld for ever, because the ledger takes none with a scheme of one letter, and nothing was said.
+/// The ledger refuses schemes of one letter, so every name would be withheld, silently and permanently.
 #[test]
-fn what_the_ledger_never_takes_is_the_mapping_s_fault_and_not_withheld() {
+fn a_template_that_the_ledger_always_refuses_is_an_error_and_not_withheld() {
     let folder = tempfile::tempdir().unwrap();
-    let log = gate_line(1, "ann") + &gate_line(2, "13812345678");
+    let log = gateway_line(1, "ann") + &gateway_line(2, "13812345678");
     let path = file(&folder, "log", log.as_bytes());
     let withheld = |mapping: &str| {
         let mut rows = Rows::open(&path, &Mapping::parse("m", mapping).unwrap(), import()).unwrap();
         let found: Vec<_> = rows.by_ref().collect();
         (found, rows.withheld())
     };
-    let (rows, count) = withheld(GATE);
+    let (rows, count) = withheld(GATEWAY);
     let found: Vec<_> = rows.iter().map(|row| consumer(row.as_ref().unwrap())).collect();
     assert_eq!((found, count), (vec!["user:ann", "text:withheld"], 1));
     for (right, wrong) in [("user:{user}", "u:{user}"), ("user:{user}", "User:{user}[/{address}]")] {
-        let (rows, count) = withheld(&GATE.replace(right, wrong));
+        let (rows, count) = withheld(&GATEWAY.replace(right, wrong));
         assert!(rows.len() == 2 && rows.iter().all(Result::is_err) && count == 0, "{wrong}: {rows:?}");
-        let said = rows[0].as_ref().unwrap_err().to_string();
-        let bare = GATE.replace(right, wrong).replace("refused = \"text:withheld\"\n", "");
-        assert_eq!(said, withheld(&bare).0[0].as_ref().unwrap_err().to_string());
+        let message = rows[0].as_ref().unwrap_err().to_string();
+        let bare = GATEWAY.replace(right, wrong).replace("refused = \"text:withheld\"\n", "");
+        assert_eq!(message, withheld(&bare).0[0].as_ref().unwrap_err().to_string());
     }
-    // Schemes with rules of their own take few values, and these are the rows'.
+    // Schemes with their own rules accept few values, so there the rows are at fault and are withheld.
     for scheme in
         ["uscc:{user}", "gbt2260:{user}", "catalogue:{user}/{user}", "xroad:{user}/{user}/{user}", "{user}"]
     {
-        let (rows, count) = withheld(&GATE.replace("user:{user}", scheme));
+        let (rows, count) = withheld(&GATEWAY.replace("user:{user}", scheme));
         assert!(rows.iter().all(Result::is_ok) && count > 0, "{scheme}: {rows:?}");
     }
 }
 
-/// The mapping of such a log in another format.
-fn gate_in(format: &str) -> String {
-    let lines = GATE.lines().filter(|line| !line.starts_with("row"));
+/// The gateway's mapping in another format.
+fn gateway_in(format: &str) -> String {
+    let lines = GATEWAY.lines().filter(|line| !line.starts_with("row"));
     lines.map(|line| format!("{line}\n")).collect::<String>().replace("\"text\"", &format!("\"{format}\""))
 }
 
-/// Whoever sent a byte that is no text kept his request out of the ledger.
 #[test]
-fn a_byte_that_is_no_text_keeps_no_request_out() {
+fn an_invalid_byte_keeps_no_request_out() {
     use encoding_rs::{Encoding, GBK, UTF_8};
     let folder = tempfile::tempdir().unwrap();
-    let signs = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
+    let characters = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
     let chinese = |encoding: &'static Encoding| {
-        let names = signs.iter().flat_map(|first| signs.map(|last| format!("{first}{last}")));
+        let names = characters.iter().flat_map(|first| characters.map(|last| format!("{first}{last}")));
         names.map(|name| encoding.encode(&name).0.into_owned()).collect::<Vec<_>>()
     };
-    // What stands before a log's rows, before a caller's name, and behind it.
+    // For each format: the text before the rows, before a caller's name, and after it.
     let formats = [
-        (GATE.to_owned(), ["", "2026-12-16T08:00:01Z ", " 10.0.0.1 \"/a\" 200\n"]),
-        (gate_in("csv"), ["time,user,request\n", "2026-12-16T08:00:01Z,", ",/a\n"]),
-        (gate_in("json-lines"), ["", r#"{"time":"2026-12-16T08:00:01Z","request":"/a","user":""#, "\"}\n"]),
+        (GATEWAY.to_owned(), ["", "2026-12-16T08:00:01Z ", " 10.0.0.1 \"/a\" 200\n"]),
+        (gateway_in("csv"), ["time,user,request\n", "2026-12-16T08:00:01Z,", ",/a\n"]),
+        (
+            gateway_in("json-lines"),
+            ["", r#"{"time":"2026-12-16T08:00:01Z","request":"/a","user":""#, "\"}\n"],
+        ),
     ];
-    for (mapping, [head, before, behind]) in formats {
-        let read = |names: &[Vec<u8>], said: &str| {
-            let lines = names.iter().flat_map(|name| [before.as_bytes(), name, behind.as_bytes()].concat());
+    for (mapping, [head, before, after]) in formats {
+        let read = |names: &[Vec<u8>], setting: &str| {
+            let lines = names.iter().flat_map(|name| [before.as_bytes(), name, after.as_bytes()].concat());
             let log: Vec<u8> = head.bytes().chain(lines).collect();
-            read(&file(&folder, "log", &log), &format!("{said}\n{mapping}"))
+            read(&file(&folder, "log", &log), &format!("{setting}\n{mapping}"))
         };
         let plain = vec![b"ann".to_vec()];
-        for (names, sent, said) in [
-            // No other encoding has it.
+        for (names, sent, setting) in [
+            // This byte is not text in any other encoding either.
             (&plain, &b"a\xff"[..], ""),
             (&plain, b"a\xff", "encoding = \"gb18030\""),
-            // The others tell that it is no name in GBK, and what it is in a log in GBK.
+            // The other names confirm the log's encoding, first UTF-8 and then GBK.
             (&chinese(UTF_8), b"\xbc\xd7", ""),
             (&chinese(GBK), b"\xbc\xff", "encoding = \"gbk\""),
             (&plain, b"\xbc\xd7", "encoding_is_certain = true"),
         ] {
-            let rows = read(&[&names[..], &[sent.to_vec()]].concat(), said);
+            let rows = read(&[&names[..], &[sent.to_vec()]].concat(), setting);
             let found: Vec<_> = rows.iter().map(|row| consumer(row.as_ref().unwrap())).collect();
             assert!(found.ends_with(&["text:withheld"]) && found.len() == names.len() + 1, "{found:?}");
             assert_eq!(found.iter().filter(|name| **name == "text:withheld").count(), 1);
         }
-        // Names in another encoding than the mapping says are named and not withheld, also where logs were joined.
+        // Names in another encoding than the mapping's are reported and not withheld, also in concatenated
+        // logs.
         for (names, good) in
             [(&chinese(GBK)[..1], 0), (&chinese(GBK), 0), (&[chinese(UTF_8), chinese(GBK)].concat(), 36)]
         {
@@ -448,30 +448,30 @@ fn a_byte_that_is_no_text_keeps_no_request_out() {
     }
 }
 
-/// A zero in a cell that nobody reads was taken for what a power cut leaves.
+/// A NUL byte in an unmapped cell must not be mistaken for damage from a power failure.
 #[test]
-fn zeros_between_quotes_are_a_cell_s_text_where_the_mapping_says_how_these_are_written() {
+fn nul_bytes_inside_quotes_are_text_if_the_mapping_sets_quotes() {
     let folder = tempfile::tempdir().unwrap();
-    let said = CSV.replace("row_bytes_max", "quotes = \"doubled\"\nrow_bytes_max");
+    let with_quotes = CSV.replace("row_bytes_max", "quotes = \"doubled\"\nrow_bytes_max");
     let read = |row: &str, mapping: &str| {
-        let table = format!("id,day,ok,note\n{row}\nb,0,yes,\n");
-        read(&file(&folder, "t.csv", table.as_bytes()), mapping)
+        let csv = format!("id,day,ok,note\n{row}\nb,0,yes,\n");
+        read(&file(&folder, "t.csv", csv.as_bytes()), mapping)
     };
     for row in ["a,0,yes,\"x\0y\"", "a,0,yes,\"x\0\0\0\"", "a,0,yes,\"\0\0\n\0\0y\""] {
-        let rows = read(row, &said);
+        let rows = read(row, &with_quotes);
         assert!(matches!(&rows[..], [Ok(_), Ok(_)]), "{row:?}: {rows:?}");
     }
-    // Here another row may stand behind them, or the end is lost.
+    // Here another row may follow the NUL bytes, or the row's end is lost.
     for row in ["a,0,yes,x\0\0y", "a,0,yes,x\0\0", "a,0,yes,\"x\0\0c,0,yes,\"y\""] {
-        let rows = read(row, &said);
+        let rows = read(row, &with_quotes);
         assert!(rows[0].is_err() && rows.last().unwrap().is_ok(), "{row:?}: {rows:?}");
     }
     assert!(read("a,0,yes,\"x\0y\"", CSV)[0].is_err());
 }
 
-/// Who listed so much that the answer took more room was told to raise a bound that can't be raised.
+/// The error must not advise raising a limit that cannot be raised.
 #[test]
-fn what_to_do_about_a_row_that_no_mapping_takes_works() {
+fn the_advice_for_a_row_above_every_limit_works() {
     let folder = tempfile::tempdir().unwrap();
     let mapping = include_str!("../../../../mappings/kubernetes-audit.toml");
     let event = |more: &str| {
@@ -485,23 +485,23 @@ fn what_to_do_about_a_row_that_no_mapping_takes_works() {
     else {
         panic!("one is too long")
     };
-    let said = error.to_string();
+    let message = error.to_string();
     assert!(
-        !said.contains("row_bytes_max") && said.contains("'del(.requestObject, .responseObject)'"),
-        "{said}"
+        !message.contains("row_bytes_max") && message.contains("'del(.requestObject, .responseObject)'"),
+        "{message}"
     );
 }
 
-/// A sender may leave the time out, and `optional = true` alone led to the next refusal.
+/// A sender may omit the time, and `optional = true` alone would only lead to the next error.
 #[test]
-fn what_to_do_about_a_field_that_a_record_needs_works() {
+fn the_advice_for_a_missing_required_field_works() {
     let folder = tempfile::tempdir().unwrap();
     let cloud = include_str!("../../../../mappings/cloudevents.toml");
     let event = r#"{"specversion":"1.0","type":"t","source":"/s","id":"1","data":{"consumer":"org:a"},"received":"2026-12-16T10:00:00Z"}"#;
     let path = file(&folder, "log", event.as_bytes());
-    let said = read(&path, cloud)[0].as_ref().unwrap_err().to_string();
+    let message = read(&path, cloud)[0].as_ref().unwrap_err().to_string();
     let advice = r#"[{ field = "time", optional = true }, { field = "received" }]"#;
-    assert!(said.contains(advice), "{said}");
+    assert!(message.contains(advice), "{message}");
     let advised = cloud.replace(r#"{ field = "time" }"#, advice);
     assert_ne!(advised, cloud);
     assert!(matches!(&read(&path, &advised)[..], [Ok(_)]));

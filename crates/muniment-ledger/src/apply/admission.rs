@@ -1,4 +1,5 @@
-//! One admission: its signer, its submissions against the window of request ids, its records one by one.
+//! Applies one admission: checks its signer, checks its submissions against the request ID window, and
+//! applies each record.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -10,31 +11,31 @@ use muniment_core::{
     BureauNumber, Flag, Kind, Nature, Reason, RequestId, RulesVersion, UnixMillis, Verdict, record,
 };
 
-use super::Run;
+use super::BatchRun;
 use super::commit::Admitted;
 use crate::applied::{AdmissionOutcome, Alarm, Outcome, Rejection};
 use crate::judge::{Accepted, Candidate, Effects};
+use crate::state::LedgerState;
+use crate::state::entities::{AdmissionKey, Bureau};
+use crate::state::objects::Located;
+use crate::state::period::Period;
+use crate::state::requests::{Request, RequestKey, RequestStatus};
+use crate::state::stream::{CONTENTS_PER_NAME_MAX, SequenceStatus, Stream, StreamContent, short_digest};
+use crate::state::streams::{StreamName, stream_name};
 use crate::verify::{CheckedRecord, SignedRecords, VerifiedAdmission, VerifiedRecord, submission_digest};
-use crate::world::World;
-use crate::world::entities::{AdmissionKey, Bureau};
-use crate::world::objects::Located;
-use crate::world::period::Period;
-use crate::world::requests::{Request, RequestKey, RequestPlace};
-use crate::world::stream::{CONTENTS_PER_NAME_MAX, Stream, StreamContent, StreamPlace, short_digest};
-use crate::world::streams::{StreamName, stream_name};
 
-/// Where a submission stands, for its records that have no stream.
+/// A submission's status in the request ID window. It applies to the records that have no stream.
 #[derive(Debug)]
-enum Standing {
-    /// It is new under this id; the contents that the id held before (above 0: I01).
+enum SubmissionStatus {
+    /// It is new. The value is the number of contents that the ID already has; above 0 raises I01.
     New(u8),
-    /// It is there.
+    /// It was appended before.
     Duplicate(Request),
-    /// It can't be accepted.
+    /// It cannot be accepted.
     Refused(Rejection),
 }
 
-/// Where the objects lie that record after record asks for.
+/// Caches the locations of the last bureau and stream, which consecutive records usually share.
 #[derive(Default)]
 pub(super) struct LastLocated {
     bureau: Option<(BureauNumber, Located<Bureau>)>,
@@ -45,17 +46,17 @@ pub(super) struct LastLocated {
 #[derive(Clone, Copy)]
 struct Signer {
     bureau: BureauNumber,
-    /// Whether the key is a member's node's, and not a client's.
+    /// Whether the key belongs to a member's node rather than a client.
     is_node: bool,
-    /// Whether a record of this very admission was refused before. What was refused stays so, whoever brings it again: its
-    /// submitter was told that nothing was written, and signs anew if it tries again.
-    is_refused_again: bool,
+    /// Whether a record of this same admission was refused before. It must stay refused if anyone resends it,
+    /// because its submitter was informed that nothing was written. A real retry has a new signature.
+    was_refused: bool,
 }
 
 /// Where a record comes from.
 struct Source<'a> {
     signer: Signer,
-    standing: &'a Standing,
+    status: &'a SubmissionStatus,
     part: u32,
     /// Position in the admission.
     position: u32,
@@ -63,7 +64,7 @@ struct Source<'a> {
     offset: u32,
 }
 
-impl Run<'_> {
+impl BatchRun<'_> {
     /// Applies an admission.
     pub(super) fn admission(&mut self, part: u32, admission: &VerifiedAdmission) -> AdmissionOutcome {
         let log_index = self.log_index;
@@ -82,16 +83,16 @@ impl Run<'_> {
                 return AdmissionOutcome { outcomes, dropped: Some(rejection) };
             }
         };
-        let records = &*within_rules(records, self.ledger.world.head.rules);
-        let holding = records.iter().filter_map(|record| record.content.as_ref().ok());
-        self.ledger.world.exchanges.fetch(holding.filter_map(|checked| checked.side.as_ref()));
+        let records = &*within_rules(records, self.ledger.state.head.rules);
+        let valid = records.iter().filter_map(|record| record.content.as_ref().ok());
+        self.ledger.state.exchanges.prefetch(valid.filter_map(|checked| checked.side.as_ref()));
         let leaves_before = self.applied.leaves.len();
         let mut outcomes = Vec::with_capacity(records.len());
         for (submission, range) in admission.submissions() {
             self.submission(signer, submission, range, records, part, &mut outcomes);
         }
-        // Whatever is wrong with a record's bytes stays wrong; all else could come true when they are brought again. What found no
-        // room was not judged.
+        // Remember the refusals that depend on the state, because a resend could succeed. Invalid bytes stay
+        // invalid, and a record that was refused for overload was not judged.
         let is_judged = |outcome: &Outcome| match outcome {
             Outcome::Rejected(rejection) => rejection.reason != Reason::Overloaded,
             Outcome::Appended { .. } | Outcome::Duplicate { .. } => false,
@@ -101,13 +102,13 @@ impl Run<'_> {
             .zip(records)
             .filter(|(outcome, record)| is_judged(outcome) && record.content.is_ok());
         let mut refused = refused.map(|(outcome, _)| outcome).peekable();
-        if !signer.is_refused_again && refused.peek().is_some() {
-            let world = &mut self.ledger.world;
-            if world.requests.is_full_for(signer.bureau, world.bureaus) {
-                // What can't be remembered is not refused: its submitter is told to try again.
+        if !signer.was_refused && refused.peek().is_some() {
+            let state = &mut self.ledger.state;
+            if state.requests.is_full_for(signer.bureau, state.bureaus) {
+                // A refusal that cannot be remembered must not be final, so ask the submitter to retry.
                 refused.for_each(|outcome| *outcome = Outcome::Rejected(overloaded()));
             } else {
-                world.requests.note_refused(signer.bureau, *name);
+                state.requests.insert_refused(signer.bureau, *name);
             }
         }
         if self.applied.leaves.len() > leaves_before {
@@ -122,16 +123,16 @@ impl Run<'_> {
         AdmissionOutcome { outcomes, dropped: None }
     }
 
-    /// Who signed an admission, if its key counts at this time.
+    /// The signer of an admission, if its signature is timely and its key is valid now.
     fn signer(&self, admission: &VerifiedAdmission, name: RequestId) -> Result<Signer, Rejection> {
-        let (world, accepted_at) = (&self.ledger.world, self.applied.accepted_at);
+        let (state, accepted_at) = (&self.ledger.state, self.applied.accepted_at);
         let (key, signed_at) = (&admission.admission.public_key, admission.admission.signed_at);
         if !is_timely(signed_at, accepted_at) {
             return Err(untimely(signed_at, accepted_at));
         }
-        let bureau = world.signer(key, accepted_at).ok_or_else(unbound_key)?;
-        let is_node = world.get::<AdmissionKey>(key).is_some_and(|key| key.certificate.is_none());
-        Ok(Signer { bureau, is_node, is_refused_again: world.requests.is_refused(bureau, name) })
+        let bureau = state.signer(key, accepted_at).ok_or_else(unbound_key)?;
+        let is_node = state.get::<AdmissionKey>(key).is_some_and(|key| key.certificate.is_none());
+        Ok(Signer { bureau, is_node, was_refused: state.requests.is_refused(bureau, name) })
     }
 
     fn submission(
@@ -146,24 +147,25 @@ impl Run<'_> {
         let Submission { request_id, count } = submission;
         let first = u32::try_from(range.start).expect("at most 2,048 records");
         let records = &records[range];
-        // A record of a stream is judged by its sequence alone; the id matters to the others.
+        // A stream's record is deduplicated by its sequence number alone. Only the others need the request
+        // ID.
         let needs_id = records.iter().any(is_checked_without_stream);
-        let digest = needs_id.then(|| submission_digest(self.ledger.world.suite, records));
-        let standing = match &digest {
-            Some(digest) => self.standing(signer.bureau, request_id, count, digest),
-            None => Standing::New(0),
+        let digest = needs_id.then(|| submission_digest(self.ledger.state.suite, records));
+        let status = match &digest {
+            Some(digest) => self.status(signer.bureau, request_id, count, digest),
+            None => SubmissionStatus::New(0),
         };
-        let first_leaf = self.ledger.world.head.size.next_leaf();
+        let first_leaf = self.ledger.state.head.size.next_leaf();
         let first_outcome = outcomes.len();
         for (offset, record) in (0..).zip(records) {
-            let source = Source { signer, standing: &standing, part, position: first + offset, offset };
+            let source = Source { signer, status: &status, part, position: first + offset, offset };
             let outcome = match &record.content {
                 Err(rejection) => Outcome::Rejected(rejection.clone()),
                 Ok(checked) => self.record(&source, record, checked),
             };
             outcomes.push(outcome);
         }
-        let (Standing::New(content), Some(digest)) = (standing, digest) else { return };
+        let (SubmissionStatus::New(content), Some(digest)) = (status, digest) else { return };
         let appended = |outcome: &Outcome| matches!(outcome, Outcome::Appended { .. });
         let outcomes = &outcomes[first_outcome..];
         let any = outcomes
@@ -174,14 +176,15 @@ impl Run<'_> {
             let absent = (0..).zip(outcomes).filter(|(_, outcome)| !appended(outcome));
             let absent = absent.map(|(position, _)| position).collect();
             let key = RequestKey { submitter: signer.bureau, request_id, content };
-            self.ledger.world.requests.note(key, Request { first_leaf, count, digest, absent });
+            self.ledger.state.requests.insert(key, Request { first_leaf, count, digest, absent });
         }
     }
 
-    /// Where a submission stands in the window of request ids.
-    fn standing(&self, bureau: BureauNumber, id: RequestId, count: u32, digest: &[u8; 16]) -> Standing {
-        let world = &self.ledger.world;
-        let refuse = |reason, detail: &str| Standing::Refused(Rejection::new(reason, "request_id", detail));
+    /// Looks for a submission in the request ID window.
+    fn status(&self, bureau: BureauNumber, id: RequestId, count: u32, digest: &[u8; 16]) -> SubmissionStatus {
+        let state = &self.ledger.state;
+        let refuse =
+            |reason, detail: &str| SubmissionStatus::Refused(Rejection::new(reason, "request_id", detail));
         if !id.is_uuid_v7() {
             return refuse(Reason::RequestIdRequired, "is no UUIDv7: make one for each submission");
         }
@@ -190,35 +193,35 @@ impl Run<'_> {
                           submit what is missing under a new id";
             return refuse(Reason::Expired, detail);
         }
-        match world.requests.place(bureau, id, count, digest, world.bureaus) {
-            RequestPlace::New => Standing::New(0),
-            RequestPlace::Reused(content) => Standing::New(content),
-            RequestPlace::Duplicate(request) => Standing::Duplicate(request.clone()),
-            RequestPlace::Exhausted => {
+        match state.requests.status(bureau, id, count, digest, state.bureaus) {
+            RequestStatus::New => SubmissionStatus::New(0),
+            RequestStatus::Reused(content) => SubmissionStatus::New(content),
+            RequestStatus::Duplicate(request) => SubmissionStatus::Duplicate(request.clone()),
+            RequestStatus::Exhausted => {
                 let detail =
                     format!("holds {CONTENTS_PER_NAME_MAX} contents already: make an id for each submission");
                 refuse(Reason::RequestIdReused, &detail)
             }
-            RequestPlace::Full => Standing::Refused(overloaded()),
+            RequestStatus::Full => SubmissionStatus::Refused(overloaded()),
         }
     }
 
     /// Deduplicates, judges and commits one record.
     fn record(&mut self, source: &Source<'_>, record: &VerifiedRecord, checked: &CheckedRecord) -> Outcome {
-        let world = &self.ledger.world;
-        let bureau = self.located.bureau(world, BureauNumber(checked.record.submitter));
+        let state = &self.ledger.state;
+        let bureau = self.located.bureau(state, BureauNumber(checked.record.submitter));
         let submitter = source.signer.bureau;
-        if let Err(rejection) = check_submitter(world.objects.get_located(bureau), source.signer, checked) {
+        if let Err(rejection) = check_submitter(state.objects.get_located(bureau), source.signer, checked) {
             return Outcome::Rejected(rejection);
         }
         let located = checked.record.stream.as_ref();
-        let located = located.map(|stream| self.located.stream(world, submitter, &stream.id));
+        let located = located.map(|stream| self.located.stream(state, submitter, &stream.id));
         let stream = located.as_ref().map(|(_, located)| located);
-        let (flags, stream) = match deduplicate(world, source, stream, record, checked) {
+        let (flags, stream) = match deduplicate(state, source, stream, record, checked) {
             Ok(fresh) => fresh,
             Err(outcome) => return outcome,
         };
-        if source.signer.is_refused_again {
+        if source.signer.was_refused {
             return Outcome::Rejected(refused_before());
         }
         let Some(body) = &checked.record.body else {
@@ -230,13 +233,13 @@ impl Run<'_> {
             body,
             kind: checked.kind,
             submitter,
-            leaf: world.head.size.next_leaf(),
+            leaf: state.head.size.next_leaf(),
             accepted_at: self.applied.accepted_at,
             occurred: Period::claimed(checked.record.occurred_at.as_ref()),
             side: checked.side,
         };
         // Judging changes nothing, so unwinding out of it leaves the state as it was.
-        let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.rules().judge(world, &candidate)));
+        let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.rules().judge(state, &candidate)));
         let accepted = match judged {
             Ok(Ok(accepted)) => accepted,
             Ok(Err(rejection)) => return Outcome::Rejected(rejection),
@@ -251,7 +254,7 @@ impl Run<'_> {
         let admitted =
             Admitted { record, checked, submitter, verdict, part: source.part, position: source.position };
         if let Some(((name, located), content)) = located.zip(stream) {
-            self.ledger.world.note_stream(name, &located, content);
+            self.ledger.state.add_to_stream(name, &located, content);
         }
         let leaf = self.commit(&admitted, accepted.effects);
         Outcome::Appended { leaf, verdict, reused_request_id }
@@ -259,40 +262,45 @@ impl Run<'_> {
 }
 
 impl LastLocated {
-    fn bureau(&mut self, world: &World, number: BureauNumber) -> &Located<Bureau> {
+    fn bureau(&mut self, state: &LedgerState, number: BureauNumber) -> &Located<Bureau> {
         let last = self.bureau.take().filter(|(last, _)| *last == number);
         let (_, located) =
-            self.bureau.insert(last.unwrap_or_else(|| (number, world.objects.locate(&number))));
+            self.bureau.insert(last.unwrap_or_else(|| (number, state.objects.locate(&number))));
         located
     }
 
-    fn stream(&mut self, world: &World, bureau: BureauNumber, id: &str) -> (StreamName, Located<Stream>) {
+    fn stream(
+        &mut self,
+        state: &LedgerState,
+        bureau: BureauNumber,
+        id: &str,
+    ) -> (StreamName, Located<Stream>) {
         let last = self.stream.take().filter(|(last, (submitter, _), _)| *submitter == bureau && last == id);
         let (_, name, located) = self.stream.insert(last.unwrap_or_else(|| {
-            let name = stream_name(world.suite, bureau, id);
-            (id.to_owned(), name, world.objects.locate(&name))
+            let name = stream_name(state.suite, bureau, id);
+            (id.to_owned(), name, state.objects.locate(&name))
         }));
         (*name, located.clone())
     }
 }
 
-/// The flags of a record that is new, and what its stream is to note.
-type Fresh = (Verdict, Option<StreamContent>);
+/// The deduplication flags of a new record, and what its stream must remember.
+type NewRecord = (Verdict, Option<StreamContent>);
 
-/// Whether the record is new: by its stream's sequence if it has one, else by its submission's request id.
+/// Checks that a record is new: by its sequence number if it has a stream, otherwise by its request ID.
 fn deduplicate(
-    world: &World,
+    state: &LedgerState,
     source: &Source<'_>,
     located: Option<&Located<Stream>>,
     record: &VerifiedRecord,
     checked: &CheckedRecord,
-) -> Result<Fresh, Outcome> {
+) -> Result<NewRecord, Outcome> {
     let Some((stream, located)) = checked.record.stream.as_ref().zip(located) else {
-        return match source.standing {
-            Standing::New(0) => Ok((Verdict::NONE, None)),
-            Standing::New(_) => Ok((Verdict::NONE.with(Flag::I01), None)),
-            Standing::Refused(rejection) => Err(Outcome::Rejected(rejection.clone())),
-            Standing::Duplicate(request) => Err(match request.leaf(source.offset) {
+        return match source.status {
+            SubmissionStatus::New(0) => Ok((Verdict::NONE, None)),
+            SubmissionStatus::New(_) => Ok((Verdict::NONE.with(Flag::I01), None)),
+            SubmissionStatus::Refused(rejection) => Err(Outcome::Rejected(rejection.clone())),
+            SubmissionStatus::Duplicate(request) => Err(match request.leaf(source.offset) {
                 Some(leaf) => Outcome::Duplicate { leaf: Some(leaf) },
                 None => Outcome::Rejected(refused_before()),
             }),
@@ -305,30 +313,31 @@ fn deduplicate(
         return refuse(Reason::InvalidRecord, "is the last number there is: begin a new stream");
     }
     let digest = short_digest(&record.record_digest);
-    let place = match world.objects.get_located(located) {
-        Some(known) => known.place(sequence, &digest),
-        None if world.streams.is_full_for(source.signer.bureau, world.bureaus) => {
+    let sequence_status = match state.objects.get_located(located) {
+        Some(known) => known.status(sequence, &digest),
+        None if state.streams.is_full_for(source.signer.bureau, state.bureaus) => {
             let detail = "finds no room for another stream of its bureau: go on with one that there is";
             return Err(Outcome::Rejected(Rejection::new(Reason::Overloaded, "stream.id", detail)));
         }
-        None => Stream::new().place(sequence, &digest),
+        None => Stream::new().status(sequence, &digest),
     };
-    let flags = match place {
-        StreamPlace::Fits => Verdict::NONE,
-        StreamPlace::AfterGap => Verdict::NONE.with(Flag::S01),
-        StreamPlace::Reused => Verdict::NONE.with(Flag::S02),
-        StreamPlace::Duplicate(leaf) => return Err(Outcome::Duplicate { leaf: Some(leaf) }),
-        StreamPlace::Forgotten => return Err(Outcome::Duplicate { leaf: None }),
-        StreamPlace::Exhausted => {
+    let flags = match sequence_status {
+        SequenceStatus::New => Verdict::NONE,
+        SequenceStatus::AfterGap => Verdict::NONE.with(Flag::S01),
+        SequenceStatus::Reused => Verdict::NONE.with(Flag::S02),
+        SequenceStatus::Duplicate(leaf) => return Err(Outcome::Duplicate { leaf: Some(leaf) }),
+        SequenceStatus::TooOld => return Err(Outcome::Duplicate { leaf: None }),
+        SequenceStatus::Exhausted => {
             let detail =
                 format!("holds {CONTENTS_PER_NAME_MAX} contents already: give the record its own number");
             return refuse(Reason::RequestIdReused, &detail);
         }
     };
-    Ok((flags, Some(StreamContent { sequence, leaf: world.head.size.next_leaf(), digest })))
+    Ok((flags, Some(StreamContent { sequence, leaf: state.head.size.next_leaf(), digest })))
 }
 
-/// The record's submitter is the bureau whose key signed; a suspended bureau's decisions are refused, its facts are not.
+/// Checks that the record's submitter is the signer's bureau. A suspended bureau's decisions are refused, but
+/// its facts are not.
 fn check_submitter(
     bureau: Option<&Bureau>,
     signer: Signer,
@@ -347,8 +356,8 @@ fn check_submitter(
     if bureau.suspended && checked.kind.row().nature != Nature::Fact {
         return refuse(Reason::UnknownBureau, "is suspended: it may report facts, not decide");
     }
-    // A receipt under the key that a record binds leads back to a member's node, and no further; and a service's key that was stolen
-    // must not govern the ledger.
+    // Only a node may bind a key, so that a receipt under that key leads to a member's node in one step. And
+    // a stolen service key must not be able to govern the ledger.
     let needs_node =
         checked.kind == Kind::CertificateBound || checked.kind.row().nature == Nature::Governance;
     if needs_node && !signer.is_node {
@@ -358,7 +367,8 @@ fn check_submitter(
     Ok(())
 }
 
-/// The records as a build without later rules versions verifies them: what those versions first accept is malformed.
+/// Rejects as malformed the records that only a later rules version accepts, as a build without that version
+/// would.
 fn within_rules(records: &[VerifiedRecord], rules: RulesVersion) -> Cow<'_, [VerifiedRecord]> {
     let mut within = Cow::Borrowed(records);
     for (position, verified) in records.iter().enumerate() {
@@ -379,7 +389,7 @@ fn unbound_key() -> Rejection {
     Rejection::new(Reason::BadSignature, "", detail)
 }
 
-/// Why an admission that was signed too long before or after an entry's time is dropped whole.
+/// The rejection for an admission that was signed too long before or after its entry's time.
 #[must_use]
 pub fn untimely(signed_at: UnixMillis, accepted_at: UnixMillis) -> Rejection {
     let detail = format!(

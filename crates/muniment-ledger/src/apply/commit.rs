@@ -1,18 +1,18 @@
-//! Commit: carries out what was judged, and makes the leaf. It decides nothing.
+//! Applies a judgement's effects and creates the leaf. This code makes no decisions.
 
 use muniment_core::digest::{self, Salt};
-use muniment_core::leaf::TOGETHER;
+use muniment_core::leaf::CHUNK_LEAVES;
 use muniment_core::{
     Blind, BureauNumber, Hash, HashInputs, Kind, LeafIndex, Nature, Stub, TreeSize, UnixMillis, Verdict,
     record,
 };
 
-use super::Run;
+use super::BatchRun;
 use crate::applied::{Leaf, RecordBytes};
 use crate::judge::Effects;
 use crate::verify::{CheckedRecord, VerifiedRecord};
 
-/// A stub's content until [`Run::hash_contents`] has run.
+/// A stub's content until [`BatchRun::hash_contents`] has run.
 const PENDING: Hash = Hash([0; 32]);
 
 /// A record that is to become a leaf.
@@ -25,17 +25,17 @@ pub(super) struct Admitted<'a> {
     pub(super) position: u32,
 }
 
-impl Run<'_> {
+impl BatchRun<'_> {
     /// Changes the state by a submitted record's effects and appends its leaf.
     pub(super) fn commit(&mut self, admitted: &Admitted<'_>, effects: Effects) -> LeafIndex {
         let Admitted { record, checked, submitter, verdict, part, position } = *admitted;
-        self.ledger.world.carry_out(effects);
+        self.ledger.state.apply_effects(effects);
         let term_keys = self.with_flags(&checked.term_keys, verdict);
         let kind = checked.kind;
         let time = checked.record.occurred_at.unwrap_or_default();
         let stub = Stub {
             kind: kind.number(),
-            rules: self.ledger.world.head.rules,
+            rules: self.ledger.state.head.rules,
             class: kind.row().class,
             historic: checked.record.historic,
             confidential: record::is_confidential(&checked.record),
@@ -46,7 +46,7 @@ impl Run<'_> {
             occurred_at: UnixMillis(time.from_ms),
             content: PENDING,
         };
-        // A member or governance record is signed by the members without the leader's mark.
+        // A governance record seals its batch even if the leader did not request it.
         self.applied.seal |= kind.row().nature == Nature::Governance;
         self.append(Leaf {
             stub,
@@ -62,13 +62,13 @@ impl Run<'_> {
 
     /// Appends a leaf that the ledger writes itself.
     pub(super) fn commit_own(&mut self, kind: Kind, bytes: &[u8], part: u32) -> LeafIndex {
-        let suite = self.ledger.world.suite;
+        let suite = self.ledger.state.suite;
         let record_digest = digest::record_digest(suite, &Blind::ZERO, bytes);
         let term_keys = vec![muniment_core::terms::Term::kind(kind).key(suite)];
         let accepted_at = self.applied.accepted_at;
         let stub = Stub {
             kind: kind.number(),
-            rules: self.ledger.world.head.rules,
+            rules: self.ledger.state.head.rules,
             class: kind.row().class,
             historic: false,
             confidential: false,
@@ -92,20 +92,20 @@ impl Run<'_> {
     }
 
     fn append(&mut self, leaf: Leaf) -> LeafIndex {
-        let head = &mut self.ledger.world.head;
+        let head = &mut self.ledger.state.head;
         let index = head.size.next_leaf();
         head.size = TreeSize::after(index);
         self.applied.leaves.push(leaf);
         index
     }
 
-    /// The number that what is now applied gets among the admissions kept.
+    /// The index that the current part will have among the stored admissions.
     fn next_admission(&self) -> u32 {
         u32::try_from(self.applied.admissions.len())
             .expect("a batch has at most 2,048 parts that become leaves")
     }
 
-    /// A record's term keys with those of its flags, strictly ascending.
+    /// The keys of a record's index terms and flags, strictly ascending.
     fn with_flags(&self, term_keys: &[Hash], verdict: Verdict) -> Vec<Hash> {
         if verdict == Verdict::NONE {
             return term_keys.to_vec();
@@ -119,10 +119,11 @@ impl Run<'_> {
         keys
     }
 
-    /// Completes the stubs of the batch. Their content depends on the verdicts, and is hashed for many leaves at a time.
+    /// Completes the stubs of the batch. Their content depends on the verdicts, and is hashed for many leaves
+    /// at a time.
     pub(super) fn hash_contents(&mut self) {
-        let (suite, mut inputs) = (self.ledger.world.suite, HashInputs::new());
-        for leaves in self.applied.leaves.chunks_mut(TOGETHER) {
+        let (suite, mut inputs) = (self.ledger.state.suite, HashInputs::new());
+        for leaves in self.applied.leaves.chunks_mut(CHUNK_LEAVES) {
             inputs.clear();
             leaves.iter().for_each(|leaf| digest::push_salt(&mut inputs, &leaf.blind));
             let salts = suite.hash_each(&inputs);

@@ -1,4 +1,4 @@
-//! Every kind, every role, every relation: who may read is this table and nothing else.
+//! The complete table of read rights, for every kind, role and relation.
 
 use muniment_core::founding::Founding;
 use muniment_core::terms::{Term, terms_of};
@@ -6,19 +6,19 @@ use muniment_core::v1::Role;
 use muniment_core::{Suite, UnixMillis};
 
 use super::*;
-use crate::World;
+use crate::LedgerState;
 use crate::judge::Effects;
-use crate::world::entities::{ApplicationState, AuthorisationVersion, CatalogueVersion, Matter};
-use crate::world::object::BureauCode;
-use crate::world::period::Period;
+use crate::state::entities::{ApplicationState, AuthorisationVersion, CatalogueVersion, Matter};
+use crate::state::object::BureauCode;
+use crate::state::period::Period;
 
 const SUBMITTER: u32 = 1;
-/// Provides, grants, issues, answers objections.
+/// The provider, grantor and issuer, which also answers objections.
 const PROVIDER: u32 = 2;
-/// Consumes, applies, is granted, relies, objects.
+/// The consumer, applicant, grantee and relying party, which also raises objections.
 const CONSUMER: u32 = 3;
 const PROCESSOR: u32 = 4;
-/// Supervises what is confidential.
+/// The supervisor of confidential records.
 const SUPERVISOR: u32 = 5;
 const STRANGER: u32 = 6;
 
@@ -33,17 +33,17 @@ const HOLD: u64 = 60;
 /// A leaf after all of these.
 const LATER: LeafIndex = LeafIndex(100);
 
-fn reads(record: &v1::Record, caller: u32, world: &WorldView) -> bool {
-    may_read(record, LATER, BureauNumber(caller), world) == MayRead::Yes
+fn reads(record: &v1::Record, caller: u32, state: &StateView) -> bool {
+    may_read(record, LATER, BureauNumber(caller), state) == MayRead::Yes
 }
 
 fn code(bureau: u32) -> String {
     format!("org:{bureau}")
 }
 
-/// A world in which one bureau has some roles.
-fn world(caller: u32, roles: &[Role]) -> WorldView {
-    world_of(caller, roles).view()
+/// A state in which one bureau has some roles.
+fn state(caller: u32, roles: &[Role]) -> StateView {
+    state_of(caller, roles).view()
 }
 
 fn catalogue_entry(submitter: u32, provider: String) -> CatalogueEntry {
@@ -62,14 +62,14 @@ fn catalogue_entry(submitter: u32, provider: String) -> CatalogueEntry {
     }
 }
 
-fn world_of(caller: u32, roles: &[Role]) -> World {
+fn state_of(caller: u32, roles: &[Role]) -> LedgerState {
     let founding = Founding {
         origin: "example/ledger".to_owned(),
         suite: Suite::Blake3,
         rules: muniment_core::RulesVersion::FIRST,
         founders: Vec::new(),
     };
-    let mut world = World::found(&founding);
+    let mut state = LedgerState::found(&founding);
     for number in SUBMITTER..=STRANGER {
         let roles = if number == caller { roles } else { &[] };
         let bureau = Bureau {
@@ -80,19 +80,19 @@ fn world_of(caller: u32, roles: &[Role]) -> World {
             roles: roles.iter().map(|role| u32::try_from(i32::from(*role)).expect("positive")).collect(),
             suspended: false,
         };
-        world.objects.put(&BureauNumber(number), bureau);
-        world.carry_out(Effects::of(&code(number), BureauCode(BureauNumber(number))));
-        world.carry_out(Effects::of(&format!("bureau:{number}"), BureauCode(BureauNumber(number))));
+        state.objects.put(&BureauNumber(number), bureau);
+        state.apply_effects(Effects::of(&code(number), BureauCode(BureauNumber(number))));
+        state.apply_effects(Effects::of(&format!("bureau:{number}"), BureauCode(BureauNumber(number))));
     }
-    world.objects.put(&DATA_SET.to_owned(), catalogue_entry(PROVIDER, code(PROVIDER)));
+    state.objects.put(&DATA_SET.to_owned(), catalogue_entry(PROVIDER, code(PROVIDER)));
     let application = Application {
         submitter: BureauNumber(CONSUMER),
         applicant: code(CONSUMER),
         data_sets: vec![DATA_SET.to_owned()],
         state: ApplicationState::Open,
     };
-    world.objects.put(&LeafIndex(APPLICATION), application);
-    world.objects.put(&LeafIndex(AUTHORISATION), authorisation());
+    state.objects.put(&LeafIndex(APPLICATION), application);
+    state.objects.put(&LeafIndex(AUTHORISATION), authorisation());
     let licence = Licence {
         submitter: BureauNumber(PROVIDER),
         issuer: code(PROVIDER),
@@ -101,25 +101,25 @@ fn world_of(caller: u32, roles: &[Role]) -> World {
         suspensions: Vec::new(),
         revoked_from: None,
     };
-    world.objects.put(&(code(PROVIDER), LICENCE.to_owned()), licence);
+    state.objects.put(&(code(PROVIDER), LICENCE.to_owned()), licence);
     let objection = Objection {
         submitter: BureauNumber(CONSUMER),
         provider: code(PROVIDER),
         data_set: String::new(),
         answered: None,
     };
-    world.objects.put(&LeafIndex(OBJECTION), objection);
+    state.objects.put(&LeafIndex(OBJECTION), objection);
     let dispute = Dispute {
         submitter: BureauNumber(CONSUMER),
         objection: LeafIndex(OBJECTION),
         tier: 1,
         decided: false,
     };
-    world.objects.put(&LeafIndex(DISPUTE), dispute);
+    state.objects.put(&LeafIndex(DISPUTE), dispute);
     let matter = || Matter { submitter: BureauNumber(CONSUMER), ended: None };
-    world.objects.put(&LeafIndex(CASE), Case(matter()));
-    world.objects.put(&LeafIndex(HOLD), Hold(matter()));
-    world
+    state.objects.put(&LeafIndex(CASE), Case(matter()));
+    state.objects.put(&LeafIndex(HOLD), Hold(matter()));
+    state
 }
 
 fn authorisation() -> Authorisation {
@@ -151,7 +151,7 @@ const EVERYBODY: &[u32] = &[PROVIDER, CONSUMER, PROCESSOR, SUPERVISOR, STRANGER]
 const BOTH: &[u32] = &[PROVIDER, CONSUMER];
 const ALL_THREE: &[u32] = &[PROVIDER, CONSUMER, PROCESSOR];
 
-/// A body of each kind that names what it can, and the parties beside its submitter.
+/// A body of a kind with as many parties set as possible, and the parties other than its submitter.
 #[expect(clippy::too_many_lines, reason = "one row a kind")]
 fn sample(kind: Kind) -> (Body, &'static [u32]) {
     let leaf = |index| Some(v1::Leaf { index });
@@ -252,10 +252,10 @@ fn who_may_read_follows_from_kind_role_and_relation() {
         &[Role::Auditor],
         &[Role::Provider, Role::Auditor],
     ];
-    let mut looked_at = 0;
+    let mut checked = 0;
     for caller in SUBMITTER..=STRANGER {
         for roles in roles {
-            let world = world(caller, roles);
+            let state = state(caller, roles);
             let oversees = roles.iter().any(|role| matches!(role, Role::Supervisor | Role::Auditor));
             for row in Kind::TABLE.iter().filter(|row| row.kind.is_submitted()) {
                 for supervisor in [0, SUPERVISOR] {
@@ -272,45 +272,45 @@ fn who_may_read_follows_from_kind_role_and_relation() {
                         || row.nature == Nature::Governance
                         || parties.contains(&caller)
                         || caller == supervisor;
-                    let found = reads(&record, caller, &world);
+                    let found = reads(&record, caller, &state);
                     assert_eq!(found, expected, "bureau {caller}, {roles:?}, {}, {supervisor}", row.name);
-                    looked_at += 1;
+                    checked += 1;
                 }
             }
         }
     }
-    assert!(looked_at > 3_000, "{looked_at}");
+    assert!(checked > 3_000, "{checked}");
 }
 
 #[test]
-fn who_is_no_bureau_reads_nothing_and_a_bureau_may_have_two_names() {
-    let world = world(STRANGER, &[]);
+fn an_unknown_bureau_reads_nothing_and_a_bureau_may_have_two_names() {
+    let state = state(STRANGER, &[]);
     let governance = v1::Record { body: Some(sample(Kind::PolicyAdopted).0), ..v1::Record::default() };
-    assert!(!reads(&governance, 99, &world));
+    assert!(!reads(&governance, 99, &state));
     let body = v1::LicenceIssued { issuer: format!("bureau:{STRANGER}"), ..Default::default() };
     let record = v1::Record { body: Some(Body::LicenceIssued(body)), ..v1::Record::default() };
-    assert!(reads(&record, STRANGER, &world));
-    assert!(!reads(&record, CONSUMER, &world));
+    assert!(reads(&record, STRANGER, &state));
+    assert!(!reads(&record, CONSUMER, &state));
 }
 
 #[test]
-fn an_authorisation_s_state_is_its_parties_and_the_overseers() {
+fn only_parties_and_overseers_read_an_authorisations_state() {
     for caller in [PROVIDER, CONSUMER, PROCESSOR, STRANGER] {
         for role in [Role::Provider, Role::Auditor] {
             let found =
-                may_read_authorisation(&authorisation(), BureauNumber(caller), &world(caller, &[role]));
+                may_read_authorisation(&authorisation(), BureauNumber(caller), &state(caller, &[role]));
             assert_eq!(found, caller != STRANGER || role == Role::Auditor, "{caller} {role:?}");
         }
     }
 }
 
-/// The stranger has recorded every object, in the names of parties that are no bureaus.
-fn recorded_by_the_stranger() -> World {
-    let (mut world, submitter) = (world_of(STRANGER, &[]), BureauNumber(STRANGER));
+/// A state in which the stranger has recorded every object, in the names of parties that are not bureaus.
+fn recorded_by_the_stranger() -> LedgerState {
+    let (mut ledger_state, submitter) = (state_of(STRANGER, &[]), BureauNumber(STRANGER));
     let (provider, consumer) = (|| "org:health".to_owned(), || "org:clinic".to_owned());
-    world.objects.put(&DATA_SET.to_owned(), catalogue_entry(STRANGER, provider()));
+    ledger_state.objects.put(&DATA_SET.to_owned(), catalogue_entry(STRANGER, provider()));
     let (data_sets, state) = (vec![DATA_SET.to_owned()], ApplicationState::Open);
-    world
+    ledger_state
         .objects
         .put(&LeafIndex(APPLICATION), Application { submitter, applicant: consumer(), data_sets, state });
     let granted = Authorisation {
@@ -320,16 +320,16 @@ fn recorded_by_the_stranger() -> World {
         grantee: consumer(),
         ..authorisation()
     };
-    world.objects.put(&LeafIndex(AUTHORISATION), granted);
+    ledger_state.objects.put(&LeafIndex(AUTHORISATION), granted);
     let objection = Objection { submitter, provider: provider(), data_set: String::new(), answered: None };
-    world.objects.put(&LeafIndex(OBJECTION), objection);
-    world.objects.put(
+    ledger_state.objects.put(&LeafIndex(OBJECTION), objection);
+    ledger_state.objects.put(
         &LeafIndex(DISPUTE),
         Dispute { submitter, objection: LeafIndex(OBJECTION), tier: 1, decided: false },
     );
-    world.objects.put(&LeafIndex(CASE), Case(Matter { submitter, ended: None }));
-    world.objects.put(&LeafIndex(HOLD), Hold(Matter { submitter, ended: None }));
-    world
+    ledger_state.objects.put(&LeafIndex(CASE), Case(Matter { submitter, ended: None }));
+    ledger_state.objects.put(&LeafIndex(HOLD), Hold(Matter { submitter, ended: None }));
+    ledger_state
 }
 
 fn record(body: Body, visibility: v1::Visibility) -> v1::Record {
@@ -342,12 +342,12 @@ fn record(body: Body, visibility: v1::Visibility) -> v1::Record {
 }
 
 #[test]
-fn recording_an_object_opens_no_earlier_record_and_no_confidential_one_that_does_not_cite_its_grant() {
-    let (world, mut gained) = (recorded_by_the_stranger().view(), Vec::new());
+fn recording_an_object_opens_no_earlier_record_and_only_confidential_ones_citing_its_grant() {
+    let (state, mut gained) = (recorded_by_the_stranger().view(), Vec::new());
     for row in Kind::TABLE.iter().filter(|row| row.kind.is_submitted() && row.nature != Nature::Governance) {
         let (body, parties) = sample(row.kind);
         let found = |leaf, visibility| {
-            may_read(&record(body.clone(), visibility), leaf, BureauNumber(STRANGER), &world) != MayRead::No
+            may_read(&record(body.clone(), visibility), leaf, BureauNumber(STRANGER), &state) != MayRead::No
         };
         if parties != EVERYBODY {
             assert!(!found(LeafIndex(1), v1::Visibility::Unspecified), "an earlier {}", row.name);
@@ -372,12 +372,12 @@ fn recording_an_object_opens_no_earlier_record_and_no_confidential_one_that_does
 fn named_parties_read_confidential_records_and_a_bureau_takes_over_the_rights_to_its_name() {
     let hidden = |kind| record(sample(kind).0, v1::Visibility::Hidden);
     for (kind, callers) in [(Kind::AuthorisationRevoked, ALL_THREE), (Kind::SharingApplied, BOTH)] {
-        assert!(callers.iter().all(|caller| reads(&hidden(kind), *caller, &world(*caller, &[]))), "{kind:?}");
+        assert!(callers.iter().all(|caller| reads(&hidden(kind), *caller, &state(*caller, &[]))), "{kind:?}");
     }
-    assert!(!reads(&hidden(Kind::LegalHoldSet), PROVIDER, &world(PROVIDER, &[])));
+    assert!(!reads(&hidden(Kind::LegalHoldSet), PROVIDER, &state(PROVIDER, &[])));
 
-    let (mut world, applied) =
+    let (mut state, applied) =
         (recorded_by_the_stranger(), record(sample(Kind::SharingApplied).0, v1::Visibility::Unspecified));
-    world.carry_out(Effects::of(&"org:health".to_owned(), BureauCode(BureauNumber(PROVIDER))));
-    assert!(reads(&applied, PROVIDER, &world.view()) && !reads(&applied, STRANGER, &world.view()));
+    state.apply_effects(Effects::of(&"org:health".to_owned(), BureauCode(BureauNumber(PROVIDER))));
+    assert!(reads(&applied, PROVIDER, &state.view()) && !reads(&applied, STRANGER, &state.view()));
 }

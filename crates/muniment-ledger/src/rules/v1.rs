@@ -1,6 +1,7 @@
 //! Rules version 1: flags A01 to A08, S03, S04, T01, T02, and the decisions that are impossible.
 //!
-//! I01, S01 and S02 follow from deduplication, X01 from a rule that fails. Bits of other flags mean *not judged*.
+//! I01, S01 and S02 follow from deduplication, X01 from a rule that fails. Bits of other flags mean *not
+//! judged*.
 
 mod authorisation;
 mod catalogue;
@@ -18,7 +19,7 @@ use muniment_core::{Flag, Nature, Reason, RulesVersion, Verdict};
 
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Effects, Judgement, Rules};
-use crate::world::{World, WorldView};
+use crate::state::{LedgerState, StateView};
 
 /// Rules version 1.
 #[derive(Clone, Copy, Debug)]
@@ -29,13 +30,13 @@ impl Rules for V1 {
         RulesVersion(1)
     }
 
-    fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
         let times = time::judge(candidate)?;
         let mut accepted = match candidate.kind.row().nature {
-            Nature::Fact => fact(world, candidate),
-            Nature::Decision => decision(world, candidate).map(Accepted::unflagged)?,
-            Nature::Governance => governance::judge(world, candidate).map(Accepted::unflagged)?,
-            // The codec knows no such bodies.
+            Nature::Fact => fact(state, candidate),
+            Nature::Decision => decision(state, candidate).map(Accepted::unflagged)?,
+            Nature::Governance => governance::judge(state, candidate).map(Accepted::unflagged)?,
+            // The record codec has no such bodies.
             Nature::Ledger => return Err(refuse("body", "is written by the ledger alone")),
         };
         accepted.verdict.0 |= times.0;
@@ -44,11 +45,11 @@ impl Rules for V1 {
 }
 
 impl V1 {
-    /// The flags of a fact that follow from its times and from the authorisation that it cites: the same code as in
-    /// [`Rules::judge`], on a view.
-    pub(crate) fn check_use(world: &WorldView, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+    /// The flags of a fact that follow from its times and from the authorisation that it cites: the same code
+    /// as in [`Rules::judge`], on a view.
+    pub(crate) fn check_use(state: &StateView, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
         let times = time::judge(candidate)?;
-        Ok(Verdict(times.0 | usage::judge(world, candidate).0))
+        Ok(Verdict(times.0 | usage::judge(state, candidate).0))
     }
 }
 
@@ -58,14 +59,14 @@ impl Accepted {
     }
 }
 
-/// Facts are never refused for being wrong.
-fn fact(world: &World, candidate: &Candidate<'_>) -> Accepted {
-    let mut accepted = Accepted { verdict: usage::judge(world, candidate), effects: Effects::none() };
+/// Judges a fact. Facts are never refused for being wrong.
+fn fact(state: &LedgerState, candidate: &Candidate<'_>) -> Accepted {
+    let mut accepted = Accepted { verdict: usage::judge(state, candidate), effects: Effects::none() };
     if let Body::ObjectionRaised(objection) = candidate.body {
         accepted.effects = oversight::objection_raised(candidate, objection);
     }
     if let Some(side) = candidate.side {
-        match world.exchanges().content(&side.name) {
+        match state.exchanges().content(&side.name) {
             None => accepted.effects.side = Some(side),
             Some(content) if content == side.content => accepted.verdict.raise(Flag::S04),
             Some(_) => accepted.verdict.raise(Flag::S03),
@@ -74,36 +75,36 @@ fn fact(world: &World, candidate: &Candidate<'_>) -> Accepted {
     accepted
 }
 
-fn decision(world: &World, candidate: &Candidate<'_>) -> Result<Effects, Rejection> {
+fn decision(state: &LedgerState, candidate: &Candidate<'_>) -> Result<Effects, Rejection> {
     match candidate.body {
-        Body::CertificateBound(body) => participants::certificate_bound(world, candidate, body),
-        Body::CertificateRevoked(body) => participants::certificate_revoked(world, candidate, body),
-        Body::CataloguePublished(body) => catalogue::published(world, candidate, body),
-        Body::CatalogueUpdated(body) => catalogue::updated(world, candidate, body),
-        Body::CatalogueWithdrawn(body) => catalogue::withdrawn(world, candidate, body),
-        Body::SharingApplied(body) => authorisation::applied(world, candidate, body),
-        Body::ApplicationWithdrawn(body) => authorisation::application_withdrawn(world, candidate, body),
-        Body::AuthorisationGranted(body) => authorisation::granted(world, candidate, body),
-        Body::AuthorisationDenied(body) => authorisation::denied(world, candidate, body),
-        Body::AuthorisationAmended(body) => authorisation::amended(world, candidate, body),
-        Body::AuthorisationSuspended(body) => authorisation::suspended(world, candidate, body),
-        Body::AuthorisationResumed(body) => authorisation::resumed(world, candidate, body),
-        Body::AuthorisationRevoked(body) => authorisation::revoked(world, candidate, body),
+        Body::CertificateBound(body) => participants::certificate_bound(state, candidate, body),
+        Body::CertificateRevoked(body) => participants::certificate_revoked(state, candidate, body),
+        Body::CataloguePublished(body) => catalogue::published(state, candidate, body),
+        Body::CatalogueUpdated(body) => catalogue::updated(state, candidate, body),
+        Body::CatalogueWithdrawn(body) => catalogue::withdrawn(state, candidate, body),
+        Body::SharingApplied(body) => authorisation::applied(state, candidate, body),
+        Body::ApplicationWithdrawn(body) => authorisation::application_withdrawn(state, candidate, body),
+        Body::AuthorisationGranted(body) => authorisation::granted(state, candidate, body),
+        Body::AuthorisationDenied(body) => authorisation::denied(state, candidate, body),
+        Body::AuthorisationAmended(body) => authorisation::amended(state, candidate, body),
+        Body::AuthorisationSuspended(body) => authorisation::suspended(state, candidate, body),
+        Body::AuthorisationResumed(body) => authorisation::resumed(state, candidate, body),
+        Body::AuthorisationRevoked(body) => authorisation::revoked(state, candidate, body),
         Body::OnwardTransferConsented(body) => {
-            authorisation::by_grantor(world, candidate, body.authorisation.as_ref(), &body.provider)
+            authorisation::by_grantor(state, candidate, body.authorisation.as_ref(), &body.provider)
         }
         Body::DataRecalled(body) => {
-            authorisation::by_grantor(world, candidate, body.authorisation.as_ref(), &body.provider)
+            authorisation::by_grantor(state, candidate, body.authorisation.as_ref(), &body.provider)
         }
-        Body::LicenceIssued(body) => licence::issued(world, candidate, body),
-        Body::LicenceChanged(body) => licence::changed(world, candidate, body),
-        Body::LicenceSuspended(body) => licence::suspended(world, candidate, body),
-        Body::LicenceRevoked(body) => licence::revoked(world, candidate, body),
-        _ => oversight::judge(world, candidate),
+        Body::LicenceIssued(body) => licence::issued(state, candidate, body),
+        Body::LicenceChanged(body) => licence::changed(state, candidate, body),
+        Body::LicenceSuspended(body) => licence::suspended(state, candidate, body),
+        Body::LicenceRevoked(body) => licence::revoked(state, candidate, body),
+        _ => oversight::judge(state, candidate),
     }
 }
 
-/// An impossible decision.
+/// The rejection for an impossible decision.
 pub(super) fn refuse(field: &str, detail: &str) -> Rejection {
     Rejection::new(Reason::DecisionRefused, field, detail)
 }

@@ -15,14 +15,14 @@ use super::v1::governance::check_member;
 use super::v1::{V1, proposal, time};
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Effects, Judgement, Rules};
-use crate::world::history::{HistoryStart, Withdrawal};
-use crate::world::look::Look;
-use crate::world::{World, WorldView};
+use crate::state::history::{HistoryStart, Withdrawal};
+use crate::state::read_state::ReadState;
+use crate::state::{LedgerState, StateView};
 
 /// Rules version 2.
 #[derive(Clone, Debug)]
 pub struct V2 {
-    /// The state has their keys, but not their trust domains and CAs.
+    /// The founders, whose trust domains and CAs are not in the state; only their keys are.
     founders: Vec<Founder>,
 }
 
@@ -34,9 +34,9 @@ impl V2 {
     }
 
     /// As [`V1::check_use`], with this version's flags.
-    pub(crate) fn check_use(world: &WorldView, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
-        let first = Accepted { verdict: V1::check_use(world, candidate)?, effects: Effects::none() };
-        Ok(extend(world, candidate, first)?.verdict)
+    pub(crate) fn check_use(state: &StateView, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+        let first = Accepted { verdict: V1::check_use(state, candidate)?, effects: Effects::none() };
+        Ok(extend(state, candidate, first)?.verdict)
     }
 }
 
@@ -45,50 +45,50 @@ impl Rules for V2 {
         RulesVersion::MEMBERSHIP
     }
 
-    fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
         let governed = |decide: &dyn Fn() -> Result<Effects, Rejection>| {
             let verdict = time::judge(candidate)?;
-            check_member(world, candidate)?;
+            check_member(state, candidate)?;
             Ok(Accepted { verdict, effects: decide()? })
         };
-        let by_majority = |effects: Effects| proposal::count(world, candidate, effects);
+        let by_majority = |effects: Effects| proposal::count(state, candidate, effects);
         // A majority decides who joins and leaves. Any member may record the steps that follow from that.
         match (candidate.body, MembershipDocument::of(candidate.body)) {
             (_, Some(MembershipDocument::Invitation(text))) => {
-                governed(&|| by_majority(membership::invited(world, &self.founders, text)?))
+                governed(&|| by_majority(membership::invited(state, &self.founders, text)?))
             }
-            (Body::MemberRemoved(body), _) => governed(&|| by_majority(membership::removed(world, body)?)),
-            (Body::MemberAdmitted(body), _) => governed(&|| membership::admitted(world, body)),
+            (Body::MemberRemoved(body), _) => governed(&|| by_majority(membership::removed(state, body)?)),
+            (Body::MemberAdmitted(body), _) => governed(&|| membership::admitted(state, body)),
             (_, Some(MembershipDocument::Completion(note))) => {
-                governed(&|| membership::completed(world, note))
+                governed(&|| membership::completed(state, note))
             }
-            (_, None) => extend(world, candidate, V1.judge(world, candidate)?),
+            (_, None) => extend(state, candidate, V1.judge(state, candidate)?),
         }
     }
 }
 
 /// Adds this version's flags and state to version 1's judgement.
-fn extend(world: &impl Look, candidate: &Candidate<'_>, mut accepted: Accepted) -> Judgement {
+fn extend(state: &impl ReadState, candidate: &Candidate<'_>, mut accepted: Accepted) -> Judgement {
     if candidate.kind.row().nature == Nature::Governance {
         return Ok(accepted);
     }
     let (now, effects) = (candidate.accepted_at, &mut accepted.effects);
-    if world.look::<HistoryStart>(&()).is_none() {
+    if state.object::<HistoryStart>(&()).is_none() {
         effects.put(&(), HistoryStart { at: now });
     }
     match candidate.body {
         Body::CatalogueWithdrawn(body) => effects.put(&body.data_set, Withdrawal { at: now }),
         Body::LicenceIssued(body) => licence::issued(body, effects),
-        Body::LicenceChanged(body) => licence::changed(world, candidate, body, effects)?,
-        Body::LicenceUsed(body) => accepted.verdict.0 |= licence::used(world, candidate, body).0,
-        Body::OnwardTransferConsented(body) => transfer::consented(world, candidate, body, effects)?,
-        _ => transfer::judge(world, candidate, &mut accepted),
+        Body::LicenceChanged(body) => licence::changed(state, candidate, body, effects)?,
+        Body::LicenceUsed(body) => accepted.verdict.0 |= licence::used(state, candidate, body).0,
+        Body::OnwardTransferConsented(body) => transfer::consented(state, candidate, body, effects)?,
+        _ => transfer::judge(state, candidate, &mut accepted),
     }
-    envelope::judge(world, candidate, &mut accepted);
+    envelope::judge(state, candidate, &mut accepted);
     Ok(accepted)
 }
 
 /// The time from which the state knows when licences changed and data sets were withdrawn.
-fn history_start(world: &impl Look, candidate: &Candidate<'_>) -> UnixMillis {
-    world.look::<HistoryStart>(&()).map_or(candidate.accepted_at, |start| start.at)
+fn history_start(state: &impl ReadState, candidate: &Candidate<'_>) -> UnixMillis {
+    state.object::<HistoryStart>(&()).map_or(candidate.accepted_at, |start| start.at)
 }

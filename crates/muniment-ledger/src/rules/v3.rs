@@ -1,7 +1,8 @@
 //! Rules version 3: version 2, with party lists, and without T03 in the importer's streams.
 //!
-//! The code of the earlier versions compares parties through [`Look::is_same_party`], which makes a bureau's names one party
-//! from this version on. It finds owners through [`crate::world::names::Names`], where only this version puts lists.
+//! The code of the earlier versions compares parties through [`ReadState::is_same_party`], which makes a
+//! bureau's names one party from this version on. It finds owners through [`crate::world::names::Names`],
+//! where only this version puts lists.
 
 mod party_list;
 
@@ -16,8 +17,8 @@ use super::v2::V2;
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Judgement, Rules};
 #[cfg(doc)]
-use crate::world::look::Look;
-use crate::world::{World, WorldView};
+use crate::state::read_state::ReadState;
+use crate::state::{LedgerState, StateView};
 
 /// Rules version 3.
 #[derive(Clone, Debug)]
@@ -31,8 +32,8 @@ impl V3 {
     }
 
     /// As [`V2::check_use`], with this version's flags.
-    pub(crate) fn check_use(world: &WorldView, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
-        Ok(without_file_order(candidate, V2::check_use(world, candidate)?))
+    pub(crate) fn check_use(state: &StateView, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+        Ok(without_file_order(candidate, V2::check_use(state, candidate)?))
     }
 }
 
@@ -41,21 +42,21 @@ impl Rules for V3 {
         RulesVersion::PARTIES
     }
 
-    fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
         if let Body::VocabularyAdopted(vocabulary) = candidate.body
             && vocabulary.name.starts_with(LIST_PREFIX)
         {
             let verdict = time::judge(candidate)?;
-            governance::check_member(world, candidate)?;
-            let effects = party_list::adopted(world, candidate, vocabulary)?;
-            return Ok(Accepted { verdict, effects: proposal::count(world, candidate, effects)? });
+            governance::check_member(state, candidate)?;
+            let effects = party_list::adopted(state, candidate, vocabulary)?;
+            return Ok(Accepted { verdict, effects: proposal::count(state, candidate, effects)? });
         }
-        let accepted = self.0.judge(world, candidate)?;
+        let accepted = self.0.judge(state, candidate)?;
         Ok(Accepted { verdict: without_file_order(candidate, accepted.verdict), ..accepted })
     }
 }
 
-/// The order of an importer's stream is a file's, and says nothing about a clock.
+/// Clears T03 in an importer's stream, whose order is that of a file and says nothing about a clock.
 fn without_file_order(candidate: &Candidate<'_>, verdict: Verdict) -> Verdict {
     let is_imported = || candidate.record.stream.as_ref().is_some_and(|stream| is_import_stream(&stream.id));
     if verdict.has(Flag::T03) && is_imported() {

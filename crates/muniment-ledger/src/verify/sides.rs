@@ -5,7 +5,7 @@ use muniment_core::{HashInputs, Suite};
 use super::VerifiedRecord;
 use crate::side::{push_side, side_of};
 
-/// Sets the side of each valid record that reports one. `inputs` is passed in for its memory.
+/// Sets the side of each valid record that reports one. `inputs` is a reusable buffer.
 pub(super) fn find_sides(suite: Suite, records: &mut [VerifiedRecord], inputs: &mut HashInputs) {
     inputs.clear();
     let reporting = records.iter_mut().filter_map(|VerifiedRecord { content, bytes, .. }| {

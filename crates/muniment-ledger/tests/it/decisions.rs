@@ -1,4 +1,4 @@
-//! Decisions: refused when the ledger's state makes them impossible, appended else.
+//! Decisions are refused if the ledger's state makes them impossible, and otherwise appended.
 
 use muniment_core::v1;
 use muniment_core::{LeafIndex, Suite};
@@ -18,7 +18,7 @@ fn the_catalogue_changes_version_by_version_and_by_its_publisher_alone() {
     };
     let withdrawal = || v1::CatalogueWithdrawn { data_set: DATA_SET.to_owned(), reason: String::new() };
     let second = v1::CataloguePublished { version: 2, ..published(DATA_SET) };
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         (
             "update of the unknown",
             HEFEI,
@@ -100,7 +100,7 @@ fn an_application_is_decided_once() {
         |application| v1::ApplicationWithdrawn { application: leaf(application), reason: String::new() };
     let other_grantee = v1::AuthorisationGranted { grantee: "org:other".to_owned(), ..granted(first) };
     let refused = "DECISION_REFUSED authorisation_granted.application";
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         (
             "unknown data set",
             BOZHOU,
@@ -158,7 +158,7 @@ fn only_the_provider_of_every_data_set_grants() {
     scene.append(WUHU, entry);
     let by_consumer = v1::AuthorisationGranted { grantor: CONSUMER.to_owned(), ..grant(&[DATA_SET], 0, 0) };
     let refused = "DECISION_REFUSED authorisation_granted.grantor";
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         (
             "unknown data set",
             HEFEI,
@@ -210,7 +210,7 @@ fn an_authorisation_changes_only_as_its_life_cycle_allows() {
     };
     let no_resume = "DECISION_REFUSED authorisation_resumed.authorisation";
     let no_suspension = "DECISION_REFUSED authorisation_suspended.authorisation";
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("suspension of the unknown", HEFEI, suspended(0, START).into(), no_suspension),
         (
             "revocation of the unknown",
@@ -268,9 +268,9 @@ fn an_authorisation_changes_only_as_its_life_cycle_allows() {
     check(&mut scene, steps);
 }
 
-/// A misuse that is found must not go on until the day that was planned.
+/// A discovered misuse must not have to continue until the planned day.
 #[test]
-fn an_end_that_is_to_come_is_brought_forward() {
+fn a_future_suspension_or_revocation_can_be_brought_forward() {
     let mut scene = Scene::new(Suite::Blake3);
     let granted = scene.granted();
     let revoked = |after_ms| v1::AuthorisationRevoked {
@@ -286,7 +286,7 @@ fn an_end_that_is_to_come_is_brought_forward() {
     let resumed =
         v1::AuthorisationResumed { authorisation: at(granted), effective_ms: START, reason: String::new() };
     let used = |exchange| BodyOf::from(access(exchange, Some(granted)));
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("revoked from next month on", HEFEI, revoked(30 * DAY).into(), "leaf"),
         ("put off", HEFEI, revoked(31 * DAY).into(), "DECISION_REFUSED authorisation_revoked.effective_ms"),
         ("used until then", BOZHOU, used("a"), "leaf"),
@@ -311,6 +311,6 @@ fn a_decision_from_the_future_is_refused() {
     for (ahead, expected) in [(5 * MINUTE, "leaf"), (5 * MINUTE + 1, "CLIENT_CLOCK occurred_at")] {
         let mut record = scene.record(HEFEI, published(&format!("dataset:{ahead}")));
         record.occurred_at = Some(v1::Time { from_ms: START + ahead, until_ms: 0 });
-        assert_eq!(told(&scene.submit(HEFEI, &[record])[0]), expected, "{ahead} ms ahead");
+        assert_eq!(describe(&scene.submit(HEFEI, &[record])[0]), expected, "{ahead} ms ahead");
     }
 }

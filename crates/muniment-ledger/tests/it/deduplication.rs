@@ -1,10 +1,11 @@
-//! Retries, reused ids, streams: one (id, content) becomes at most one leaf, and nothing vanishes.
+//! Retries, reused IDs and streams: each pair of ID and content becomes at most one leaf, and nothing
+//! vanishes.
 
 use muniment_core::v1::{Record, Stream};
 use muniment_core::{RequestId, Suite, UnixMillis};
 use muniment_ledger::Ledger;
 
-use muniment_ledger::world::streams::{AWAKE_MAX, STREAMS_MAX};
+use muniment_ledger::state::streams::{ACTIVE_MAX, STREAMS_MAX};
 
 use crate::fixture::*;
 
@@ -12,8 +13,8 @@ fn accesses(scene: &Scene, exchanges: &[&str]) -> Vec<Record> {
     exchanges.iter().map(|exchange| scene.record(BOZHOU, access(exchange, None))).collect()
 }
 
-fn told_all(outcomes: &[muniment_ledger::Outcome]) -> Vec<String> {
-    outcomes.iter().map(told).collect()
+fn describe_all(outcomes: &[muniment_ledger::Outcome]) -> Vec<String> {
+    outcomes.iter().map(describe).collect()
 }
 
 /// A record of a stream of Bozhou.
@@ -29,9 +30,9 @@ fn a_retry_is_a_duplicate_record_by_record() {
     let mut scene = Scene::new(Suite::Blake3);
     let records = accesses(&scene, &["a", "b", "c"]);
     let id = scene.id();
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &records)), ["leaf A01", "leaf A01", "leaf A01"]);
+    assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &records)), ["leaf A01", "leaf A01", "leaf A01"]);
     scene.now += MINUTE;
-    let retried = told_all(&scene.submit_as(BOZHOU, id, &records));
+    let retried = describe_all(&scene.submit_as(BOZHOU, id, &records));
     assert_eq!(retried, ["duplicate of 0", "duplicate of 1", "duplicate of 2"]);
 }
 
@@ -44,12 +45,12 @@ fn an_id_used_again_with_other_content_appends_the_second_submission_whole_and_f
     let fourth = accesses(&scene, &["d"]);
     let id = scene.id();
     scene.submit_as(BOZHOU, id, &first);
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &second)), ["leaf A01 I01 S04", "leaf A01 I01"]);
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &second)), ["duplicate of 2", "duplicate of 3"]);
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &first)), ["duplicate of 0", "duplicate of 1"]);
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &shorter)), ["leaf A01 I01 S04"]);
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &fourth)), ["REQUEST_ID_REUSED request_id"]);
-    assert_eq!(scene.ledger.world().head().size.0, 5);
+    assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &second)), ["leaf A01 I01 S04", "leaf A01 I01"]);
+    assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &second)), ["duplicate of 2", "duplicate of 3"]);
+    assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &first)), ["duplicate of 0", "duplicate of 1"]);
+    assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &shorter)), ["leaf A01 I01 S04"]);
+    assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &fourth)), ["REQUEST_ID_REUSED request_id"]);
+    assert_eq!(scene.ledger.state().head().size.0, 5);
 }
 
 #[test]
@@ -58,8 +59,8 @@ fn the_same_id_of_another_bureau_is_another_id() {
     let id = scene.id();
     let ours = scene.record(BOZHOU, access("a", None));
     let theirs = scene.record(WUHU, access("b", None));
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &[ours])), ["leaf A01"]);
-    assert_eq!(told_all(&scene.submit_as(WUHU, id, &[theirs])), ["leaf A01"]);
+    assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &[ours])), ["leaf A01"]);
+    assert_eq!(describe_all(&scene.submit_as(WUHU, id, &[theirs])), ["leaf A01"]);
 }
 
 #[test]
@@ -74,7 +75,7 @@ fn an_id_expires_two_minutes_from_the_ledgers_time_and_not_before() {
     for (time, expected) in cases {
         let mut scene = Scene::new(Suite::Blake3);
         let records = accesses(&scene, &["a"]);
-        assert_eq!(told_all(&scene.submit_as(BOZHOU, id_at(time), &records)), [expected], "{time}");
+        assert_eq!(describe_all(&scene.submit_as(BOZHOU, id_at(time), &records)), [expected], "{time}");
     }
 }
 
@@ -85,14 +86,14 @@ fn a_retry_after_the_window_is_expired_never_a_second_leaf() {
     let id = scene.id();
     scene.submit_as(BOZHOU, id, &records);
     scene.now += 2 * MINUTE;
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &records)), ["duplicate of 0"]);
+    assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &records)), ["duplicate of 0"]);
     for later in [1, 1000, DAY] {
         scene.now += later;
-        assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &records)), ["EXPIRED request_id"], "{later}");
+        assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &records)), ["EXPIRED request_id"], "{later}");
     }
     scene.now += 2 * MINUTE + 1_000;
     scene.apply(&[]);
-    assert_eq!(scene.ledger.world().requests().len(), 0, "the window let go of it, and of its refusals");
+    assert_eq!(scene.ledger.state().requests().len(), 0, "the window let go of it, and of its refusals");
 }
 
 #[test]
@@ -101,11 +102,11 @@ fn an_id_that_is_no_uuid_v7_is_refused() {
     let mut id = scene.id();
     id.0[6] = 0x40;
     let records = accesses(&scene, &["a"]);
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &records)), ["REQUEST_ID_REQUIRED request_id"]);
+    assert_eq!(describe_all(&scene.submit_as(BOZHOU, id, &records)), ["REQUEST_ID_REQUIRED request_id"]);
 }
 
 #[test]
-fn what_was_refused_stays_refused_under_its_id_and_the_rest_stands() {
+fn a_retry_keeps_refused_records_refused_and_the_others_are_duplicates() {
     let mut scene = Scene::new(Suite::Blake3);
     let records = [
         scene.record(HEFEI, published(DATA_SET)),
@@ -113,9 +114,9 @@ fn what_was_refused_stays_refused_under_its_id_and_the_rest_stands() {
         scene.record(HEFEI, grant(&[DATA_SET], 0, 0)),
     ];
     let id = scene.id();
-    let first = told_all(&scene.submit_as(HEFEI, id, &records));
+    let first = describe_all(&scene.submit_as(HEFEI, id, &records));
     assert_eq!(first, ["leaf", "DECISION_REFUSED catalogue_published.data_set", "leaf"]);
-    let retry = told_all(&scene.submit_as(HEFEI, id, &records));
+    let retry = describe_all(&scene.submit_as(HEFEI, id, &records));
     assert_eq!(retry, ["duplicate of 0", "DECISION_REFUSED request_id", "duplicate of 1"]);
 }
 
@@ -125,16 +126,17 @@ fn a_submission_of_which_nothing_was_appended_may_be_tried_again() {
     let records = [scene.record(HEFEI, grant(&[DATA_SET], 0, 0))];
     let id = scene.id();
     let refused = "DECISION_REFUSED authorisation_granted.data_sets";
-    assert_eq!(told_all(&scene.submit_as(HEFEI, id, &records)), [refused]);
+    assert_eq!(describe_all(&scene.submit_as(HEFEI, id, &records)), [refused]);
     scene.append(HEFEI, published(DATA_SET));
     scene.now += 1;
-    assert_eq!(told_all(&scene.submit_as(HEFEI, id, &records)), ["leaf"], "signed anew");
+    assert_eq!(describe_all(&scene.submit_as(HEFEI, id, &records)), ["leaf"], "signed anew");
 }
 
-/// Whoever saw the signed bytes can send them again: a log, a member, a thief of a backup. What was refused must not come
-/// true behind its submitter's back, and what stands must not be doubled.
+/// Anyone with the signed bytes can resend them, for example from a log, a member or a stolen backup. A
+/// refused record must not be appended without its submitter's knowledge, and an appended one must not be
+/// doubled.
 #[test]
-fn a_refused_decision_stays_refused_when_its_signed_bytes_come_back() {
+fn a_refused_decision_stays_refused_when_its_signed_bytes_are_resent() {
     let mut scene = Scene::new(Suite::Blake3);
     let records = [
         scene.record(HEFEI, grant(&[DATA_SET], 0, 0)),
@@ -144,25 +146,25 @@ fn a_refused_decision_stays_refused_when_its_signed_bytes_come_back() {
     let (first, second) = (scene.id(), scene.id());
     let key = admission_key(HEFEI);
     let both = scene.part(&key, &[(first, &records[..2]), (second, &records[2..])]);
-    let told_again = |scene: &mut Scene| match scene.apply(std::slice::from_ref(&both)).parts.remove(0) {
-        muniment_ledger::PartOutcome::Admission(admission) => told_all(&admission.outcomes),
+    let resend = |scene: &mut Scene| match scene.apply(std::slice::from_ref(&both)).parts.remove(0) {
+        muniment_ledger::PartOutcome::Admission(admission) => describe_all(&admission.outcomes),
         other => panic!("{other:?}"),
     };
     let refused = "DECISION_REFUSED authorisation_granted.data_sets";
-    assert_eq!(told_again(&mut scene), [refused, "leaf A01", refused]);
+    assert_eq!(resend(&mut scene), [refused, "leaf A01", refused]);
     scene.append(HEFEI, published(DATA_SET));
     let again = "DECISION_REFUSED request_id";
-    assert_eq!(told_again(&mut scene), [again, "duplicate of 0", again], "now the rules would allow it");
+    assert_eq!(resend(&mut scene), [again, "duplicate of 0", again], "now the rules would allow it");
     // A member that was restored from a dump remembers it, too.
     scene.ledger = Ledger::restore(&scene.founding, &scene.dump()).expect("its own dump");
     scene.now += 2 * MINUTE;
-    assert_eq!(told_again(&mut scene), [again, "duplicate of 0", again]);
+    assert_eq!(resend(&mut scene), [again, "duplicate of 0", again]);
     scene.now += 1;
-    assert_eq!(told_again(&mut scene), ["EXPIRED ", "EXPIRED ", "EXPIRED "]);
+    assert_eq!(resend(&mut scene), ["EXPIRED ", "EXPIRED ", "EXPIRED "]);
     scene.now += 1_000;
     scene.apply(&[]);
     assert_eq!(
-        scene.ledger.world().requests().len(),
+        scene.ledger.state().requests().len(),
         0,
         "nothing is remembered for longer than it can matter"
     );
@@ -182,7 +184,7 @@ fn a_signature_counts_for_two_minutes_around_the_ledgers_time_in_streams_too() {
             else {
                 panic!("an admission went in")
             };
-            assert_eq!(told_all(&admission.outcomes), [expected], "signed at {signed_at}");
+            assert_eq!(describe_all(&admission.outcomes), [expected], "signed at {signed_at}");
             assert_eq!(admission.dropped.is_some(), expected.starts_with("EXPIRED"));
         }
     }
@@ -205,13 +207,14 @@ fn a_stream_is_judged_by_its_sequence_alone() {
         (5, "h", "leaf A01"),
         (u64::MAX, "i", "INVALID_RECORD stream.sequence"),
     ];
-    // Equal exchanges must be equal bytes, hence the fixed time; ids are new and old, which does not matter.
+    // Equal exchanges must be equal bytes, hence the fixed time. The request ID is old, which a stream
+    // ignores.
     let time = scene.record(BOZHOU, access("a", None)).occurred_at;
     for (later, (sequence, exchange, expected)) in (0..).zip(steps) {
         scene.now = START + later * MINUTE;
         let record = Record { occurred_at: time, ..streamed(&scene, "file", sequence, exchange) };
         let id = RequestId::new(UnixMillis(0), [1; 10]);
-        let outcomes = told_all(&scene.submit_as(BOZHOU, id, &[record]));
+        let outcomes = describe_all(&scene.submit_as(BOZHOU, id, &[record]));
         assert_eq!(outcomes, [expected], "sequence {sequence}, exchange {exchange}");
     }
 }
@@ -222,13 +225,13 @@ fn a_sequence_older_than_the_last_256_is_a_duplicate_without_comparing() {
     let rows: Vec<String> = (0..300).map(|row| format!("row {row}")).collect();
     let records: Vec<Record> =
         (0..).zip(&rows).map(|(sequence, row)| streamed(&scene, "file", sequence, row)).collect();
-    assert!(scene.submit(BOZHOU, &records).iter().all(|outcome| told(outcome) == "leaf A01"));
+    assert!(scene.submit(BOZHOU, &records).iter().all(|outcome| describe(outcome) == "leaf A01"));
     let resumed = scene.submit(BOZHOU, &records);
-    assert_eq!(told(&resumed[43]), "duplicate, not compared");
-    assert_eq!(told(&resumed[44]), "duplicate of 44");
+    assert_eq!(describe(&resumed[43]), "duplicate, not compared");
+    assert_eq!(describe(&resumed[44]), "duplicate of 44");
     let other = streamed(&scene, "file", 43, "other");
-    assert_eq!(told_all(&scene.submit(BOZHOU, &[other])), ["duplicate, not compared"]);
-    assert_eq!(scene.ledger.world().head().size.0, 300, "a resume never doubles");
+    assert_eq!(describe_all(&scene.submit(BOZHOU, &[other])), ["duplicate, not compared"]);
+    assert_eq!(scene.ledger.state().head().size.0, 300, "a resume never doubles");
 }
 
 #[test]
@@ -237,8 +240,8 @@ fn streams_of_two_bureaus_and_two_names_are_apart() {
     let ours = streamed(&scene, "file", 0, "a");
     let other_name = streamed(&scene, "another file", 0, "b");
     let theirs = Record { submitter: WUHU, ..streamed(&scene, "file", 0, "c") };
-    assert_eq!(told_all(&scene.submit(BOZHOU, &[ours, other_name])), ["leaf A01", "leaf A01"]);
-    assert_eq!(told_all(&scene.submit(WUHU, &[theirs])), ["leaf A01"]);
+    assert_eq!(describe_all(&scene.submit(BOZHOU, &[ours, other_name])), ["leaf A01", "leaf A01"]);
+    assert_eq!(describe_all(&scene.submit(WUHU, &[theirs])), ["leaf A01"]);
 }
 
 #[test]
@@ -251,18 +254,21 @@ fn records_with_and_without_a_stream_share_a_submission() {
         scene.record(BOZHOU, access("d", None)),
     ];
     let id = scene.id();
-    assert!(scene.submit_as(BOZHOU, id, &records).iter().all(|outcome| told(outcome) == "leaf A01"));
-    let retried = told_all(&scene.submit_as(BOZHOU, id, &records));
+    assert!(scene.submit_as(BOZHOU, id, &records).iter().all(|outcome| describe(outcome) == "leaf A01"));
+    let retried = describe_all(&scene.submit_as(BOZHOU, id, &records));
     assert_eq!(retried, ["duplicate of 0", "duplicate of 1", "duplicate of 2", "duplicate of 3"]);
-    // The row was imported by itself before: it becomes no leaf here, and the others' leaves are still found.
+    // This row was imported before, so it is a duplicate here. A retry still finds the other records' leaves.
     let records = [
         scene.record(BOZHOU, access("e", None)),
         records[2].clone(),
         scene.record(BOZHOU, access("f", None)),
     ];
     let id = scene.id();
-    assert_eq!(told_all(&scene.submit_as(BOZHOU, id, &records)), ["leaf A01", "duplicate of 2", "leaf A01"]);
-    let retried = told_all(&scene.submit_as(BOZHOU, id, &records));
+    assert_eq!(
+        describe_all(&scene.submit_as(BOZHOU, id, &records)),
+        ["leaf A01", "duplicate of 2", "leaf A01"]
+    );
+    let retried = describe_all(&scene.submit_as(BOZHOU, id, &records));
     assert_eq!(retried, ["duplicate of 4", "duplicate of 2", "duplicate of 5"]);
 }
 
@@ -276,11 +282,11 @@ fn an_id_of_which_only_rows_of_a_stream_were_appended_may_be_tried_again() {
     let records = [row, scene.record(HEFEI, grant(&[DATA_SET], 0, 0))];
     let id = scene.id();
     let refused = "DECISION_REFUSED authorisation_granted.data_sets";
-    assert_eq!(told_all(&scene.submit_as(HEFEI, id, &records)), ["leaf A01", refused]);
+    assert_eq!(describe_all(&scene.submit_as(HEFEI, id, &records)), ["leaf A01", refused]);
     scene.append(HEFEI, published(DATA_SET));
     scene.now += 1;
-    assert_eq!(told_all(&scene.submit_as(HEFEI, id, &records)), ["duplicate of 0", "leaf"]);
-    assert_eq!(told_all(&scene.submit_as(HEFEI, id, &records)), ["duplicate of 0", "duplicate of 2"]);
+    assert_eq!(describe_all(&scene.submit_as(HEFEI, id, &records)), ["duplicate of 0", "leaf"]);
+    assert_eq!(describe_all(&scene.submit_as(HEFEI, id, &records)), ["duplicate of 0", "duplicate of 2"]);
 }
 
 #[test]
@@ -290,21 +296,21 @@ fn one_entry_may_hold_a_submission_twice() {
     let id = scene.id();
     let part = scene.part(&admission_key(BOZHOU), &[(id, &records), (id, &records)]);
     let applied = scene.apply(&[part.clone(), part]);
-    let told: Vec<String> = applied
+    let described: Vec<String> = applied
         .parts
         .iter()
         .flat_map(|part| match part {
-            muniment_ledger::PartOutcome::Admission(admission) => told_all(&admission.outcomes),
+            muniment_ledger::PartOutcome::Admission(admission) => describe_all(&admission.outcomes),
             other => panic!("{other:?}"),
         })
         .collect();
-    assert_eq!(told, ["leaf A01", "duplicate of 0", "duplicate of 0", "duplicate of 0"]);
+    assert_eq!(described, ["leaf A01", "duplicate of 0", "duplicate of 0", "duplicate of 0"]);
     assert_eq!(applied.admissions.len(), 1, "an admission without a leaf is not kept");
 }
 
-/// A submitter names its streams as it likes: the state remembers each, in bounded room.
+/// A submitter chooses its stream IDs freely, and the state remembers each in bounded memory.
 #[test]
-fn streams_go_to_rest_are_forgotten_after_a_year_and_leave_other_bureaus_their_share() {
+fn streams_become_dormant_expire_after_a_year_and_leave_other_bureaus_their_share() {
     let mut scene = Scene::new(Suite::Blake3);
     let begin = |scene: &mut Scene, streams: std::ops::Range<usize>| {
         for first in streams.clone().step_by(2_048) {
@@ -312,34 +318,45 @@ fn streams_go_to_rest_are_forgotten_after_a_year_and_leave_other_bureaus_their_s
             let records: Vec<Record> = numbers
                 .map(|number| streamed(scene, &format!("file {number}"), 0, &format!("{number}")))
                 .collect();
-            assert!(scene.submit(BOZHOU, &records).iter().all(|outcome| told(outcome) == "leaf A01"));
+            assert!(scene.submit(BOZHOU, &records).iter().all(|outcome| describe(outcome) == "leaf A01"));
             scene.now += 1;
         }
     };
     let first = streamed(&scene, "first", 0, "a");
     let gap = streamed(&scene, "first", 2, "c");
-    assert_eq!(told_all(&scene.submit(BOZHOU, &[first.clone(), gap])), ["leaf A01", "leaf A01 S01"]);
+    assert_eq!(describe_all(&scene.submit(BOZHOU, &[first.clone(), gap])), ["leaf A01", "leaf A01 S01"]);
     scene.now += 1;
-    begin(&mut scene, 0..AWAKE_MAX - 1);
-    assert_eq!(told_all(&scene.submit(BOZHOU, std::slice::from_ref(&first))), ["duplicate of 0"], "awake");
-    begin(&mut scene, AWAKE_MAX - 1..AWAKE_MAX);
-    assert_eq!(told_all(&scene.submit(BOZHOU, std::slice::from_ref(&first))), ["duplicate, not compared"]);
+    begin(&mut scene, 0..ACTIVE_MAX - 1);
+    assert_eq!(
+        describe_all(&scene.submit(BOZHOU, std::slice::from_ref(&first))),
+        ["duplicate of 0"],
+        "awake"
+    );
+    begin(&mut scene, ACTIVE_MAX - 1..ACTIVE_MAX);
+    assert_eq!(
+        describe_all(&scene.submit(BOZHOU, std::slice::from_ref(&first))),
+        ["duplicate, not compared"]
+    );
     let missing = streamed(&scene, "first", 1, "b");
-    assert_eq!(told_all(&scene.submit(BOZHOU, &[missing])), ["leaf A01"], "its gap can be filled at rest");
+    assert_eq!(
+        describe_all(&scene.submit(BOZHOU, &[missing])),
+        ["leaf A01"],
+        "its gap can be filled at rest"
+    );
 
-    begin(&mut scene, AWAKE_MAX..STREAMS_MAX / 2 - 1);
+    begin(&mut scene, ACTIVE_MAX..STREAMS_MAX / 2 - 1);
     let another = streamed(&scene, "one more", 0, "d");
-    assert_eq!(told_all(&scene.submit(BOZHOU, std::slice::from_ref(&another))), ["OVERLOADED stream.id"]);
+    assert_eq!(describe_all(&scene.submit(BOZHOU, std::slice::from_ref(&another))), ["OVERLOADED stream.id"]);
     let known = streamed(&scene, "file 1", 1, "e");
-    assert_eq!(told_all(&scene.submit(BOZHOU, &[known])), ["leaf A01"], "streams that there are go on");
+    assert_eq!(describe_all(&scene.submit(BOZHOU, &[known])), ["leaf A01"], "streams that there are go on");
     let theirs = Record { submitter: WUHU, ..streamed(&scene, "file", 0, "f") };
-    assert_eq!(told_all(&scene.submit(WUHU, &[theirs])), ["leaf A01"], "others have their share");
+    assert_eq!(describe_all(&scene.submit(WUHU, &[theirs])), ["leaf A01"], "others have their share");
     let restored = muniment_ledger::Ledger::restore(&scene.founding, &scene.dump()).unwrap();
     assert_eq!(restored.view().digest(), scene.ledger.view().digest());
 
     let full = scene.dump().len();
     scene.now += 365 * DAY;
     let again = streamed(&scene, "one more", 0, "g");
-    assert_eq!(told_all(&scene.submit(BOZHOU, &[again])), ["leaf A01"], "room again");
+    assert_eq!(describe_all(&scene.submit(BOZHOU, &[again])), ["leaf A01"], "room again");
     assert!(scene.dump().len() < full / 2, "{full} bytes before, a third of them exchanges");
 }

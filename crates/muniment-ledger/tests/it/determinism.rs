@@ -1,17 +1,19 @@
-//! The same log gives the same leaves, outcomes and state, whatever views are held and wherever it was restored.
+//! The same log gives the same leaves, outcomes and state, whatever views are held and wherever it was
+//! restored.
 
 use muniment_core::batch::{BatchHeader, Part, SealMark, encode_batch};
-use muniment_core::derived::DerivedStatement;
 use muniment_core::founding::Founding;
+use muniment_core::state_digest::SnapshotStatement;
 use muniment_core::v1::{self, Record, Stream};
 use muniment_core::{Hash, LeafIndex, LogIndex, RaftTerm, RequestId, Suite, Tree, UnixMillis};
-use muniment_ledger::{EntryPosition, Ledger, WorldView, verify_batch};
+use muniment_ledger::{EntryPosition, Ledger, StateView, verify_batch};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
 use crate::fixture::*;
 
-/// One step of a made-up log. Small numbers meet often, so that retries, reuses, gaps and refusals happen.
+/// One step of a synthetic log. The numbers are small and collide often, which causes retries, reuses, gaps
+/// and refusals.
 #[derive(Clone, Debug)]
 enum Step {
     Publish { bureau: u32, data_set: u8 },
@@ -27,7 +29,7 @@ enum Step {
     Later { ms: u64 },
 }
 
-/// A step, and which of few request ids its submission has; `None` = a new one.
+/// A step, and which of a few request IDs it uses; `None` means a new one.
 type Submitted = (Step, Option<u8>);
 
 fn step() -> impl Strategy<Value = Step> {
@@ -56,7 +58,7 @@ fn data_set(number: u8) -> String {
 }
 
 impl Step {
-    /// The record that a step submits, by whom.
+    /// The submitter and the record of a step.
     fn record(&self, scene: &Scene) -> Option<(u32, Record)> {
         let authorised = |leaf: Option<u64>| leaf.map(LeafIndex);
         let (bureau, body): (u32, BodyOf) = match self {
@@ -112,7 +114,8 @@ fn change_of(authorisation: Option<v1::Leaf>, change: u8, effective_ms: u64) -> 
     }
 }
 
-/// The entries of a made-up log: each a batch of some steps. `guide` knows the state that derived statements speak of.
+/// The entries of a synthetic log, each a batch of some steps. `guide` tracks the state for the snapshot
+/// statements.
 fn entries(suite: Suite, log: &[Vec<Submitted>]) -> (Founding, Vec<bytes::Bytes>) {
     let mut guide = Scene::new(suite);
     let mut entries = Vec::new();
@@ -145,11 +148,11 @@ fn entries(suite: Suite, log: &[Vec<Submitted>]) -> (Founding, Vec<bytes::Bytes>
 }
 
 fn derived(guide: &Scene, signers: u8) -> Vec<u8> {
-    let derived = guide.ledger.view().derived(guide.founding.suite.empty(Tree::Runs));
+    let derived = guide.ledger.view().state_digest(guide.founding.suite.empty(Tree::Runs));
     let signers = (1..=3_u32).filter(|bureau| signers >> (bureau - 1) & 1 == 1);
     let mut signatures: Vec<_> = signers.map(|bureau| derived.sign(ORIGIN, &admission_key(bureau))).collect();
     signatures.sort_unstable_by_key(|signature| signature.public_key);
-    Part::Derived(DerivedStatement { derived, signatures }).encode()
+    Part::Derived(SnapshotStatement { state_digest: derived, signatures }).encode()
 }
 
 fn apply(ledger: &mut Ledger, log_index: u64, entry: &bytes::Bytes) -> muniment_ledger::Applied {
@@ -157,7 +160,7 @@ fn apply(ledger: &mut Ledger, log_index: u64, entry: &bytes::Bytes) -> muniment_
     ledger.apply(at, &verify_batch(&ledger.context(), entry.clone())).unwrap()
 }
 
-fn dump(founding: &Founding, view: &WorldView) -> Vec<u8> {
+fn dump(founding: &Founding, view: &StateView) -> Vec<u8> {
     let mut dump = Vec::new();
     view.dump(&founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));
     dump
@@ -187,8 +190,8 @@ proptest! {
             let bytes = dump(&founding, &view);
             views.push((view, bytes));
             let before = dump(&founding, &restored.view());
-            let derived = restored.view().derived(Hash([0; 32]));
-            restored = Ledger::restore_derived(&founding, &before, &derived).unwrap();
+            let derived = restored.view().state_digest(Hash([0; 32]));
+            restored = Ledger::restore_certified(&founding, &before, &derived).unwrap();
             prop_assert_eq!(dump(&founding, &restored.view()), before, "a dump restores to itself");
             prop_assert_eq!(&apply(&mut restored, log_index, entry), &expected);
         }
@@ -221,8 +224,8 @@ proptest! {
         let mut bad = good.clone();
         let place = place.index(bad.len());
         bad[place] ^= flip;
-        let derived = scene.ledger.view().derived(Hash([0; 32]));
-        prop_assert!(Ledger::restore_derived(&scene.founding, &bad, &derived).is_err(), "byte {}", place);
+        let derived = scene.ledger.view().state_digest(Hash([0; 32]));
+        prop_assert!(Ledger::restore_certified(&scene.founding, &bad, &derived).is_err(), "byte {}", place);
         if let Ok(other) = Ledger::restore(&scene.founding, &bad) {
             prop_assert_eq!(dump(&scene.founding, &other.view()), bad, "byte {}: one dump a state", place);
             prop_assert_ne!(other.view().digest(), scene.ledger.view().digest());

@@ -1,11 +1,11 @@
-//! Entries as a whole: damaged ones, foreign ones, signatures, seals, leaves and what is kept of admissions.
+//! Whole entries: damaged and foreign ones, signatures, seals, leaves and stored admissions.
 
 use std::sync::Arc;
 
 use muniment_core::admission::{Admission, KeptAdmission, Submission};
 use muniment_core::batch::{BatchHeader, SealMark, encode_batch};
-use muniment_core::derived::{Derived, DerivedStatement};
 use muniment_core::keys::SigningKey;
+use muniment_core::state_digest::{SnapshotStatement, StateDigest};
 use muniment_core::v1::{self, Record};
 use muniment_core::{
     Flag, Hash, LeafIndex, LedgerId, LogIndex, RaftTerm, RetentionClass, RulesVersion, Suite, Tree, TreeSize,
@@ -14,7 +14,8 @@ use muniment_core::{
 use muniment_ledger::judge::{Candidate, Judgement, Rules};
 use muniment_ledger::rules::V1;
 use muniment_ledger::{
-    Alarm, Applied, DecodedBatch, DerivedRefusal, EntryPosition, Outcome, PartOutcome, World, verify_batch,
+    Alarm, Applied, DecodedBatch, EntryPosition, LedgerState, Outcome, PartOutcome, SnapshotRefusal,
+    verify_batch,
 };
 
 use crate::fixture::*;
@@ -24,7 +25,7 @@ fn outcomes(applied: &Applied) -> Vec<String> {
         .parts
         .iter()
         .flat_map(|part| match part {
-            PartOutcome::Admission(admission) => admission.outcomes.iter().map(told).collect(),
+            PartOutcome::Admission(admission) => admission.outcomes.iter().map(describe).collect(),
             PartOutcome::Derived(result) => vec![format!("{result:?}")],
         })
         .collect()
@@ -36,7 +37,7 @@ fn part_of(scene: &mut Scene, bureau: u32, records: &[Record]) -> Vec<u8> {
 }
 
 #[test]
-fn an_entry_that_is_no_batch_applies_to_nothing_and_raises_an_alarm() {
+fn an_entry_that_is_not_a_batch_has_no_effect_and_raises_an_alarm() {
     let mut scene = Scene::new(Suite::Blake3);
     let records = [scene.record(BOZHOU, access("a", None))];
     let part = part_of(&mut scene, BOZHOU, &records);
@@ -46,7 +47,7 @@ fn an_entry_that_is_no_batch_applies_to_nothing_and_raises_an_alarm() {
         assert!(matches!(applied.alarms[..], [Alarm::NoBatch { .. }]), "{end}: {:?}", applied.alarms);
         assert!(applied.parts.is_empty() && applied.leaves.is_empty() && !applied.seal);
     }
-    assert_eq!(scene.ledger.world().head().log_index.0, 4, "the log went on");
+    assert_eq!(scene.ledger.state().head().log_index.0, 4, "the log went on");
     assert_eq!(outcomes(&scene.apply_bytes(whole)), ["leaf A01"]);
 }
 
@@ -59,12 +60,12 @@ fn another_ledgers_entry_and_another_ledgers_record_are_refused() {
     let applied = scene.apply_bytes(encode_batch(&header, &[part]));
     assert!(matches!(applied.alarms[..], [Alarm::OtherLedger { .. }]), "{:?}", applied.alarms);
     record.ledger_id = vec![9; 32];
-    assert_eq!(told(&scene.submit(BOZHOU, &[record])[0]), "LEDGER_ID_MISMATCH ledger_id");
-    assert_eq!(scene.ledger.world().head().size.0, 0);
+    assert_eq!(describe(&scene.submit(BOZHOU, &[record])[0]), "LEDGER_ID_MISMATCH ledger_id");
+    assert_eq!(scene.ledger.state().head().size.0, 0);
 }
 
 #[test]
-fn malformed_records_are_refused_and_their_neighbours_stand() {
+fn malformed_records_are_refused_and_their_neighbours_are_appended() {
     let mut scene = Scene::new(Suite::Blake3);
     let good = record::encode(&scene.record(BOZHOU, access("a", None))).unwrap();
     let mut not_canonical = good.clone();
@@ -79,7 +80,7 @@ fn malformed_records_are_refused_and_their_neighbours_stand() {
     let KeptAdmission::Admission { admission, absent, .. } = kept else { panic!("an admission is kept") };
     let positions: Vec<u32> = absent.iter().map(|(position, _)| *position).collect();
     assert_eq!(positions, [0, 2, 3]);
-    // With the leaf's digest the root is whole again.
+    // Adding the leaf's digest reproduces the root.
     let mut digests: Vec<Hash> = absent.iter().map(|(_, digest)| *digest).collect();
     digests.insert(1, applied.leaves[0].record_digest);
     assert_eq!(Admission::root_over(Suite::Blake3, digests), admission.root);
@@ -87,20 +88,20 @@ fn malformed_records_are_refused_and_their_neighbours_stand() {
 }
 
 #[test]
-fn an_admission_that_does_not_hold_is_dropped_whole() {
+fn an_invalid_admission_is_dropped_whole() {
     let mut scene = Scene::new(Suite::Blake3);
     let records = [scene.record(BOZHOU, access("a", None)), scene.record(BOZHOU, access("b", None))];
     let good = part_of(&mut scene, BOZHOU, &records);
     let start = encode_batch(&scene.header(), &[] as &[Vec<u8>]).len();
     let admission_length = 1 + 8 + 4 + 20 + 32 + 32 + 64;
-    // A bit of its time, of the root, of the key, of the signature, of the request id, of a blind, of the last record.
-    let places = [5 + 8, 5 + 33, 5 + 65, 5 + 97, 5 + 19, 5 + admission_length, good.len() - 1]
-        .map(|place| start + place);
-    for place in places {
+    // Flip a bit in the time, root, key, signature, request ID, a blind and the last record.
+    let offsets = [5 + 8, 5 + 33, 5 + 65, 5 + 97, 5 + 19, 5 + admission_length, good.len() - 1]
+        .map(|offset| start + offset);
+    for offset in offsets {
         let mut bytes = encode_batch(&scene.header(), std::slice::from_ref(&good));
-        bytes[place] ^= 1;
+        bytes[offset] ^= 1;
         let applied = scene.apply_bytes(bytes);
-        assert_eq!(outcomes(&applied), ["BAD_SIGNATURE ", "BAD_SIGNATURE "], "byte {place}");
+        assert_eq!(outcomes(&applied), ["BAD_SIGNATURE ", "BAD_SIGNATURE "], "byte {offset}");
         assert!(
             matches!(applied.alarms[..], [Alarm::AdmissionDropped { part: 0, .. }]),
             "{:?}",
@@ -119,7 +120,7 @@ fn a_record_of_another_bureau_than_the_signer_is_refused() {
     let mut scene = Scene::new(Suite::Blake3);
     let other = scene.record(HEFEI, access("a", None));
     let unknown = scene.record(17, access("b", None));
-    let outcomes: Vec<String> = scene.submit(BOZHOU, &[other, unknown]).iter().map(told).collect();
+    let outcomes: Vec<String> = scene.submit(BOZHOU, &[other, unknown]).iter().map(describe).collect();
     assert_eq!(outcomes, ["BAD_SIGNATURE submitter", "UNKNOWN_BUREAU submitter"]);
 }
 
@@ -205,10 +206,10 @@ fn marks_governance_and_multiples_of_65536_seal() {
         let applied = scene.apply(&[part]);
         assert_eq!(applied.seal, applied.size.0 == 65_536, "size {}", applied.size);
     }
-    assert_eq!(scene.ledger.world().head().size.0, 65_537);
+    assert_eq!(scene.ledger.state().head().size.0, 65_537);
 }
 
-/// One leader's word must not stop every member for good.
+/// One leader's header must not be able to halt every member permanently.
 #[test]
 fn a_header_that_names_unknown_rules_raises_an_alarm_and_stops_nothing() {
     for rules in [0, 2, 200] {
@@ -249,10 +250,10 @@ impl Rules for Faulty {
         V1.version()
     }
 
-    fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
         match candidate.body {
             v1::record::Body::AccessExecuted(access) if access.exchange == "trap" => trap(),
-            _ => V1.judge(world, candidate),
+            _ => V1.judge(state, candidate),
         }
     }
 }
@@ -280,49 +281,49 @@ fn a_rule_that_panics_flags_its_record_and_stops_nothing() {
     );
 }
 
-fn statement(scene: &Scene, signers: &[u32]) -> DerivedStatement {
-    let derived = scene.ledger.view().derived(scene.founding.suite.empty(Tree::Runs));
+fn statement(scene: &Scene, signers: &[u32]) -> SnapshotStatement {
+    let state_digest = scene.ledger.view().state_digest(scene.founding.suite.empty(Tree::Runs));
     let mut signatures: Vec<_> =
-        signers.iter().map(|bureau| derived.sign(ORIGIN, &admission_key(*bureau))).collect();
+        signers.iter().map(|bureau| state_digest.sign(ORIGIN, &admission_key(*bureau))).collect();
     signatures.sort_unstable_by_key(|signature| signature.public_key);
-    DerivedStatement { derived, signatures }
+    SnapshotStatement { state_digest, signatures }
 }
 
-fn propose(scene: &mut Scene, statement: DerivedStatement) -> Applied {
+fn propose(scene: &mut Scene, statement: SnapshotStatement) -> Applied {
     scene.apply(&[muniment_core::batch::Part::Derived(statement).encode()])
 }
 
 #[test]
-fn derived_values_that_q_members_signed_become_a_leaf_of_the_ledger_itself() {
+fn a_state_digest_that_q_members_signed_becomes_a_derived_leaf() {
     let mut scene = Scene::new(Suite::Blake3);
     scene.granted();
     let statement = statement(&scene, &[HEFEI, WUHU]);
     let applied = propose(&mut scene, statement.clone());
     assert_eq!(applied.parts, [PartOutcome::Derived(Ok(LeafIndex(3)))]);
     let leaf = &applied.leaves[0];
-    assert_eq!(*leaf.record, statement.derived.encode()[..]);
+    assert_eq!(*leaf.record, statement.state_digest.encode()[..]);
     assert_eq!((leaf.stub.kind, leaf.stub.submitter.0, leaf.blind.0), (200, 0, [0; 16]));
     assert_eq!(leaf.stub.occurred_at, leaf.stub.accepted_at);
     let kept = KeptAdmission::decode(&applied.admissions[0]).unwrap();
     assert_eq!(kept, KeptAdmission::Derived(statement.clone()));
     let again = propose(&mut scene, statement);
-    let superseded = DerivedRefusal::Superseded { size: TreeSize(3), newest: TreeSize(3) };
+    let superseded = SnapshotRefusal::Superseded { size: TreeSize(3), newest: TreeSize(3) };
     assert_eq!(again.parts, [PartOutcome::Derived(Err(superseded))]);
 }
 
 #[test]
-fn derived_values_without_q_members_signatures_become_no_leaf() {
+fn a_state_digest_without_q_signatures_is_not_appended() {
     let mut scene = Scene::new(Suite::Blake3);
     scene.granted();
     let good = statement(&scene, &[HEFEI, WUHU]);
-    let signatures = |held| DerivedRefusal::Signatures { size: TreeSize(3), held, needed: 2 };
+    let signatures = |held| SnapshotRefusal::Signatures { size: TreeSize(3), held, needed: 2 };
     let mut altered = good.clone();
-    altered.derived.world_digest.0[0] ^= 1;
-    let beyond = Derived { size: TreeSize(4), ..good.derived };
-    let beyond_log = Derived { log_index: LogIndex(99), ..good.derived };
+    altered.state_digest.state_digest.0[0] ^= 1;
+    let beyond = StateDigest { size: TreeSize(4), ..good.state_digest };
+    let beyond_log = StateDigest { log_index: LogIndex(99), ..good.state_digest };
     let stranger = SigningKey::from_seed(&[1; 32]);
     let mut with_stranger = statement(&scene, &[HEFEI]);
-    with_stranger.signatures.push(good.derived.sign(ORIGIN, &stranger));
+    with_stranger.signatures.push(good.state_digest.sign(ORIGIN, &stranger));
     with_stranger.signatures.sort_unstable_by_key(|signature| signature.public_key);
     let cases = [
         ("one signature", statement(&scene, &[HEFEI]), signatures(1)),
@@ -330,20 +331,20 @@ fn derived_values_without_q_members_signatures_become_no_leaf() {
         ("other values", altered, signatures(0)),
         (
             "a size to come",
-            DerivedStatement { derived: beyond, ..good.clone() },
-            DerivedRefusal::Beyond { size: TreeSize(4), log_index: beyond.log_index },
+            SnapshotStatement { state_digest: beyond, ..good.clone() },
+            SnapshotRefusal::Beyond { size: TreeSize(4), log_index: beyond.log_index },
         ),
         (
             "an entry to come",
-            DerivedStatement { derived: beyond_log, ..good },
-            DerivedRefusal::Beyond { size: TreeSize(3), log_index: LogIndex(99) },
+            SnapshotStatement { state_digest: beyond_log, ..good },
+            SnapshotRefusal::Beyond { size: TreeSize(3), log_index: LogIndex(99) },
         ),
     ];
     for (name, statement, refusal) in cases {
         let applied = propose(&mut scene, statement);
         assert_eq!(applied.parts, [PartOutcome::Derived(Err(refusal))], "{name}");
         assert!(applied.leaves.is_empty() && applied.admissions.is_empty(), "{name}");
-        assert!(matches!(applied.alarms[..], [Alarm::DerivedRefused { .. }]), "{name}");
+        assert!(matches!(applied.alarms[..], [Alarm::SnapshotRefused { .. }]), "{name}");
     }
 }
 

@@ -23,14 +23,14 @@ fn check(case: &Case) {
     (case.change)(&mut record, &mut body, authorisation);
     record.body = Some(v1::record::Body::AccessExecuted(body));
     let outcome = scene.submit(BOZHOU, &[record]).remove(0);
-    assert_eq!(told(&outcome), case.expected, "{}", case.name);
+    assert_eq!(describe(&outcome), case.expected, "{}", case.name);
 }
 
 fn nothing(_: &mut Scene, _: LeafIndex) {}
 
 fn same(_: &mut Record, _: &mut v1::AccessExecuted, _: LeafIndex) {}
 
-/// States that it occurred within `length_ms` from then on.
+/// Sets the claimed time to the `length_ms` that start at `from_ms`.
 fn occurred(record: &mut Record, from_ms: u64, length_ms: u64) {
     record.occurred_at = Some(Time { from_ms, until_ms: from_ms + length_ms });
 }
@@ -246,7 +246,7 @@ fn later(scene: &mut Scene, _: LeafIndex) {
     scene.now = LATER;
 }
 
-/// Terms that are recorded after a use would clear any misuse.
+/// Otherwise authorisation terms recorded after a use could excuse any misuse.
 #[test]
 fn what_was_authorised_afterwards_is_flagged() {
     let amended = |scene: &mut Scene, authorisation| {
@@ -294,9 +294,9 @@ fn what_was_authorised_afterwards_is_flagged() {
     cases.iter().for_each(check);
 }
 
-/// A provider that dates a revocation back would make a violator of who kept to the terms.
+/// Otherwise a provider could backdate a revocation and turn a compliant use into a violation.
 #[test]
-fn nothing_ends_before_that_was_recorded() {
+fn a_revocation_suspension_or_amendment_is_not_retroactive() {
     for change in [revoke, suspend, |scene: &mut Scene, authorisation, effective_ms| {
         amend(scene, authorisation, effective_ms, grant(&[OTHER_DATA_SET], 0, 0));
     }] {
@@ -306,9 +306,9 @@ fn nothing_ends_before_that_was_recorded() {
         occurred(&mut used, START + MINUTE, 1);
         scene.now = START + 10 * MINUTE;
         change(&mut scene, authorisation, START);
-        assert_eq!(told(&scene.submit(BOZHOU, &[used])[0]), "leaf");
+        assert_eq!(describe(&scene.submit(BOZHOU, &[used])[0]), "leaf");
         let later = scene.record(BOZHOU, access("after", Some(authorisation)));
-        assert_ne!(told(&scene.submit(BOZHOU, &[later])[0]), "leaf");
+        assert_ne!(describe(&scene.submit(BOZHOU, &[later])[0]), "leaf");
     }
 }
 
@@ -403,23 +403,24 @@ fn other_facts_are_judged_by_what_they_cite() {
     for (body, expected) in cases {
         let record = scene.record(BOZHOU, body);
         let outcome = scene.submit(BOZHOU, std::slice::from_ref(&record)).remove(0);
-        assert_eq!(told(&outcome), expected, "{}", name_of(&record));
+        assert_eq!(describe(&outcome), expected, "{}", name_of(&record));
     }
 
-    // Once it is revoked a licence is not to be relied on under it; what was read before may still be reported on.
+    // After the revocation, a licence use under the grant is flagged, but earlier usage may still be
+    // reported.
     revoke(&mut scene, grant, START);
     for (body, expected) in
         [(BodyOf::from(used(at(grant))), "leaf A03"), (reported(at(grant)).into(), "leaf")]
     {
         let record = scene.record(BOZHOU, body);
         let outcome = scene.submit(BOZHOU, std::slice::from_ref(&record)).remove(0);
-        assert_eq!(told(&outcome), expected, "{}", name_of(&record));
+        assert_eq!(describe(&outcome), expected, "{}", name_of(&record));
     }
 }
 
-/// Else a rival's false report of the provider's side would flag the provider's honest one.
+/// Otherwise a rival's false report of the provider's side would flag the provider's honest one.
 #[test]
-fn nobody_s_report_contradicts_another_bureau_s() {
+fn reports_of_different_bureaus_never_contradict_each_other() {
     let mut scene = Scene::new(Suite::Blake3);
     let authorisation = Some(scene.granted());
     let provider = |rows| v1::AccessExecuted {
@@ -427,7 +428,7 @@ fn nobody_s_report_contradicts_another_bureau_s() {
         rows,
         ..access("exchange 1", authorisation)
     };
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("false", BOZHOU, provider(999).into(), "leaf"),
         ("honest", HEFEI, provider(1).into(), "leaf"),
         ("its own contradiction", HEFEI, provider(2).into(), "leaf S03"),
@@ -439,24 +440,24 @@ fn nobody_s_report_contradicts_another_bureau_s() {
 fn an_exchange_id_used_again_with_other_content_on_one_side_is_flagged() {
     let mut scene = Scene::new(Suite::Sm3);
     let authorisation = Some(scene.granted());
-    let mut tell = |change: &dyn Fn(&mut v1::AccessExecuted), later: u64| {
+    let mut report = |change: &dyn Fn(&mut v1::AccessExecuted), later: u64| {
         scene.now += later;
         let mut body = access("exchange 1", authorisation);
         change(&mut body);
         let record = scene.record(BOZHOU, body);
-        told(&scene.submit(BOZHOU, &[record]).remove(0))
+        describe(&scene.submit(BOZHOU, &[record]).remove(0))
     };
-    assert_eq!(tell(&|_| (), 0), "leaf");
-    assert_eq!(tell(&|_| (), 0), "leaf S04", "the same once more under another id");
-    assert_eq!(tell(&|access| access.rows = 2, 0), "leaf S03");
-    assert_eq!(tell(&|access| access.rows = 2, 0), "leaf S03", "held against the first");
-    assert_eq!(tell(&|_| (), 1), "leaf S03", "the same at another time is another event");
-    assert_eq!(tell(&|access| access.side = v1::Side::Provider.into(), 0), "leaf", "the other side");
-    assert_eq!(tell(&|access| access.exchange = "exchange 2".to_owned(), 0), "leaf");
+    assert_eq!(report(&|_| (), 0), "leaf");
+    assert_eq!(report(&|_| (), 0), "leaf S04", "the same once more under another id");
+    assert_eq!(report(&|access| access.rows = 2, 0), "leaf S03");
+    assert_eq!(report(&|access| access.rows = 2, 0), "leaf S03", "held against the first");
+    assert_eq!(report(&|_| (), 1), "leaf S03", "the same at another time is another event");
+    assert_eq!(report(&|access| access.side = v1::Side::Provider.into(), 0), "leaf", "the other side");
+    assert_eq!(report(&|access| access.exchange = "exchange 2".to_owned(), 0), "leaf");
 }
 
-/// Whoever verifies a receipt is told which flags were judged. Each of them can be raised, and no other (X01 is a failed rule's:
-/// its test is with the entries).
+/// A receipt's verifier learns which flags were judged. Each of them can be raised, and no other. X01, the
+/// flag of a failed rule, is tested in `entries.rs`.
 #[test]
 fn rules_version_1_raises_the_flags_that_it_claims_to_judge() {
     let mut scene = Scene::new(Suite::Blake3);

@@ -37,7 +37,7 @@ pub(crate) const OTHER_DATA_SET: &str = "dataset:births";
 pub(crate) struct Scene {
     pub(crate) founding: Founding,
     pub(crate) ledger: Ledger,
-    /// Judges each leaf again, as an audit would. None under other rules than the real ones.
+    /// Judges each leaf again, as an audit would. `None` if a test replaces the rules.
     pub(crate) replay: Option<Replay>,
     /// What the leader's clock shows.
     pub(crate) now: u64,
@@ -111,7 +111,7 @@ impl Scene {
         }
     }
 
-    /// A ledger that is founded with the newest rules.
+    /// A ledger whose founding file has the newest rules.
     pub(crate) fn newest(suite: Suite) -> Self {
         Self::of(Founding { rules: RulesVersion::NEWEST, ..founding(suite) })
     }
@@ -129,7 +129,7 @@ impl Scene {
         }
     }
 
-    /// A new request id of now.
+    /// A new request ID with the current time.
     pub(crate) fn id(&mut self) -> RequestId {
         self.ids += 1;
         let mut random = [0; 10];
@@ -153,7 +153,7 @@ impl Scene {
         }
     }
 
-    /// Submits one record and answers its leaf and flags.
+    /// Submits one record, checks that it is appended without flags, and returns its leaf.
     pub(crate) fn append(&mut self, bureau: u32, body: impl Into<BodyOf>) -> LeafIndex {
         let record = self.record(bureau, body);
         match self.submit(bureau, &[record]).remove(0) {
@@ -180,7 +180,7 @@ impl Scene {
         });
     }
 
-    /// What binds a service's key to a bureau.
+    /// The body that binds a service's key to a bureau.
     pub(crate) fn binding(&self, fingerprint: u8, bureau: u32, key: &SigningKey) -> v1::CertificateBound {
         let fingerprint = [fingerprint; 32];
         let ledger = self.founding.ledger_id();
@@ -194,12 +194,12 @@ impl Scene {
         }
     }
 
-    /// Submits one record under a key; answers how it ended.
+    /// Submits one record under a key, and describes the outcome.
     pub(crate) fn signed_by(&mut self, key: &SigningKey, record: Record) -> String {
         let id = self.id();
         let part = self.part(key, &[(id, &[record])]);
         match self.apply(&[part]).parts.remove(0) {
-            PartOutcome::Admission(admission) => told(&admission.outcomes[0]),
+            PartOutcome::Admission(admission) => describe(&admission.outcomes[0]),
             other => panic!("an admission went in: {other:?}"),
         }
     }
@@ -208,11 +208,11 @@ impl Scene {
     pub(crate) fn part(&self, key: &SigningKey, submissions: &[(RequestId, &[Record])]) -> Vec<u8> {
         let records = submissions.iter().flat_map(|(_, records)| records.iter());
         let encoded: Vec<Vec<u8>> = records.map(|record| record::encode(record).unwrap()).collect();
-        let named = submissions.iter().map(|(request_id, records)| Submission {
+        let listed = submissions.iter().map(|(request_id, records)| Submission {
             request_id: *request_id,
             count: u32::try_from(records.len()).unwrap(),
         });
-        self.part_of_bytes(key, named.collect(), &encoded)
+        self.part_of_bytes(key, listed.collect(), &encoded)
     }
 
     /// An admission of any bytes, signed. Equal bytes get equal blinds: a retry is the same.
@@ -253,10 +253,10 @@ impl Scene {
         self.log_index += 1;
         let at = EntryPosition { log_index: LogIndex(self.log_index), raft_term: RaftTerm(1) };
         let batch = verify_batch(&self.ledger.context(), bytes.into());
-        let epoch = self.ledger.world().members().epoch;
+        let epoch = self.ledger.state().members().epoch;
         let applied = self.ledger.apply(at, &batch).unwrap();
-        // The replay has no handovers, so only a later time shows it where the next epoch begins.
-        self.now += u64::from(self.ledger.world().members().epoch != epoch);
+        // The replay has no handovers, so it can detect the next epoch's start only by a later time.
+        self.now += u64::from(self.ledger.state().members().epoch != epoch);
         applied.leaves.iter().for_each(check_judged);
         for leaf in &applied.leaves {
             let (record, bytes, digest) =
@@ -268,14 +268,15 @@ impl Scene {
         applied
     }
 
-    /// Publishes both data sets of Hefei and grants [`DATA_SET`] to Bozhou for ever; answers the grant's leaf.
+    /// Publishes both data sets of Hefei and grants [`DATA_SET`] to Bozhou without an end. Returns the
+    /// grant's leaf.
     pub(crate) fn granted(&mut self) -> LeafIndex {
         self.append(HEFEI, published(DATA_SET));
         self.append(HEFEI, published(OTHER_DATA_SET));
         self.append(HEFEI, grant(&[DATA_SET], 0, 0))
     }
 
-    /// The bytes of the world state.
+    /// The state dump.
     pub(crate) fn dump(&self) -> Vec<u8> {
         let mut dump = Vec::new();
         self.ledger.view().dump(&self.founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));
@@ -283,7 +284,8 @@ impl Scene {
     }
 }
 
-/// What readers are told was judged agrees with what the rules raised; and whoever does not see the record is told no more.
+/// Checks that the raised flags are among those reported as judged, and that a withheld record reports no
+/// more as judged.
 fn check_judged(leaf: &muniment_ledger::Leaf) {
     let (stub, record) = (&leaf.stub, record::decode(&leaf.record, None).ok());
     let [open, withheld] = [record.as_ref(), None].map(|record| Judged::of_leaf(stub, record).unwrap());
@@ -298,15 +300,15 @@ fn check_judged(leaf: &muniment_ledger::Leaf) {
     );
 }
 
-/// A step of a story: its name, who submits what, and how it ends.
-pub(crate) type Told = (&'static str, u32, BodyOf, &'static str);
+/// One step of a test: its name, the submitter, the body and the expected outcome.
+pub(crate) type TestStep = (&'static str, u32, BodyOf, &'static str);
 
-/// Submits each body in turn and compares how it ended.
-pub(crate) fn check(scene: &mut Scene, steps: Vec<Told>) {
+/// Submits each body in turn and checks its outcome.
+pub(crate) fn check(scene: &mut Scene, steps: Vec<TestStep>) {
     for (name, bureau, body, expected) in steps {
         let record = scene.record(bureau, body);
         let outcome = scene.submit(bureau, &[record]).remove(0);
-        assert_eq!(told(&outcome), expected, "{name}");
+        assert_eq!(describe(&outcome), expected, "{name}");
     }
 }
 
@@ -388,8 +390,8 @@ pub(crate) fn access(exchange: &str, authorisation: Option<LeafIndex>) -> v1::Ac
     }
 }
 
-/// The flags of an outcome as people write them, or how else it ended.
-pub(crate) fn told(outcome: &Outcome) -> String {
+/// Describes an outcome in a short string: a leaf with its flags, a duplicate or a rejection.
+pub(crate) fn describe(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Appended { verdict, .. } => format!("leaf {verdict}").trim_end().to_owned(),
         Outcome::Duplicate { leaf: Some(leaf) } => format!("duplicate of {leaf}"),

@@ -1,4 +1,4 @@
-//! Governance: what a bureau says about the ledger waits for a majority of those that have a member.
+//! Governance: a decision about the ledger needs a majority of the member bureaus.
 
 use std::sync::Arc;
 
@@ -8,8 +8,8 @@ use muniment_core::v1;
 use muniment_core::{BureauNumber, LeafIndex, LogIndex, RaftTerm, RulesVersion, Suite};
 use muniment_ledger::judge::{Candidate, Judgement, Rules};
 use muniment_ledger::rules::V1;
-use muniment_ledger::world::entities::Bureau;
-use muniment_ledger::{Alarm, EntryPosition, Halt, World, verify_batch};
+use muniment_ledger::state::entities::Bureau;
+use muniment_ledger::{Alarm, EntryPosition, Halt, LedgerState, verify_batch};
 
 use crate::fixture::*;
 
@@ -54,10 +54,10 @@ fn withdrawn(leaf: u64) -> v1::ProposalWithdrawn {
 }
 
 fn roles(scene: &Scene, bureau: u32) -> Vec<u32> {
-    scene.ledger.world().get::<Bureau>(&BureauNumber(bureau)).expect("a bureau").roles.clone()
+    scene.ledger.state().get::<Bureau>(&BureauNumber(bureau)).expect("a bureau").roles.clone()
 }
 
-/// The takeover: one bureau made itself auditor and removed the others.
+/// An attempted takeover: one bureau tries to make itself auditor and remove the others.
 #[test]
 fn one_bureau_alone_changes_nothing_of_the_ledger() {
     let mut scene = Scene::new(Suite::Blake3);
@@ -72,7 +72,7 @@ fn one_bureau_alone_changes_nothing_of_the_ledger() {
     };
     let recovery =
         v1::Recovery { previous_origin: "old".to_owned(), checkpoint: b"note".to_vec(), known_size: 1 };
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("a recovery that nobody made", WUHU, recovery.into(), "DECISION_REFUSED recovery"),
         ("auditor by its own word", WUHU, auditor(WUHU).into(), "leaf"),
         ("again", WUHU, auditor(WUHU).into(), "DECISION_REFUSED bureau_updated"),
@@ -83,11 +83,11 @@ fn one_bureau_alone_changes_nothing_of_the_ledger() {
     ];
     check(&mut scene, steps);
     assert_eq!(roles(&scene, WUHU), [0; 0]);
-    assert_eq!(scene.ledger.world().members().members.len(), 3);
+    assert_eq!(scene.ledger.state().members().members.len(), 3);
 }
 
 #[test]
-fn the_second_of_three_bureaus_that_says_the_same_carries_the_effect() {
+fn a_proposal_takes_effect_with_the_second_of_three_approvals() {
     let mut scene = Scene::new(Suite::Blake3);
     let other_name = v1::BureauUpdated { name: "Another name".to_owned(), ..auditor(WUHU) };
     check(
@@ -101,11 +101,11 @@ fn the_second_of_three_bureaus_that_says_the_same_carries_the_effect() {
     check(&mut scene, vec![("approved", BOZHOU, auditor(WUHU).into(), "leaf")]);
     let auditor_role = [u32::try_from(i32::from(v1::Role::Auditor)).unwrap()];
     assert_eq!(roles(&scene, WUHU), auditor_role);
-    // Other roles since; then the last bureau says the first thing, too late.
+    // The roles change again. Then the last bureau approves the first proposal, too late.
     scene.agree(v1::BureauUpdated { roles: Vec::new(), ..auditor(WUHU) });
     check(&mut scene, vec![("late", HEFEI, auditor(WUHU).into(), "leaf")]);
     assert_eq!(roles(&scene, WUHU), [0; 0], "an approval after the effect begins nothing");
-    // Who says it a second time means it anew.
+    // A bureau's second submission starts a new proposal.
     check(&mut scene, vec![("again", WUHU, auditor(WUHU).into(), "leaf")]);
     assert_eq!(roles(&scene, WUHU), [0; 0]);
     check(&mut scene, vec![("approved again", HEFEI, auditor(WUHU).into(), "leaf")]);
@@ -113,10 +113,10 @@ fn the_second_of_three_bureaus_that_says_the_same_carries_the_effect() {
 }
 
 #[test]
-fn a_word_counts_for_30_days_and_can_be_taken_back() {
+fn an_approval_is_valid_for_30_days_and_can_be_withdrawn() {
     let mut scene = Scene::new(Suite::Blake3);
     let nothing_waits = "DECISION_REFUSED proposal_withdrawn.proposal";
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("leaf 0: proposed", HEFEI, auditor(HEFEI).into(), "leaf"),
         ("by another", BOZHOU, withdrawn(0).into(), nothing_waits),
         ("leaf 1: withdrawn", HEFEI, withdrawn(0).into(), "leaf"),
@@ -144,7 +144,7 @@ fn one_bureau_has_16_proposals_waiting_at_most() {
             vec![("proposed", WUHU, registered(number, &format!("org:{number}")).into(), "leaf")],
         );
     }
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("the 17th", WUHU, registered(26, "org:26").into(), "DECISION_REFUSED submitter"),
         ("of another bureau", HEFEI, registered(26, "org:26").into(), "leaf"),
         ("approving is free", WUHU, registered(26, "org:26").into(), "leaf"),
@@ -164,7 +164,7 @@ fn bureaus_are_registered_once_and_suspended_ones_only_report_facts() {
     let in_its_name =
         v1::CataloguePublished { provider: OFFICIAL_CODE.to_owned(), ..published("dataset:theirs") };
     let code = "DECISION_REFUSED bureau_registered.code";
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         (
             "the number again",
             HEFEI,
@@ -181,7 +181,7 @@ fn bureaus_are_registered_once_and_suspended_ones_only_report_facts() {
     scene.append(HEFEI, suspended(BOZHOU));
     scene.append(WUHU, suspended(BOZHOU));
     let fact: BodyOf = access("a", None).into();
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("suspended again", HEFEI, suspended(BOZHOU).into(), "DECISION_REFUSED bureau_suspended.number"),
         ("a decision of the suspended", BOZHOU, published(DATA_SET).into(), "UNKNOWN_BUREAU submitter"),
         ("governance of the suspended", BOZHOU, policy(1).into(), "UNKNOWN_BUREAU submitter"),
@@ -190,7 +190,7 @@ fn bureaus_are_registered_once_and_suspended_ones_only_report_facts() {
     check(&mut scene, steps);
 }
 
-/// A word that was given before counts no more once its bureau is suspended.
+/// An earlier approval stops counting once its bureau is suspended.
 #[test]
 fn a_suspended_bureau_s_approval_does_not_count() {
     let mut scene = Scene::new(Suite::Blake3);
@@ -218,7 +218,7 @@ fn documents_are_adopted_version_by_version() {
     scene.agree(calendar(2025, 1));
     scene.agree(words("purposes", 1));
     scene.agree(words("matters", 1));
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("a calendar again", HEFEI, calendar(2024, 1).into(), "DECISION_REFUSED calendar_adopted.version"),
         (
             "a version left out",
@@ -230,7 +230,7 @@ fn documents_are_adopted_version_by_version() {
     check(&mut scene, steps);
 }
 
-/// A service's key that was stolen governs nothing, whatever node it comes through.
+/// A stolen service key cannot govern, whichever node it submits through.
 #[test]
 fn a_clients_key_does_not_govern() {
     let mut scene = Scene::new(Suite::Blake3);
@@ -264,7 +264,7 @@ fn the_keys_of_a_bureau_without_a_member_are_bound_by_those_that_have_one() {
         reason: String::new(),
         bureau,
     };
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("its own is another", HEFEI, revoked(0).into(), "DECISION_REFUSED certificate_revoked.fingerprint"),
         (
             "of a bureau with a member",
@@ -285,7 +285,7 @@ fn rules_are_raised_one_by_one_when_every_member_knows_them() {
     let mut scene = Scene::new(Suite::Blake3);
     let adopted = |rules| v1::RuleSetAdopted { rules };
     let refused = "DECISION_REFUSED rule_set_adopted.rules";
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("two at once", HEFEI, adopted(3).into(), refused),
         ("the same", HEFEI, adopted(1).into(), refused),
         ("known to nobody", HEFEI, adopted(2).into(), refused),
@@ -297,13 +297,13 @@ fn rules_are_raised_one_by_one_when_every_member_knows_them() {
     ];
     check(&mut scene, steps);
     scene.agree(adopted(2));
-    assert_eq!(scene.ledger.world().head().rules.0, 2);
+    assert_eq!(scene.ledger.state().head().rules.0, 2);
     for bureau in [HEFEI, BOZHOU, WUHU] {
         scene.append(bureau, capabilities(bureau.into(), 4));
     }
     scene.agree(adopted(3));
     scene.agree(adopted(4));
-    // This build does not know version 4: it halts before the next entry, whatever that names.
+    // This build does not know version 4, so it halts before the next entry, whatever version that states.
     let batch =
         verify_batch(&scene.ledger.context(), encode_batch(&scene.header(), &[] as &[Vec<u8>]).into());
     let log_index = LogIndex(scene.log_index + 1);
@@ -321,8 +321,8 @@ impl Rules for Later {
         RulesVersion(2)
     }
 
-    fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {
-        V1.judge(world, candidate)
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
+        V1.judge(state, candidate)
     }
 }
 

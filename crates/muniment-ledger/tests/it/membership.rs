@@ -47,7 +47,7 @@ fn removed(bureau: u32, node_id: u64) -> v1::MemberRemoved {
 
 /// The completion of the change under way, with a handover that these founders have signed.
 fn completion(scene: &Scene, signers: &[u32]) -> Body {
-    let list = scene.ledger.world().members();
+    let list = scene.ledger.state().members();
     let body = CheckpointBody {
         origin: ORIGIN.to_owned(),
         size: list.from,
@@ -67,7 +67,7 @@ fn completion(scene: &Scene, signers: &[u32]) -> Body {
 }
 
 fn nodes(scene: &Scene) -> Vec<u64> {
-    scene.ledger.world().members().node_ids().map(|node| node.0).collect()
+    scene.ledger.state().members().node_ids().map(|node| node.0).collect()
 }
 
 fn writes(scene: &mut Scene, bureau: u32, keys: u32) -> bool {
@@ -80,7 +80,7 @@ fn a_bureau_joins_by_majority_and_changes_follow_one_another() {
     let mut scene = scene();
     let invitation = draft(&scene, entry("fuyang", 4), 4);
     assert_eq!((invitation.node().number, invitation.node().node_id), (BureauNumber(FUYANG), NodeId(4)));
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("not invited", HEFEI, invitation.admission().into(), ADMISSION),
         ("proposed", HEFEI, invite(&invitation).into(), "leaf"),
         ("invited by one bureau", HEFEI, invitation.admission().into(), ADMISSION),
@@ -90,7 +90,7 @@ fn a_bureau_joins_by_majority_and_changes_follow_one_another() {
     assert!(nodes(&scene) == [1, 2, 3] && !writes(&mut scene, FUYANG, 4));
     let other_key =
         v1::MemberAdmitted { admission_key: entry("x", 9).admission_key.to_vec(), ..invitation.admission() };
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("with another key", WUHU, other_key.into(), ADMISSION),
         ("admitted", WUHU, invitation.admission().into(), "leaf"),
         ("admitted again", WUHU, invitation.admission().into(), ADMISSION),
@@ -102,7 +102,7 @@ fn a_bureau_joins_by_majority_and_changes_follow_one_another() {
     let mut restored = scene.clone();
     restored.ledger = Ledger::restore(&scene.founding, &scene.dump()).unwrap();
     for scene in [&mut scene, &mut restored] {
-        let steps: Vec<Told> = vec![
+        let steps: Vec<TestStep> = vec![
             ("without the new quorum", HEFEI, completion(scene, &[1, 2]).into(), DOCUMENT),
             ("completed", HEFEI, completion(scene, &[1, 2, 3]).into(), "leaf"),
             ("completed again", HEFEI, completion(scene, &[1, 2, 3]).into(), DOCUMENT),
@@ -157,7 +157,7 @@ fn an_invitation_gives_no_bureau_a_second_vote_or_the_identity_of_another() {
         let request = draft(&scene, entry(code, 4), 4).request().clone();
         invite(&Invitation::new(request, BureauNumber(bureau), NodeId(node), None)).into()
     };
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("a second node", HEFEI, numbered("hefei", HEFEI, 4), DOCUMENT),
         ("a second number", HEFEI, numbered("hefei", FUYANG, 4), DOCUMENT),
         ("a number that is taken", HEFEI, numbered("fuyang", WUHU, 4), DOCUMENT),
@@ -184,7 +184,7 @@ fn a_cancelled_invitation_admits_nobody_and_its_node_id_stays_taken() {
     check(&mut scene, vec![("a second one", HEFEI, invite(&second).into(), DOCUMENT)]);
     scene.agree(removed(FUYANG, 4));
     check(&mut scene, vec![("cancelled", HEFEI, invitation.admission().into(), ADMISSION)]);
-    assert_eq!(scene.ledger.world().members().epoch, 0);
+    assert_eq!(scene.ledger.state().members().epoch, 0);
     assert_eq!(draft(&scene, entry("fuyang", 5), 5), second);
     scene.agree(invite(&second));
     scene.append(HEFEI, second.admission());

@@ -1,5 +1,5 @@
-//! The flags of rules version 2: a hit, a near miss and the time boundary of each. Every fact is also given to
-//! `check_access` first, and every leaf to a replay, and all three must agree.
+//! The flags of rules version 2: a hit, a near miss and the time boundary of each. Every fact is also given
+//! to `check_access` first, and every leaf to a replay, and all three must agree.
 
 use muniment_core::founding::Founding;
 use muniment_core::v1::{self, Period, Record, Time};
@@ -145,7 +145,7 @@ fn a09_counts_each_side_of_the_parties_reports_against_the_quota_in_force() {
         "a stranger's report does not count"
     );
     let again = scene.record(HEFEI, read("b", provider, 6));
-    assert_eq!(told(&scene.submit(HEFEI, &[again])[0]), "leaf S04", "nor does a repetition");
+    assert_eq!(describe(&scene.submit(HEFEI, &[again])[0]), "leaf S04", "nor does a repetition");
     assert_eq!(flags(&mut scene, HEFEI, read("b", consumer, 10), START), "", "the other side");
     assert_eq!(flags(&mut scene, HEFEI, read("c", provider, 4), START), "", "exactly the quota");
     assert_eq!(flags(&mut scene, HEFEI, read("d", provider, 1), START), "A09");
@@ -229,7 +229,7 @@ fn v01_is_a_confidential_record_whose_supervisor_lacks_the_role_when_it_is_accep
     scene.appoint(WUHU);
     assert_eq!([WUHU, BOZHOU, 9].map(|supervisor| hidden(&mut scene, supervisor)), ["", "V01", "V01"]);
     let decision = Record { visibility: 1, supervisor: BOZHOU, ..scene.record(HEFEI, published(DATA_SET)) };
-    assert_eq!(told(&scene.submit(HEFEI, &[decision])[0]), "leaf V01");
+    assert_eq!(describe(&scene.submit(HEFEI, &[decision])[0]), "leaf V01");
 }
 
 #[test]

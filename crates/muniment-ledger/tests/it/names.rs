@@ -1,4 +1,5 @@
-//! A name belongs to its bureau: every decision that is taken in somebody's name, by every bureau, in every founder's name.
+//! A name belongs to its bureau. This tests every kind of decision that is taken in a name, by every bureau,
+//! in every founder's name.
 
 use muniment_core::v1::{self, Period};
 use muniment_core::{BureauNumber, Kind, LeafIndex, Nature, Suite};
@@ -14,7 +15,7 @@ const NAMES: [&str; 3] = ["bureau:hefei", "bureau:bozhou", "bureau:wuhu"];
 const LICENCE: &str = "licence:food-1";
 const VALID: Option<Period> = Some(Period { from_ms: 1, to_ms: 0 });
 
-/// The fields of a message, and the message that each holds.
+/// The fields of a message, each with its message type if it has one.
 fn fields(message: &str) -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
     let prefix = format!("message {message} ");
     let rows = NUMBERING.lines().filter_map(move |line| line.strip_prefix(&prefix));
@@ -29,7 +30,7 @@ fn names_an_actor(message: &str) -> bool {
     fields(message).any(|(field, held)| ACTORS.contains(&field) || held.is_some_and(names_an_actor))
 }
 
-/// What Hefei published, granted and issued in its own name, and what Bozhou applied for in its own.
+/// A ledger in which Hefei has published, granted and issued, and Bozhou has applied, each in its own name.
 fn scene() -> Scene {
     let mut scene = Scene::new(Suite::Blake3);
     scene.append(HEFEI, v1::CataloguePublished { provider: NAMES[0].to_owned(), ..published(DATA_SET) });
@@ -52,7 +53,7 @@ fn issued(licence: &str, issuer: &str) -> v1::LicenceIssued {
     }
 }
 
-/// A decision of a kind in somebody's name, and whether it begins something new; the others concern what Hefei did.
+/// A decision of a kind in a name, and whether it creates a new object. The others concern Hefei's objects.
 fn decision(kind: Kind, name: &str) -> Option<(BodyOf, bool)> {
     let name = name.to_owned();
     let (application, authorisation) = (at(LeafIndex(1)), at(LeafIndex(2)));
@@ -120,7 +121,7 @@ fn every_decision_in_a_founder_s_name_is_that_founder_s_alone() {
                 let Some((body, is_new)) = decision(row.kind, name) else { continue };
                 let mut scene = scene.clone();
                 let record = scene.record(submitter, body);
-                let outcome = told(&scene.submit(submitter, &[record])[0]);
+                let outcome = describe(&scene.submit(submitter, &[record])[0]);
                 let may = name == own && (is_new || submitter == HEFEI);
                 assert_eq!(outcome == "leaf", may, "{} in the name of {name} by {own}: {outcome}", row.name);
             }
@@ -128,9 +129,10 @@ fn every_decision_in_a_founder_s_name_is_that_founder_s_alone() {
     }
 }
 
-/// A clinic has a code and no member: the bureau that published for it speaks for it, until it is a bureau itself.
+/// A clinic has a code but no member. The bureau that published for it acts for it, until it becomes a bureau
+/// itself.
 #[test]
-fn a_name_that_no_bureau_has_belongs_to_who_used_it_until_a_bureau_gets_it() {
+fn an_unowned_name_is_controlled_by_its_recorder_until_a_bureau_gets_it() {
     let mut scene = Scene::new(Suite::Blake3);
     let authorisation = scene.granted();
     let withdrawn = v1::CatalogueWithdrawn { data_set: DATA_SET.to_owned(), reason: String::new() };
@@ -148,12 +150,12 @@ fn a_name_that_no_bureau_has_belongs_to_who_used_it_until_a_bureau_gets_it() {
         region: "gbt2260:340100".to_owned(),
         ..v1::BureauRegistered::default()
     });
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("by who granted it once", HEFEI, revoked.clone().into(), others),
         ("or published it", HEFEI, withdrawn.clone().into(), "DECISION_REFUSED catalogue_withdrawn.data_set"),
     ];
     check(&mut scene, steps);
-    // The new bureau has no member: those that have one bind the key that it signs with.
+    // The new bureau has no member, so the member bureaus bind its signing key.
     let key = muniment_core::keys::SigningKey::from_seed(&[0xdd; 32]);
     let bound = scene.binding(1, 4, &key);
     scene.agree(bound);
@@ -164,7 +166,7 @@ fn a_name_that_no_bureau_has_belongs_to_who_used_it_until_a_bureau_gets_it() {
 }
 
 #[test]
-fn an_objection_is_answered_by_who_has_the_data_set() {
+fn only_the_bureau_that_controls_the_data_set_answers_an_objection() {
     let mut scene = Scene::new(Suite::Blake3);
     let raised = |provider: &str, data_set: &str| v1::ObjectionRaised {
         data_set: data_set.to_owned(),
@@ -177,7 +179,7 @@ fn an_objection_is_answered_by_who_has_the_data_set() {
         answer: String::new(),
     };
     let others = "DECISION_REFUSED objection_answered.objection";
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("leaf 0", HEFEI, published(DATA_SET).into(), "leaf"),
         ("leaf 1: to a clinic", BOZHOU, raised(PROVIDER, DATA_SET).into(), "leaf"),
         ("leaf 2: to a bureau", BOZHOU, raised("bureau:hefei", OTHER_DATA_SET).into(), "leaf"),
@@ -191,7 +193,7 @@ fn an_objection_is_answered_by_who_has_the_data_set() {
     check(&mut scene, steps);
 }
 
-/// Else whoever grants something of its own under it would have the application decided for the one that it was made to.
+/// Otherwise another provider could close the application by granting its own data set under it.
 #[test]
 fn an_application_is_decided_by_its_provider_alone() {
     let mut scene = scene();
@@ -205,7 +207,7 @@ fn an_application_is_decided_by_its_provider_alone() {
         v1::SharingApplied { applicant: NAMES[1].to_owned(), ..application(&[OTHER_DATA_SET, DATA_SET]) };
     let taken = granted(NAMES[2], OTHER_DATA_SET);
     let own = v1::AuthorisationGranted { grantee: NAMES[1].to_owned(), ..granted(NAMES[0], DATA_SET) };
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("to two providers at once", BOZHOU, joint.into(), "DECISION_REFUSED sharing_applied.data_sets"),
         ("by another provider", WUHU, taken.into(), "DECISION_REFUSED authorisation_granted.application"),
         ("by its own", HEFEI, own.into(), "leaf"),
@@ -213,9 +215,10 @@ fn an_application_is_decided_by_its_provider_alone() {
     check(&mut scene, steps);
 }
 
-/// Licence numbers are their issuer's: nobody takes one first, and a refusal tells nothing of others' licences.
+/// Licence numbers are per issuer, so nobody can take one first, and a refusal reveals nothing about others'
+/// licences.
 #[test]
-fn a_licence_is_named_by_its_issuer_too() {
+fn a_licence_is_identified_by_its_issuer_and_its_number() {
     let mut scene = scene();
     let changed = |issuer: &str, licence: &str| v1::LicenceChanged {
         licence: licence.to_owned(),
@@ -234,17 +237,17 @@ fn a_licence_is_named_by_its_issuer_too() {
 }
 
 #[test]
-fn a_state_tells_for_whose_leaves_a_key_may_have_signed() {
+fn a_view_checks_whose_leaves_a_key_may_have_signed() {
     let mut scene = Scene::new(Suite::Blake3);
     let leaf = scene.append(HEFEI, published(DATA_SET));
     let view = scene.ledger.view();
     let key = |bureau| admission_key(bureau).public_key().to_bytes();
-    let may_sign = |leaf, bureau, key| view.insist_on_signer(leaf, BureauNumber(bureau), &key);
+    let may_sign = |leaf, bureau, key| view.check_signer(leaf, BureauNumber(bureau), &key);
     may_sign(leaf, HEFEI, key(HEFEI)).unwrap();
     assert!(
         may_sign(leaf, HEFEI, key(BOZHOU)).unwrap_err().contains("bureau 2 signed for leaf 0 of bureau 1")
     );
     assert!(may_sign(leaf, HEFEI, [9; 32]).unwrap_err().contains("no bureau ever had"));
-    // It may have been bound since.
+    // For a later leaf, the unknown key may have been bound since.
     may_sign(LeafIndex(leaf.0 + 1), HEFEI, [9; 32]).unwrap();
 }

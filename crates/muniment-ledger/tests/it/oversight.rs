@@ -1,4 +1,4 @@
-//! Decisions around data: licences, oversight, and the keys that sign.
+//! Decisions about licences, oversight and signing keys.
 
 use muniment_core::keys::SigningKey;
 use muniment_core::v1::{self, Period};
@@ -43,7 +43,7 @@ fn a_licence_is_changed_by_its_issuer_until_it_is_revoked() {
         effective_ms: START + after_ms,
         reason: String::new(),
     };
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("change of the unknown", HEFEI, changed(issuer).into(), "DECISION_REFUSED licence_changed.licence"),
         ("issued", HEFEI, issued().into(), "leaf"),
         ("issued again", HEFEI, issued().into(), "DECISION_REFUSED licence_issued.licence"),
@@ -90,7 +90,7 @@ fn oversight_goes_tier_by_tier_and_ends_once() {
     let lifted = |hold| v1::LegalHoldLifted { hold: leaf(hold), ground: String::new() };
     let disclosed =
         |target| v1::Disclosed { target: leaf(target), holder_tag: vec![1; 32], ..v1::Disclosed::default() };
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("leaf 2: an objection", BOZHOU, raised.into(), "leaf"),
         (
             "a dispute before the answer",
@@ -156,7 +156,7 @@ fn a_bound_key_signs_for_its_bureau_until_its_certificate_ends() {
         "DECISION_REFUSED certificate_bound.fingerprint",
         "DECISION_REFUSED certificate_bound.admission_key",
     );
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("the key for another bureau", HEFEI, bound(&scene, 2, HEFEI).into(), key),
         ("for another bureau", BOZHOU, bound(&scene, 3, HEFEI).into(), key),
         (
@@ -184,7 +184,7 @@ fn a_bound_key_signs_for_its_bureau_until_its_certificate_ends() {
     check(&mut scene, vec![("what is over is not moved", BOZHOU, revoked(MINUTE).into(), past)]);
 }
 
-/// A public key and a fingerprint are no secrets: whoever binds them first must not lock their owner out.
+/// A public key and a fingerprint are not secret, so binding them first must not lock their owner out.
 #[test]
 fn nobody_binds_another_s_key_or_certificate_first() {
     let mut scene = Scene::new(Suite::Blake3);
@@ -198,7 +198,7 @@ fn nobody_binds_another_s_key_or_certificate_first() {
     let fingerprint = Suite::Sha256.hash(&[&der]).0.to_vec();
     let der = v1::CertificateBound { fingerprint, ..other_der.clone() };
     let proof = "DECISION_REFUSED certificate_bound.possession";
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("with the owner's proof", WUHU, taken.into(), proof),
         ("without a proof", WUHU, without.into(), proof),
         ("a certificate alone", WUHU, certificate_alone.into(), "leaf"),
@@ -209,19 +209,19 @@ fn nobody_binds_another_s_key_or_certificate_first() {
     check(&mut scene, steps);
 }
 
-/// A receipt under a client's key leads back to the member's node that signed for its binding, and no further.
+/// A receipt under a client's key must lead in one step to the member's node that signed its binding.
 #[test]
 fn a_clients_key_binds_no_other() {
     let mut scene = Scene::new(Suite::Blake3);
     let keys = [0xcc, 0xcd].map(|seed| SigningKey::from_seed(&[seed; 32]));
     let bound = [1, 2].map(|number| scene.binding(number, BOZHOU, &keys[usize::from(number) - 1]));
-    // Receipts show the record to everybody, so that it can't be a confidential one.
+    // Receipts show the binding to everybody, so it cannot be confidential.
     let hidden = v1::Record {
         visibility: v1::Visibility::Hidden.into(),
         supervisor: HEFEI,
         ..scene.record(BOZHOU, bound[0].clone())
     };
-    assert_eq!(told(&scene.submit(BOZHOU, &[hidden])[0]), "DECISION_REFUSED visibility");
+    assert_eq!(describe(&scene.submit(BOZHOU, &[hidden])[0]), "DECISION_REFUSED visibility");
     scene.append(BOZHOU, bound[0].clone());
     let record = scene.record(BOZHOU, bound[1].clone());
     assert_eq!(scene.signed_by(&keys[0], record), "BAD_SIGNATURE submitter");

@@ -50,7 +50,7 @@ fn suspension(number: u32) -> v1::BureauSuspended {
     v1::BureauSuspended { number, reason: String::new() }
 }
 
-/// The flags of a fact of a new moment.
+/// The flags of a fact, submitted 1 ms later than the last.
 fn flags(scene: &mut Scene, bureau: u32, body: impl Into<BodyOf>) -> String {
     scene.now += 1;
     let record = scene.record(bureau, body);
@@ -64,8 +64,8 @@ fn outcome(scene: &mut Scene, bureau: u32, body: impl Into<BodyOf>) -> Outcome {
 
 fn owner(scene: &Scene, name: &str) -> Option<u32> {
     let restored = Ledger::restore(&scene.founding, &scene.dump()).unwrap();
-    assert_eq!(restored.world().names().owner(name), scene.ledger.world().names().owner(name), "restored");
-    restored.world().names().owner(name).map(|bureau| bureau.0)
+    assert_eq!(restored.state().names().owner(name), scene.ledger.state().names().owner(name), "restored");
+    restored.state().names().owner(name).map(|bureau| bureau.0)
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn a_bureau_s_names_are_one_party_in_decisions_from_version_3() {
             HEFEI,
             v1::LicenceIssued { issuer: other.clone(), ..licence.clone() },
         );
-        assert_eq!(told(&again) == "leaf", rules == 2, "one licence is issued once");
+        assert_eq!(describe(&again) == "leaf", rules == 2, "one licence is issued once");
         let decisions: [(u32, BodyOf); 7] = [
             (BOZHOU, applied(&[OTHER_DATA_SET, DATA_SET]).into()),
             (HEFEI, terms(hefei[1], CLINIC).into()),
@@ -141,8 +141,8 @@ fn a_bureau_s_names_are_one_party_in_decisions_from_version_3() {
             ),
         ];
         for (position, (bureau, body)) in decisions.into_iter().enumerate() {
-            let told = told(&outcome(&mut scene, bureau, body));
-            assert_eq!(told == "leaf", rules == 3, "decision {position}, version {rules}: {told}");
+            let described = describe(&outcome(&mut scene, bureau, body));
+            assert_eq!(described == "leaf", rules == 3, "decision {position}, version {rules}: {described}");
         }
     }
 }
@@ -157,9 +157,9 @@ fn an_owner_alone_acts_in_a_name_takes_over_its_objects_and_reads_its_records() 
     let granted = scene.record(BOZHOU, read(leaf, CLINIC, CONSUMER));
     let question = v1::Question { providers: vec![CLINIC.to_owned()], ..Default::default() };
     let rights = |scene: &Scene, bureau| {
-        let (world, bureau) = (scene.ledger.view(), BureauNumber(bureau));
-        let reads = |record| may_read(record, LeafIndex(99), bureau, &world) == MayRead::Yes;
-        [reads(&misuse), reads(&granted), may_ask(&question, bureau, &world) == MayAsk::Yes]
+        let (state, bureau) = (scene.ledger.view(), BureauNumber(bureau));
+        let reads = |record| may_read(record, LeafIndex(99), bureau, &state) == MayRead::Yes;
+        [reads(&misuse), reads(&granted), may_ask(&question, bureau, &state) == MayAsk::Yes]
     };
     let (assigned, now) = (list(HEFEI, 1, &[CLINIC, "org:hefei-*"]), UnixMillis(scene.now));
     assert_eq!(Holding::moved_by(&scene.ledger.view(), &assigned, now), None, "nobody has proposed it");
@@ -182,7 +182,7 @@ fn an_owner_alone_acts_in_a_name_takes_over_its_objects_and_reads_its_records() 
         let published = entry(&format!("dataset:of-{name}"), name);
         for body in [BodyOf::from(published), applied.into(), licence.into(), terms(CLINIC, name).into()] {
             assert!(
-                told(&outcome(&mut scene, WUHU, body.0.clone())).starts_with("DECISION_REFUSED"),
+                describe(&outcome(&mut scene, WUHU, body.0.clone())).starts_with("DECISION_REFUSED"),
                 "{name}"
             );
             scene.append(HEFEI, body);
@@ -196,7 +196,7 @@ fn an_owner_alone_acts_in_a_name_takes_over_its_objects_and_reads_its_records() 
     for consumer in [NAMES[0][0], "org:hefei-gas"] {
         assert_eq!(flags(&mut scene, HEFEI, read(own, CLINIC, consumer)), "A07", "owning is not being");
     }
-    assert!(told(&outcome(&mut scene, WUHU, revocation(leaf))).starts_with("DECISION_REFUSED"));
+    assert!(describe(&outcome(&mut scene, WUHU, revocation(leaf))).starts_with("DECISION_REFUSED"));
     scene.append(HEFEI, revocation(leaf));
 
     scene.agree(list(HEFEI, 2, &["org:hefei-*"]));
@@ -230,7 +230,7 @@ fn a_list_that_is_invalid_or_overlaps_is_refused_with_the_value_and_a_remedy() {
         );
     }
     let named = |name: &str| v1::VocabularyAdopted { name: name.to_owned(), ..list(WUHU, 1, &[]) }.into();
-    let steps: Vec<Told> = vec![
+    let steps: Vec<TestStep> = vec![
         ("no bureau", WUHU, named("parties/9"), "DECISION_REFUSED vocabulary_adopted.name"),
         ("no number", WUHU, named("parties/03"), "DECISION_REFUSED vocabulary_adopted.name"),
         ("a version too far", WUHU, list(WUHU, 2, &[]).into(), "DECISION_REFUSED vocabulary_adopted.version"),
@@ -262,13 +262,13 @@ fn a_suspended_bureau_s_names_and_list_can_move_to_a_successor() {
     scene.append(WUHU, entry(OTHER_DATA_SET, CLINIC));
     let leaf = scene.append(WUHU, terms(wuhu[1], CONSUMER));
     let inherited = list(HEFEI, 1, &[wuhu[0], wuhu[1], "org:wuhu-port"]);
-    assert_eq!(told(&outcome(&mut scene, HEFEI, inherited.clone())), REFUSED);
+    assert_eq!(describe(&outcome(&mut scene, HEFEI, inherited.clone())), REFUSED);
     let held = Holding { data_sets: 2, authorisations: 1, ..Holding::default() };
-    let (world, now) = (scene.ledger.view(), UnixMillis(scene.now));
-    assert_eq!(Holding::of_bureau(&world, BureauNumber(WUHU), now), (held, [CLINIC].into()));
+    let (state, now) = (scene.ledger.view(), UnixMillis(scene.now));
+    assert_eq!(Holding::of_bureau(&state, BureauNumber(WUHU), now), (held, [CLINIC].into()));
 
     scene.agree(suspension(WUHU));
-    assert!(told(&outcome(&mut scene, HEFEI, revocation(leaf))).starts_with("DECISION_REFUSED"));
+    assert!(describe(&outcome(&mut scene, HEFEI, revocation(leaf))).starts_with("DECISION_REFUSED"));
     scene.agree(inherited);
     scene.agree(list(WUHU, 2, &["org:wuhu-*"]));
     assert_eq!(
@@ -276,11 +276,15 @@ fn a_suspended_bureau_s_names_and_list_can_move_to_a_successor() {
         [HEFEI, HEFEI, WUHU].map(Some)
     );
     assert_eq!(
-        told(&outcome(&mut scene, BOZHOU, list(BOZHOU, 1, &[wuhu[0]]))),
+        describe(&outcome(&mut scene, BOZHOU, list(BOZHOU, 1, &[wuhu[0]]))),
         REFUSED,
         "it has a successor"
     );
-    assert_eq!(told(&outcome(&mut scene, BOZHOU, list(WUHU, 3, &[CLINIC]))), REFUSED, "it can gain nothing");
+    assert_eq!(
+        describe(&outcome(&mut scene, BOZHOU, list(WUHU, 3, &[CLINIC]))),
+        REFUSED,
+        "it can gain nothing"
+    );
     assert_eq!(flags(&mut scene, BOZHOU, read(leaf, wuhu[1], CONSUMER)), "");
     scene.now += 1;
     scene.append(HEFEI, revocation(leaf));
@@ -299,7 +303,7 @@ fn only_lists_that_were_adopted_under_version_3_count() {
     }
     scene.agree(v1::RuleSetAdopted { rules: 3 });
     assert_eq!(owner(&scene, CLINIC), None);
-    assert_eq!(told(&outcome(&mut scene, HEFEI, list(HEFEI, 2, &[NAMES[2][0]]))), REFUSED);
+    assert_eq!(describe(&outcome(&mut scene, HEFEI, list(HEFEI, 2, &[NAMES[2][0]]))), REFUSED);
     scene.agree(list(HEFEI, 2, &[CLINIC]));
     assert_eq!(owner(&scene, CLINIC), Some(HEFEI));
 }
@@ -323,7 +327,7 @@ fn t03_is_not_judged_in_the_importer_s_streams_from_version_3() {
 
 #[test]
 fn a_serial_with_a_resident_number_s_check_digit_is_accepted_from_version_3() {
-    // Of the scene's day, and of a day long ago.
+    // The first has the scene's date, and the second a date long ago.
     let (serial, resident) = ("340100-20240301-0005", "340104-19900101-0017");
     let serial = (0..=9).map(|digit| format!("{}{digit}", &serial[..19]));
     let serial =
@@ -340,6 +344,6 @@ fn a_serial_with_a_resident_number_s_check_digit_is_accepted_from_version_3() {
         )
     };
     assert_eq!([submit(3, &serial).0, submit(3, resident).0], [vec![true], vec![]]);
-    // Members that run a release take it for malformed, and all must reach the same state.
+    // Builds without version 3 reject it as malformed, and all members must reach the same state.
     assert_eq!(submit(2, &serial), submit(2, resident));
 }

@@ -1,6 +1,7 @@
-//! Restoring a dump: what is no dump of this ledger is refused with what is wrong, and where.
+//! Restoring a dump: anything that is not a dump of this ledger is refused, with the problem and its
+//! location.
 
-use muniment_core::derived::Derived;
+use muniment_core::state_digest::StateDigest;
 use muniment_core::{Hash, RequestId, RulesVersion, Suite, UnixMillis};
 use muniment_ledger::{Ledger, RestoreError};
 
@@ -52,15 +53,15 @@ fn joined(header: &[u8], buckets: &[Vec<Object>]) -> Vec<u8> {
     dump
 }
 
-/// Where the objects of a prefix lie.
-fn places(buckets: &[Vec<Object>], prefix: u8) -> Vec<(usize, usize)> {
+/// The bucket and position of each object with a key prefix.
+fn positions(buckets: &[Vec<Object>], prefix: u8) -> Vec<(usize, usize)> {
     let all = buckets.iter().enumerate().flat_map(|(bucket, objects)| {
         objects.iter().enumerate().map(move |(position, object)| (bucket, position, object.0[0]))
     });
     all.filter(|(.., found)| *found == prefix).map(|(bucket, position, _)| (bucket, position)).collect()
 }
 
-/// A ledger with an object of every kind that a dump treats by itself, and its dump.
+/// A ledger with an object of every type that restoring handles specially, and its dump.
 fn scene() -> (Scene, Vec<u8>) {
     let mut scene = Scene::new(Suite::Blake3);
     let id = RequestId::new(UnixMillis(START), [3; 10]);
@@ -89,34 +90,34 @@ fn objects_that_are_missing_doubled_moved_or_unknown_are_refused() {
     const SIDE: u8 = 0x41;
     let remove = |prefix| {
         move |buckets: &mut Vec<Vec<Object>>| {
-            let (bucket, position) = places(buckets, prefix)[0];
+            let (bucket, position) = positions(buckets, prefix)[0];
             buckets[bucket].remove(position);
         }
     };
     check("no head", "no head", remove(HEAD));
     check("no members", "no member list", remove(MEMBERS));
     check("doubled", "keys must ascend", |buckets| {
-        let (bucket, position) = places(buckets, HEAD)[0];
+        let (bucket, position) = positions(buckets, HEAD)[0];
         let object = buckets[bucket][position].clone();
         buckets[bucket].insert(position, object);
     });
     check("moved", "in the bucket of their hash", |buckets| {
-        let (bucket, position) = places(buckets, HEAD)[0];
+        let (bucket, position) = positions(buckets, HEAD)[0];
         let object = buckets[bucket].remove(position);
         buckets[(bucket + 1) % 4_096] = vec![object];
     });
     check("a content without the one before", "not numbered from 0", |buckets| {
         let first = |&(bucket, position): &(usize, usize)| buckets[bucket][position].0.ends_with(&[0]);
-        let (bucket, position) = *places(buckets, REQUEST).iter().find(|place| first(place)).unwrap();
+        let (bucket, position) = *positions(buckets, REQUEST).iter().find(|found| first(found)).unwrap();
         buckets[bucket].remove(position);
     });
     check("a gap among exchange sides", "not one window", |buckets| {
         let number_1 = |&(bucket, position): &(usize, usize)| buckets[bucket][position].1[7] == 1;
-        let (bucket, position) = *places(buckets, SIDE).iter().find(|place| number_1(place)).unwrap();
+        let (bucket, position) = *positions(buckets, SIDE).iter().find(|found| number_1(found)).unwrap();
         buckets[bucket].remove(position);
     });
     check("a value cut short", "bytes needed", |buckets| {
-        let (bucket, position) = places(buckets, SIDE)[0];
+        let (bucket, position) = positions(buckets, SIDE)[0];
         buckets[bucket][position].1.pop();
     });
 }
@@ -132,20 +133,22 @@ fn a_dump_of_another_ledger_or_of_something_else_is_refused() {
     assert_eq!(Ledger::restore(&other, &something).map(|_| ()), Err(RestoreError::Title));
 }
 
-/// Whoever hands a state over could name another key as a bureau's, or forget a revocation.
+/// The member that serves a dump could otherwise substitute a bureau's key or omit a revocation.
 #[test]
-fn no_other_state_is_restored_than_the_one_that_members_derived() {
+fn only_the_state_that_matches_the_signed_digest_is_restored() {
     let mut scene = Scene::new(Suite::Blake3);
     let earlier = scene.dump();
     scene.granted();
-    let derived = scene.ledger.view().derived(Hash([0; 32]));
-    let restore = |dump: &[u8], derived| Ledger::restore_derived(&scene.founding, dump, &derived).map(|_| ());
-    assert_eq!(restore(&scene.dump(), derived), Ok(()));
-    assert_eq!(restore(&earlier, derived), Err(RestoreError::NotDerived("the world state")));
-    for (what, derived) in [
-        ("the member list", Derived { members_digest: Hash([1; 32]), ..derived }),
-        ("the rules version", Derived { rules: RulesVersion(9), ..derived }),
+    let state_digest = scene.ledger.view().state_digest(Hash([0; 32]));
+    let restore = |dump: &[u8], state_digest| {
+        Ledger::restore_certified(&scene.founding, dump, &state_digest).map(|_| ())
+    };
+    assert_eq!(restore(&scene.dump(), state_digest), Ok(()));
+    assert_eq!(restore(&earlier, state_digest), Err(RestoreError::DigestMismatch("the world state")));
+    for (what, state_digest) in [
+        ("the member list", StateDigest { members_digest: Hash([1; 32]), ..state_digest }),
+        ("the rules version", StateDigest { rules: RulesVersion(9), ..state_digest }),
     ] {
-        assert_eq!(restore(&scene.dump(), derived), Err(RestoreError::NotDerived(what)));
+        assert_eq!(restore(&scene.dump(), state_digest), Err(RestoreError::DigestMismatch(what)));
     }
 }

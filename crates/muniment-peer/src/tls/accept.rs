@@ -1,8 +1,8 @@
-//! From a listener to connections whose other end is known, and to their end.
+//! Accepts and authenticates connections, and closes them when they expire.
 //!
-//! A connection over a cap is closed: at once where unfinished handshakes are too many, else after its handshake (only then
-//! its bureau is known) and before a byte of HTTP was read from it. Its client sees the connection end before HTTP/2's first
-//! frame, so it knows that no call of it was read.
+//! A connection over a cap is closed. That happens at once if there are too many unfinished handshakes.
+//! Otherwise it happens after the handshake, when the bureau is known, and before any HTTP is read. The
+//! client sees the connection end before HTTP/2's first frame, so it knows that none of its calls was read.
 
 use std::io;
 use std::net::SocketAddr;
@@ -23,43 +23,46 @@ use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
 use super::connection::{Connection, ConnectionInfo};
-use super::connections::{Closed, ClosedCounts, Connections, Full, Handshake, Watcher};
+use super::connections::{Closed, ClosedCounts, Connections, Full, Handshake, WeakConnections};
 use super::trust::{Purpose, Refusal, Trust};
 use super::verifier::handshake_fault;
 use crate::supervisor::Supervisor;
 use crate::tcp;
 
-/// Connections that are shaken but not yet taken by the server.
+/// The most connections that have finished their handshake and wait for the server.
 const WAITING_MAX: usize = 64;
-/// How long the loop rests when the machine has no descriptors left; accepting again at once would spin.
-const REST: Duration = Duration::from_millis(100);
+/// How long the loop waits when the machine is out of file descriptors. Accepting again at once would spin.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// How long a connection that was refused may take to read why.
-const LINGER: Duration = Duration::from_secs(1);
-/// Connections that take that time at once; others are closed without it.
+/// How long a refused client has to read the reason.
+const LINGER_TIMEOUT: Duration = Duration::from_secs(1);
+/// The most connections that linger at once. Others are closed immediately.
 const LINGERING_MAX: usize = 256;
-/// Reads of up to 1 KiB from such a connection.
+/// The most reads of up to 1 KiB from a lingering connection.
 const LINGER_READS_MAX: usize = 64;
-/// Between two refusals in the log, at least.
-const LOG_PAUSE: Duration = Duration::from_secs(1);
-/// Between two looks at whose time is over.
-const SWEEP: Duration = Duration::from_secs(1);
+/// The minimum interval between logged refusals.
+const LOG_INTERVAL: Duration = Duration::from_secs(1);
+/// The interval between checks for expired connections.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Bounds of an accept loop.
+/// The limits of an accept loop.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AcceptOptions {
-    /// How long a handshake may take, and how long its caller may say nothing after it: 10 s.
+    /// How long a handshake may take, and how long the client may be silent after it. 10 s by default.
     pub handshake_timeout: Duration,
-    /// Unfinished handshakes, at least 1: 256. At the cap one of the host with most of them gives way to who comes from another, or
-    /// one that takes over a second; if there is none, who comes next is closed.
+    /// The most unfinished handshakes. At least 1; 256 by default. At the cap, a new connection evicts a
+    /// handshake of another host that has the most, or one that has taken over a second. If there is none,
+    /// the new connection is closed.
     pub handshakes_max: usize,
-    /// Open connections, at least 1: 4,096. Who comes later is closed after its handshake.
+    /// The most open connections. At least 1; 4,096 by default. Further ones are closed after their
+    /// handshake.
     pub connections_max: usize,
-    /// Open connections of one bureau, at least 1: 1,024.
+    /// The most open connections of one bureau. At least 1; 1,024 by default.
     pub connections_per_bureau_max: usize,
-    /// Open connections without a certificate, where the port lets them in: 256.
+    /// The most open connections without a certificate, if the port allows them. 256 by default.
     pub anonymous_connections_max: usize,
-    /// How old a connection may become before it is cut: none = any age. Above the age at which HTTP asks it to end.
+    /// The age at which a connection is cut, or `None` for no limit. It should exceed the age at which HTTP
+    /// asks the client to close.
     pub age_max: Option<Duration>,
 }
 
@@ -76,7 +79,8 @@ impl Default for AcceptOptions {
     }
 }
 
-/// The stream of accepted connections, for tonic's `serve_with_incoming`. Dropping it ends the loop and closes the port.
+/// The stream of accepted connections, for tonic's `serve_with_incoming`. Dropping it ends the loop and
+/// closes the port.
 #[derive(Debug)]
 pub struct Incoming {
     connections: mpsc::Receiver<Connection>,
@@ -84,18 +88,18 @@ pub struct Incoming {
     counts: ClosedCounts,
 }
 
-/// The listening end of an [`Incoming`]: closes the port while connections that stand are still served.
+/// The listener of an [`Incoming`]. It can close the port while open connections are still served.
 #[derive(Debug)]
 pub struct Port(JoinHandle<()>);
 
-/// Why a connection did not come about.
+/// Why a connection was not established.
 #[derive(Debug, Error)]
 enum HandshakeError {
     #[error("{}", handshake_fault(.0))]
     Io(#[from] io::Error),
     #[error("no handshake within {} ms", .0.as_millis())]
     TimedOut(Duration),
-    /// As a load balancer's TCP check does.
+    /// A load balancer's TCP check does this.
     #[error("it closed the connection without sending anything")]
     Probe,
     #[error("{0}")]
@@ -106,10 +110,10 @@ enum HandshakeError {
     Full(#[from] Full),
 }
 
-/// What is left of a connection that did not come about.
+/// A connection that was not established.
 struct Failed {
     error: HandshakeError,
-    /// To let the other side read why.
+    /// The socket, kept so that the client can read the reason.
     stream: Option<TcpStream>,
 }
 
@@ -119,7 +123,7 @@ impl<E: Into<HandshakeError>> From<E> for Failed {
     }
 }
 
-struct Loop {
+struct AcceptLoop {
     acceptor: TlsAcceptor,
     trust: Arc<Trust>,
     open: Connections,
@@ -129,9 +133,9 @@ struct Loop {
     logged: Mutex<Option<Instant>>,
 }
 
-/// Accepts until the stream is dropped. A handshake that fails costs nobody else anything.
+/// Accepts connections until the stream is dropped. A failed handshake does not affect other connections.
 ///
-/// Needs a tokio runtime: handshakes run as tasks of the one that calls.
+/// Needs a tokio runtime. Handshakes run as tasks on the caller's runtime.
 #[must_use]
 pub fn accept(
     listener: TcpListener,
@@ -143,9 +147,9 @@ pub fn accept(
     let (sender, connections) = mpsc::channel(WAITING_MAX);
     let open = Connections::new(options);
     let counts = open.counts().clone();
-    supervisor.spawn("ending old connections", Box::pin(sweep(open.watcher(), Arc::downgrade(&trust))));
+    supervisor.spawn("ending old connections", Box::pin(sweep(open.downgrade(), Arc::downgrade(&trust))));
     let lingering = Semaphore::new(LINGERING_MAX);
-    let accepting = Loop {
+    let accepting = AcceptLoop {
         acceptor: TlsAcceptor::from(config),
         trust,
         open,
@@ -157,11 +161,11 @@ pub fn accept(
     Incoming { connections, port: Some(port), counts }
 }
 
-/// Ends connections whose time is over, as long as there may be any. By the wall clock where certificates are concerned, so
-/// that a machine that slept, or whose clock was set, is not late.
-async fn sweep(open: Watcher, trust: Weak<Trust>) {
+/// Cuts expired connections for as long as the port or any connection exists. Certificates are checked
+/// against the wall clock, so that a suspended machine or a clock change does not delay the cut.
+async fn sweep(open: WeakConnections, trust: Weak<Trust>) {
     loop {
-        tokio::time::sleep(SWEEP).await;
+        tokio::time::sleep(SWEEP_INTERVAL).await;
         let (Some(open), Some(trust)) = (open.upgrade(), trust.upgrade()) else { return };
         trust.cut_expired(UnixTime::now());
         open.sweep();
@@ -169,12 +173,12 @@ async fn sweep(open: Watcher, trust: Weak<Trust>) {
 }
 
 impl Incoming {
-    /// The listening end, once.
+    /// Takes the listener. Later calls return `None`.
     pub const fn port(&mut self) -> Option<Port> {
         self.port.take()
     }
 
-    /// What the port closes by itself, as it is counted.
+    /// The counters of the connections that the port closes.
     #[must_use]
     pub fn closed(&self) -> ClosedCounts {
         self.counts.clone()
@@ -182,10 +186,11 @@ impl Incoming {
 }
 
 impl Port {
-    /// Closes the port; it is free when this returns. The stream ends after the handshakes that are under way.
+    /// Closes the port; it is free when this returns. The stream ends after the handshakes that are under
+    /// way.
     pub async fn close(self) {
         self.0.abort();
-        // What it answers is that it was aborted.
+        // The result only says that the task was aborted.
         drop(self.0.await);
     }
 }
@@ -198,7 +203,7 @@ impl Stream for Incoming {
     }
 }
 
-impl Loop {
+impl AcceptLoop {
     async fn run(self: Arc<Self>, listener: TcpListener) {
         loop {
             let accepted = tokio::select! {
@@ -213,11 +218,11 @@ impl Loop {
                     };
                     let id = handshake.id();
                     let connecting = Arc::clone(&self).connect(stream, remote_address, handshake);
-                    self.open.under_way(id, tokio::spawn(connecting).abort_handle());
+                    self.open.set_handshake_task(id, tokio::spawn(connecting).abort_handle());
                 }
                 Err(error) => {
                     tracing::error!(%error, "cannot accept a connection");
-                    tokio::time::sleep(REST).await;
+                    tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 }
             }
         }
@@ -225,31 +230,31 @@ impl Loop {
 
     async fn connect(self: Arc<Self>, stream: TcpStream, remote_address: SocketAddr, handshake: Handshake) {
         let limit = self.open.options().handshake_timeout;
-        let shaken = timeout(limit, self.shake_hands(stream, remote_address)).await;
-        // Who is over a cap, and slow to read it, keeps nobody else from a handshake.
+        let result = timeout(limit, self.shake_hands(stream, remote_address)).await;
+        // Release the slot now, so that a refused client that reads slowly does not block other handshakes.
         drop(handshake);
-        let Failed { error, stream } = match shaken {
-            // Nobody takes it only when the port is being closed, and it with the port.
+        let Failed { error, stream } = match result {
+            // Sending fails only if the port is closing, and the connection is then dropped with it.
             Ok(Ok(connection)) => return drop(self.connections.send(connection).await),
             Ok(Err(failed)) => failed,
             Err(_) => HandshakeError::TimedOut(limit).into(),
         };
         let Some(reason) = error.reason() else { return };
         self.open.counts().count(reason);
-        // They come in crowds, from anybody: a metric counts them, and the log has one a second.
-        if matches!(error, HandshakeError::Full(_)) || !self.is_to_log() {
+        // Anyone can cause refusals in bulk, so a metric counts them and the log has one per second.
+        if matches!(error, HandshakeError::Full(_)) || !self.should_log() {
             tracing::debug!(%remote_address, %error, "refused a connection");
         } else {
             tracing::warn!(%remote_address, %error, "refused a connection");
         }
-        if let (Some(stream), Ok(_place)) = (stream, self.lingering.try_acquire()) {
+        if let (Some(stream), Ok(_permit)) = (stream, self.lingering.try_acquire()) {
             linger(stream).await;
         }
     }
 
-    fn is_to_log(&self) -> bool {
+    fn should_log(&self) -> bool {
         let mut logged = self.logged.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_due = logged.is_none_or(|logged| logged.elapsed() >= LOG_PAUSE);
+        let is_due = logged.is_none_or(|logged| logged.elapsed() >= LOG_INTERVAL);
         if is_due {
             *logged = Some(Instant::now());
         }
@@ -280,12 +285,12 @@ impl Loop {
         };
         let bureau = identity.as_ref().map(|identity| identity.bureau);
         match self.open.enter(bureau, guard.cutter()) {
-            Ok(place) => {
+            Ok(slot) => {
                 let info = ConnectionInfo { remote_address, identity };
-                Ok(Connection::new(stream, guard, info, place))
+                Ok(Connection::new(stream, guard, info, slot))
             }
             Err(full) => {
-                // An end that says that it is one; a client that has gone needs none.
+                // Close TLS cleanly. An error means that the client has already gone.
                 drop(stream.shutdown().await);
                 Err(Failed { error: full.into(), stream: Some(stream.into_inner().0) })
             }
@@ -293,7 +298,7 @@ impl Loop {
     }
 }
 
-/// What a misconfigured load balancer does, if a connection starts with these bytes.
+/// Returns advice if a connection's first bytes show a misconfigured load balancer.
 const fn not_tls(start: [u8; 4]) -> Option<&'static str> {
     match &start {
         b"PROX" | b"\r\n\r\n" => Some("it sent a PROXY protocol header; turn that off in the load balancer"),
@@ -305,8 +310,8 @@ const fn not_tls(start: [u8; 4]) -> Option<&'static str> {
     }
 }
 
-/// Lets the other side read why the connection ends: closing a socket with unread bytes in it would take back the last bytes
-/// that were sent (RFC 9293 3.10.7.4: a reset).
+/// Lets the client read why the connection ends. Closing a socket with unread bytes sends a reset, which can
+/// discard the last bytes sent (RFC 9293 3.10.7.4).
 async fn linger(mut stream: TcpStream) {
     let read = async {
         stream.shutdown().await?;
@@ -318,12 +323,12 @@ async fn linger(mut stream: TcpStream) {
         }
         io::Result::Ok(())
     };
-    // Whatever it ends with, the connection ends.
-    drop(timeout(LINGER, read).await);
+    // The connection is closed whatever the result.
+    drop(timeout(LINGER_TIMEOUT, read).await);
 }
 
 impl HandshakeError {
-    /// How it is counted; a probe is no fault.
+    /// The reason to count the failure under. A probe is not counted.
     const fn reason(&self) -> Option<Closed> {
         match self {
             Self::Probe => None,

@@ -1,4 +1,4 @@
-//! rustls' configurations: TLS 1.3 with ring, and nothing that outlives a handshake.
+//! The rustls configurations: TLS 1.3 with ring, and no session resumption.
 
 use std::sync::Arc;
 
@@ -20,9 +20,9 @@ pub struct ServerPolicy {
     pub roles: Vec<Role>,
     /// Bearers that are admitted whatever their role, unless their CA has left the ledger.
     pub names: Vec<SpiffeId>,
-    /// Whether one without a certificate is admitted. A bad certificate is refused all the same.
+    /// Whether clients without a certificate are admitted. An invalid certificate is still refused.
     pub anonymous: bool,
-    /// Whether HTTP/1.1 is spoken beside HTTP/2 (ALPN).
+    /// Whether HTTP/1.1 is offered besides HTTP/2 (ALPN).
     pub http1: bool,
 }
 
@@ -33,24 +33,26 @@ impl ServerPolicy {
         Self { roles: vec![Role::Node], names: Vec::new(), anonymous: false, http1: false }
     }
 
-    /// Port 7443: services and operators, by HTTP/2 and HTTP/1.1; browsers without a certificate if `anonymous`.
+    /// Port 7443: services and operators, by HTTP/2 and HTTP/1.1; browsers without a certificate if
+    /// `anonymous`.
     #[must_use]
     pub fn clients(anonymous: bool) -> Self {
         Self { roles: vec![Role::Client, Role::Admin], names: Vec::new(), anonymous, http1: true }
     }
 }
 
-/// The cryptography: ring, named here because rustls would else take whatever is compiled in.
+/// Returns the ring provider. Otherwise rustls would use whichever provider is compiled in.
 pub(super) fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// For a port: TLS 1.3, client certificates by `policy`, no tickets, no resumption, no early data.
+/// The configuration of a port: TLS 1.3, client certificates according to `policy`, and no tickets,
+/// resumption or early data.
 ///
-/// Resumption would let a certificate in that was revoked since: a resumed handshake shows none.
+/// A resumed handshake presents no certificate, so resumption would admit one that has since been revoked.
 ///
 /// # Errors
-/// Those of rustls, for a build without TLS 1.3.
+/// If rustls was built without TLS 1.3.
 pub fn server_config(
     trust: &Arc<Trust>,
     credentials: &Arc<Credentials>,
@@ -72,10 +74,11 @@ pub fn server_config(
     Ok(Arc::new(config))
 }
 
-/// For calling one node: TLS 1.3, HTTP/2, and nobody but `expected` may answer, under whatever host name.
+/// The configuration for calling one node: TLS 1.3 and HTTP/2. The server must be `expected`, whatever its
+/// host name.
 ///
 /// # Errors
-/// Those of rustls, for a build without TLS 1.3.
+/// If rustls was built without TLS 1.3.
 pub fn client_config(
     trust: &Arc<Trust>,
     credentials: &Arc<Credentials>,

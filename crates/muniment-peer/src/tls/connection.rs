@@ -1,4 +1,4 @@
-//! A connection whose other end is known, cut when its certificate is.
+//! An authenticated connection, which is cut when its certificate stops being valid.
 
 use std::io;
 use std::net::SocketAddr;
@@ -11,15 +11,15 @@ use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 use tonic::transport::server::Connected;
 
-use super::connections::Place;
+use super::connections::ConnectionSlot;
 use super::guard::{Cutter, Guard};
 use super::identity::Identity;
 
-/// Bytes of HTTP/2's preface (RFC 9113 3.4); no HTTP/1.1 request with its host is shorter. From there on HTTP has time-outs
-/// of its own, before it none.
+/// The size of HTTP/2's preface (RFC 9113 3.4). No HTTP/1.1 request with a host is shorter. HTTP's own
+/// timeouts apply only after this many bytes.
 const OPENING_BYTES: usize = 24;
 
-/// A byte stream that fails once its [`Guard`] is cut. Without a guard it stands on no certificate.
+/// A byte stream that fails once its [`Guard`] is cut. Without a guard it depends on no certificate.
 #[derive(Debug)]
 pub struct Guarded<S> {
     stream: S,
@@ -31,17 +31,17 @@ pub struct Guarded<S> {
 pub struct Connection {
     stream: Guarded<TlsStream<TcpStream>>,
     info: ConnectionInfo,
-    place: Place,
-    /// Bytes that were read, as far as [`OPENING_BYTES`].
+    slot: ConnectionSlot,
+    /// The number of bytes read, counted up to [`OPENING_BYTES`].
     read: usize,
 }
 
-/// Who is at the other end.
+/// The client of a connection.
 #[derive(Clone, Debug)]
 pub struct ConnectionInfo {
-    /// Address of the socket; a proxy's, if one stands between.
+    /// The socket's remote address. It is the proxy's if there is one.
     pub remote_address: SocketAddr,
-    /// Whose certificate opened the connection. `None` only where the port's policy admits one without.
+    /// The identity in the client's certificate. `None` only if the port's policy admits anonymous clients.
     pub identity: Option<Arc<Identity>>,
 }
 
@@ -52,14 +52,14 @@ impl<S> Guarded<S> {
         Self { stream, guard }
     }
 
-    /// A way to cut it from outside, if it has a guard.
+    /// A handle that can cut the stream, if it has a guard.
     #[must_use]
     pub fn cutter(&self) -> Option<Cutter> {
         self.guard.as_ref().map(Guard::cutter)
     }
 
-    fn is_cut(&self, look: impl FnOnce(&Guard) -> bool) -> io::Result<()> {
-        if self.guard.as_ref().is_some_and(look) {
+    fn check_open(&self, is_cut: impl FnOnce(&Guard) -> bool) -> io::Result<()> {
+        if self.guard.as_ref().is_some_and(is_cut) {
             return Err(io::Error::new(
                 io::ErrorKind::ConnectionAborted,
                 "the certificate is no longer valid",
@@ -75,7 +75,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Guarded<S> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.is_cut(|guard| guard.is_cut_for_reader(context))?;
+        self.check_open(|guard| guard.is_cut_for_reader(context))?;
         Pin::new(&mut self.stream).poll_read(context, buffer)
     }
 }
@@ -86,17 +86,17 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Guarded<S> {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.is_cut(|guard| guard.is_cut_for_writer(context))?;
+        self.check_open(|guard| guard.is_cut_for_writer(context))?;
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.is_cut(|guard| guard.is_cut_for_writer(context))?;
+        self.check_open(|guard| guard.is_cut_for_writer(context))?;
         Pin::new(&mut self.stream).poll_flush(context)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.is_cut(|guard| guard.is_cut_for_writer(context))?;
+        self.check_open(|guard| guard.is_cut_for_writer(context))?;
         Pin::new(&mut self.stream).poll_shutdown(context)
     }
 }
@@ -106,18 +106,18 @@ impl Connection {
         stream: TlsStream<TcpStream>,
         guard: Guard,
         info: ConnectionInfo,
-        place: Place,
+        slot: ConnectionSlot,
     ) -> Self {
-        Self { stream: Guarded::new(stream, Some(guard)), info, place, read: 0 }
+        Self { stream: Guarded::new(stream, Some(guard)), info, slot, read: 0 }
     }
 
-    /// Who is at the other end.
+    /// The client's address and identity.
     #[must_use]
     pub const fn info(&self) -> &ConnectionInfo {
         &self.info
     }
 
-    /// A way to cut it from outside.
+    /// A handle that can cut the connection.
     #[must_use]
     pub fn cutter(&self) -> Option<Cutter> {
         self.stream.cutter()
@@ -143,7 +143,7 @@ impl AsyncRead for Connection {
         if self.read < OPENING_BYTES {
             self.read += buffer.filled().len() - before;
             if self.read >= OPENING_BYTES {
-                self.place.spoke();
+                self.slot.spoke();
             }
         }
         polled

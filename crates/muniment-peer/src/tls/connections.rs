@@ -1,4 +1,4 @@
-//! The connections of one port: counted against its caps, and ended when their time is over.
+//! Counts one port's connections against its caps, and cuts those that time out.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,79 +14,79 @@ use tokio::task::AbortHandle;
 use super::accept::AcceptOptions;
 use super::guard::Cutter;
 
-/// A handshake takes milliseconds of work and a few round trips; one that takes longer than this gives way to another when
-/// the port has all the handshakes that it allows.
-const HANDSHAKE_GIVES_WAY: Duration = Duration::from_secs(1);
+/// The age at which a handshake can be evicted when the port is at its cap. A handshake normally takes
+/// milliseconds of work and a few round trips.
+const HANDSHAKE_EVICTION_AGE: Duration = Duration::from_secs(1);
 
-/// Why a port closed a connection by itself: the label of a metric.
+/// Why a port closed a connection. It is the label of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Closed {
-    /// The handshake failed: no certificate, or one that does not hold.
+    /// The handshake failed: the certificate is missing or invalid.
     Handshake,
     /// The handshake took too long.
     HandshakeTimeout,
-    /// The port had all the unfinished handshakes that it allows.
+    /// The port was at its cap of unfinished handshakes.
     Handshakes,
-    /// The port had all the connections that it allows.
+    /// The port was at its cap of connections.
     Connections,
-    /// The bureau had all the connections that it may have.
+    /// The bureau was at its cap of connections.
     Bureau,
-    /// There were all the connections without a certificate that the port allows.
+    /// The port was at its cap of connections without a certificate.
     Anonymous,
-    /// It said nothing after its handshake.
+    /// The client sent nothing after its handshake.
     Silent,
-    /// It was asked to end for its age, and did not.
+    /// The client was asked to close the connection because of its age, and did not.
     Age,
 }
 
-/// How many connections a port closed by itself, by reason. Cheap to clone.
+/// The numbers of connections that a port closed, by reason. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct ClosedCounts(Arc<[AtomicU64; Closed::ALL.len()]>);
 
-/// A cap that is reached. The connection is closed after its handshake, before a byte of HTTP was read.
+/// The cap that was reached. The connection is closed after its handshake, before any HTTP is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub(super) enum Full {
-    /// The port's.
+    /// The port's cap.
     #[error("the port has reached its limit of {0} connections")]
     Port(usize),
-    /// One bureau's.
+    /// One bureau's cap.
     #[error("bureau {0} has reached its limit of {1} connections on this port")]
     Bureau(BureauNumber, usize),
-    /// That of connections without a certificate.
+    /// The cap on connections without a certificate.
     #[error("the port has reached its limit of {0} connections without a certificate")]
     Anonymous(usize),
 }
 
-/// What one port has open. Cheap to clone.
+/// The open connections of one port. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct Connections {
     shared: Arc<Shared>,
 }
 
-/// Looks after [`Connections`] while they exist.
-pub(super) struct Watcher(Weak<Shared>);
+/// A weak reference to [`Connections`].
+pub(super) struct WeakConnections(Weak<Shared>);
 
 struct Shared {
     options: AcceptOptions,
     counts: ClosedCounts,
-    /// Held for a look-up and an insertion; to sweep, for a pass over what is open.
+    /// Held to search and insert, and while a sweep scans the open connections.
     table: Mutex<Table>,
 }
 
 #[derive(Default)]
 struct Table {
     next: u64,
-    handshakes: BTreeMap<u64, Shaking>,
+    handshakes: BTreeMap<u64, PendingHandshake>,
     open: BTreeMap<u64, Open>,
-    /// Open connections of each bureau; none = without a certificate.
+    /// The number of open connections of each bureau. `None` counts those without a certificate.
     of: BTreeMap<Option<BureauNumber>, usize>,
 }
 
 /// A handshake under way.
-struct Shaking {
+struct PendingHandshake {
     host: IpAddr,
     since: Instant,
-    /// None until it is started.
+    /// `None` until the task is spawned.
     task: Option<AbortHandle>,
 }
 
@@ -96,14 +96,14 @@ struct Open {
     spoke: Arc<AtomicBool>,
 }
 
-/// One unfinished handshake; over when dropped.
+/// The slot of an unfinished handshake, released when dropped.
 pub(super) struct Handshake {
     id: u64,
     shared: Arc<Shared>,
 }
 
-/// One open connection among those of its port; counted until dropped.
-pub(super) struct Place {
+/// The slot of an open connection, which counts against the caps until dropped.
+pub(super) struct ConnectionSlot {
     id: u64,
     of: Option<BureauNumber>,
     shared: Arc<Shared>,
@@ -167,8 +167,8 @@ impl Connections {
         Self { shared: Arc::new(Shared { options, counts, table }) }
     }
 
-    pub(super) fn watcher(&self) -> Watcher {
-        Watcher(Arc::downgrade(&self.shared))
+    pub(super) fn downgrade(&self) -> WeakConnections {
+        WeakConnections(Arc::downgrade(&self.shared))
     }
 
     pub(super) fn options(&self) -> &AcceptOptions {
@@ -179,36 +179,37 @@ impl Connections {
         &self.shared.counts
     }
 
-    /// A place for a handshake with a host. At the cap one gives way of the host that has most, so that a single host keeps nobody
-    /// else out; or the oldest of all if it is slow. Else there is none, and who comes is closed.
+    /// Takes a slot for a handshake. At the cap it evicts a handshake of the host that has the most, so that
+    /// one host cannot block all others, or else the oldest if that is slow. Otherwise it returns `None`, and
+    /// the connection is closed.
     pub(super) fn begin_handshake(&self, from: IpAddr) -> Option<Handshake> {
         let (mut table, host) = (self.shared.lock(), host(from));
-        let mut gone = None;
+        let mut evicted = None;
         if table.handshakes.len() >= self.shared.options.handshakes_max {
             self.shared.counts.count(Closed::Handshakes);
-            let id = table.gives_way_to(host)?;
-            gone = table.handshakes.remove(&id).and_then(|shaking| shaking.task);
+            let id = table.evictable_for(host)?;
+            evicted = table.handshakes.remove(&id).and_then(|pending| pending.task);
         }
         let id = table.take_id();
-        table.handshakes.insert(id, Shaking { host, since: Instant::now(), task: None });
+        table.handshakes.insert(id, PendingHandshake { host, since: Instant::now(), task: None });
         drop(table);
-        // Not under the lock: a task that ends takes it.
-        gone.iter().for_each(AbortHandle::abort);
+        // Abort outside the lock, because an ending task takes it.
+        evicted.iter().for_each(AbortHandle::abort);
         Some(Handshake { id, shared: Arc::clone(&self.shared) })
     }
 
-    /// Names the task of a handshake, which may have ended by now.
-    pub(super) fn under_way(&self, id: u64, task: AbortHandle) {
-        if let Some(shaking) = self.shared.lock().handshakes.get_mut(&id) {
-            shaking.task = Some(task);
+    /// Stores the task of a handshake, which may already have ended.
+    pub(super) fn set_handshake_task(&self, id: u64, task: AbortHandle) {
+        if let Some(pending) = self.shared.lock().handshakes.get_mut(&id) {
+            pending.task = Some(task);
         }
     }
 
-    /// A place for a connection whose bearer is known; `of` its bureau, none without a certificate.
+    /// Takes a slot for an authenticated connection. `of` is its bureau, or `None` without a certificate.
     ///
     /// # Errors
-    /// [`Full`]: the cap that is reached.
-    pub(super) fn enter(&self, of: Option<BureauNumber>, cutter: Cutter) -> Result<Place, Full> {
+    /// [`Full`]: the cap that was reached.
+    pub(super) fn enter(&self, of: Option<BureauNumber>, cutter: Cutter) -> Result<ConnectionSlot, Full> {
         let AcceptOptions { connections_max, connections_per_bureau_max, anonymous_connections_max, .. } =
             self.shared.options;
         let mut table = self.shared.lock();
@@ -230,10 +231,10 @@ impl Connections {
         table.open.insert(id, Open { cutter, since: Instant::now(), spoke: Arc::clone(&spoke) });
         table.of.insert(of, own + 1);
         drop(table);
-        Ok(Place { id, of, shared: Arc::clone(&self.shared), spoke })
+        Ok(ConnectionSlot { id, of, shared: Arc::clone(&self.shared), spoke })
     }
 
-    /// Ends every connection whose time is over.
+    /// Cuts every connection that is too old, or has been silent for too long since its handshake.
     pub(super) fn sweep(&self) {
         let AcceptOptions { handshake_timeout, age_max, .. } = self.shared.options;
         for open in self.shared.lock().open.values() {
@@ -252,8 +253,8 @@ impl Connections {
     }
 }
 
-impl Watcher {
-    /// The connections; none once the port is closed and the last of them has ended.
+impl WeakConnections {
+    /// Returns `None` once the port is closed and its last connection has ended.
     pub(super) fn upgrade(&self) -> Option<Connections> {
         self.0.upgrade().map(|shared| Connections { shared })
     }
@@ -265,7 +266,7 @@ impl Shared {
     }
 }
 
-/// Who has an address: of IPv6 every host has 2^64.
+/// The host of an address. In IPv6 that is its /64, because each host has 2^64 addresses.
 fn host(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
@@ -274,19 +275,20 @@ fn host(address: IpAddr) -> IpAddr {
 }
 
 impl Table {
-    /// The handshake that gives way to another one of `host`.
-    fn gives_way_to(&self, host: IpAddr) -> Option<u64> {
+    /// The handshake to evict for a new one from `host`.
+    fn evictable_for(&self, host: IpAddr) -> Option<u64> {
         let mut of = BTreeMap::<IpAddr, usize>::new();
-        for shaking in self.handshakes.values() {
-            *of.entry(shaking.host).or_default() += 1;
+        for pending in self.handshakes.values() {
+            *of.entry(pending.host).or_default() += 1;
         }
         let own = of.get(&host).copied().unwrap_or_default();
         let (most, count) = of.into_iter().max_by_key(|(_, count)| *count)?;
-        // With one more it would have as many itself.
-        let of_crowd = |shaking: &Shaking| count > own + 1 && shaking.host == most;
-        let (id, _) = self.handshakes.iter().find(|(_, shaking)| of_crowd(shaking)).or_else(|| {
-            self.handshakes.iter().find(|(_, shaking)| shaking.since.elapsed() >= HANDSHAKE_GIVES_WAY)
-        })?;
+        // Do not evict if the new handshake would give `host` just as many.
+        let is_of_busiest_host = |pending: &PendingHandshake| count > own + 1 && pending.host == most;
+        let (id, _) =
+            self.handshakes.iter().find(|(_, pending)| is_of_busiest_host(pending)).or_else(|| {
+                self.handshakes.iter().find(|(_, pending)| pending.since.elapsed() >= HANDSHAKE_EVICTION_AGE)
+            })?;
         Some(*id)
     }
 
@@ -296,8 +298,8 @@ impl Table {
     }
 }
 
-impl Place {
-    /// Notes that the connection has said enough for HTTP's own time-outs to hold.
+impl ConnectionSlot {
+    /// Records that the client has sent enough for HTTP's own timeouts to apply.
     pub(super) fn spoke(&self) {
         self.spoke.store(true, Ordering::Relaxed);
     }
@@ -315,7 +317,7 @@ impl Drop for Handshake {
     }
 }
 
-impl Drop for Place {
+impl Drop for ConnectionSlot {
     fn drop(&mut self) {
         let mut table = self.shared.lock();
         table.open.remove(&self.id);
@@ -328,7 +330,7 @@ impl Drop for Place {
     }
 }
 
-impl fmt::Debug for Place {
+impl fmt::Debug for ConnectionSlot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Place").field("of", &self.of).finish_non_exhaustive()
     }

@@ -18,37 +18,38 @@ use super::config::provider;
 use super::identity::{Identity, SpiffeId};
 use super::trust::{KINDS_OF_KEYS, Purpose, Refusal, Trust};
 
-/// A certificate chain and its key, from two PEM files. New handshakes take the newest; open connections stay.
+/// A certificate chain and its key, from two PEM files. New handshakes use the latest ones, and open
+/// connections are unaffected.
 #[derive(Debug)]
 pub struct Credentials {
     certificate_file: PathBuf,
     key_file: PathBuf,
-    holder: Option<Holder>,
+    expected: Option<ExpectedIdentity>,
     current: ArcSwap<CertifiedKey>,
     was_refused: AtomicBool,
-    /// Whether a peer refuses what is in use: open connections stand on what was before.
+    /// Whether a peer refuses the current chain. Open connections still use the previous one.
     is_refused_by_peer: AtomicBool,
 }
 
-/// Whom a certificate must name to be taken by those who will see it. They say so only when it is too late: a member that
-/// is refused by all others looks as if they were down.
+/// The identity that a certificate must have for others to accept it. It is checked locally, because
+/// otherwise the error shows too late: to a member that all others refuse, they seem to be down.
 #[derive(Clone, Debug)]
-pub struct Holder {
-    /// Whom the others believe.
+pub struct ExpectedIdentity {
+    /// The CAs that the others trust.
     pub trust: Arc<Trust>,
     /// The one URI name that they expect.
     pub id: SpiffeId,
-    /// What the certificate is shown for.
+    /// The purposes that the certificate is used for.
     pub purposes: &'static [Purpose],
 }
 
-/// Why files are no credentials. What was in use stays in use.
+/// Why files are not valid credentials. The current ones stay in use.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("credentials {}: {reason}", .file.display())]
 pub struct CredentialsError {
     /// The file.
     pub file: PathBuf,
-    /// What is wrong; never part of a key.
+    /// What is wrong. It never contains key material.
     pub reason: String,
 }
 
@@ -61,48 +62,50 @@ impl Credentials {
         Self::load_for(certificate_file, key_file, None)
     }
 
-    /// As [`Credentials::load`]; `holder` must be whom the chain names, now and at each reload.
+    /// Like [`Credentials::load`], but the chain must have the `expected` identity, now and at each reload.
     ///
     /// # Errors
-    /// [`CredentialsError`] names the file and what must stand in it.
+    /// [`CredentialsError`] names the file and what it must contain.
     pub fn load_for(
         certificate_file: &Path,
         key_file: &Path,
-        holder: Option<Holder>,
+        expected: Option<ExpectedIdentity>,
     ) -> Result<Arc<Self>, CredentialsError> {
-        let current = ArcSwap::from_pointee(read(certificate_file, key_file, holder.as_ref())?);
+        let current = ArcSwap::from_pointee(read(certificate_file, key_file, expected.as_ref())?);
         let (certificate_file, key_file) = (certificate_file.to_owned(), key_file.to_owned());
         let (was_refused, is_refused_by_peer) = Default::default();
-        Ok(Arc::new(Self { certificate_file, key_file, holder, current, was_refused, is_refused_by_peer }))
+        Ok(Arc::new(Self { certificate_file, key_file, expected, current, was_refused, is_refused_by_peer }))
     }
 
     /// Reads the files again.
     ///
     /// # Errors
-    /// [`CredentialsError`] names file and reason; the old credentials stay in use. A reader between the two renames of
-    /// a rotation sees a key that is not the certificate's: try again.
+    /// [`CredentialsError`] names the file and the reason, and the old credentials stay in use. Between the
+    /// two renames of a rotation, the key does not match the certificate: try again.
     pub fn reload(&self) -> Result<(), CredentialsError> {
-        let read = read(&self.certificate_file, &self.key_file, self.holder.as_ref());
+        let read = read(&self.certificate_file, &self.key_file, self.expected.as_ref());
         self.was_refused.store(read.is_err(), Ordering::Relaxed);
         self.current.store(Arc::new(read?));
         Ok(())
     }
 
-    /// Whether the last [`Credentials::reload`] failed, or a peer refuses what it took: what open connections stand on is no longer in the
-    /// files, or no longer holds, and a restart would fail, or leave this process alone.
+    /// Whether the last [`Credentials::reload`] failed, or a peer refuses the chain that it loaded. The chain
+    /// of the open connections is then no longer in the files or no longer valid, and a restart would fail or
+    /// isolate this process.
     #[must_use]
     pub fn was_refused(&self) -> bool {
         self.was_refused.load(Ordering::Relaxed) || self.is_refused_by_peer.load(Ordering::Relaxed)
     }
 
-    /// Notes whether a peer refuses the chain in use.
-    pub(crate) fn note_refusal_by_peer(&self, is_refused: bool) {
+    /// Records whether a peer refuses the current chain.
+    pub(crate) fn set_refused_by_peer(&self, is_refused: bool) {
         self.is_refused_by_peer.store(is_refused, Ordering::Relaxed);
     }
 
-    /// All files by which the next reload is judged: chain, key, and the revocation lists, which may revoke the chain.
+    /// The files that affect the next reload: the chain, the key, and the revocation lists, which may revoke
+    /// the chain.
     pub(super) fn watched_files(&self) -> Vec<PathBuf> {
-        let lists = self.holder.iter().flat_map(|holder| holder.trust.revocation_files());
+        let lists = self.expected.iter().flat_map(|expected| expected.trust.revocation_files());
         [self.certificate_file.clone(), self.key_file.clone()].into_iter().chain(lists).collect()
     }
 
@@ -118,7 +121,7 @@ impl Credentials {
         self.current.load().cert.clone()
     }
 
-    /// Whom others will see in this chain, now.
+    /// The identity that others would currently get from this chain.
     ///
     /// # Errors
     /// [`Refusal`]: others will refuse it for the same reason.
@@ -126,7 +129,7 @@ impl Credentials {
         trust.verify(&self.chain(), purpose, UnixTime::now())
     }
 
-    /// When the first certificate of the chain in use expires, in seconds since 1970.
+    /// The earliest expiry of any certificate in the current chain, in seconds since 1970.
     #[must_use]
     pub fn expires_at(&self) -> i64 {
         let current = self.current.load();
@@ -137,28 +140,29 @@ impl Credentials {
         ends.min().unwrap_or_default()
     }
 
-    /// Whether that time is over.
+    /// Whether a certificate in the current chain has expired.
     #[must_use]
     pub fn has_expired(&self) -> bool {
         u64::try_from(self.expires_at()).is_ok_and(|end| end < UnixTime::now().as_secs())
     }
 
-    /// Whether a revocation list that the holder's own certificate needs has ended: this process then refuses every caller of that bureau. Takes
-    /// about 0.2 ms.
+    /// Whether a revocation list that covers this process's own certificate has expired. The process then
+    /// refuses every caller from its bureau. Takes about 0.2 ms.
     #[must_use]
-    pub fn has_ended_list(&self) -> bool {
+    pub fn has_expired_crl(&self) -> bool {
         self.is_refused_for(|error| matches!(error, webpki::Error::CrlExpired { .. }))
     }
 
-    /// Whether this process's own lists revoke the chain in use: whoever has them refuses it. Takes about 0.2 ms.
+    /// Whether this process's own lists revoke the current chain, so that any node with those lists refuses
+    /// it. Takes about 0.2 ms.
     #[must_use]
     pub fn is_revoked(&self) -> bool {
         self.is_refused_for(|error| matches!(error, webpki::Error::CertRevoked))
     }
 
-    /// Whether this process would refuse the chain in use itself, for such an error.
+    /// Whether this process would refuse its own chain with a matching error.
     fn is_refused_for(&self, is_wanted: impl Fn(&webpki::Error) -> bool) -> bool {
-        self.holder.as_ref().is_some_and(|Holder { trust, purposes, .. }| {
+        self.expected.as_ref().is_some_and(|ExpectedIdentity { trust, purposes, .. }| {
             let verify = |purpose: &Purpose| trust.verify(&self.chain(), *purpose, UnixTime::now());
             let refusals = purposes.iter().filter_map(|purpose| verify(purpose).err());
             refusals
@@ -169,25 +173,25 @@ impl Credentials {
 }
 
 impl Credentials {
-    /// Why a caller of the holder's own bureau was refused in the last 5 minutes though its certificate may be sound: no revocation list says
-    /// whether it is revoked.
+    /// Describes a caller from this process's own bureau that was refused in the last 5 minutes because no
+    /// revocation list covers its certificate, which may be valid.
     #[must_use]
     pub fn undecided_caller(&self) -> Option<String> {
-        let Holder { trust, id, .. } = self.holder.as_ref()?;
+        let ExpectedIdentity { trust, id, .. } = self.expected.as_ref()?;
         trust.undecided.of(&id.trust_domain)
     }
 }
 
-impl Holder {
-    /// Looks at a chain as the others will.
+impl ExpectedIdentity {
+    /// Verifies a chain as the other nodes will.
     fn check(&self, chain: &[CertificateDer<'_>]) -> Result<(), String> {
         let Self { trust, id, purposes } = self;
         let found = purposes.iter().try_for_each(|purpose| {
-            // The others have lists of their own.
-            let named = trust.verify_by_any_list(chain, *purpose, UnixTime::now());
-            let named = named.map_err(|refusal| refusal.to_string())?;
-            if named.spiffe_id() != *id {
-                return Err(format!("it identifies {named}"));
+            // The other nodes have their own revocation lists.
+            let identity = trust.verify_ignoring_list_expiry(chain, *purpose, UnixTime::now());
+            let identity = identity.map_err(|refusal| refusal.to_string())?;
+            if identity.spiffe_id() != *id {
+                return Err(format!("it identifies {identity}"));
             }
             trust.remember(id, chain, *purpose);
             Ok(())
@@ -206,17 +210,17 @@ impl Holder {
 }
 
 /// Which certificate of a chain the key belongs to, from 1, if it is not the first.
-fn place_of_key(certified: &CertifiedKey) -> Option<usize> {
+fn position_of_key(certified: &CertifiedKey) -> Option<usize> {
     let belongs = |certificate: &CertificateDer<'static>| {
         CertifiedKey::new(vec![certificate.clone()], Arc::clone(&certified.key)).keys_match().is_ok()
     };
-    certified.cert.iter().position(belongs).map(|place| place + 1)
+    certified.cert.iter().position(belongs).map(|position| position + 1)
 }
 
 fn read(
     certificate_file: &Path,
     key_file: &Path,
-    holder: Option<&Holder>,
+    expected: Option<&ExpectedIdentity>,
 ) -> Result<CertifiedKey, CredentialsError> {
     let fault = |file: &Path, reason: String| CredentialsError { file: file.to_owned(), reason };
     let of_certificate = |reason: String| fault(certificate_file, reason);
@@ -230,21 +234,21 @@ fn read(
     })?;
     let certified = CertifiedKey::new(chain, signing);
     match certified.keys_match() {
-        // Kinds of keys that can't be compared fail at the first handshake.
+        // If the key's type cannot be compared, a mismatch fails at the first handshake.
         Ok(()) | Err(rustls::Error::InconsistentKeys(rustls::InconsistentKeys::Unknown)) => {}
         Err(rustls::Error::InconsistentKeys(_)) => {
             let of = certificate_file.display();
-            return Err(match place_of_key(&certified) {
+            return Err(match position_of_key(&certified) {
                 None => fault(key_file, format!("the key does not match the certificate in {of}")),
-                Some(place) => of_certificate(format!(
-                    "the key belongs to certificate number {place} in the file; put that certificate first, \
+                Some(position) => of_certificate(format!(
+                    "the key belongs to certificate number {position} in the file; put that certificate first, \
                      followed by its issuers"
                 )),
             });
         }
         Err(error) => return Err(of_certificate(error.to_string())),
     }
-    holder.map_or(Ok(()), |holder| holder.check(&certified.cert)).map_err(of_certificate)?;
+    expected.map_or(Ok(()), |expected| expected.check(&certified.cert)).map_err(of_certificate)?;
     Ok(certified)
 }
 

@@ -1,4 +1,4 @@
-//! Certificates, keys and revocation lists that change on disk are used without anybody saying so.
+//! Reloads certificates, keys and revocation lists automatically when they change on disk.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -12,58 +12,59 @@ use super::credentials::Credentials;
 use super::trust::Trust;
 use crate::supervisor::Supervisor;
 
-/// Between two looks at the files: a list that revokes somebody is in force, and has cut open connections, within 5 s.
-const LOOK: Duration = Duration::from_secs(2);
-/// Readings after each change: the second one is for bytes that were written in the same tick of the file system's clock as
-/// those that were read.
+/// The interval between checks of the files. A new revocation takes effect, and cuts open connections, within
+/// 5 s.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// The number of reads after each change. The second catches bytes written in the same tick of the file
+/// system's clock as those first read.
 const READINGS: u32 = 2;
 
-/// Looks at the files until it is dropped.
+/// Polls the files until it is dropped.
 #[derive(Debug)]
 pub struct FileWatch(JoinHandle<()>);
 
-/// What tells one state of a file from the next, behind symbolic links: device, inode, size, and when it was modified and
-/// changed, in seconds and nanoseconds. None while it can't be seen.
-type Seen = Option<(u64, u64, u64, i64, i64, i64, i64)>;
+/// Identifies a version of a file, following symbolic links: device, inode, size, and the modification and
+/// change times in seconds and nanoseconds. `None` if the file is inaccessible.
+type FileStamp = Option<(u64, u64, u64, i64, i64, i64, i64)>;
 
-/// What is read again together.
+/// A group of files that are reloaded together.
 #[derive(Clone)]
 enum Source {
     Credentials(Arc<Credentials>),
     Revocations(Arc<Trust>),
 }
 
-/// One source, and how its files looked last.
+/// A source, with the last stamps of its files.
 struct Watched {
     source: Source,
-    seen: Vec<Seen>,
+    stamps: Vec<FileStamp>,
     readings: u32,
-    /// The last failure, told once.
+    /// The last failure, which is logged only once.
     fault: Option<String>,
 }
 
 impl FileWatch {
-    /// Begins to look every 2 s. Needs a tokio runtime; files are read where blocking is allowed.
+    /// Starts polling every 2 s. Needs a tokio runtime. Files are read on a blocking thread.
     #[must_use]
     pub fn start(trust: &Arc<Trust>, credentials: &[Arc<Credentials>], supervisor: &dyn Supervisor) -> Self {
-        let shown = credentials.iter().cloned().map(Source::Credentials);
-        let sources = shown.chain([Source::Revocations(Arc::clone(trust))]);
+        let own = credentials.iter().cloned().map(Source::Credentials);
+        let sources = own.chain([Source::Revocations(Arc::clone(trust))]);
         let mut watched: Vec<Watched> = sources.map(Watched::new).collect();
-        let look = move || watched.iter_mut().for_each(Watched::look);
-        Self(supervisor.spawn("watching certificates", Box::pin(Self::run(look))))
+        let poll = move || watched.iter_mut().for_each(Watched::poll);
+        Self(supervisor.spawn("watching certificates", Box::pin(Self::run(poll))))
     }
 
-    async fn run(mut look: impl FnMut() + Send + 'static) {
+    async fn run(mut poll: impl FnMut() + Send + 'static) {
         loop {
-            sleep(LOOK).await;
-            let looked = tokio::task::spawn_blocking(move || {
-                look();
-                look
+            sleep(POLL_INTERVAL).await;
+            let polled = tokio::task::spawn_blocking(move || {
+                poll();
+                poll
             });
-            look = match looked.await.map_err(JoinError::try_into_panic) {
-                Ok(look) => look,
+            poll = match polled.await.map_err(JoinError::try_into_panic) {
+                Ok(poll) => poll,
                 Err(Ok(panic)) => std::panic::resume_unwind(panic),
-                // The runtime ends.
+                // The runtime is shutting down.
                 Err(Err(_)) => return,
             };
         }
@@ -78,37 +79,37 @@ impl Drop for FileWatch {
 
 impl Watched {
     fn new(source: Source) -> Self {
-        let seen = source.see();
-        // What was read before this look may have been changed since.
-        Self { source, seen, readings: 1, fault: None }
+        let stamps = source.stat();
+        // The files may have changed between their first load and these stamps.
+        Self { source, stamps, readings: 1, fault: None }
     }
 
-    fn look(&mut self) {
-        // Seen before it is read: what changes in between is seen again.
-        let seen = self.source.see();
-        let has_changed = seen != self.seen;
-        // Credentials are judged by revocation lists, too, which are told by themselves.
+    fn poll(&mut self) {
+        // Take the stamps before reading, so that the next poll detects a change in between.
+        let stamps = self.source.stat();
+        let has_changed = stamps != self.stamps;
+        // Credentials also depend on the revocation lists, but changes to those are logged separately.
         let own = self.source.own_files();
-        let is_told = seen.iter().take(own).ne(self.seen.iter().take(own));
+        let should_log = stamps.iter().take(own).ne(self.stamps.iter().take(own));
         if has_changed {
-            (self.seen, self.readings) = (seen, READINGS);
+            (self.stamps, self.readings) = (stamps, READINGS);
         }
-        // What can't be used may become so without a change: a certificate whose time is still to come.
+        // Unusable files may become usable without changing, such as a certificate that is not valid yet.
         if self.readings == 0 && self.fault.is_none() && !self.source.is_stale() {
             return;
         }
         self.readings = self.readings.saturating_sub(1);
         let what = self.source.what();
-        match self.source.read_again() {
+        match self.source.reload() {
             Ok(cut) => {
                 let had_fault = self.fault.take().is_some();
-                if is_told || had_fault {
+                if should_log || had_fault {
                     tracing::info!(what, cut, "reloaded changed files");
                 }
             }
             Err(fault) => {
-                // The time in it goes on.
-                let without_time = |fault: &String| fault.replace(|sign: char| sign.is_ascii_digit(), "");
+                // Ignore digits, because the message may contain the current time.
+                let without_time = |fault: &String| fault.replace(|c: char| c.is_ascii_digit(), "");
                 if self.fault.as_ref().map(without_time) != Some(without_time(&fault)) {
                     tracing::error!(what, fault, "changed files are not usable; keeping the current ones");
                 }
@@ -126,7 +127,7 @@ impl Source {
         }
     }
 
-    /// How many of the first of its files are its own.
+    /// The number of files at the start of its list that belong to the source itself.
     const fn own_files(&self) -> usize {
         match self {
             Self::Credentials(_) => 2,
@@ -134,21 +135,21 @@ impl Source {
         }
     }
 
-    fn see(&self) -> Vec<Seen> {
+    fn stat(&self) -> Vec<FileStamp> {
         let files = match self {
             Self::Credentials(credentials) => credentials.watched_files(),
             Self::Revocations(trust) => trust.revocation_files(),
         };
-        files.iter().map(|file| see(file)).collect()
+        files.iter().map(|file| stat(file)).collect()
     }
 
-    /// Whether unchanged files may mean something else by now.
+    /// Whether unchanged files must be evaluated again because time has passed.
     fn is_stale(&self) -> bool {
         matches!(self, Self::Revocations(trust) if trust.has_stale_revocations())
     }
 
-    /// Answers how many connections were cut by what is new.
-    fn read_again(&self) -> Result<usize, String> {
+    /// Reloads the files, and returns the number of connections that this cut.
+    fn reload(&self) -> Result<usize, String> {
         match self {
             Self::Credentials(credentials) => {
                 credentials.reload().map(|()| 0).map_err(|error| error.to_string())
@@ -158,7 +159,7 @@ impl Source {
     }
 }
 
-fn see(file: &Path) -> Seen {
+fn stat(file: &Path) -> FileStamp {
     let of = std::fs::metadata(file).ok()?;
     Some((of.dev(), of.ino(), of.size(), of.mtime(), of.mtime_nsec(), of.ctime(), of.ctime_nsec()))
 }
@@ -167,9 +168,9 @@ fn see(file: &Path) -> Seen {
 mod tests {
     use super::*;
 
-    /// It was logged once, and no revocation list was taken up any more.
+    /// Otherwise revocation lists would stop being reloaded, with only one log line to show it.
     #[tokio::test]
-    async fn a_panic_while_files_are_read_is_one_of_the_task_that_is_supervised() {
+    async fn a_panic_while_reading_files_propagates_to_the_supervised_task() {
         let ended = tokio::spawn(FileWatch::run(|| panic!("no such list"))).await;
         assert!(ended.is_err_and(|error| error.is_panic()));
     }

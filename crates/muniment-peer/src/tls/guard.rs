@@ -1,4 +1,4 @@
-//! Open connections, so that a certificate that is revoked or expires loses them.
+//! Tracks open connections, so that they are cut when their certificate is revoked or expires.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -24,29 +24,29 @@ struct Table {
     open: BTreeMap<u64, Arc<Bearer>>,
 }
 
-/// What one connection stands on. Shared by the connection and the table.
+/// The certificate chain of one connection. The connection and the table share it.
 pub(super) struct Bearer {
-    /// Leaf first; empty for a connection without a certificate, which no change of trust ends.
+    /// Leaf first. It is empty for a connection without a certificate, which no change of trust cuts.
     pub(super) chain: Vec<CertificateDer<'static>>,
     pub(super) purpose: Purpose,
-    /// Seconds since 1970 from which on some certificate of the chain has expired since it was verified last.
+    /// When to verify the chain again, because a certificate in it expires. In seconds since 1970.
     verify_at: AtomicU64,
     cut: AtomicBool,
-    /// Who waits for bytes; woken by the cut.
+    /// The task that waits to read. A cut wakes it.
     reader: AtomicWaker,
-    /// Who waits for room; woken by the cut.
+    /// The task that waits to write. A cut wakes it.
     writer: AtomicWaker,
 }
 
-/// Ties a connection to its certificate: as long as this exists, the certificate is verified again at each reload of
-/// revocation lists and when it expires, and the connection is cut if it no longer holds.
+/// Ties a connection to its certificate. While the guard exists, the certificate is verified again at each
+/// reload of revocation lists and when it expires, and the connection is cut if it is no longer valid.
 pub struct Guard {
     id: u64,
     table: OpenConnections,
     bearer: Arc<Bearer>,
 }
 
-/// Cuts one connection from outside: what is left open when its port must close.
+/// A handle that cuts one connection, such as one that is still open when its port must close.
 #[derive(Clone)]
 pub struct Cutter(Weak<Bearer>);
 
@@ -63,7 +63,7 @@ impl OpenConnections {
         Guard { id, table: self.clone(), bearer }
     }
 
-    /// All that is open now.
+    /// The chains of all open connections.
     pub(super) fn bearers(&self) -> Vec<Arc<Bearer>> {
         self.lock().open.values().cloned().collect()
     }
@@ -75,8 +75,8 @@ impl OpenConnections {
 }
 
 impl Bearer {
-    /// Whether a certificate of the chain has expired since this was asked last.
-    pub(super) fn has_news(&self, now: UnixTime) -> bool {
+    /// Whether a certificate of the chain has expired since the last call.
+    pub(super) fn take_expired(&self, now: UnixTime) -> bool {
         if now.as_secs() < self.verify_at.load(Ordering::Relaxed) {
             return false;
         }
@@ -84,7 +84,7 @@ impl Bearer {
         true
     }
 
-    /// Ends the connection at its next poll, which is now; false if it was cut before.
+    /// Cuts the connection and wakes its tasks, which fail at once. Returns false if it was already cut.
     pub(super) fn cut(&self) -> bool {
         let before = self.cut.swap(true, Ordering::SeqCst);
         self.reader.wake();
@@ -100,14 +100,14 @@ impl Cutter {
         self.0.strong_count() > 0
     }
 
-    /// Ends the connection; both sides see it at once. False if it had ended, or was cut before.
+    /// Cuts the connection, which both sides see at once. Returns false if it had ended or was already cut.
     pub fn cut(&self) -> bool {
         self.0.upgrade().is_some_and(|bearer| bearer.cut())
     }
 }
 
 impl Guard {
-    /// A way to cut the connection from outside.
+    /// Returns a handle that can cut the connection.
     #[must_use]
     pub fn cutter(&self) -> Cutter {
         Cutter(Arc::downgrade(&self.bearer))
@@ -120,7 +120,7 @@ impl Guard {
     }
 
     pub(super) fn is_cut_for_reader(&self, context: &Context<'_>) -> bool {
-        // Registered before the look, so that a cut in between is not missed.
+        // Register before checking, so that a cut in between is not missed.
         self.bearer.reader.register(context.waker());
         self.is_cut()
     }
@@ -131,8 +131,8 @@ impl Guard {
     }
 }
 
-/// The first second after `now` in which a certificate of the chain is no longer valid (RFC 5280 4.1.2.5: `notAfter` itself
-/// still counts). One that can't be read, or was expired before, has no such second.
+/// The first second after `now` in which a certificate of the chain is no longer valid (RFC 5280 4.1.2.5:
+/// `notAfter` itself still counts). Unreadable and already expired certificates are ignored.
 fn next_expiry(chain: &[CertificateDer<'_>], now: UnixTime) -> u64 {
     let seconds = chain.iter().filter_map(|der| {
         let (_, certificate) = parse_x509_certificate(der).ok()?;

@@ -17,7 +17,7 @@ impl Hints {
         &self.last().subjects
     }
 
-    /// Replaces the list. Callers take turns.
+    /// Replaces the list. Calls must not be concurrent.
     pub(super) fn set(&self, subjects: Vec<DistinguishedName>) {
         self.last().next.get_or_init(|| Box::new(Self { subjects, next: OnceLock::new() }));
     }

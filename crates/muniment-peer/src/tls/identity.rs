@@ -1,4 +1,4 @@
-//! The name in a certificate, and whom it speaks for.
+//! The SPIFFE ID in a certificate, and the identity that it proves.
 
 use std::fmt;
 
@@ -8,14 +8,14 @@ use thiserror::Error;
 use x509_parser::extensions::GeneralName;
 use x509_parser::parse_x509_certificate;
 
-/// Bytes of a SPIFFE id, at most (SPIFFE-ID 2.3).
+/// The maximum size of a SPIFFE ID (SPIFFE-ID 2.3).
 const ID_BYTES_MAX: usize = 2048;
-/// Bytes of a bearer's name, at most.
+/// The maximum size of a bearer's name.
 const NAME_BYTES_MAX: usize = 255;
-/// Characters of foreign text that an error repeats.
+/// The most characters of untrusted text that an error quotes.
 const SHOWN_MAX: usize = 120;
 
-/// What the bearer of a certificate is to its bureau.
+/// The role of a certificate's bearer in its bureau.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {
     /// A node of the ledger.
@@ -26,7 +26,7 @@ pub enum Role {
     Admin,
 }
 
-/// A bearer's name as it stands in a certificate: `spiffe://<trust domain>/<role>/<name>`.
+/// A bearer's name in a certificate: `spiffe://<trust domain>/<role>/<name>`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SpiffeId {
     /// The bureau's trust domain.
@@ -37,7 +37,7 @@ pub struct SpiffeId {
     pub name: String,
 }
 
-/// Who is at the other end of a connection, after its chain was verified against its bureau's CA.
+/// The other end of a connection, after its chain was verified against its bureau's CA.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// The bureau whose CA issued the certificate.
@@ -50,23 +50,23 @@ pub struct Identity {
     pub name: String,
     /// Fingerprint: SHA-256 of the certificate's DER.
     pub certificate: [u8; 32],
-    /// Whether only removed nodes have that CA. Such a bearer may learn of its removal, and nothing else.
+    /// Whether only removed nodes have that CA. Such a bearer may only learn of its removal.
     pub is_former: bool,
 }
 
-/// Why a certificate names nobody.
+/// Why a certificate has no valid identity.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum IdentityError {
-    /// It is no X.509 certificate, or its names can't be read.
+    /// It is not an X.509 certificate, or its names cannot be parsed.
     #[error("the certificate cannot be parsed: {0}")]
     Malformed(String),
-    /// Not exactly one URI among its names; the common name and DNS names don't count.
+    /// It does not have exactly one URI name. The common name and DNS names do not count.
     #[error("the certificate has {0} URI names, not exactly one")]
     UriNames(usize),
-    /// The URI is not a SPIFFE id.
+    /// The URI is not a SPIFFE ID.
     #[error("the certificate's URI {0:?} is not spiffe://<trust domain>/<node, client or admin>/<name>")]
     NotSpiffe(String),
-    /// The role is none.
+    /// The role is unknown.
     #[error("the certificate's role {0:?} is not node, client or admin")]
     UnknownRole(String),
     /// No bureau of this ledger has that trust domain.
@@ -78,7 +78,7 @@ impl Role {
     /// Every role.
     pub const ALL: [Self; 3] = [Self::Node, Self::Client, Self::Admin];
 
-    /// The role as it stands in a certificate.
+    /// The role as it is written in a certificate.
     #[must_use]
     pub const fn segment(self) -> &'static str {
         match self {
@@ -102,8 +102,8 @@ impl SpiffeId {
         Self { trust_domain: trust_domain.to_owned(), role: Role::Node, name: name.to_owned() }
     }
 
-    /// The name that a bureau's read replicas share. Clients accept it as a node's, and no peer does: a member's
-    /// name is its bureau's code.
+    /// The name that a bureau's read replicas share. Clients accept it as a node's. Peers do not, because a
+    /// member's name is its bureau's code.
     #[must_use]
     pub fn replica(trust_domain: &str, code: &str) -> Self {
         Self::node(trust_domain, &format!("{code}-replica"))
@@ -115,7 +115,7 @@ impl SpiffeId {
         Self::node(trust_domain, &format!("{code}-backup"))
     }
 
-    /// Reads an id in its one form: no other case, no query, no port, no further segment.
+    /// Parses an ID in its canonical form: no other letter case, query, port or further segment.
     ///
     /// # Errors
     /// [`IdentityError::NotSpiffe`] or [`IdentityError::UnknownRole`].
@@ -142,14 +142,14 @@ impl SpiffeId {
     /// Reads the one URI name of a certificate. Nothing is verified here: [`super::Trust::verify`] does that.
     ///
     /// # Errors
-    /// [`IdentityError`], but for the trust domain, which is not looked up.
+    /// [`IdentityError`], except for an unknown trust domain, which is not checked here.
     pub fn of_certificate(der: &[u8]) -> Result<Self, IdentityError> {
         let (rest, certificate) =
             parse_x509_certificate(der).map_err(|error| IdentityError::Malformed(error.to_string()))?;
         if !rest.is_empty() {
             return Err(IdentityError::Malformed(format!("{} trailing bytes", rest.len())));
         }
-        // Also an error when the extension stands there twice.
+        // This also fails if the extension occurs twice.
         let names = certificate
             .subject_alternative_name()
             .map_err(|error| IdentityError::Malformed(error.to_string()))?
@@ -158,7 +158,7 @@ impl SpiffeId {
         for name in names {
             match name {
                 GeneralName::URI(uri) => uris.push(*uri),
-                // It might be a URI that this parser reads differently from the next one.
+                // It might be a URI that another parser reads differently.
                 GeneralName::Invalid(..) => {
                     return Err(IdentityError::Malformed("one of its names cannot be parsed".to_owned()));
                 }
@@ -182,7 +182,7 @@ impl Identity {
         Self { bureau, trust_domain, role, name, certificate: Sha256::digest(der).into(), is_former }
     }
 
-    /// The name as it stands in the certificate.
+    /// The name as it is written in the certificate.
     #[must_use]
     pub fn spiffe_id(&self) -> SpiffeId {
         let Self { trust_domain, role, name, .. } = self;
@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_id_survives_its_text() {
+    fn an_id_round_trips_through_its_text() {
         for role in Role::ALL {
             let id = SpiffeId { trust_domain: "hefei.example".to_owned(), role, name: "erp-1".to_owned() };
             assert_eq!(SpiffeId::parse(&id.to_string()), Ok(id));

@@ -8,14 +8,15 @@ use muniment_core::BureauNumber;
 
 use super::revocation::RevocationError;
 
-/// The files of revocation lists: PEM (several in a file) or DER (one). Nothing is revoked of a bureau without one.
+/// The files of revocation lists: PEM (several lists per file) or DER (one). A bureau without a file has no
+/// revocation checks.
 #[derive(Clone, Debug, Default)]
 pub struct ListFiles {
     /// Files by the number of their bureau.
     pub by_bureau: BTreeMap<BureauNumber, Vec<PathBuf>>,
     /// Directories in which `CODE.crl` is the file of the bureau with that code.
     pub directories: Vec<PathBuf>,
-    /// Where these two are set, if they can change while the process runs.
+    /// The configuration file that sets the two fields above, if they can change while the process runs.
     pub setting: Option<ListSetting>,
 }
 
@@ -24,7 +25,7 @@ pub struct ListFiles {
 pub struct ListSetting {
     /// The configuration file.
     pub file: PathBuf,
-    /// Returns what it names now, or why it is invalid.
+    /// Returns the files that it currently names, or why it is invalid.
     pub read: fn(&Path) -> Result<ListFiles, String>,
 }
 
@@ -35,7 +36,7 @@ pub(super) enum Owner {
     Code(String),
 }
 
-/// What [`ListFiles`] name at one moment.
+/// The files that a [`ListFiles`] currently resolves to.
 #[derive(Default)]
 pub(super) struct Listed {
     pub(super) files: Vec<(Owner, PathBuf)>,
@@ -46,12 +47,12 @@ pub(super) struct Listed {
 }
 
 impl ListFiles {
-    /// The files and directories that are named.
+    /// The configured files and directories.
     pub fn paths(&self) -> impl Iterator<Item = &PathBuf> {
         self.by_bureau.values().flatten().chain(&self.directories)
     }
 
-    /// Looks into the directories.
+    /// Lists the files, including those in the directories.
     pub(super) fn list(&self) -> Listed {
         let mut listed = Listed::default();
         for (number, files) in &self.by_bureau {
@@ -76,7 +77,8 @@ impl ListFiles {
     }
 }
 
-/// Without hidden entries, such as an editor's drafts and the `..data` of a Kubernetes volume.
+/// Lists a directory without hidden entries, such as an editor's temporary files and the `..data` of a
+/// Kubernetes volume.
 fn entries(directory: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(directory)? {

@@ -20,7 +20,7 @@ use x509_parser::{parse_x509_certificate, parse_x509_crl};
 
 const AUTHORITY_KEY_IDENTIFIER: Oid<'static> = oid!(2.5.29.35);
 const ISSUING_DISTRIBUTION_POINT: Oid<'static> = oid!(2.5.29.28);
-/// Bytes of a file of revocation lists, at most.
+/// The maximum size of a file of revocation lists.
 const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Why a file of revocation lists is not used.
@@ -61,138 +61,145 @@ pub(super) struct Signers<'a> {
     pub(super) of_others: &'a [(&'a str, X509Certificate<'a>)],
 }
 
-/// What reading files of lists has shown.
+/// The problems found in files of revocation lists.
 #[derive(Debug, Default)]
 pub(super) struct Findings {
-    /// What is wrong whoever the members are. No process starts with it.
+    /// Errors under any roster. They prevent a start.
     pub(super) faults: Vec<RevocationError>,
-    /// CAs without a list, whose certificates are refused. A process starts all the same: its roster may be out of
-    /// date, and the CA gone.
+    /// CAs without a list, whose certificates are refused. A process still starts, because its roster may be
+    /// out of date and the CA may have left.
     pub(super) gaps: Vec<RevocationError>,
-    /// Lists that are not used, and need not be wrong.
+    /// Lists that are not used, but may be correct.
     pub(super) remarks: Vec<RevocationError>,
 }
 
-/// Whose a list is.
+/// Who signed a list.
 enum Signer<'a> {
-    /// The CA's, or by its name an intermediate CA's.
+    /// The CA, or an intermediate CA, judging by the issuer's name.
     Wanted,
     /// Another CA of the same bureau signed it.
     Sibling,
     /// The CA of the bureau with this code signed it.
     Other(&'a str),
     /// It has the CA's name and an unknown key. `munimentd setup` gives all CAs of a bureau one name.
-    Namesake,
+    SameName,
 }
 
 /// The lists of one CA: the newest of each scope that this process has read.
 ///
-/// A file is not taken as a whole, for then one stale or missing list in it keeps out the one beside it that revokes a thief.
+/// Lists are accepted individually, not by file. Otherwise one stale or missing list would block another in
+/// that file, which may revoke a stolen certificate.
 #[derive(Debug, Default)]
-pub(super) struct RevocationLists(BTreeMap<Scope, Held>);
+pub(super) struct RevocationLists(BTreeMap<Scope, ScopeLists>);
 
 /// The lists of one scope.
 #[derive(Clone, Debug)]
-struct Held {
-    /// By which certificates are judged.
+struct ScopeLists {
+    /// The primary list, which chains are verified against.
     list: Arc<RevocationList>,
-    /// Others that are not clearly older, by date and number: a CA's clock was put back, it counts anew, or the newest list was read after its end. Whom
-    /// any of them revokes is revoked.
+    /// Other lists that are not clearly older by both date and number: the CA's clock was put back, its
+    /// counter restarted, or the newest list had expired when it was read. A certificate in any of them is
+    /// revoked.
     others: Vec<Arc<RevocationList>>,
-    /// Whether the files still have a list of the scope. Who was revoked stays so without it, until a restart.
+    /// Whether the files still have a list of this scope. If not, its certificates stay revoked until a
+    /// restart.
     is_in_files: bool,
 }
 
-/// Which certificates a list is about: its issuer's name; then the extensions that say by which of the issuer's keys it is signed, and
-/// about which part of the certificates it is (RFC 5280 5.2.1, 5.2.5). All as DER.
+/// The certificates that a list covers: its issuer's name, and the extensions that identify the signing key
+/// and the subset of certificates (RFC 5280 5.2.1, 5.2.5). All are DER.
 type Scope = (Vec<u8>, [Vec<u8>; 2]);
 
 #[derive(Debug)]
 struct RevocationList {
     list: CertRevocationList<'static>,
-    /// Whose it is, for people.
+    /// The issuer's name, for messages.
     issuer: String,
-    /// By which it is known when it is read again.
+    /// Identifies the list when it is read again.
     signature: Vec<u8>,
     file: PathBuf,
-    /// The id of the key that signed it.
+    /// The ID of the key that signed it.
     key: Option<Vec<u8>>,
     /// When it was issued, in seconds since 1970, and its number.
     age: (i64, BigUint),
-    /// Whether it was issued by a clock ahead, and has the time at which it was read.
+    /// Whether it was dated in the future, so that `age` has the time at which it was read.
     was_ahead: bool,
-    /// When it ends.
+    /// When it expires.
     end: Option<i64>,
 }
 
-/// From when until when a revocation list holds, in seconds since 1970.
+/// The validity period of a revocation list, in seconds since 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ListTerm {
-    /// When it ends.
+pub struct ListValidity {
+    /// When it expires.
     pub end: i64,
     /// When it was issued.
     pub issued: i64,
 }
 
 impl RevocationLists {
-    /// Reads all files, and returns the lists to use from now on in place of `current`. No list takes the place of a
-    /// newer one, or of a valid one if it has expired. A faulty list is reported, and keeps no other one out.
+    /// Reads all files, and returns the lists that replace `current`. No list replaces a newer one, and no
+    /// expired list replaces a valid one. A faulty list is reported, and does not block the others.
     pub(super) fn load(files: &[PathBuf], signers: &Signers<'_>, current: &Self) -> (Self, Findings) {
         let (found, mut findings) = find(files, signers);
-        // One that does not say whose key signed it takes the place of all in its issuer's name that are no longer there.
+        // A list that does not identify its signing key replaces all lists of its issuer that are no longer
+        // in the files.
         let is_replaced = |(issuer, _): &Scope| {
             found.keys().any(|(name, [authority, _])| name == issuer && authority.is_empty())
         };
         let kept = current.0.iter().filter(|(scope, _)| found.contains_key(*scope) || !is_replaced(scope));
         let mut lists: BTreeMap<_, _> = kept
-            .map(|(scope, held)| {
+            .map(|(scope, entry)| {
                 let is_in_files = found.contains_key(scope);
-                (scope.clone(), Held { is_in_files, ..held.clone() })
+                (scope.clone(), ScopeLists { is_in_files, ..entry.clone() })
             })
             .collect();
         for (scope, found) in found {
-            let held = match current.0.get(&scope) {
-                Some(used) => used.take(found, &mut findings.faults),
-                None => Held::new(found),
+            let entry = match current.0.get(&scope) {
+                Some(used) => used.merge(found, &mut findings.faults),
+                None => ScopeLists::new(found),
             };
-            lists.insert(scope, held);
+            lists.insert(scope, entry);
         }
         (Self(lists), findings)
     }
 
-    /// Those of which there is a list in the files: what a restart would begin with.
+    /// The lists whose scope is still in the files, which are those that a restart would load.
     pub(super) fn in_files(&self) -> Self {
-        let held = self.0.iter().filter(|(_, held)| held.is_in_files);
-        Self(held.map(|(scope, held)| (scope.clone(), held.clone())).collect())
+        let entry = self.0.iter().filter(|(_, entry)| entry.is_in_files);
+        Self(entry.map(|(scope, entry)| (scope.clone(), entry.clone())).collect())
     }
 
-    /// All lists for the verification of a chain, of which each certificate is looked up in the first list in its issuer's name. An issuer
-    /// that was given a new key has one for each: that of the key which signed this chain stands first. Where the order is wrong, the
-    /// signature of a list is, and the chain is refused.
+    /// Orders the lists for verifying a chain. Each certificate is checked against the first list with its
+    /// issuer's name. An issuer that changed its key has a list for each key, so the one for the key that
+    /// signed this chain comes first. In the wrong order, the list's signature would not verify and the chain
+    /// would be refused.
     pub(super) fn lists_for(&self, chain: &[CertificateDer<'_>]) -> Vec<&CertRevocationList<'static>> {
         let chain: Vec<_> =
             chain.iter().filter_map(|der| Some(parse_x509_certificate(der).ok()?.1)).collect();
         let issuers = chain.iter().filter_map(|certificate| issuer_key(certificate.extensions()));
-        // Some certificates don't name their issuer's key. Then the issuer's own certificate does.
+        // Some certificates do not name their issuer's key, so also take it from the issuer's own
+        // certificate.
         let own = chain.iter().filter_map(|certificate| own_key(certificate.extensions()));
         let keys: Vec<_> = issuers.chain(own).collect();
-        let place = |held: &Held| keys.iter().position(|key| held.list.key.as_ref() == Some(key));
+        let rank = |entry: &ScopeLists| keys.iter().position(|key| entry.list.key.as_ref() == Some(key));
         let mut lists: Vec<_> = self.0.values().collect();
-        lists.sort_by_key(|held| (place(held).unwrap_or(usize::MAX), !held.is_in_files));
-        lists.into_iter().map(|held| &held.list.list).collect()
+        lists.sort_by_key(|entry| (rank(entry).unwrap_or(usize::MAX), !entry.is_in_files));
+        lists.into_iter().map(|entry| &entry.list.list).collect()
     }
 
-    /// Whether a certificate is revoked by a list that is not the one by which its chain was judged. Issuer as DER, serial number as its bytes.
+    /// Whether a list other than the primary one revokes a certificate. `issuer` is DER, and `serial` is the
+    /// raw serial number.
     pub(super) fn has_revoked(&self, issuer: &[u8], serial: &[u8]) -> bool {
-        let of_issuer = self.0.iter().filter(|((name, _), _)| name == issuer).map(|(_, held)| held);
-        let mut others = of_issuer.flat_map(|held| &held.others);
+        let of_issuer = self.0.iter().filter(|((name, _), _)| name == issuer).map(|(_, entry)| entry);
+        let mut others = of_issuer.flat_map(|entry| &entry.others);
         others.any(|other| matches!(other.list.find_serial(serial), Ok(Some(_))))
     }
 
-    /// The terms of all lists in the files that have an end.
-    pub(super) fn terms(&self) -> impl Iterator<Item = ListTerm> {
-        let lists = self.0.values().filter(|held| held.is_in_files).map(|held| &held.list);
-        lists.filter_map(|list| Some(ListTerm { end: list.end?, issued: list.age.0 }))
+    /// The validity periods of all lists in the files that have an expiry time.
+    pub(super) fn validities(&self) -> impl Iterator<Item = ListValidity> {
+        let lists = self.0.values().filter(|entry| entry.is_in_files).map(|entry| &entry.list);
+        lists.filter_map(|list| Some(ListValidity { end: list.end?, issued: list.age.0 }))
     }
 }
 
@@ -222,12 +229,12 @@ fn find(files: &[PathBuf], signers: &Signers<'_>) -> (BTreeMap<Scope, Vec<Revoca
         let (lists, damaged) = read(file).unwrap_or_else(|reason| (Vec::new(), vec![reason]));
         for der in &lists {
             match add(&mut found, der, file, signers) {
-                Ok(Signer::Namesake) => {
+                Ok(Signer::SameName) => {
                     findings.remarks.push(about(format!(
                         "a list has the name {subject}, but the bureau's CA did not sign it; it is ignored \
                          until a new CA that did is invited"
                     )));
-                    seen.push(Signer::Namesake);
+                    seen.push(Signer::SameName);
                 }
                 Ok(signer) => seen.push(signer),
                 Err(reason) => findings.faults.push(about(reason)),
@@ -246,7 +253,7 @@ fn find(files: &[PathBuf], signers: &Signers<'_>) -> (BTreeMap<Scope, Vec<Revoca
             [Signer::Other(code), rest @ ..] if rest.iter().all(|it| matches!(it, Signer::Other(_))) => {
                 findings.faults.push(about(&format!("; this is the file of bureau {code}")));
             }
-            _ if seen.iter().any(|it| matches!(it, Signer::Namesake)) => {
+            _ if seen.iter().any(|it| matches!(it, Signer::SameName)) => {
                 let cause = format!(" (one has its name, but the bureau's CA did not sign it), {refused}");
                 findings.gaps.push(about(&cause));
             }
@@ -259,8 +266,8 @@ fn find(files: &[PathBuf], signers: &Signers<'_>) -> (BTreeMap<Scope, Vec<Revoca
     (found, findings)
 }
 
-/// Checks a file for a bureau that the roster does not have. Returns the code of one of `known` if their CAs signed
-/// all of its lists.
+/// Checks a file for a bureau that the roster does not have. Returns the code of one of `known` if their CAs
+/// signed all of its lists.
 ///
 /// # Errors
 /// Why no bureau could use the file.
@@ -308,13 +315,13 @@ fn add<'a>(
             if key.is_some() && key == own_key(ca.extensions()) {
                 return Err("it names the CA's key, but the bureau's CA did not sign it".to_owned());
             }
-            return usable(der, &list, file).map(|_| Signer::Namesake);
+            return usable(der, &list, file).map(|_| Signer::SameName);
         }
-        insist_on_issuer(&list, issuers)?;
+        check_issuer_signature(&list, issuers)?;
     }
     let (scope, found) = usable(der, &list, file)?;
     let others = lists.entry(scope).or_default();
-    // The CA has one key. An intermediate CA may have several, and a list for each.
+    // The bureau's CA has one key. An intermediate CA may have several, with a list for each.
     if others.iter().any(|other| other.age != found.age && found.key.is_none() && !is_of_ca) {
         return Err(format!(
             "two lists of issuer {} do not identify their signing key, so one may be from an older key; have \
@@ -334,7 +341,7 @@ fn usable(
     file: &Path,
 ) -> Result<(Scope, RevocationList), String> {
     if list.version().is_none() {
-        // OpenSSL's default, which names no number and no authority.
+        // This is OpenSSL's default. It has no list number and no authority key identifier.
         let how = "issue a version 2 list (in OpenSSL's configuration: `crlnumber` and `crl_extensions`)";
         return Err(format!("it is a version 1 list; {how}"));
     }
@@ -363,19 +370,19 @@ fn usable(
     Ok((scope, found))
 }
 
-impl Held {
-    /// Of several lists, at least one, the newest counts first.
+impl ScopeLists {
+    /// Makes the newest of `found` the primary list. `found` must not be empty.
     fn new(found: Vec<RevocationList>) -> Self {
         let mut lists: Vec<_> = found.into_iter().map(Arc::new).collect();
         let newest = (1..lists.len())
             .fold(0, |newest, at| if lists[newest].is_newer_than(&lists[at]) { newest } else { at });
-        Self { list: lists.swap_remove(newest), others: Vec::new(), is_in_files: true }.beside(lists)
+        Self { list: lists.swap_remove(newest), others: Vec::new(), is_in_files: true }.with_others(lists)
     }
 
-    /// Adds lists that are not clearly older than the one that counts first.
-    fn beside(mut self, others: impl IntoIterator<Item = Arc<RevocationList>>) -> Self {
+    /// Adds the lists that are not clearly older than the primary one.
+    fn with_others(mut self, others: impl IntoIterator<Item = Arc<RevocationList>>) -> Self {
         for other in others {
-            // Files are read again and again.
+            // The same lists are read at every reload.
             let is_known = |known: &Arc<RevocationList>| known.signature == other.signature;
             if !is_known(&self.list) && !self.others.iter().any(is_known) {
                 self.others.push(other);
@@ -385,46 +392,50 @@ impl Held {
         self
     }
 
-    /// What counts when these lists were read. No list takes the place of a newer one, or of one that holds if it has ended.
-    fn take(&self, found: Vec<RevocationList>, faults: &mut Vec<RevocationError>) -> Self {
+    /// Merges newly read lists with the current ones. No list replaces a newer one, and no expired list
+    /// replaces a valid one.
+    fn merge(&self, found: Vec<RevocationList>, faults: &mut Vec<RevocationError>) -> Self {
         let found = Self::new(found);
         let (new, used) = (&found.list, &self.list);
-        let has_ended = |list: &RevocationList| list.end.is_some_and(|end| end < ASN1Time::now().timestamp());
+        let has_expired =
+            |list: &RevocationList| list.end.is_some_and(|end| end < ASN1Time::now().timestamp());
         let both = "certificates revoked by either are refused";
         let reason = if used.is_newer_than(new) && used.is_clearly_newer_than(new) {
             format!("is older than list {}, which stays in use", used.age.1)
         } else if used.is_newer_than(new) {
             format!("is dated before list {}, which stays in use: {both}", used.age.1)
-        } else if has_ended(new) && !has_ended(used) {
+        } else if has_expired(new) && !has_expired(used) {
             format!("has expired, so the current list stays in use: {both}")
         } else {
             let Self { list, others, .. } = self.clone();
-            return found.beside(others.into_iter().chain([list]));
+            return found.with_others(others.into_iter().chain([list]));
         };
         let reason = format!("list {} of {} {reason}", new.age.1, new.issuer);
         faults.push(RevocationError { file: new.file.clone(), reason });
         let Self { list, others, .. } = found;
-        Self { is_in_files: true, ..self.clone() }.beside(others.into_iter().chain([list]))
+        Self { is_in_files: true, ..self.clone() }.with_others(others.into_iter().chain([list]))
     }
 }
 
 impl RevocationList {
-    /// Whether it was issued after another one: an older list would give revoked certificates back their power. A CA that lost its database
-    /// counts anew, so the time decides; where a clock ahead told that, the number does, too.
+    /// Whether it was issued after `other`. Using an older list would make revoked certificates valid again.
+    /// A CA that lost its database restarts its numbers, so the date decides. If a date was in the future,
+    /// the number counts too.
     fn is_newer_than(&self, other: &Self) -> bool {
         let is_higher = other.was_ahead && self.age.1 > other.age.1;
         let is_lower = self.was_ahead && self.age.1 < other.age.1;
         is_higher || !is_lower && self.age > other.age
     }
 
-    /// Whether nothing speaks for the other one: neither date nor number.
+    /// Whether it is newer by date or number, and older by neither.
     fn is_clearly_newer_than(&self, other: &Self) -> bool {
         self.age != other.age && self.age.0 >= other.age.0 && self.age.1 >= other.age.1
     }
 }
 
-/// Insists that a known authority signed a list in its name: else all certificates that it issued would be refused.
-fn insist_on_issuer(
+/// Checks that a list in the name of a known intermediate CA is signed by it. Otherwise all certificates of
+/// that CA would be refused.
+fn check_issuer_signature(
     list: &CertificateRevocationList<'_>,
     issuers: &[X509Certificate<'_>],
 ) -> Result<(), String> {
@@ -440,7 +451,7 @@ fn insist_on_issuer(
     Err(format!("{}, whose certificates are in use, did not sign the list issued in its name", list.issuer()))
 }
 
-/// The id of the key that signed a certificate or a list, as its extensions name it.
+/// The ID of the key that signed a certificate or a list, from its extensions.
 pub(super) fn issuer_key(extensions: &[X509Extension<'_>]) -> Option<Vec<u8>> {
     extensions.iter().find_map(|extension| match extension.parsed_extension() {
         ParsedExtension::AuthorityKeyIdentifier(authority) => {
@@ -450,7 +461,7 @@ pub(super) fn issuer_key(extensions: &[X509Extension<'_>]) -> Option<Vec<u8>> {
     })
 }
 
-/// The id of a certificate's own key, as its extensions name it.
+/// The ID of a certificate's own key, from its extensions.
 fn own_key(extensions: &[X509Extension<'_>]) -> Option<Vec<u8>> {
     extensions.iter().find_map(|extension| match extension.parsed_extension() {
         ParsedExtension::SubjectKeyIdentifier(key) => Some(key.0.to_vec()),
@@ -458,7 +469,7 @@ fn own_key(extensions: &[X509Extension<'_>]) -> Option<Vec<u8>> {
     })
 }
 
-/// The lists of a file, and what is wrong with others in it.
+/// Returns the lists in a file, and the errors of any damaged ones.
 fn read(file: &Path) -> Result<(Vec<CertificateRevocationListDer<'static>>, Vec<String>), String> {
     let bytes = muniment_io::read_small(file, FILE_BYTES_MAX).map_err(|error| format!("read: {error}"))?;
     // DER begins with a SEQUENCE's tag, which no PEM text does.
@@ -469,7 +480,7 @@ fn read(file: &Path) -> Result<(Vec<CertificateRevocationListDer<'static>>, Vec<
     let begins: Vec<usize> = (0..bytes.len()).filter(begins).collect();
     let ends = begins.iter().skip(1).copied().chain([bytes.len()]);
     let (mut lists, mut damaged) = (Vec::new(), Vec::new());
-    // One by one: behind a damaged one there may be others.
+    // Parse each section separately, because valid lists may follow a damaged one.
     for section in begins.iter().zip(ends).map(|(begin, end)| &bytes[*begin..end]) {
         match CertificateRevocationListDer::from_pem_slice(section) {
             Ok(list) => lists.push(list),
@@ -483,5 +494,5 @@ fn read(file: &Path) -> Result<(Vec<CertificateRevocationListDer<'static>>, Vec<
     }
 }
 
-/// How a revocation list begins in PEM.
+/// The first line of a revocation list in PEM.
 const BEGIN: &[u8] = b"-----BEGIN X509 CRL-----";

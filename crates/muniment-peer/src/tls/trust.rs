@@ -1,4 +1,4 @@
-//! Which CA speaks for which bureau, and whether a chain holds.
+//! Maps each bureau to its CA, and verifies certificate chains.
 
 mod lists;
 
@@ -33,9 +33,10 @@ use super::revocation::{RevocationError, RevocationLists, issuer_key};
 use super::undecided::Undecided;
 use lists::ListState;
 
-/// Issuers of a bureau's leaves of which a chain is remembered: a CA has few.
+/// The most issuers remembered for one bureau. A CA has few.
 const ISSUERS_MAX: usize = 64;
-/// Bearers of a bureau whose last certificate is remembered: nodes, services and administrators.
+/// The most bearers (nodes, services and administrators) of one bureau whose latest certificate is
+/// remembered.
 const BEARERS_MAX: usize = 1_024;
 
 /// One CA's part of a [`Trust`].
@@ -53,7 +54,8 @@ struct BureauTrust {
     is_former: bool,
 }
 
-/// What a certificate is used for: the extended key usage that it must allow, if it limits any (RFC 5280 4.2.1.12).
+/// What a certificate is used for: the extended key usage that it must allow, if it limits any (RFC 5280
+/// 4.2.1.12).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
     /// Its bearer accepted the connection.
@@ -63,7 +65,7 @@ pub enum Purpose {
 }
 
 impl Purpose {
-    /// The usage as OpenSSL's and cert-manager's settings call it.
+    /// The usage's name in the settings of OpenSSL and cert-manager.
     pub(super) const fn extended_key_usage(self) -> &'static str {
         match self {
             Self::Server => "serverAuth",
@@ -72,15 +74,17 @@ impl Purpose {
     }
 }
 
-/// Whom this process believes: trust domain to CA, revocation lists, and the connections that stand on them.
+/// This process's trust store: the CA of each trust domain, the revocation lists, and the connections that
+/// depend on them.
 pub struct Trust {
-    /// One for each CA, those in use first. A bureau has two in use while its member is replaced with a new CA.
+    /// One for each CA, those in use first. A bureau has two in use while its member is replaced with a new
+    /// CA.
     bureaus: ArcSwap<Vec<Arc<Bureau>>>,
     lists: ListState,
     pub(super) hints: Hints,
     provider: Arc<CryptoProvider>,
     open: OpenConnections,
-    /// Held while lists are read and put in place, so that an older reload can't overtake a newer one.
+    /// Held while lists are read and installed, so that an older reload cannot overtake a newer one.
     reloading: Mutex<()>,
     pub(super) undecided: Undecided,
 }
@@ -89,40 +93,41 @@ struct Bureau {
     about: BureauTrust,
     roots: RootCertStore,
     revocations: ArcSwap<RevocationLists>,
-    /// The first of its files of lists. Once there is one, it stays set, and certificates need a list.
+    /// The bureau's first file of revocation lists. Once set, it stays set, and certificates must be covered
+    /// by a list.
     list_file: ArcSwapOption<PathBuf>,
-    /// Of each issuer of leaves the last chain that held, whose bearer may be gone.
-    last: Mutex<BTreeMap<IssuerKey, Arc<Shown>>>,
-    /// Which certificate each bearer showed last: what it had before matters to nobody once it has another one.
+    /// The last valid chain from each issuer of leaves. Its bearer may have disconnected.
+    last: Mutex<BTreeMap<IssuerKey, Arc<PresentedChain>>>,
+    /// The latest certificate of each bearer. Its earlier ones no longer matter.
     newest: Mutex<BTreeMap<String, Vec<u8>>>,
-    /// The authorities below the CA through which chains held, by their certificates.
+    /// The certificates of the intermediate CAs in chains that were verified.
     issuers: Mutex<BTreeSet<Vec<u8>>>,
 }
 
-/// An issuer's name and the id of one of its keys.
+/// An issuer's name and the ID of one of its keys.
 type IssuerKey = (Vec<u8>, Option<Vec<u8>>);
 
-/// A chain, leaf first, and what it was shown for.
-struct Shown {
+/// A chain, leaf first, and the purpose that it was presented for.
+struct PresentedChain {
     chain: Vec<CertificateDer<'static>>,
     purpose: Purpose,
 }
 
-/// Why no [`Trust`] can be made.
+/// Why a [`Trust`] cannot be created.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum TrustError {
-    /// A CA certificate can't be one.
+    /// A CA certificate is not usable as one.
     #[error("CA certificate of trust domain {trust_domain}: {reason}")]
     CaCertificate {
-        /// Whose.
+        /// The CA's trust domain.
         trust_domain: String,
         /// What is wrong.
         reason: String,
     },
-    /// Two bureaus share a trust domain or a CA's key, so that one could speak for the other.
+    /// Two bureaus share a trust domain or a CA's key, so that one could impersonate the other.
     #[error("trust domains {0} and {1} are not distinct: they share a name or a CA key")]
     Shared(String, String),
-    /// A file of revocation lists.
+    /// A file of revocation lists is invalid.
     #[error(transparent)]
     Revocation(#[from] RevocationError),
 }
@@ -133,41 +138,41 @@ pub enum Refusal {
     /// None was presented.
     #[error("no certificate was presented")]
     NoCertificate,
-    /// It names nobody of this ledger.
+    /// It has no valid identity in this ledger.
     #[error(transparent)]
     Identity(#[from] IdentityError),
-    /// Its chain does not hold under its own bureau's CA, or no list says whether it is revoked.
-    #[error("the certificate of {id} {}", why(error))]
+    /// Its chain is not valid under its own bureau's CA, or its revocation status is unknown.
+    #[error("the certificate of {id} {}", describe(error))]
     Chain {
-        /// Whom it names.
+        /// The name in the certificate.
         id: SpiffeId,
-        /// webpki's word for it.
+        /// webpki's error.
         error: webpki::Error,
     },
-    /// A bearer of this role has no business on this port.
+    /// The port does not admit this role.
     #[error("{id} is refused on this port, because it is a {}", .id.role)]
     Role {
-        /// Whom it names.
+        /// The name in the certificate.
         id: SpiffeId,
     },
     /// Its CA is that of a member which has left or was replaced.
     #[error("the certificate of {id} is issued under a CA that has left the ledger")]
     Former {
-        /// Whom it names.
+        /// The name in the certificate.
         id: SpiffeId,
     },
-    /// Another node answered than the one that was called.
+    /// The server is not the node that was called.
     #[error("{found} responded instead of {expected}")]
     OtherNode {
-        /// Who was called.
+        /// The node that was called.
         expected: SpiffeId,
-        /// Who answered.
+        /// The node that responded.
         found: SpiffeId,
     },
 }
 
-/// That a CA's certificate is out of date, with both times, if it is so. No member looks at that time when it verifies what is
-/// issued under it, so members go on; clients of other makers may not.
+/// Describes a CA certificate that is expired or not yet valid, with both times. Members ignore a CA's
+/// validity period when they verify its certificates, but third-party clients may not.
 #[must_use]
 pub fn out_of_date(ca_certificate: &[u8]) -> Option<String> {
     let (_, certificate) = parse_x509_certificate(ca_certificate).ok()?;
@@ -181,10 +186,10 @@ pub fn out_of_date(ca_certificate: &[u8]) -> Option<String> {
     }
 }
 
-/// Kinds of keys that certificates may have here, and their CAs.
+/// The supported key types of certificates and their CAs.
 pub const KINDS_OF_KEYS: &str = "ECDSA with P-256 or P-384, Ed25519, or RSA with 2048 bits or more";
 
-/// Whether a CA's key is of a kind by which certificates can be verified.
+/// Whether a CA's key is of a supported type.
 #[must_use]
 pub fn has_usable_key(ca_certificate: &[u8]) -> bool {
     let Ok((_, certificate)) = parse_x509_certificate(ca_certificate) else { return false };
@@ -211,8 +216,8 @@ impl Trust {
         Self::with_lists(roster, &ListFiles { by_bureau: revocation_files.clone(), ..ListFiles::default() })
     }
 
-    /// Reads the CA certificates of a roster, and their revocation lists. The roster may be out of date, so a list
-    /// whose CA it lacks is no error, nor is a CA without a list: see [`Trust::revocation_remarks`].
+    /// Reads the CA certificates of a roster, and their revocation lists. The roster may be out of date, so a
+    /// list whose CA it lacks is not an error, nor is a CA without a list: see [`Trust::revocation_remarks`].
     ///
     /// # Errors
     /// [`TrustError`] names the trust domain or the file.
@@ -239,14 +244,15 @@ impl Trust {
         Ok(Arc::new(trust))
     }
 
-    /// Trusts the CAs of a later roster, and cuts the connections that stood on one which has left.
+    /// Trusts the CAs of a later roster, and cuts the connections that depend on a CA that has left.
     pub fn set_roster(&self, roster: &Roster) {
         self.set_authorities(roster, |new, all| self.load_lists_of_new(new, all));
     }
 
-    /// `prepare` gets each CA that is new here, and all of them, before any certificate is verified under it.
+    /// `prepare` is called with each new CA and the full set, before any certificate is verified under the
+    /// new one.
     fn set_authorities(&self, roster: &Roster, prepare: impl Fn(&Bureau, &[Arc<Bureau>])) {
-        let _turn = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
         let is_removed = |node: &NodeEntry| roster.standing(node.node_id) == Some(Standing::Removed);
         let mut wanted: Vec<BureauTrust> =
             roster.nodes().map(|node| BureauTrust::of(node, is_removed(node))).collect();
@@ -274,24 +280,27 @@ impl Trust {
             self.hints.set(bureaus.iter().flat_map(|bureau| bureau.roots.subjects()).collect());
             self.bureaus.store(Arc::new(bureaus));
             self.cut_former();
-            self.lists.note_other_authorities();
+            self.lists.mark_stale();
         }
     }
 
-    /// A connection keeps the identity of its handshake, so a removed node must connect again too.
+    /// Cuts the connections whose CA has left. A connection keeps the identity of its handshake, so a removed
+    /// node must reconnect too.
     fn cut_former(&self) {
         for bearer in self.open.bearers().into_iter().filter(|bearer| !bearer.chain.is_empty()) {
-            let identity = self.verify_by_any_list(&bearer.chain, bearer.purpose, UnixTime::now());
+            let identity = self.verify_ignoring_list_expiry(&bearer.chain, bearer.purpose, UnixTime::now());
             if !identity.is_ok_and(|identity| !identity.is_former) {
                 bearer.cut();
             }
         }
     }
 
-    /// Verifies a chain, leaf first, at time `now`: its one URI names a bearer in a known trust domain, and it holds
-    /// under that domain's CA alone, unexpired, fit for `purpose`, not revoked (RFC 5280 6).
+    /// Verifies a chain, leaf first, at time `now`. Its one URI must name a bearer in a known trust domain,
+    /// and it must be valid under that domain's CA alone: unexpired, fit for `purpose` and not revoked (RFC
+    /// 5280 6).
     ///
-    /// Where a bureau has revocation lists, they must cover each certificate of the chain and be in date themselves.
+    /// If a bureau has revocation lists, they must cover each certificate of the chain and be unexpired
+    /// themselves.
     ///
     /// # Errors
     /// [`Refusal`].
@@ -304,8 +313,8 @@ impl Trust {
         self.verify_by(ExpirationPolicy::Enforce, chain, purpose, now)
     }
 
-    /// As [`Trust::verify`], by revocation lists that may have ended: such a list still says who was revoked.
-    pub(super) fn verify_by_any_list(
+    /// Like [`Trust::verify`], but accepts expired revocation lists. Certificates in them are still revoked.
+    pub(super) fn verify_ignoring_list_expiry(
         &self,
         chain: &[CertificateDer<'_>],
         purpose: Purpose,
@@ -328,7 +337,8 @@ impl Trust {
         {
             let BureauTrust { bureau: number, is_former, .. } = bureau.about;
             match self.verify_under(bureau, (&**bureau.revocations.load(), lists), chain, purpose, now) {
-                // Not if the CA in use refuses it for a reason of its own: both may have one key.
+                // A former CA must not override a revocation error under the current one, because both may
+                // have the same key.
                 Ok(()) if is_former && refusal.as_ref().is_some_and(is_about_revocation) => {}
                 Ok(()) if is_former && (id.role, purpose) != (Role::Node, Purpose::Client) => {
                     return Err(Refusal::Former { id });
@@ -365,8 +375,8 @@ impl Trust {
             Purpose::Server => KeyUsage::server_auth(),
             Purpose::Client => KeyUsage::client_auth(),
         };
-        // Not rustls' own verifiers: the server's wants a host name in the certificate, and both hide the lists that a
-        // reload must check again.
+        // rustls' own verifiers do not fit: the one for servers requires a host name in the certificate, and
+        // both hide the lists that a reload must check again.
         let leaf = EndEntityCert::try_from(leaf)?;
         let algorithms = self.provider.signature_verification_algorithms.all;
         let roots = &bureau.roots.roots;
@@ -382,7 +392,7 @@ impl Trust {
                 return Err(webpki::Error::CertRevoked);
             }
         }
-        // What else stands in the chain proves nothing.
+        // Remember only the verified path, because other certificates in the chain prove nothing.
         let mut issuers = bureau.issuers.lock().unwrap_or_else(PoisonError::into_inner);
         for issuer in path.intermediate_certificates() {
             if issuers.len() < ISSUERS_MAX && !issuers.contains(&*issuer.der()) {
@@ -392,7 +402,7 @@ impl Trust {
         Ok(())
     }
 
-    /// Ties a connection that was just opened to its certificates, and says who is at the other end.
+    /// Ties a new connection to its certificates, and returns the identity of the other end.
     ///
     /// # Errors
     /// [`Refusal`]: the lists changed since the handshake.
@@ -401,7 +411,8 @@ impl Trust {
         chain: &[CertificateDer<'_>],
         purpose: Purpose,
     ) -> Result<(Identity, Guard), Refusal> {
-        // Entered before it is verified: a reload in between either is seen here, or sees the guard.
+        // Register before verifying, so that a concurrent reload either applies to this check or sees the
+        // guard.
         let chain: Vec<_> = chain.iter().map(|certificate| certificate.clone().into_owned()).collect();
         let guard = self.open.enter(chain.clone(), purpose);
         let identity = self.verify(&chain, purpose, UnixTime::now())?;
@@ -409,7 +420,7 @@ impl Trust {
         Ok((identity, guard))
     }
 
-    /// Remembers a chain that holds: new lists must say of it whether it is revoked.
+    /// Remembers a valid chain, so that new lists can be checked to cover it.
     pub(super) fn remember(&self, id: &SpiffeId, chain: &[CertificateDer<'_>], purpose: Purpose) {
         if let Some(bureau) = self.bureaus.load().iter().find(|it| it.about.trust_domain == id.trust_domain)
             && let Some(Ok((_, leaf))) = chain.first().map(|leaf| parse_x509_certificate(leaf))
@@ -423,25 +434,27 @@ impl Trust {
             let chain = chain.iter().map(|certificate| certificate.clone().into_owned()).collect();
             let mut last = bureau.last.lock().unwrap_or_else(PoisonError::into_inner);
             if last.len() < ISSUERS_MAX || last.contains_key(&issuer) {
-                last.insert(issuer, Arc::new(Shown { chain, purpose }));
+                last.insert(issuer, Arc::new(PresentedChain { chain, purpose }));
             }
         }
     }
 
-    /// Ties a connection without a certificate, so that it can be cut.
+    /// Registers a connection without a certificate, so that it can be cut.
     pub(super) fn enter_anonymous(&self) -> Guard {
         self.open.enter(Vec::new(), Purpose::Client)
     }
 
-    /// Cuts every open connection, accepted or dialled, whose certificate has expired by `now`; answers how many. Costs a
-    /// comparison a connection; accept loops call it once a second.
+    /// Cuts every open connection, accepted or dialled, whose certificate has expired by `now`, and returns
+    /// how many. It costs one comparison per connection, and accept loops call it once a second.
     pub fn cut_expired(&self, now: UnixTime) -> usize {
-        let due = self.open.bearers().into_iter().filter(|bearer| bearer.has_news(now));
+        let due = self.open.bearers().into_iter().filter(|bearer| bearer.take_expired(now));
         due.filter(|bearer| self.cut_unless_valid(bearer, now)).count()
     }
 
     fn cut_unless_valid(&self, bearer: &Bearer, now: UnixTime) -> bool {
-        let Err(refusal) = self.verify_by_any_list(&bearer.chain, bearer.purpose, now) else { return false };
+        let Err(refusal) = self.verify_ignoring_list_expiry(&bearer.chain, bearer.purpose, now) else {
+            return false;
+        };
         tracing::warn!(%refusal, "closed an open connection");
         bearer.cut()
     }
@@ -468,7 +481,7 @@ impl BureauTrust {
 }
 
 impl Bureau {
-    /// Answers its CA's public key too.
+    /// Also returns the CA's public key.
     fn open(about: BureauTrust) -> Result<(Self, Vec<u8>), TrustError> {
         let BureauTrust { trust_domain, ca_certificate, .. } = &about;
         let fault = |reason| TrustError::CaCertificate { trust_domain: trust_domain.clone(), reason };
@@ -487,8 +500,9 @@ impl Bureau {
     }
 }
 
-/// Why a chain does not hold, behind whose it is. What is wrong with lists is no fault of the certificate.
-fn why(error: &webpki::Error) -> String {
+/// Describes why a chain is invalid, continuing "the certificate of ID". Problems with lists are not blamed
+/// on the certificate.
+fn describe(error: &webpki::Error) -> String {
     let at = |time: &UnixTime| {
         let seconds = i64::try_from(time.as_secs()).ok();
         let time = seconds.and_then(|seconds| ASN1Time::from_timestamp(seconds).ok());
@@ -532,7 +546,7 @@ fn is_about_revocation(error: &webpki::Error) -> bool {
     *error == webpki::Error::CertRevoked || missing_list(error).is_some()
 }
 
-/// What is wrong with lists, if that is why a chain does not hold.
+/// Describes the problem with revocation lists, if that is why a chain is refused.
 const fn missing_list(error: &webpki::Error) -> Option<&'static str> {
     match error {
         webpki::Error::UnknownRevocationStatus => {
@@ -547,7 +561,8 @@ const fn missing_list(error: &webpki::Error) -> Option<&'static str> {
 }
 
 impl Refusal {
-    /// The trust domain of whom the certificate names, if no revocation list says whether it is revoked. It is one of the ledger's.
+    /// The certificate's trust domain, if it was refused because its revocation status is unknown. That is
+    /// always one of the ledger's domains.
     pub(super) fn undecided_domain(&self) -> Option<&str> {
         match self {
             Self::Chain { id, error } if missing_list(error).is_some() => Some(&id.trust_domain),

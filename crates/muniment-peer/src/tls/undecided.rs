@@ -1,4 +1,5 @@
-//! Callers that are refused though their certificates may be sound, because no revocation list says so.
+//! Records callers that are refused because their revocation status is unknown, though their certificates may
+//! be valid.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -6,26 +7,26 @@ use std::time::{Duration, Instant};
 
 use super::trust::Refusal;
 
-/// How long such a refusal is told: callers try again much sooner.
-const TOLD: Duration = Duration::from_mins(5);
+/// How long such a refusal is reported. Callers retry much sooner.
+const REPORT_PERIOD: Duration = Duration::from_mins(5);
 
-/// The last one of each bureau, by its trust domain.
+/// The last such refusal for each trust domain.
 #[derive(Debug, Default)]
 pub(super) struct Undecided(Mutex<BTreeMap<String, (Refusal, Instant)>>);
 
 impl Undecided {
-    /// Notes a refusal if it is one of these.
-    pub(super) fn note(&self, refusal: &Refusal) {
+    /// Records a refusal if its cause is an unknown revocation status.
+    pub(super) fn record(&self, refusal: &Refusal) {
         if let Some(trust_domain) = refusal.undecided_domain() {
             let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
             last.insert(trust_domain.to_owned(), (refusal.clone(), Instant::now()));
         }
     }
 
-    /// The last one of a bureau's own callers, in words.
+    /// Describes the last such refusal in a trust domain, if it is recent.
     pub(super) fn of(&self, trust_domain: &str) -> Option<String> {
         let last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (refusal, since) = last.get(trust_domain)?;
-        (since.elapsed() < TOLD).then(|| refusal.to_string())
+        (since.elapsed() < REPORT_PERIOD).then(|| refusal.to_string())
     }
 }

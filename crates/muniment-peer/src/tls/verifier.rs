@@ -1,4 +1,4 @@
-//! rustls' questions, answered by [`Trust`].
+//! The certificate verifiers for rustls, implemented with [`Trust`].
 
 use std::io;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use super::config::{ServerPolicy, provider};
 use super::identity::SpiffeId;
 use super::trust::{Purpose, Refusal, Trust};
 
-/// Verifies who opened a connection.
+/// Verifies the client of a connection.
 #[derive(Debug)]
 pub(super) struct ClientVerifier {
     trust: Arc<Trust>,
@@ -24,7 +24,7 @@ pub(super) struct ClientVerifier {
     algorithms: WebPkiSupportedAlgorithms,
 }
 
-/// Verifies that the node that was called has answered.
+/// Verifies that the server is the node that was called.
 #[derive(Debug)]
 pub(super) struct NodeVerifier {
     trust: Arc<Trust>,
@@ -61,7 +61,7 @@ impl ClientCertVerifier for ClientVerifier {
     ) -> Result<ClientCertVerified, Error> {
         let chain = chain(end_entity, intermediates);
         let verified = self.trust.verify(&chain, Purpose::Client, now);
-        verified.as_ref().err().into_iter().for_each(|refusal| self.trust.undecided.note(refusal));
+        verified.as_ref().err().into_iter().for_each(|refusal| self.trust.undecided.record(refusal));
         let identity = verified.map_err(alert)?;
         if identity.is_former || !self.policy.names.contains(&identity.spiffe_id()) {
             Refusal::unless_role(&identity, &self.policy.roles).map_err(alert)?;
@@ -139,8 +139,8 @@ fn chain<'a>(
     std::iter::once(end_entity).chain(intermediates).cloned().collect()
 }
 
-/// The alert that the other side sees. It tells that side what it can know anyway, its own certificate's dates and
-/// issuer; the whole refusal stands in this side's log.
+/// Chooses the alert that the other side sees. It reveals only what that side knows anyway: its own
+/// certificate's dates and issuer. The full refusal is in this side's log.
 fn alert(refusal: Refusal) -> Error {
     let Refusal::Chain { error, .. } = &refusal else {
         return CertificateError::Other(OtherError(Arc::new(refusal))).into();
@@ -158,11 +158,11 @@ fn alert(refusal: Refusal) -> Error {
     }
 }
 
-/// Why a handshake failed, in this side's words where it was this side that refused.
+/// Describes why a handshake failed, using the `Refusal` if this side refused.
 pub(crate) fn handshake_fault(error: &io::Error) -> String {
     let under = error.get_ref().and_then(|error| error.downcast_ref::<Error>());
     match under {
-        // rustls shows what is inside in its debug form.
+        // rustls would print the inner error in its debug form.
         Some(Error::InvalidCertificate(CertificateError::Other(OtherError(refusal)))) => refusal.to_string(),
         _ => error.to_string(),
     }

@@ -1,4 +1,4 @@
-//! The accept loop by itself: its time-out and its caps.
+//! The accept loop: its timeout and its caps.
 
 use std::time::{Duration, Instant};
 
@@ -11,19 +11,19 @@ use tokio::io::AsyncReadExt as _;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use crate::authority::Wanted;
-use crate::bench::{Bench, PATIENCE, Started, eventually};
+use crate::bench::{Bench, Started, TIMEOUT, eventually};
 
 const ONE: NodeId = NodeId(1);
 
-/// Ends when the server has closed the connection.
+/// Waits until the server has closed the connection.
 async fn closed(stream: &mut TcpStream) {
     let mut bytes = [0; 64];
     let read = async { while stream.read(&mut bytes).await.is_ok_and(|read| read > 0) {} };
-    tokio::time::timeout(PATIENCE, read).await.expect("the server closes it");
+    tokio::time::timeout(TIMEOUT, read).await.expect("the server closes it");
 }
 
 #[tokio::test]
-async fn who_says_nothing_is_let_go() {
+async fn a_silent_client_is_disconnected() {
     let bench = Bench::new();
     let served = bench
         .serve_with(1, bench.trust(), |options| options.accept.handshake_timeout = Duration::from_millis(400))
@@ -34,7 +34,7 @@ async fn who_says_nothing_is_let_go() {
     assert!(since.elapsed() >= Duration::from_millis(400), "{:?}", since.elapsed());
     // The other end can see the close before the loop has counted it.
     eventually("it is counted", || served.server.closed().of(Closed::HandshakeTimeout) == 1).await;
-    // The handshake is done, and then there is not a byte of HTTP.
+    // This client completes the handshake and then sends no HTTP.
     let mut mute = bench.dial(&bench.node(2), served.server.address()).await;
     let mut bytes = [0; 64];
     let read = async { while mute.read(&mut bytes).await.is_ok_and(|read| read > 0) {} };
@@ -50,7 +50,7 @@ async fn who_says_nothing_is_let_go() {
 }
 
 #[tokio::test]
-async fn a_crowd_that_never_ends_its_handshakes_keeps_nobody_out() {
+async fn stalled_handshakes_do_not_block_other_clients() {
     let bench = Bench::new();
     let served = bench.serve_with(1, bench.trust(), |options| options.accept.handshakes_max = 2).await;
     let address = served.server.address();
@@ -59,7 +59,7 @@ async fn a_crowd_that_never_ends_its_handshakes_keeps_nobody_out() {
     for _ in 0..2 {
         crowd.push(TcpStream::connect(address).await.expect("the port is open"));
     }
-    // Young ones keep their places, and who comes is closed.
+    // Recent handshakes keep their slots, and a new connection is closed.
     let mut third = TcpStream::connect(address).await.expect("the port is open");
     closed(&mut third).await;
     assert!(since.elapsed() < Duration::from_secs(1), "closed at once, not after a time-out");
@@ -75,7 +75,7 @@ async fn a_crowd_that_never_ends_its_handshakes_keeps_nobody_out() {
 }
 
 #[tokio::test]
-async fn a_host_that_begins_handshakes_without_end_keeps_no_other_out() {
+async fn a_handshake_flood_from_one_host_does_not_block_others() {
     let bench = Bench::new();
     let served = bench.serve_with(1, bench.trust(), |options| options.accept.handshakes_max = 8).await;
     let address = served.server.address();
@@ -84,7 +84,7 @@ async fn a_host_that_begins_handshakes_without_end_keeps_no_other_out() {
         loop {
             let socket = TcpSocket::new_v4().expect("a socket");
             socket.bind("127.0.0.2:0".parse().expect("an address")).expect("another host's");
-            // One that is refused is one that was begun.
+            // Ignore errors, because a refused connection also adds to the flood.
             crowd.extend(socket.connect(address).await.ok());
             crowd.truncate(64);
             tokio::time::sleep(Duration::from_millis(1)).await;
@@ -101,7 +101,7 @@ async fn a_host_that_begins_handshakes_without_end_keeps_no_other_out() {
 }
 
 #[tokio::test]
-async fn a_bureau_and_a_crowd_without_certificates_have_caps_of_their_own() {
+async fn bureaus_and_anonymous_clients_have_their_own_caps() {
     let bench = Bench::new();
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = listener.local_addr().expect("it listens");
@@ -119,7 +119,7 @@ async fn a_bureau_and_a_crowd_without_certificates_have_caps_of_their_own() {
     let client =
         |number: usize| Some(bench.authority(number).issue(&Wanted::named(&bench.uri(number, "client"))));
     let mut open = Vec::new();
-    // Bureau, whether it gets in, and why not.
+    // Each row is a certificate, and the reason for refusing it, if any.
     let rows = [
         (client(2), None),
         (client(2), None),
@@ -134,35 +134,35 @@ async fn a_bureau_and_a_crowd_without_certificates_have_caps_of_their_own() {
         let before = refused.map_or(0, |reason| counts.of(reason));
         let mut stream = bench.dial_as(issued.as_ref(), address).await;
         if let Some(reason) = refused {
-            let read = tokio::time::timeout(PATIENCE, stream.read(&mut [0; 64])).await.expect("it is closed");
+            let read = tokio::time::timeout(TIMEOUT, stream.read(&mut [0; 64])).await.expect("it is closed");
             assert_eq!(read.expect("closed in order"), 0, "row {row}: nothing of HTTP is said");
             eventually("it is counted", || counts.of(reason) == before + 1).await;
         } else {
-            let taken = tokio::time::timeout(PATIENCE, incoming.next()).await.expect("it gets in");
+            let taken = tokio::time::timeout(TIMEOUT, incoming.next()).await.expect("it gets in");
             open.push((stream, taken.expect("it accepts").expect("a connection")));
         }
     }
-    // Who leaves makes room for its own.
+    // Closing a connection frees a slot for its bureau.
     open.remove(0);
     let stream = bench.dial_as(client(2).as_ref(), address).await;
-    let taken = tokio::time::timeout(PATIENCE, incoming.next()).await.expect("it gets in");
+    let taken = tokio::time::timeout(TIMEOUT, incoming.next()).await.expect("it gets in");
     drop((stream, taken));
 }
 
 #[tokio::test]
-async fn a_full_port_closes_who_comes_and_takes_the_next_when_one_leaves() {
+async fn a_full_port_closes_new_connections_until_a_slot_is_free() {
     let bench = Bench::new();
     let served = bench.serve_with(1, bench.trust(), |options| options.accept.connections_max = 1).await;
     let first = bench.dial(&bench.node(2), served.server.address()).await;
     let mut second = bench.dial(&bench.node(3), served.server.address()).await;
-    let read = tokio::time::timeout(PATIENCE, second.read(&mut [0; 64])).await.expect("it is closed");
+    let read = tokio::time::timeout(TIMEOUT, second.read(&mut [0; 64])).await.expect("it is closed");
     assert!(!matches!(read, Ok(1..)), "the second is served: {read:?}");
     eventually("it is counted", || served.server.closed().of(Closed::Connections) == 1).await;
     drop(first);
     let transport = bench.transport(3, &bench.node(3), served.server.address());
     let since = Instant::now();
     while transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.is_err() {
-        assert!(since.elapsed() < PATIENCE, "the place never comes free");
+        assert!(since.elapsed() < TIMEOUT, "the place never comes free");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }

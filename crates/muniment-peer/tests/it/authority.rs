@@ -1,4 +1,4 @@
-//! Certificate authorities that do whatever a test asks of them.
+//! Certificate authorities that issue whatever a test needs.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,10 +11,10 @@ use rcgen::{
     SerialNumber, date_time_ymd,
 };
 
-/// A serial number for each certificate, whoever issues it.
+/// The next serial number, shared by all CAs.
 static SERIAL: AtomicU64 = AtomicU64::new(1);
 
-/// The time in so many whole seconds from now, since 1970.
+/// The time this many whole seconds from now, as a duration since 1970.
 pub(crate) fn in_seconds(seconds: u64) -> Duration {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970");
     Duration::from_secs(now.as_secs() + seconds)
@@ -26,7 +26,7 @@ pub(crate) struct Authority {
     pub(crate) certificate: Vec<u8>,
 }
 
-/// A certificate as a test wants it; [`Wanted::named`] is a good one.
+/// The specification of a test certificate. [`Wanted::named`] gives a valid one.
 #[derive(Clone)]
 pub(crate) struct Wanted {
     pub(crate) uris: Vec<String>,
@@ -103,10 +103,10 @@ impl Authority {
         Issued { serial, chain: leaf.pem(), key: key.serialize_pem() }
     }
 
-    /// A certificate from an issuer that this CA certified, CA or not.
+    /// Issues a certificate through an intermediate issuer that this CA certifies, which need not be a CA.
     pub(crate) fn issue_through(&self, intermediate: &Wanted, wanted: &Wanted) -> Issued {
-        let (between, certificate) = self.certify(intermediate);
-        let mut issued = between.issue(wanted);
+        let (intermediate_ca, certificate) = self.certify(intermediate);
+        let mut issued = intermediate_ca.issue(wanted);
         issued.chain.push_str(&certificate);
         issued
     }
@@ -120,7 +120,7 @@ impl Authority {
         (Self { issuer: Issuer::new(params, key), certificate: Vec::new() }, certificate)
     }
 
-    /// A revocation list, PEM, in date until the first of `until`.
+    /// A revocation list in PEM, valid until the start of the year `until`.
     pub(crate) fn revoke(&self, number: u64, until: i32, serials: &[u64]) -> String {
         self.revocation_list(number, until, serials).pem().expect("PEM")
     }
@@ -134,7 +134,7 @@ impl Authority {
         self.revocation_list_with(number, serials, |list| list.next_update = date_time_ymd(until, 1, 1))
     }
 
-    /// A list of another time.
+    /// A revocation list with changed parameters, such as its dates.
     pub(crate) fn revocation_list_with(
         &self,
         number: u64,

@@ -35,8 +35,8 @@ use tonic::transport::{Channel, Endpoint};
 
 use crate::authority::{Authority, Issued, Wanted};
 
-/// Nothing on loopback takes longer, however busy the machine is.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+/// A timeout that nothing on loopback exceeds, however busy the machine is.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Bureaus 1 to 3, their CAs, and a directory for files.
 pub(crate) struct Bench {
@@ -46,7 +46,7 @@ pub(crate) struct Bench {
     pub(crate) runtime: PeerRuntime,
 }
 
-/// Stands in for the node that starts tasks, and keeps their names.
+/// A supervisor that records the names of the tasks that it starts.
 #[derive(Default)]
 pub(crate) struct Started(pub(crate) Mutex<Vec<&'static str>>);
 
@@ -57,20 +57,20 @@ impl Supervisor for Started {
     }
 }
 
-/// Answers a message with itself. Its first byte may ask for something else.
+/// Echoes each message after the sender's node ID, except for `SILENT` and `HANG`.
 #[derive(Default)]
 pub(crate) struct Echo {
     /// Messages that reached the node.
     pub(crate) seen: AtomicU64,
 }
 
-/// Asks [`Echo`] for no answer.
+/// Makes [`Echo`] send no response.
 pub(crate) const SILENT: &[u8] = b"-";
-/// Asks [`Echo`] to hang.
+/// Makes [`Echo`] hang.
 pub(crate) const HANG: &[u8] = b"~";
 
 impl PeerService for Echo {
-    fn answer(&self, from: NodeId, request: Bytes) -> BoxFuture<'static, Option<Bytes>> {
+    fn respond(&self, from: NodeId, request: Bytes) -> BoxFuture<'static, Option<Bytes>> {
         self.seen.fetch_add(1, Ordering::SeqCst);
         async move {
             match &request[..] {
@@ -82,23 +82,23 @@ impl PeerService for Echo {
         .boxed()
     }
 
-    fn answer_stream(&self, from: NodeId, requests: BoxStream<'static, Bytes>) -> BoxStream<'static, Bytes> {
+    fn respond_stream(&self, from: NodeId, requests: BoxStream<'static, Bytes>) -> BoxStream<'static, Bytes> {
         self.seen.fetch_add(1, Ordering::SeqCst);
-        let answers = requests.then(move |request| async move {
+        let responses = requests.then(move |request| async move {
             match &request[..] {
                 HANG => std::future::pending().await,
                 SILENT => None,
                 _ => Some(Bytes::from([&from.0.to_be_bytes()[7..], &request].concat())),
             }
         });
-        answers
-            .take_while(|answer| std::future::ready(answer.is_some()))
+        responses
+            .take_while(|response| std::future::ready(response.is_some()))
             .filter_map(std::future::ready)
             .boxed()
     }
 }
 
-/// A node's server, what it echoed, and whom it believes.
+/// A node's server, with its service, trust and credentials.
 pub(crate) struct Served {
     pub(crate) server: PeerServer,
     pub(crate) echo: Arc<Echo>,
@@ -150,7 +150,7 @@ impl Bench {
         Arc::new(Peers::new(&self.founding.clone().into(), addresses))
     }
 
-    /// The server of a node, with everything good, on a free port.
+    /// Starts a node's server with a valid configuration on a free port.
     pub(crate) async fn serve(&self, number: u32) -> Served {
         self.serve_with(number, self.trust(), |_| {}).await
     }
@@ -182,7 +182,7 @@ impl Bench {
         Served { server, echo, trust, credentials }
     }
 
-    /// What a node with these credentials sends with; node 1 is at `address`.
+    /// The transport of a node with these credentials. Node 1 is at `address`.
     pub(crate) fn transport(&self, me: u64, issued: &Issued, address: SocketAddr) -> Arc<GrpcTransport> {
         self.transport_with(me, issued, address, |_| {})
     }
@@ -197,7 +197,7 @@ impl Bench {
         GrpcTransport::new(self.options_with(me, issued, address, change)).expect("a transport")
     }
 
-    /// What a transport to node 1 at this address is made of.
+    /// The options of a transport to node 1 at this address.
     pub(crate) fn options_with(
         &self,
         me: u64,
@@ -218,26 +218,30 @@ impl Bench {
         options
     }
 
-    /// A connection to the server of node 1 that shows these credentials, below gRPC.
+    /// Opens a raw TLS connection to node 1 with these credentials.
     pub(crate) async fn dial(&self, issued: &Issued, address: SocketAddr) -> TlsStream<TcpStream> {
         self.dial_as(Some(issued), address).await
     }
 
-    /// As [`Self::dial`]; without credentials it shows none.
+    /// Like [`Self::dial`], but without credentials it presents no certificate.
     pub(crate) async fn dial_as(&self, issued: Option<&Issued>, address: SocketAddr) -> TlsStream<TcpStream> {
         let expected: SpiffeId = SpiffeId::parse(&self.uri(1, "node")).expect("an id");
         let credentials = issued.cloned().unwrap_or_else(|| self.node(1)).credentials(self.dir.path());
         let mut config = client_config(&self.trust(), &credentials, expected).expect("a configuration");
         if issued.is_none() {
-            Arc::make_mut(&mut config).client_auth_cert_resolver = Arc::new(Nobody);
+            Arc::make_mut(&mut config).client_auth_cert_resolver = Arc::new(NoCertificate);
         }
         let stream = TcpStream::connect(address).await.expect("the port is open");
         let name = ServerName::try_from("127.0.0.1").expect("a name");
         TlsConnector::from(config).connect(name, stream).await.expect("a handshake")
     }
 
-    /// A gRPC client that says what it likes to the server of node 1.
-    pub(crate) async fn liar(&self, issued: &Issued, address: SocketAddr) -> PeerServiceClient<Channel> {
+    /// A gRPC client that can send arbitrary messages to node 1.
+    pub(crate) async fn raw_client(
+        &self,
+        issued: &Issued,
+        address: SocketAddr,
+    ) -> PeerServiceClient<Channel> {
         let mut dialled = Some(TokioIo::new(self.dial(issued, address).await));
         let endpoint = Endpoint::from_static("https://liar.invalid");
         let channel = endpoint.connect_with_connector_lazy(tower::service_fn(move |_| {
@@ -251,11 +255,11 @@ impl Bench {
     }
 }
 
-/// Shows no certificate.
+/// Presents no certificate.
 #[derive(Debug)]
-struct Nobody;
+struct NoCertificate;
 
-impl ResolvesClientCert for Nobody {
+impl ResolvesClientCert for NoCertificate {
     fn resolve(&self, _: &[&[u8]], _: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
         None
     }
@@ -266,11 +270,11 @@ impl ResolvesClientCert for Nobody {
 }
 
 /// Waits for a condition.
-pub(crate) async fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
+pub(crate) async fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
     let wait = async {
-        while !holds() {
+        while !condition() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, wait).await.unwrap_or_else(|_| panic!("{what}"));
+    tokio::time::timeout(TIMEOUT, wait).await.unwrap_or_else(|_| panic!("{what}"));
 }

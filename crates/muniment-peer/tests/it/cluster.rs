@@ -14,11 +14,11 @@ use muniment_raft::{
 };
 use muniment_store::FileDisk;
 
-use crate::bench::{Bench, PATIENCE, eventually};
+use crate::bench::{Bench, TIMEOUT, eventually};
 
 type Member = (Handle<SystemEnvironment>, PeerServer);
 
-/// A free port for each node; somebody else could take one before its node does, which a test would see.
+/// Finds a free port for each node. Another process could take one first, and the test would then fail.
 fn addresses() -> BTreeMap<NodeId, String> {
     let listeners: Vec<_> =
         (0..3).map(|_| std::net::TcpListener::bind("127.0.0.1:0").expect("a port")).collect();
@@ -55,8 +55,13 @@ async fn start(bench: &Bench, addresses: &BTreeMap<NodeId, String>, number: u32,
         timings: Timings::lan(),
         limits: Limits { log_segment_bytes: 8 << 20, disk_reserve_bytes: 0, ..Limits::default() },
     };
-    let node =
-        bench.runtime.handle().spawn(Node::start_here(options)).await.expect("a task").expect("it starts");
+    let node = bench
+        .runtime
+        .handle()
+        .spawn(Node::start_on_system(options))
+        .await
+        .expect("a task")
+        .expect("it starts");
     let server = PeerServer::start(PeerServerOptions {
         ledger_id: bench.ledger_id(),
         me: id,
@@ -80,14 +85,14 @@ async fn submit(bench: &Bench, member: &Handle<SystemEnvironment>, serial: u64) 
     let submission = ledger::submission(&bench.ledger_id(), number, serial, 20, now, Wait::Cosigned);
     let acknowledge = async {
         loop {
-            // The same request id and bytes each time: a node that finds no leader yet is asked again.
+            // Retry with the same request ID and bytes, because the node may have no leader yet.
             match member.submit_local(submission.clone()).await {
                 Ok(outcome) => return outcome,
                 Err(_) => tokio::time::sleep(Duration::from_millis(50)).await,
             }
         }
     };
-    let outcome = tokio::time::timeout(PATIENCE, acknowledge).await.expect("acknowledged");
+    let outcome = tokio::time::timeout(TIMEOUT, acknowledge).await.expect("acknowledged");
     member.wait_cosigned(outcome.size).await.expect("cosigned");
     outcome.outcomes.len()
 }

@@ -1,4 +1,4 @@
-//! Authenticated peers that say what they must not.
+//! Invalid messages from authenticated peers.
 
 use std::sync::atomic::Ordering;
 
@@ -11,7 +11,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
-use crate::bench::{Bench, PATIENCE, Served};
+use crate::bench::{Bench, Served, TIMEOUT};
 
 const ONE: NodeId = NodeId(1);
 
@@ -28,7 +28,7 @@ fn reason(status: &Status) -> Option<String> {
     status.get_details_error_info().map(|info| info.reason)
 }
 
-/// The server still serves, and has let `seen` messages through before this.
+/// Checks that the server has passed on exactly `seen` messages, and still serves.
 async fn still_serves(bench: &Bench, served: &Served, seen: u64) {
     assert_eq!(served.echo.seen.load(Ordering::SeqCst), seen, "a bad message reached the node");
     let transport = bench.transport(3, &bench.node(3), served.server.address());
@@ -39,7 +39,7 @@ async fn still_serves(bench: &Bench, served: &Served, seen: u64) {
 async fn a_message_whose_route_is_not_its_own_is_refused() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
-    let mut liar = bench.liar(&bench.node(2), served.server.address()).await;
+    let mut client = bench.raw_client(&bench.node(2), served.server.address()).await;
     let good = route(&bench, 2, 1);
     let other = pb::Route { ledger_id: Bytes::from_static(&[9; 32]), ..good.clone() };
     let short = pb::Route { ledger_id: Bytes::new(), ..good.clone() };
@@ -57,17 +57,20 @@ async fn a_message_whose_route_is_not_its_own_is_refused() {
         ("5 MiB", call(Some(good.clone()), bulk, vec![0; 5 << 20]), invalid, "RECORD_TOO_LARGE"),
     ];
     for (what, message, code, why) in rows {
-        let status = liar.call(message.clone()).await.expect_err(what);
+        let status = client.call(message.clone()).await.expect_err(what);
         assert_eq!((status.code(), reason(&status).as_deref()), (code, Some(why)), "{what}: {status}");
         if message.lane() == bulk && why != "INVALID_REQUEST" {
             let first = pb::AppendRequest { route: message.route, payload: message.payload };
-            let status = liar.append(futures::stream::iter([first])).await.expect_err(what);
+            let status = client.append(futures::stream::iter([first])).await.expect_err(what);
             assert_eq!(reason(&status).as_deref(), Some(why), "{what}, as a stream: {status}");
         }
     }
-    let enormous = liar.call(call(Some(good.clone()), bulk, vec![0; 9 << 20])).await.expect_err("9 MiB");
+    let enormous = client.call(call(Some(good.clone()), bulk, vec![0; 9 << 20])).await.expect_err("9 MiB");
     assert_eq!(enormous.code(), Code::OutOfRange, "refused by its length, unread: {enormous}");
-    liar.call(call(Some(good), bulk, Vec::new())).await.expect("the same connection, with everything right");
+    client
+        .call(call(Some(good), bulk, Vec::new()))
+        .await
+        .expect("the same connection, with everything right");
     still_serves(&bench, &served, 1).await;
 }
 
@@ -87,21 +90,21 @@ async fn a_node_of_another_ledger_with_the_same_bureaus_is_refused() {
 }
 
 #[tokio::test]
-async fn a_bad_message_within_a_stream_ends_it_after_the_answers_before() {
+async fn a_bad_message_ends_its_stream_after_the_earlier_responses() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
-    let mut liar = bench.liar(&bench.node(2), served.server.address()).await;
+    let mut client = bench.raw_client(&bench.node(2), served.server.address()).await;
     let good = pb::AppendRequest { route: Some(route(&bench, 2, 1)), payload: Bytes::from_static(b"1") };
     let large = pb::AppendRequest { route: None, payload: vec![0; 5 << 20].into() };
     for (bad, why) in [(good.clone(), "INVALID_REQUEST"), (large, "RECORD_TOO_LARGE")] {
-        let answers = liar.append(futures::stream::iter([good.clone(), bad])).await.expect("it opens");
-        let mut answers = answers.into_inner();
-        let first = answers.message().await.expect("the first stands").expect("an answer");
+        let responses = client.append(futures::stream::iter([good.clone(), bad])).await.expect("it opens");
+        let mut responses = responses.into_inner();
+        let first = responses.message().await.expect("the first stands").expect("an answer");
         assert_eq!(first.payload, Bytes::from_static(b"\x021"));
-        let status = answers.message().await.expect_err("the second is bad");
+        let status = responses.message().await.expect_err("the second is bad");
         assert_eq!(reason(&status).as_deref(), Some(why), "{status}");
     }
-    let empty = liar.append(futures::stream::empty()).await.expect_err("no first message");
+    let empty = client.append(futures::stream::empty()).await.expect_err("no first message");
     assert_eq!(reason(&empty).as_deref(), Some("INVALID_REQUEST"), "{empty}");
     still_serves(&bench, &served, 2).await;
 }
@@ -123,11 +126,10 @@ async fn malformed_frames_end_their_own_connection_only() {
     for (what, bytes) in rows {
         let mut stream = bench.dial(&bench.node(2), served.server.address()).await;
         stream.write_all(&bytes).await.expect(what);
-        let mut answer = Vec::new();
-        let ends = tokio::time::timeout(PATIENCE, stream.read_to_end(&mut answer)).await;
+        let mut response = Vec::new();
+        let ends = tokio::time::timeout(TIMEOUT, stream.read_to_end(&mut response)).await;
         assert!(ends.is_ok(), "{what}: the connection stays open");
         still_serves(&bench, &served, served.echo.seen.load(Ordering::SeqCst)).await;
     }
-    // gRPC's own framing, broken: a length that never comes.
     assert!(served.echo.seen.load(Ordering::SeqCst) == 6, "only the checks reached the node");
 }

@@ -1,27 +1,27 @@
-//! Revocation lists of several authorities: what is wrong with one keeps no other one out, nor does who is revoked by it.
+//! Revocation lists of several CAs. Neither a faulty list nor a revoked caller can block another list.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use muniment_core::NodeId;
-use muniment_peer::Introductions;
-use muniment_peer::tls::{Credentials, Holder, Purpose, Refusal, SpiffeId, Trust};
+use muniment_peer::PeerProbe;
+use muniment_peer::tls::{Credentials, ExpectedIdentity, Purpose, Refusal, SpiffeId, Trust};
 use muniment_raft::{Lane, Transport as _};
 use rcgen::date_time_ymd;
 
 use crate::authority::{Authority, Issued, Wanted};
-use crate::bench::{Bench, PATIENCE, eventually};
+use crate::bench::{Bench, TIMEOUT, eventually};
 
 const ONE: NodeId = NodeId(1);
 
-/// An authority below the second bureau's CA, and its certificate, PEM.
-fn between(bench: &Bench, name: &str) -> (Authority, String) {
+/// Creates an intermediate CA of the second bureau, and returns it with its certificate in PEM.
+fn intermediate(bench: &Bench, name: &str) -> (Authority, String) {
     let wanted = Wanted { usages: Vec::new(), is_ca: true, ..Wanted::named("") };
     bench.authority(2).certify(&Wanted { uris: Vec::new(), common_name: name.to_owned(), ..wanted })
 }
 
-/// A certificate of the second bureau's node from such an authority.
+/// Issues a certificate for the second bureau's node from such a CA.
 fn issue(bench: &Bench, (authority, certificate): &(Authority, String), names_issuer_key: bool) -> Issued {
     let mut issued = authority.issue(&Wanted { names_issuer_key, ..Wanted::named(&bench.uri(2, "node")) });
     issued.chain += certificate;
@@ -36,28 +36,28 @@ fn is_revoked(bench: &Bench, trust: &Trust, issued: &Issued) -> bool {
     }
 }
 
-/// An older copy of one authority's list was reason enough to look at none of the file.
+/// An older copy of one CA's list must not make the whole file unusable.
 #[test]
-fn a_stale_list_keeps_no_other_authority_s_out() {
+fn a_stale_list_does_not_block_the_list_of_another_ca() {
     let bench = Bench::new();
     let own = |number| bench.authority(2).revoke(number, 2100, &[]);
-    let between = between(&bench, "between");
-    let thief = issue(&bench, &between, true);
-    let before = format!("{}{}", own(2), between.0.revoke(1, 2100, &[]));
+    let intermediate = intermediate(&bench, "between");
+    let thief = issue(&bench, &intermediate, true);
+    let before = format!("{}{}", own(2), intermediate.0.revoke(1, 2100, &[]));
     let (trust, file) = bench.trust_with_list(2, before.as_bytes());
     assert!(!is_revoked(&bench, &trust, &thief));
-    std::fs::write(&file, format!("{}{}", own(1), between.0.revoke(2, 2100, &[thief.serial])))
+    std::fs::write(&file, format!("{}{}", own(1), intermediate.0.revoke(2, 2100, &[thief.serial])))
         .expect("written");
-    let told = trust.reload_revocations().expect_err("one is stale").to_string();
-    assert!(told.contains("list 1 of CN=") && told.contains("older than list 2"), "{told}");
+    let message = trust.reload_revocations().expect_err("one is stale").to_string();
+    assert!(message.contains("list 1 of CN=") && message.contains("older than list 2"), "{message}");
     assert!(is_revoked(&bench, &trust, &thief) && trust.refused_revocations());
 }
 
-/// Old connections stood on certificates of the one that was taken out, and kept the lists of all others out.
+/// Open connections that depend on the removed list must not block the lists of other CAs.
 #[tokio::test]
-async fn a_list_that_is_taken_out_still_says_who_is_revoked_and_hinders_no_other_one() {
+async fn a_removed_list_still_revokes_and_blocks_no_other_list() {
     let bench = Bench::new();
-    let (old, new) = (between(&bench, "old"), between(&bench, "new"));
+    let (old, new) = (intermediate(&bench, "old"), intermediate(&bench, "new"));
     let [gone, stays] = [1, 2].map(|_| issue(&bench, &old, true));
     let thief = issue(&bench, &new, true);
     let own = bench.authority(2).revoke(1, 2100, &[]);
@@ -68,21 +68,22 @@ async fn a_list_that_is_taken_out_still_says_who_is_revoked_and_hinders_no_other
     let call = async || transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await;
     call().await.expect("it is let in");
     std::fs::write(&file, format!("{own}{}", new.0.revoke(2, 2100, &[thief.serial]))).expect("written");
-    let told =
+    let message =
         served.trust.reload_revocations().expect_err("a restart would refuse who is connected").to_string();
-    assert!(told.contains("after a restart the certificate would be refused"), "{told}");
+    assert!(message.contains("after a restart the certificate would be refused"), "{message}");
     assert!(is_revoked(&bench, &served.trust, &thief) && is_revoked(&bench, &served.trust, &gone));
     call().await.expect("it is not revoked");
     assert_eq!(
-        served.trust.revocation_terms().len(),
+        served.trust.revocation_validities().len(),
         2,
         "the end of one that is no longer there matters to nobody"
     );
 }
 
-/// Its clock was put back, and whom it revoked then was let in until that time was over; or again when the list before stood beside the new one.
+/// The CA's clock was put back. Its new revocations must apply at once, also if the previous list is in the
+/// same file.
 #[test]
-fn whom_one_of_two_lists_revokes_is_revoked_where_date_and_number_disagree() {
+fn both_lists_revoke_if_their_dates_and_numbers_disagree() {
     let bench = Bench::new();
     let (authority, thief) = (bench.authority(2), bench.node(2));
     let before = authority.revoke(2, 2100, &[]);
@@ -92,51 +93,53 @@ fn whom_one_of_two_lists_revokes_is_revoked_where_date_and_number_disagree() {
     let (trust, file) = bench.trust_with_list(2, before.as_bytes());
     for lists in [back.clone(), format!("{before}{back}"), format!("{back}{before}")] {
         std::fs::write(&file, &lists).expect("written");
-        let told = trust.reload_revocations().err().map(|error| error.to_string()).unwrap_or_default();
+        let message = trust.reload_revocations().err().map(|error| error.to_string()).unwrap_or_default();
         assert_eq!(
-            told.contains("list 3 of CN=") && told.contains("dated before list 2"),
+            message.contains("list 3 of CN=") && message.contains("dated before list 2"),
             lists == back,
-            "{told}"
+            "{message}"
         );
         assert!(is_revoked(&bench, &trust, &thief));
-        let (anew, _) = bench.trust_with_list(2, lists.as_bytes());
-        assert!(is_revoked(&bench, &anew, &thief), "after a restart, too");
+        let (restarted, _) = bench.trust_with_list(2, lists.as_bytes());
+        assert!(is_revoked(&bench, &restarted, &thief), "after a restart, too");
         std::fs::write(&file, &before).expect("written");
     }
-    // By date and number it is over: the thief was none.
+    // A list that is newer by both date and number lifts the revocation.
     std::fs::write(&file, authority.revoke(4, 2100, &[])).expect("written");
     assert_eq!(trust.reload_revocations(), Ok(0));
     assert!(!is_revoked(&bench, &trust, &thief));
 }
 
-/// What an interrupted `cat` leaves, or a late timer: whoever was revoked in the same file was let in.
+/// An interrupted `cat` leaves a torn list, and a late timer an expired one. Revocations in the same file
+/// must still apply.
 #[test]
-fn a_torn_list_hides_no_other_one_and_an_ended_one_still_revokes() {
+fn a_torn_list_hides_no_other_one_and_an_expired_one_still_revokes() {
     let bench = Bench::new();
-    let (authority, between) = (bench.authority(2), between(&bench, "between"));
-    let [thief, late] = [1, 2].map(|_| issue(&bench, &between, true));
+    let (authority, intermediate) = (bench.authority(2), intermediate(&bench, "between"));
+    let [thief, late] = [1, 2].map(|_| issue(&bench, &intermediate, true));
     let own = authority.revoke(1, 2100, &[]);
     let (trust, file) =
-        bench.trust_with_list(2, format!("{own}{}", between.0.revoke(1, 2100, &[])).as_bytes());
+        bench.trust_with_list(2, format!("{own}{}", intermediate.0.revoke(1, 2100, &[])).as_bytes());
     let torn = authority.revoke(2, 2100, &[]);
     for torn in [&torn[..90], &torn.replacen("\nM", "\n!", 1)] {
-        std::fs::write(&file, format!("{own}{}{torn}", between.0.revoke(2, 2100, &[thief.serial])))
+        std::fs::write(&file, format!("{own}{}{torn}", intermediate.0.revoke(2, 2100, &[thief.serial])))
             .expect("written");
         assert!(trust.reload_revocations().is_err(), "{torn}");
         assert!(is_revoked(&bench, &trust, &thief), "{torn}");
     }
-    let ended = between.0.revoke(3, 2025, &[thief.serial, late.serial]);
+    let ended = intermediate.0.revoke(3, 2025, &[thief.serial, late.serial]);
     std::fs::write(&file, format!("{own}{ended}")).expect("written");
-    let told = trust.reload_revocations().expect_err("it has ended").to_string();
-    assert!(told.contains("list 3 of CN=between has expired"), "{told}");
+    let message = trust.reload_revocations().expect_err("it has ended").to_string();
+    assert!(message.contains("list 3 of CN=between has expired"), "{message}");
     assert!(is_revoked(&bench, &trust, &late) && is_revoked(&bench, &trust, &thief));
 }
 
-/// A thief showed the authority's next certificate, too. Then its own connection could not be judged by the next list, which was not used.
+/// The thief also presents the CA's next certificate, so that the next list cannot be checked against its
+/// connection. That list must still be used.
 #[tokio::test]
-async fn no_caller_s_chain_keeps_a_list_out() {
+async fn the_chain_of_a_caller_cannot_block_a_list() {
     let bench = Bench::new();
-    let keys = [1, 2].map(|_| between(&bench, "between"));
+    let keys = [1, 2].map(|_| intermediate(&bench, "between"));
     let mut thief = keys[0].0.issue(&Wanted::named(&bench.uri(2, "node")));
     thief.chain += &format!("{}{}", keys[1].1, keys[0].1);
     let own = bench.authority(2).revoke(1, 2100, &[]);
@@ -148,7 +151,7 @@ async fn no_caller_s_chain_keeps_a_list_out() {
     call().await.expect("it is let in");
     let lists = format!("{own}{}{}", list(&[thief.serial], 2), keys[1].0.revoke(1, 2100, &[]));
     std::fs::write(&file, lists).expect("written");
-    // What it shows may raise an alarm, and no more.
+    // The thief's chain may make the reload report an error, but nothing more.
     drop(served.trust.reload_revocations());
     let since = Instant::now();
     while call().await.is_ok() {
@@ -160,30 +163,31 @@ async fn no_caller_s_chain_keeps_a_list_out() {
     assert!(is_revoked(&bench, &served.trust, &plain));
 }
 
-/// A list in an authority's name that another key signed would refuse all that it issued.
+/// A list in a CA's name that another key signed would make all of that CA's certificates fail.
 #[test]
-fn a_list_that_a_known_authority_did_not_sign_takes_no_place() {
+fn a_list_that_a_known_ca_did_not_sign_replaces_nothing() {
     let bench = Bench::new();
-    let known = between(&bench, "between");
+    let known = intermediate(&bench, "between");
     let [good, revoked] = [1, 2].map(|_| issue(&bench, &known, true));
     let own = bench.authority(2).revoke(1, 2100, &[]);
     let list = |number| known.0.revocation_list(number, 2100, &[revoked.serial]);
     let (trust, file) = bench.trust_with_list(2, format!("{own}{}", list(1).pem().expect("PEM")).as_bytes());
     assert!(!is_revoked(&bench, &trust, &good) && is_revoked(&bench, &trust, &revoked));
-    // A letter of the signature.
+    // Change one character of the signature.
     let mut forged = list(2).pem().expect("PEM");
     let at = forged.find("-----END").expect("it ends") - 12;
     let other = if forged[at..].starts_with('A') { "B" } else { "A" };
     forged.replace_range(at..=at, other);
     std::fs::write(&file, format!("{own}{forged}")).expect("written");
-    let told = trust.reload_revocations().expect_err("it is forged").to_string();
-    assert!(told.contains("did not sign the list issued in its name"), "{told}");
+    let message = trust.reload_revocations().expect_err("it is forged").to_string();
+    assert!(message.contains("did not sign the list issued in its name"), "{message}");
     assert!(!is_revoked(&bench, &trust, &good) && is_revoked(&bench, &trust, &revoked));
 }
 
-/// Open connections stood on the certificate before, all looked well, and the member did not come back from its next restart.
+/// Open connections keep the previous certificate, so otherwise nothing would show that the member cannot
+/// rejoin after a restart.
 #[tokio::test]
-async fn a_new_certificate_that_a_peer_refuses_is_told_before_a_restart() {
+async fn a_new_certificate_that_a_peer_refuses_is_reported_before_a_restart() {
     let bench = Bench::new();
     let own = bench.authority(2).revoke(1, 2100, &[]);
     let (trust, file) = bench.trust_with_list(2, own.as_bytes());
@@ -194,10 +198,10 @@ async fn a_new_certificate_that_a_peer_refuses_is_told_before_a_restart() {
     let shown = Arc::clone(&credentials);
     let transport =
         bench.transport_with(2, &node, served.server.address(), |options| options.credentials = shown);
-    tokio::spawn(transport.introductions().run(Arc::clone(&credentials)));
+    tokio::spawn(transport.peer_probe().run(Arc::clone(&credentials)));
     transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.expect("it is let in");
-    // The peer has no list of the authority that is new.
-    let new = between(&bench, "new");
+    // The peer has no list from the new intermediate CA.
+    let new = intermediate(&bench, "new");
     let renewed = issue(&bench, &new, true);
     std::fs::write(&certificate, &renewed.chain)
         .and_then(|()| std::fs::write(&key, &renewed.key))
@@ -207,48 +211,48 @@ async fn a_new_certificate_that_a_peer_refuses_is_told_before_a_restart() {
     let options = bench.options_with(2, &node, served.server.address(), |options| {
         options.credentials = Arc::clone(&credentials)
     });
-    let told = Introductions::of(&options).expect("an address").introduce().await.hindrances;
-    // The third node is not there.
-    assert!(told[0].starts_with("node 1 refuses this member's certificate"), "{told:?}");
+    let message = PeerProbe::of(&options).expect("an address").probe().await.problems;
+    // The third node is not running.
+    assert!(message[0].starts_with("node 1 refuses this member's certificate"), "{message:?}");
     eventually("the peer's refusal is told", || credentials.was_refused()).await;
     transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.expect("the open connection stays");
     std::fs::write(&file, format!("{own}{}", new.0.revoke(1, 2100, &[]))).expect("written");
     assert_eq!(served.trust.reload_revocations(), Ok(0));
     let since = Instant::now();
     while credentials.was_refused() {
-        assert!(since.elapsed() < PATIENCE, "the peer takes it now");
+        assert!(since.elapsed() < TIMEOUT, "the peer takes it now");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 
-/// The connection that is open would not come about again.
+/// An open connection to that peer could not be opened again.
 #[tokio::test]
-async fn a_peer_whose_certificate_this_member_refuses_is_told_before_a_restart() {
+async fn a_peer_whose_certificate_this_member_refuses_is_reported_before_a_restart() {
     let bench = Bench::new();
     let shown = bench.node(1);
     let credentials = shown.credentials(bench.dir.path());
     let served = bench.serve_with(1, bench.trust(), |options| options.credentials = credentials).await;
     let list = |serials: &[u64]| bench.authority(1).revoke(1, 2100, serials);
-    let introductions = |list: String| {
+    let probe = |list: String| {
         let (trust, _) = bench.trust_with_list(1, list.as_bytes());
         let options =
             bench.options_with(2, &bench.node(2), served.server.address(), |options| options.trust = trust);
-        Introductions::of(&options).expect("an address")
+        PeerProbe::of(&options).expect("an address")
     };
-    assert_eq!(introductions(list(&[])).introduce().await.hindrances, [""; 0]);
-    let told = introductions(list(&[shown.serial])).introduce().await.hindrances;
-    assert!(told[0].starts_with("this member would refuse the certificate of node 1"), "{told:?}");
+    assert_eq!(probe(list(&[])).probe().await.problems, [""; 0]);
+    let message = probe(list(&[shown.serial])).probe().await.problems;
+    assert!(message[0].starts_with("this member would refuse the certificate of node 1"), "{message:?}");
 }
 
-/// All services of a bureau were refused, and nothing but a line of the log told.
+/// Otherwise all services of a bureau could be refused with only a log line to show it.
 #[tokio::test]
-async fn a_caller_that_is_refused_for_want_of_a_list_is_told_to_its_own_bureau() {
+async fn a_caller_refused_for_a_missing_list_is_reported_to_its_own_bureau() {
     let bench = Bench::new();
     let (trust, _) = bench.trust_with_list(2, bench.authority(2).revoke(1, 2100, &[]).as_bytes());
     let (certificate, key) = bench.node(2).write(bench.dir.path(), "own");
     let id = SpiffeId::parse(&bench.uri(2, "node")).expect("an id");
-    let holder = Holder { trust: Arc::clone(&trust), id, purposes: &[Purpose::Server] };
-    let own = Credentials::load_for(&certificate, &key, Some(holder)).expect("credentials");
+    let expected = ExpectedIdentity { trust: Arc::clone(&trust), id, purposes: &[Purpose::Server] };
+    let own = Credentials::load_for(&certificate, &key, Some(expected)).expect("credentials");
     let served = bench.serve_with(1, trust, |_| {}).await;
     let call = async |caller: &Issued| {
         let transport = bench.transport(2, caller, served.server.address());
@@ -257,7 +261,9 @@ async fn a_caller_that_is_refused_for_want_of_a_list_is_told_to_its_own_bureau()
     call(&bench.node(3)).await.expect_err("another bureau's, whose own name it is not");
     call(&bench.node(2)).await.expect("it is let in");
     assert_eq!(own.undecided_caller(), None);
-    call(&issue(&bench, &between(&bench, "new"), true)).await.expect_err("there is no list of its issuer");
-    let told = own.undecided_caller().expect("it is told");
-    assert!(told.contains("`crls` has no list from its issuer"), "{told}");
+    call(&issue(&bench, &intermediate(&bench, "new"), true))
+        .await
+        .expect_err("there is no list of its issuer");
+    let message = own.undecided_caller().expect("it is told");
+    assert!(message.contains("`crls` has no list from its issuer"), "{message}");
 }

@@ -1,4 +1,4 @@
-//! Certificates and handshakes that must not get in.
+//! Certificates and handshakes that must be refused.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,25 +17,25 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use crate::authority::{Authority, Issued, Wanted};
-use crate::bench::{Bench, PATIENCE, Served};
+use crate::bench::{Bench, Served, TIMEOUT};
 
 const ONE: NodeId = NodeId(1);
-/// What an HTTP/2 client says first: preface and empty SETTINGS (RFC 9113 3.4).
+/// What an HTTP/2 client sends first: the preface and an empty SETTINGS frame (RFC 9113 3.4).
 const HELLO: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 
 /// The certificate is refused with `why`, and a call with it reaches no node.
 async fn check(bench: &Bench, served: &Served, issued: &Issued, what: &str, why: &str) {
     let credentials = issued.credentials(bench.dir.path());
     let verified = credentials.identity(&served.trust, Purpose::Client);
-    let told = verified.as_ref().err().map(ToString::to_string).unwrap_or_default();
-    // What the port refuses by role is a good certificate elsewhere.
-    assert!(verified.is_ok() == why.is_empty() && told.contains(why), "{what}: {verified:?}");
+    let message = verified.as_ref().err().map(ToString::to_string).unwrap_or_default();
+    // A certificate that the port refuses for its role is otherwise valid.
+    assert!(verified.is_ok() == why.is_empty() && message.contains(why), "{what}: {verified:?}");
     let before = served.echo.seen.load(Ordering::SeqCst);
     let transport = bench.transport(2, issued, served.server.address());
     let call = transport.call(ONE, Lane::Urgent, Bytes::from_static(b"let me in")).await;
-    // An alert, before any call went out; never only a time-out.
-    let told = call.as_ref().err().map(|error| error.reason.as_str()).unwrap_or_default();
-    assert!(told.contains("received fatal alert"), "{what}: {call:?}");
+    // The client must get an alert before any call is sent, not just a timeout.
+    let message = call.as_ref().err().map(|error| error.reason.as_str()).unwrap_or_default();
+    assert!(message.contains("received fatal alert"), "{what}: {call:?}");
     assert_eq!(served.echo.seen.load(Ordering::SeqCst), before, "{what}: it reached the node");
 }
 
@@ -46,7 +46,7 @@ async fn good(bench: &Bench, served: &Served, issued: &Issued, what: &str) {
 }
 
 #[tokio::test]
-async fn a_certificate_speaks_only_for_whom_its_own_bureau_s_ca_named_by_one_uri() {
+async fn a_certificate_needs_one_valid_uri_and_the_ca_of_its_own_bureau() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
     let node = bench.uri(2, "node");
@@ -66,7 +66,7 @@ async fn a_certificate_speaks_only_for_whom_its_own_bureau_s_ca_named_by_one_uri
     let early = Wanted { years: (2090, 2100), ..named.clone() };
     let server_only = Wanted { usages: vec![ExtendedKeyUsagePurpose::ServerAuth], ..named.clone() };
     let a_ca = Wanted { is_ca: true, ..named.clone() };
-    let holds_not = "is not valid under its bureau's CA";
+    let not_valid = "is not valid under its bureau's CA";
     let rows = [
         ("two URIs", own(&two), "has 2 URI names"),
         ("URIs of two bureaus", own(&mixed), "has 2 URI names"),
@@ -83,8 +83,8 @@ async fn a_certificate_speaks_only_for_whom_its_own_bureau_s_ca_named_by_one_uri
         ("for servers only", own(&server_only), "RequiredEkuNotFound"),
         ("a CA's certificate", own(&a_ca), "CaUsedAsEndEntity"),
         ("made by another bureau's CA", bench.authority(1).issue(&named), "UnknownIssuer"),
-        ("made by a CA of the same name", Authority::new("bozhou").issue(&named), holds_not),
-        ("made by the node itself", bench.authority(2).issue_through(&named, &named), holds_not),
+        ("made by a CA of the same name", Authority::new("bozhou").issue(&named), not_valid),
+        ("made by the node itself", bench.authority(2).issue_through(&named, &named), not_valid),
     ];
     for (what, issued, why) in rows {
         check(&bench, &served, &issued, what, why).await;
@@ -102,7 +102,7 @@ async fn only_nodes_get_in_at_the_peer_port() {
 }
 
 #[tokio::test]
-async fn two_bureaus_can_t_share_a_ca_or_a_domain() {
+async fn two_bureaus_cannot_share_a_ca_or_a_domain() {
     let bench = Bench::new();
     let shared = |change: fn(&mut muniment_core::founding::Founding)| {
         let mut founding = bench.founding.clone();
@@ -123,7 +123,7 @@ async fn two_bureaus_can_t_share_a_ca_or_a_domain() {
 #[tokio::test]
 async fn a_caller_talks_only_to_the_node_that_it_called() {
     let bench = Bench::new();
-    // Node 3 sits where node 1 should be.
+    // Node 3 listens where node 1 is expected.
     let served = bench.serve(3).await;
     let transport = bench.transport(2, &bench.node(2), served.server.address());
     let call = transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.unwrap_err();
@@ -131,7 +131,7 @@ async fn a_caller_talks_only_to_the_node_that_it_called() {
     assert_eq!(served.echo.seen.load(Ordering::SeqCst), 0);
 }
 
-/// What a client of this configuration gets when it says hello.
+/// Sends `HELLO` with this configuration, and returns the size of the response.
 async fn hello(config: ClientConfig, served: &Served) -> std::io::Result<usize> {
     let talk = async {
         let stream = TcpStream::connect(served.server.address()).await?;
@@ -140,10 +140,11 @@ async fn hello(config: ClientConfig, served: &Served) -> std::io::Result<usize> 
         stream.write_all(HELLO).await?;
         stream.read(&mut [0; 64]).await
     };
-    tokio::time::timeout(PATIENCE, talk).await.expect("it is answered or refused")
+    tokio::time::timeout(TIMEOUT, talk).await.expect("it is answered or refused")
 }
 
-/// A client of TLS 1.2 says hello (RFC 5246 7.4.1.2), by hand: the library is built without that version.
+/// A TLS 1.2 ClientHello (RFC 5246 7.4.1.2). It is written by hand because rustls is built without that
+/// version.
 const TLS_1_2_HELLO: &[&[u8]] = &[
     // A handshake record of 63 bytes: a client hello of 59.
     &[22, 3, 1, 0, 63, 1, 0, 0, 59],
@@ -157,7 +158,7 @@ const TLS_1_2_HELLO: &[&[u8]] = &[
 /// A fatal alert: `protocol_version`.
 const WRONG_VERSION: &[u8] = &[21, 3, 3, 0, 2, 2, 70];
 
-/// A client that believes everybody and shows `issued`, if any.
+/// A client that accepts any server and presents `issued`, if given.
 fn gullible(issued: Option<&Issued>) -> ClientConfig {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let builder = ClientConfig::builder_with_provider(provider).with_protocol_versions(&[&TLS13]);
@@ -182,8 +183,8 @@ async fn no_certificate_and_tls_1_2_are_refused() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
     let node = bench.node(2);
-    let answered = hello(gullible(Some(&node)), &served).await;
-    assert!(answered.is_ok_and(|bytes| bytes > 0), "the same client with everything right");
+    let response = hello(gullible(Some(&node)), &served).await;
+    assert!(response.is_ok_and(|bytes| bytes > 0), "the same client with everything right");
     let nobody = hello(gullible(None), &served).await;
     assert!(
         nobody.as_ref().is_err_and(|error| error.to_string().contains("CertificateRequired")),
@@ -191,9 +192,9 @@ async fn no_certificate_and_tls_1_2_are_refused() {
     );
     let mut old = TcpStream::connect(served.server.address()).await.expect("the port is open");
     old.write_all(&TLS_1_2_HELLO.concat()).await.expect("open");
-    let mut answer = Vec::new();
-    old.read_to_end(&mut answer).await.expect("closed");
-    assert_eq!(answer, WRONG_VERSION);
+    let mut response = Vec::new();
+    old.read_to_end(&mut response).await.expect("closed");
+    assert_eq!(response, WRONG_VERSION);
     let mut alpn = gullible(Some(&node));
     alpn.alpn_protocols = vec![b"http/1.1".to_vec()];
     let alpn = hello(alpn, &served).await;
@@ -260,7 +261,7 @@ impl ServerCertVerifier for Gullible {
 }
 
 #[tokio::test]
-async fn a_replica_s_certificate_sends_no_peer_message() {
+async fn a_replica_certificate_cannot_send_peer_messages() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
     let replica = bench.authority(2).issue(&Wanted::named(&format!("{}-replica", bench.uri(2, "node"))));

@@ -7,16 +7,16 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use bytes::Bytes;
 use futures::StreamExt as _;
 use muniment_core::NodeId;
-use muniment_peer::tls::{Credentials, FileWatch, Holder, Purpose, Refusal};
+use muniment_peer::tls::{Credentials, ExpectedIdentity, FileWatch, Purpose, Refusal};
 use muniment_raft::{Lane, Transport as _};
 use rcgen::{CrlDistributionPoint, CrlIssuingDistributionPoint, CrlScope, date_time_ymd};
 
 use crate::authority::{Authority, Issued, Wanted, in_seconds};
-use crate::bench::{Bench, PATIENCE, Started};
+use crate::bench::{Bench, Started, TIMEOUT};
 
 const ONE: NodeId = NodeId(1);
 
-/// How long whoever was revoked may stay connected.
+/// How long a revoked certificate may stay connected.
 const CUT_WITHIN: Duration = Duration::from_secs(5);
 
 #[tokio::test]
@@ -42,11 +42,11 @@ async fn a_revoked_caller_loses_its_open_stream_and_gets_no_new_one() {
     assert!(matches!(cut, Some(Err(_))), "{cut:?} after {:?}", since.elapsed());
     // The first may still find the old connection closing; the others must be refused for this reason.
     let seen = served.echo.seen.load(Ordering::SeqCst);
-    let mut told = String::new();
+    let mut message = String::new();
     for _ in 0..10 {
-        told = transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.unwrap_err().reason;
+        message = transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.unwrap_err().reason;
     }
-    assert!(told.contains("CertificateRevoked"), "{told}");
+    assert!(message.contains("CertificateRevoked"), "{message}");
     assert_eq!(served.echo.seen.load(Ordering::SeqCst), seen, "nothing reaches the node");
     bystander.call(ONE, Lane::Bulk, Bytes::from_static(b"?")).await.expect("others go on");
     let quiet = tokio::time::timeout(Duration::from_millis(300), kept.next()).await;
@@ -55,7 +55,7 @@ async fn a_revoked_caller_loses_its_open_stream_and_gets_no_new_one() {
     renewed.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.expect("a new certificate is good");
 }
 
-/// A panic in one of them went unnoticed: the port was dead, or nobody was revoked any more, and `/livez` said that all was well.
+/// Otherwise a panic in one could stop the port or revocation checks while `/livez` reports success.
 #[tokio::test]
 async fn every_task_that_lives_as_long_as_the_node_is_started_by_it() {
     let (bench, started) = (Bench::new(), Arc::new(Started::default()));
@@ -68,7 +68,7 @@ async fn every_task_that_lives_as_long_as_the_node_is_started_by_it() {
 }
 
 #[tokio::test]
-async fn files_that_change_on_disk_are_used_without_being_asked_for() {
+async fn files_that_change_on_disk_are_reloaded_automatically() {
     let bench = Bench::new();
     let (trust, list) = bench.trust_with_list(2, bench.authority(2).revoke(1, 2100, &[]).as_bytes());
     let served = bench.serve_with(1, Arc::clone(&trust), |_| {}).await;
@@ -80,18 +80,18 @@ async fn files_that_change_on_disk_are_used_without_being_asked_for() {
     let mut open = transport.stream(ONE, requests.boxed());
     assert!(matches!(open.next().await, Some(Ok(_))));
 
-    // A list that does not hold changes nothing, and a later one is taken all the same.
+    // An invalid list changes nothing, and a later valid one is still loaded.
     std::fs::write(&list, b"no list").expect("write the list");
     let quiet = tokio::time::timeout(Duration::from_millis(2_500), open.next()).await;
     assert!(quiet.is_err(), "{quiet:?}");
-    // As a rotation does it: a new file under the old name.
+    // Replace the file by a rename, as a rotation does.
     let fresh = list.with_extension("new");
     std::fs::write(&fresh, bench.authority(2).revoke(2, 2100, &[revoked.serial])).expect("write the list");
     std::fs::rename(&fresh, &list).expect("the same directory");
     let cut = tokio::time::timeout(CUT_WITHIN, open.next()).await.expect("cut within 5 s");
     assert!(matches!(cut, Some(Err(_))), "{cut:?}");
 
-    // The certificate first, and for a while the key is not its key.
+    // Write the certificate first, so that for a while the key does not match.
     let before = served.credentials.chain();
     let issued = bench.node(1);
     let (certificate, key) = served.credentials.files();
@@ -106,7 +106,7 @@ async fn files_that_change_on_disk_are_used_without_being_asked_for() {
 }
 
 #[tokio::test]
-async fn a_certificate_that_expires_takes_its_open_stream_with_it_and_nobody_else_s() {
+async fn an_expiring_certificate_loses_only_its_own_open_stream() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
     let address = served.server.address();
@@ -126,11 +126,11 @@ async fn a_certificate_that_expires_takes_its_open_stream_with_it_and_nobody_els
     let quiet = tokio::time::timeout(Duration::from_millis(300), kept.next()).await;
     assert!(quiet.is_err(), "the stream of another stays: {quiet:?}");
     // The first may still find the old connection closing.
-    let mut told = String::new();
+    let mut message = String::new();
     for _ in 0..10 {
-        told = transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.unwrap_err().reason;
+        message = transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?")).await.unwrap_err().reason;
     }
-    assert!(told.contains("CertificateExpired"), "{told}");
+    assert!(message.contains("CertificateExpired"), "{message}");
 }
 
 #[tokio::test]
@@ -139,7 +139,7 @@ async fn a_server_whose_certificate_expires_loses_its_callers() {
     let wanted = Wanted { lives_s: Some(3), ..Wanted::named(&bench.uri(1, "node")) };
     let brief = bench.authority(1).issue(&wanted).credentials(bench.dir.path());
     let served = bench.serve_with(1, bench.trust(), |options| options.credentials = Arc::clone(&brief)).await;
-    // The caller's own port looks after the connections that it dialled, too.
+    // The caller's own accept loop also cuts the connections that it dialled.
     let caller = bench.serve(2).await;
     let (node, own) = (bench.node(2), Arc::clone(&caller.trust));
     let address = served.server.address();
@@ -197,22 +197,22 @@ async fn a_list_that_is_forged_old_or_broken_is_not_used() {
     ];
     for (what, list, why) in rows {
         std::fs::write(&file, list).expect("write the list");
-        let told = trust.reload_revocations().expect_err(what).to_string();
-        assert!(told.contains(why) && told.contains("bureau-2.crl"), "{what}: {told}");
+        let message = trust.reload_revocations().expect_err(what).to_string();
+        assert!(message.contains(why) && message.contains("bureau-2.crl"), "{what}: {message}");
         assert!(is_revoked(revoked()), "{what}: the old list stays in force");
         assert!(trust.refused_revocations(), "{what}: a restart would fail");
     }
     std::fs::remove_file(&file).expect("remove the list");
     assert!(trust.reload_revocations().is_err(), "a file that is gone revokes as before");
     assert!(is_revoked(revoked()));
-    // One out of date replaces none that holds.
+    // An expired list does not replace a valid one.
     std::fs::write(&file, authority.revoke(6, 2025, &[])).expect("write the list");
-    let told = trust.reload_revocations().expect_err("it has ended").to_string();
+    let message = trust.reload_revocations().expect_err("it has ended").to_string();
     assert!(
-        told.contains("has expired, so the current list stays in use") && is_revoked(revoked()),
-        "{told}"
+        message.contains("has expired, so the current list stays in use") && is_revoked(revoked()),
+        "{message}"
     );
-    // Alone it says nothing about today: nobody of that bureau gets in.
+    // With only an expired list, every certificate of that bureau is refused.
     let (late, _) = bench.trust_with_list(2, authority.revoke(6, 2025, &[]).as_bytes());
     let stale = node.credentials(bench.dir.path()).identity(&late, Purpose::Client);
     assert!(
@@ -222,22 +222,22 @@ async fn a_list_that_is_forged_old_or_broken_is_not_used() {
     std::fs::write(&file, authority.revoke(7, 2100, &[])).expect("write the list");
     assert!(trust.reload_revocations().is_ok());
     assert!(revoked().is_ok() && !trust.refused_revocations(), "taken back: {:?}", revoked());
-    // A CA that lost its database counts anew.
-    let anew = authority.revocation_list_with(1, &[node.serial], |list| {
+    // A CA that lost its database restarts its list numbers.
+    let renumbered = authority.revocation_list_with(1, &[node.serial], |list| {
         list.this_update = date_time_ymd(2025, 1, 1);
     });
-    std::fs::write(&file, anew.der()).expect("write the list");
+    std::fs::write(&file, renumbered.der()).expect("write the list");
     assert!(trust.reload_revocations().is_ok());
     assert!(is_revoked(revoked()), "{:?}", revoked());
     // An intermediate CA that has a new key issues a list for each.
     let keys = [1, 2].map(|_| Authority::new("between").revoke(1, 2100, &[]));
     let lists = format!("{}{}", authority.revoke(1, 2100, &[]), keys.concat());
-    assert_eq!(bench.trust_with_list(2, lists.as_bytes()).0.revocation_terms().len(), 3);
-    // Its number is higher, and yet it was issued before.
+    assert_eq!(bench.trust_with_list(2, lists.as_bytes()).0.revocation_validities().len(), 3);
+    // This list has a higher number but an earlier date.
     std::fs::write(&file, authority.revoke(8, 2100, &[])).expect("write the list");
-    let told = trust.reload_revocations().expect_err("it is stale").to_string();
-    assert!(told.contains("dated before list 1") && is_revoked(revoked()), "{told}");
-    // Whoever adds new lists to a file has them in any order: the first one counted.
+    let message = trust.reload_revocations().expect_err("it is stale").to_string();
+    assert!(message.contains("dated before list 1") && is_revoked(revoked()), "{message}");
+    // The order of old and new lists in a file must not matter.
     let [old, new] =
         [(8, &[][..]), (9, &[node.serial])].map(|(number, serials)| authority.revoke(number, 2100, serials));
     for lists in [format!("{old}{new}"), format!("{new}{old}")] {
@@ -247,7 +247,8 @@ async fn a_list_that_is_forged_old_or_broken_is_not_used() {
     }
 }
 
-/// Two lists in the name of `CN=between`, each signed by a key of its own. Neither says by which, as `openssl ca -gencrl` leaves it out.
+/// Two lists in the name of `CN=between`, signed by different keys. Neither identifies its key, because
+/// `openssl ca -gencrl` omits that.
 const UNNAMED_KEYS: &str = "\
 -----BEGIN X509 CRL-----
 MIGrMFMCAQEwCgYIKoZIzj0EAwIwEjEQMA4GA1UEAwwHYmV0d2VlbhcNMjYxMjIx
@@ -263,34 +264,38 @@ LIsC81Np+HblxTdULJdtjSiVoatfHmjjCSAWARd4
 -----END X509 CRL-----
 ";
 
-/// One of them passed for an older state of the other, and all certificates of its key were refused.
+/// Otherwise one would count as an older version of the other, and all certificates of its key would be
+/// refused.
 #[test]
-fn lists_of_an_intermediate_authority_with_two_keys_must_say_whose_they_are() {
+fn lists_of_an_intermediate_ca_with_two_keys_must_identify_their_key() {
     let bench = Bench::new();
     let own = bench.authority(2).revoke(1, 2100, &[]);
     let (trust, file) = bench.trust_with_list(2, own.as_bytes());
     std::fs::write(&file, format!("{own}{UNNAMED_KEYS}")).expect("write the list");
-    let told = trust.reload_revocations().expect_err("nobody can tell").to_string();
-    assert!(told.contains("do not identify their signing key") && told.contains("crl_extensions"), "{told}");
+    let message = trust.reload_revocations().expect_err("nobody can tell").to_string();
+    assert!(
+        message.contains("do not identify their signing key") && message.contains("crl_extensions"),
+        "{message}"
+    );
     let (_, alone) = UNNAMED_KEYS.split_at(UNNAMED_KEYS.len() / 2);
     std::fs::write(&file, format!("{own}{alone}")).expect("write the list");
     assert_eq!(trust.reload_revocations(), Ok(0));
 }
 
-/// Its certificates were looked up in the list of the old key, which stood first, and refused.
+/// Certificates of the new key must not be checked against the old key's list, even if that comes first.
 #[test]
 fn an_intermediate_authority_may_have_a_new_key_under_its_old_name() {
     let bench = Bench::new();
     let authority = bench.authority(2);
-    let between = Wanted { usages: Vec::new(), is_ca: true, ..Wanted::named("") };
-    let between = Wanted { uris: Vec::new(), common_name: "between".to_owned(), ..between };
-    let keys = [1, 2].map(|_| authority.certify(&between));
+    let intermediate = Wanted { usages: Vec::new(), is_ca: true, ..Wanted::named("") };
+    let intermediate = Wanted { uris: Vec::new(), common_name: "between".to_owned(), ..intermediate };
+    let keys = [1, 2].map(|_| authority.certify(&intermediate));
     for names_issuer_key in [false, true] {
         let wanted = Wanted { names_issuer_key, ..Wanted::named(&bench.uri(2, "node")) };
         let issued = keys.each_ref().map(|(issuer, certificate)| {
             [1, 2].map(|_| {
                 let mut issued = issuer.issue(&wanted);
-                // While keys change, both certificates may stand in the file.
+                // During a key change, the file may contain both certificates.
                 let all = keys.iter().map(|(_, certificate)| certificate.as_str()).collect();
                 issued.chain += &if names_issuer_key { all } else { certificate.clone() };
                 issued
@@ -308,9 +313,9 @@ fn an_intermediate_authority_may_have_a_new_key_under_its_old_name() {
     }
 }
 
-/// Every right list was older than it, until that day.
+/// Otherwise every correct list would count as older until that date.
 #[test]
-fn a_list_that_was_issued_by_a_clock_ahead_hinders_no_later_one() {
+fn a_list_dated_in_the_future_does_not_block_later_ones() {
     let bench = Bench::new();
     let (authority, node) = (bench.authority(2), bench.node(2));
     let ahead = authority.revocation_list_with(1, &[], |list| list.this_update = date_time_ymd(2090, 1, 1));
@@ -320,7 +325,7 @@ fn a_list_that_was_issued_by_a_clock_ahead_hinders_no_later_one() {
     std::fs::write(&file, right.der()).expect("write the list");
     assert_eq!(trust.reload_revocations(), Ok(0));
     assert!(node.credentials(bench.dir.path()).identity(&trust, Purpose::Client).is_err());
-    // Some CAs date their lists back by some minutes.
+    // Some CAs backdate their lists by a few minutes.
     let (trust, file) = bench.trust_with_list(2, ahead.der());
     let back = authority.revocation_list_with(2, &[node.serial], |list| {
         list.this_update = now - Duration::from_secs(600);
@@ -330,9 +335,10 @@ fn a_list_that_was_issued_by_a_clock_ahead_hinders_no_later_one() {
     assert!(node.credentials(bench.dir.path()).identity(&trust, Purpose::Client).is_err());
 }
 
-/// It is sound, and revokes nobody; yet nobody of the bureau could be verified by it, and all members were cut off.
+/// The list is valid and revokes nothing, but it covers none of the bureau's certificates, so using it would
+/// cut off all members.
 #[tokio::test]
-async fn a_list_that_says_nothing_of_those_who_are_connected_is_not_used() {
+async fn a_list_that_does_not_cover_connected_callers_is_not_used() {
     let bench = Bench::new();
     let (authority, node) = (bench.authority(2), bench.node(2));
     let (trust, file) = bench.trust_with_list(2, authority.revoke(1, 2100, &[]).as_bytes());
@@ -347,38 +353,38 @@ async fn a_list_that_says_nothing_of_those_who_are_connected_is_not_used() {
         list.issuing_distribution_point = Some(CrlIssuingDistributionPoint { distribution_point, scope });
     });
     std::fs::write(&file, of_authorities.der()).expect("write the list");
-    let told = served.trust.reload_revocations().expect_err("all would be refused").to_string();
-    assert!(told.contains("they do not cover the certificate of spiffe://"), "{told}");
+    let message = served.trust.reload_revocations().expect_err("all would be refused").to_string();
+    assert!(message.contains("they do not cover the certificate of spiffe://"), "{message}");
     assert!(served.trust.refused_revocations());
     call().await.expect("the list before is in use");
-    // Nobody of the bureau is connected at that moment.
+    // The list is also refused while no caller of the bureau is connected.
     drop(transport);
     assert!(served.trust.reload_revocations().is_err());
 }
 
-/// Only `config check` knew, and the next start failed.
+/// Otherwise only `config check` would show it before the next start fails.
 #[tokio::test]
-async fn a_holder_whose_own_certificate_is_revoked_is_told() {
+async fn a_process_detects_that_its_own_certificate_is_revoked() {
     let bench = Bench::new();
     let (authority, node) = (bench.authority(2), bench.node(2));
     let (trust, file) = bench.trust_with_list(2, authority.revoke(1, 2100, &[]).as_bytes());
     let (certificate, key) = node.write(bench.dir.path(), "own");
     let chain = Credentials::load(&certificate, &key).expect("credentials");
     let id = chain.identity(&trust, Purpose::Server).expect("it holds").spiffe_id();
-    let holder = Holder { trust: Arc::clone(&trust), id, purposes: &[Purpose::Server] };
-    let own = Credentials::load_for(&certificate, &key, Some(holder)).expect("credentials");
+    let expected = ExpectedIdentity { trust: Arc::clone(&trust), id, purposes: &[Purpose::Server] };
+    let own = Credentials::load_for(&certificate, &key, Some(expected)).expect("credentials");
     let _watch = FileWatch::start(&trust, &[Arc::clone(&own)], &Started::default());
     std::fs::write(&file, authority.revoke(2, 2100, &[node.serial])).expect("write the list");
     let since = Instant::now();
     while !own.was_refused() {
-        assert!(since.elapsed() < PATIENCE, "the next start will fail, and nothing says so");
+        assert!(since.elapsed() < TIMEOUT, "the next start will fail, and nothing says so");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
 
-/// A list for a day hid one that somebody had forgotten for weeks: it always ended first.
+/// A daily list always expires first, and must not hide one that has been neglected for weeks.
 #[test]
-fn the_first_list_that_is_nearly_over_is_told() {
+fn the_first_list_near_the_end_of_its_validity_is_reported() {
     let bench = Bench::new();
     let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs();
     let at = |hours: i64| {
@@ -390,16 +396,16 @@ fn the_first_list_that_is_nearly_over_is_told() {
         });
         list.pem().expect("PEM")
     };
-    let (daily, forgotten) = (list(bench.authority(2), -1, 23), list(&Authority::new("another"), -690, 30));
+    let (daily, neglected) = (list(bench.authority(2), -1, 23), list(&Authority::new("another"), -690, 30));
     let yearly = list(&Authority::new("root"), -8_560, 200);
-    let (trust, _) = bench.trust_with_list(2, format!("{daily}{forgotten}{yearly}").as_bytes());
+    let (trust, _) = bench.trust_with_list(2, format!("{daily}{neglected}{yearly}").as_bytes());
     let oldest = trust.oldest_revocation_list().expect("there are three");
     assert_eq!(oldest.end - oldest.issued, 720 * 3_600);
 }
 
-/// Whatever list was read next, of whichever bureau, cut them all.
+/// Otherwise the next reload, for any bureau, would cut all those connections.
 #[tokio::test]
-async fn a_list_that_ends_takes_no_open_connection_with_it_and_still_says_who_is_revoked() {
+async fn an_expired_list_cuts_no_open_connection_and_still_revokes() {
     let bench = Bench::new();
     let (authority, ended) = (bench.authority(2), date_time_ymd(1970, 1, 1) + in_seconds(2));
     let list = |number, serials: &[u64]| {
@@ -451,7 +457,7 @@ async fn certificates_are_replaced_under_load_without_losing_a_call() {
         assert_eq!(served.trust.reload_revocations(), Ok(0));
         let target = calls.load(Ordering::SeqCst) + 20;
         crate::bench::eventually("calls go on", || calls.load(Ordering::SeqCst) >= target).await;
-        // Somebody new sees the new certificate.
+        // A new connection sees the new certificate.
         let stream = bench.dial(&bench.node(3), address).await;
         let (_, session) = stream.get_ref();
         assert_eq!(session.peer_certificates(), Some(&served.credentials.chain()[..]));
@@ -459,7 +465,7 @@ async fn certificates_are_replaced_under_load_without_losing_a_call() {
     assert_ne!(served.credentials.chain(), first);
     stop.store(true, Ordering::SeqCst);
     for task in load {
-        tokio::time::timeout(PATIENCE, task).await.expect("it ends").expect("no call was lost");
+        tokio::time::timeout(TIMEOUT, task).await.expect("it ends").expect("no call was lost");
     }
 }
 

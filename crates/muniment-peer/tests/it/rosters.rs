@@ -13,7 +13,8 @@ use muniment_peer::tls::{ListFiles, Purpose, Refusal, Trust};
 use crate::authority::{Authority, Issued, Wanted};
 use crate::bench::Bench;
 
-/// The founders, and node 4 with this CA: as a new bureau, or in place of a founder. Also a certificate for that node.
+/// Returns a roster that invites node 4 with this CA, as a new bureau or to replace a founder, and a function
+/// that issues that node's certificates.
 fn with_invitation(
     bench: &Bench,
     number: u32,
@@ -56,8 +57,8 @@ fn two_cas_of_one_name_each_get_their_own_list() {
     let (trust, file) = bench.trust_with_list(3, lists[0].as_bytes());
     trust.set_roster(&roster);
     assert_eq!(verdicts(&trust), [None, REVOKED, UNKNOWN, UNKNOWN]);
-    let told = trust.reload_revocations().unwrap_err().to_string();
-    assert!(told.contains("only from another CA of that bureau"), "{told}");
+    let message = trust.reload_revocations().unwrap_err().to_string();
+    assert!(message.contains("only from another CA of that bureau"), "{message}");
     fs::write(file, lists.concat()).unwrap();
     assert_eq!(trust.reload_revocations(), Ok(0));
     assert_eq!(verdicts(&trust), [None, REVOKED, None, REVOKED]);
@@ -92,8 +93,8 @@ fn a_list_waits_for_its_bureau_unless_no_roster_could_make_it_right() {
     ] {
         fs::write(&file, text).unwrap();
         let files = BTreeMap::from([(BureauNumber(number), vec![file.clone()])]);
-        let told = Trust::new(&bench.founding.clone().into(), &files).unwrap_err().to_string();
-        assert!(told.contains(why), "{told}");
+        let message = Trust::new(&bench.founding.clone().into(), &files).unwrap_err().to_string();
+        assert!(message.contains(why), "{message}");
     }
 }
 

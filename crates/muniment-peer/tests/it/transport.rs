@@ -14,7 +14,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 
-use crate::bench::{Bench, HANG, PATIENCE, SILENT, eventually};
+use crate::bench::{Bench, HANG, SILENT, TIMEOUT, eventually};
 
 const ONE: NodeId = NodeId(1);
 
@@ -30,24 +30,24 @@ fn requests() -> (mpsc::UnboundedSender<Bytes>, futures::stream::BoxStream<'stat
     (sender, stream.boxed(), polled)
 }
 
-/// A port on which nobody listens.
+/// An address with no listener.
 fn dead_address() -> SocketAddr {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     listener.local_addr().expect("an address")
 }
 
 #[tokio::test]
-async fn calls_come_back_on_both_lanes() {
+async fn calls_get_responses_on_both_lanes() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
     let transport = bench.transport(2, &bench.node(2), served.server.address());
     for lane in [Lane::Urgent, Lane::Bulk] {
-        let answer = transport.call(ONE, lane, Bytes::from_static(b"question")).await;
-        assert_eq!(answer, Ok(Bytes::from_static(b"\x02question")), "the sender is node 2");
+        let response = transport.call(ONE, lane, Bytes::from_static(b"question")).await;
+        assert_eq!(response, Ok(Bytes::from_static(b"\x02question")), "the sender is node 2");
     }
     let large = Bytes::from(vec![7; muniment_peer::MESSAGE_BYTES_MAX - 1]);
-    let answer = transport.call(ONE, Lane::Bulk, large.clone()).await.expect("4 MiB less one byte");
-    assert_eq!(answer.slice(1..), large);
+    let response = transport.call(ONE, Lane::Bulk, large.clone()).await.expect("4 MiB less one byte");
+    assert_eq!(response.slice(1..), large);
     let unanswered = transport.call(ONE, Lane::Urgent, Bytes::from_static(SILENT)).await.unwrap_err();
     assert_eq!(unanswered, Unreachable { to: ONE, reason: "it does not respond".to_owned() });
     let stranger = transport.call(NodeId(9), Lane::Urgent, Bytes::new()).await.unwrap_err();
@@ -58,7 +58,7 @@ async fn calls_come_back_on_both_lanes() {
 }
 
 #[tokio::test]
-async fn a_stream_answers_in_order_without_waiting_for_requests() {
+async fn a_stream_responds_in_order_without_waiting_for_requests() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
     let transport = bench.transport(2, &bench.node(2), served.server.address());
@@ -66,15 +66,15 @@ async fn a_stream_answers_in_order_without_waiting_for_requests() {
     for number in 0_u32..200 {
         sender.send(Bytes::copy_from_slice(&number.to_be_bytes())).expect("open");
     }
-    let mut answers = transport.stream(ONE, stream);
+    let mut responses = transport.stream(ONE, stream);
     for number in 0_u32..200 {
-        let answer = answers.next().await.expect("an answer").expect("reachable");
-        assert_eq!(answer[1..], number.to_be_bytes());
+        let response = responses.next().await.expect("an answer").expect("reachable");
+        assert_eq!(response[1..], number.to_be_bytes());
     }
     sender.send(Bytes::from_static(b"more")).expect("open");
-    assert_eq!(answers.next().await, Some(Ok(Bytes::from_static(b"\x02more"))));
+    assert_eq!(responses.next().await, Some(Ok(Bytes::from_static(b"\x02more"))));
     drop(sender);
-    assert_eq!(answers.next().await, None, "all is answered, nothing will come");
+    assert_eq!(responses.next().await, None, "all is answered, nothing will come");
 }
 
 #[tokio::test]
@@ -82,16 +82,16 @@ async fn an_unreachable_peer_costs_one_request_and_no_spinning() {
     let bench = Bench::new();
     let transport = bench.transport(2, &bench.node(2), dead_address());
     let (sender, stream, polled) = requests();
-    let mut answers = transport.stream(ONE, stream);
-    let waits = tokio::time::timeout(Duration::from_millis(200), answers.next()).await;
+    let mut responses = transport.stream(ONE, stream);
+    let waits = tokio::time::timeout(Duration::from_millis(200), responses.next()).await;
     assert!(waits.is_err(), "nothing is dialled before there is a request: {waits:?}");
     assert!(polled.load(Ordering::SeqCst) > 0, "the first request is polled first");
     sender.send(Bytes::from_static(b"first")).expect("open");
-    let error = answers.next().await.expect("an error").unwrap_err();
+    let error = responses.next().await.expect("an error").unwrap_err();
     assert!(error.reason.contains("refused"), "{error}");
     let at_error = polled.load(Ordering::SeqCst);
     assert!(sender.send(Bytes::from_static(b"second")).is_err(), "the requests were dropped with the error");
-    assert_eq!(answers.next().await, None, "an error ends the stream");
+    assert_eq!(responses.next().await, None, "an error ends the stream");
     assert_eq!(polled.load(Ordering::SeqCst), at_error, "not polled after the error");
 }
 
@@ -102,34 +102,34 @@ async fn a_peer_that_vanishes_ends_the_stream_before_more_is_asked_of_the_caller
     let transport = bench.transport(2, &bench.node(2), served.server.address());
     let (sender, stream, polled) = requests();
     sender.send(Bytes::from_static(b"first")).expect("open");
-    let mut answers = transport.stream(ONE, stream);
-    assert!(matches!(answers.next().await, Some(Ok(_))));
-    served.server.shutdown(PATIENCE).await;
-    let error = answers.next().await.expect("an error").unwrap_err();
+    let mut responses = transport.stream(ONE, stream);
+    assert!(matches!(responses.next().await, Some(Ok(_))));
+    served.server.shutdown(TIMEOUT).await;
+    let error = responses.next().await.expect("an error").unwrap_err();
     let at_error = polled.load(Ordering::SeqCst);
     assert!(sender.send(Bytes::from_static(b"second")).is_err(), "dropped: {error}");
-    assert_eq!(answers.next().await, None);
+    assert_eq!(responses.next().await, None);
     assert_eq!(polled.load(Ordering::SeqCst), at_error);
 }
 
 #[tokio::test]
-async fn a_peer_that_comes_back_is_dialled_again() {
+async fn a_restarted_peer_is_dialled_again() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
     let address = served.server.address();
     let transport = bench.transport(2, &bench.node(2), address);
     let ask = || transport.call(ONE, Lane::Urgent, Bytes::from_static(b"?"));
     ask().await.expect("it is there");
-    served.server.shutdown(PATIENCE).await;
+    served.server.shutdown(TIMEOUT).await;
     // The first finds the connection that just closed, the second dials, the third must not dial again.
     let since = Instant::now();
     while !ask().await.unwrap_err().reason.contains("waiting to redial after a failure") {
-        assert!(since.elapsed() < PATIENCE, "it dials without a pause");
+        assert!(since.elapsed() < TIMEOUT, "it dials without a pause");
     }
     let _again = bench.serve_with(1, bench.trust(), |options| options.listen = address).await;
     let since = Instant::now();
     while ask().await.is_err() {
-        assert!(since.elapsed() < PATIENCE, "it is never found again");
+        assert!(since.elapsed() < TIMEOUT, "it is never found again");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
@@ -141,36 +141,36 @@ async fn a_peer_that_hangs_meets_a_deadline() {
     let transport = bench.transport_with(2, &bench.node(2), served.server.address(), |options| {
         options.timings.urgent_call = Duration::from_millis(300);
         options.timings.bulk_call = Duration::from_millis(300);
-        options.timings.stream_answer = Duration::from_millis(300);
+        options.timings.stream_response = Duration::from_millis(300);
     });
     for lane in [Lane::Urgent, Lane::Bulk] {
         let call = transport.call(ONE, lane, Bytes::from_static(HANG));
-        let late = tokio::time::timeout(PATIENCE, call).await.expect("a deadline").unwrap_err();
+        let late = tokio::time::timeout(TIMEOUT, call).await.expect("a deadline").unwrap_err();
         assert!(late.reason.contains("300 ms") || late.reason.contains("expired"), "{late}");
     }
     let (sender, stream, _) = requests();
     sender.send(Bytes::from_static(b"first")).expect("open");
-    let mut answers = transport.stream(ONE, stream);
-    assert!(matches!(answers.next().await, Some(Ok(_))));
-    let idle = tokio::time::timeout(Duration::from_millis(1000), answers.next()).await;
+    let mut responses = transport.stream(ONE, stream);
+    assert!(matches!(responses.next().await, Some(Ok(_))));
+    let idle = tokio::time::timeout(Duration::from_millis(1000), responses.next()).await;
     assert!(idle.is_err(), "an idle stream owes nothing: {idle:?}");
-    let mut answers = transport.stream(ONE, futures::stream::iter([Bytes::from_static(HANG)]).boxed());
-    let late = tokio::time::timeout(PATIENCE, answers.next()).await.expect("a deadline");
+    let mut responses = transport.stream(ONE, futures::stream::iter([Bytes::from_static(HANG)]).boxed());
+    let late = tokio::time::timeout(TIMEOUT, responses.next()).await.expect("a deadline");
     assert_eq!(late.expect("an error").unwrap_err().reason, "no response within 300 ms");
 
-    // The connection lives on, and the caller's requests with it, unless the gate is shut.
+    // The connection stays open, so the caller's requests must be closed explicitly.
     let (sender, stream, polled) = requests();
     sender.send(Bytes::from_static(HANG)).expect("open");
-    let mut answers = transport.stream(ONE, stream);
-    let late = answers.next().await.expect("an error");
+    let mut responses = transport.stream(ONE, stream);
+    let late = responses.next().await.expect("an error");
     let at_error = polled.load(Ordering::SeqCst);
     assert!(sender.send(Bytes::from_static(b"second")).is_err(), "dropped before the error: {late:?}");
-    assert_eq!(answers.next().await, None);
+    assert_eq!(responses.next().await, None);
     assert_eq!(polled.load(Ordering::SeqCst), at_error);
 }
 
 #[tokio::test]
-async fn small_messages_don_t_wait_for_each_other() {
+async fn small_messages_are_not_delayed() {
     let bench = Bench::new();
     let served = bench.serve(1).await;
     let transport = bench.transport(2, &bench.node(2), served.server.address());
@@ -180,40 +180,40 @@ async fn small_messages_don_t_wait_for_each_other() {
     for _ in 0..100 {
         ask().await.expect("reachable");
     }
-    // Nagle's algorithm on either side makes it 40 ms a call and more.
+    // With Nagle's algorithm on either side, each call would take 40 ms or more.
     assert!(since.elapsed() < Duration::from_secs(3), "{:?} for 100 calls", since.elapsed());
 }
 
-/// A link that can go dead without a word, as one does when a router vanishes.
+/// A link that can fail silently, as when a router disappears.
 struct Link {
     address: SocketAddr,
-    /// Connections of an earlier age carry nothing.
-    age: Arc<AtomicU64>,
+    /// Connections of an earlier generation stop relaying.
+    generation: Arc<AtomicU64>,
 }
 
 impl Link {
     async fn to(server: SocketAddr) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("an address");
-        let age = Arc::new(AtomicU64::new(0));
-        let now = Arc::clone(&age);
+        let generation = Arc::new(AtomicU64::new(0));
+        let now = Arc::clone(&generation);
         tokio::spawn(async move {
             while let Ok((near, _)) = listener.accept().await {
                 let far = TcpStream::connect(server).await.expect("the server is there");
                 let born = now.load(Ordering::SeqCst);
                 let ((near_in, near_out), (far_in, far_out)) = (near.into_split(), far.into_split());
-                tokio::spawn(carry(near_in, far_out, Arc::clone(&now), born));
-                tokio::spawn(carry(far_in, near_out, Arc::clone(&now), born));
+                tokio::spawn(relay(near_in, far_out, Arc::clone(&now), born));
+                tokio::spawn(relay(far_in, near_out, Arc::clone(&now), born));
             }
         });
-        Self { address, age }
+        Self { address, generation }
     }
 }
 
-async fn carry(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, age: Arc<AtomicU64>, born: u64) {
+async fn relay(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, generation: Arc<AtomicU64>, born: u64) {
     let mut bytes = vec![0; 64 * 1024];
     while let Ok(read @ 1..) = from.read(&mut bytes).await {
-        if age.load(Ordering::SeqCst) > born {
+        if generation.load(Ordering::SeqCst) > born {
             std::future::pending::<()>().await;
         }
         if to.write_all(&bytes[..read]).await.is_err() {
@@ -228,20 +228,20 @@ async fn a_dead_link_is_noticed_and_replaced() {
     let served = bench.serve(1).await;
     let link = Link::to(served.server.address()).await;
     let transport = bench.transport_with(2, &bench.node(2), link.address, |options| {
-        // Only the pings are left to notice it.
-        options.timings.stream_answer = Duration::from_secs(600);
+        // Leave only the pings to detect the failure.
+        options.timings.stream_response = Duration::from_secs(600);
         options.timings.bulk_call = Duration::from_secs(600);
     });
     let (sender, stream, _) = requests();
     sender.send(Bytes::from_static(b"first")).expect("open");
-    let mut answers = transport.stream(ONE, stream);
-    assert!(matches!(answers.next().await, Some(Ok(_))));
-    link.age.fetch_add(1, Ordering::SeqCst);
-    let noticed = tokio::time::timeout(Duration::from_secs(15), answers.next()).await;
+    let mut responses = transport.stream(ONE, stream);
+    assert!(matches!(responses.next().await, Some(Ok(_))));
+    link.generation.fetch_add(1, Ordering::SeqCst);
+    let noticed = tokio::time::timeout(Duration::from_secs(15), responses.next()).await;
     assert!(matches!(noticed, Ok(Some(Err(_)))), "{noticed:?}");
     let since = Instant::now();
     while transport.call(ONE, Lane::Bulk, Bytes::from_static(b"?")).await.is_err() {
-        assert!(since.elapsed() < PATIENCE, "it is never dialled again");
+        assert!(since.elapsed() < TIMEOUT, "it is never dialled again");
     }
 }
 
@@ -271,7 +271,7 @@ async fn the_port_is_closed_while_calls_still_finish() {
     let hanging = tokio::spawn(transport.call(ONE, Lane::Bulk, Bytes::from_static(HANG)));
     let echo = Arc::clone(&served.echo);
     eventually("the call arrives", || echo.seen.load(Ordering::SeqCst) == 1).await;
-    let draining = tokio::spawn(served.server.shutdown(PATIENCE));
+    let draining = tokio::spawn(served.server.shutdown(TIMEOUT));
     eventually("nobody new is let in", || std::net::TcpStream::connect(address).is_err()).await;
     assert!(!draining.is_finished() && !hanging.is_finished(), "the call is still waited for");
     hanging.abort();
@@ -292,7 +292,7 @@ async fn a_full_queue_refuses_at_once() {
     hanging.abort();
     let since = Instant::now();
     while transport.call(ONE, Lane::Bulk, Bytes::from_static(b"?")).await.is_err() {
-        assert!(since.elapsed() < PATIENCE, "a cancelled call gives its place back");
+        assert!(since.elapsed() < TIMEOUT, "a cancelled call gives its place back");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }

@@ -1,4 +1,5 @@
-//! The ledger and its files as one: applying an entry changes the state, then the files, then what readers see.
+//! The state and the evidence files together. Applying an entry changes the state, then the files, then the
+//! readers' view.
 
 use std::collections::VecDeque;
 
@@ -14,36 +15,36 @@ use crate::log::type_config::{RaftLogId, RaftStoredMembership};
 use crate::messages::{Divergence, RootPrefix};
 use crate::notary::root_at;
 
-/// Ends of entries whose root prefix is remembered, for comparing with what leaders saw.
+/// The number of recent root prefixes kept, one per entry, for comparison with those that leaders send.
 const PREFIXES_MAX: usize = 4096;
 
-/// Why an entry was not applied. No later one may be.
+/// Why an entry was not applied. No later entry may be applied either.
 #[derive(Debug, Error)]
 pub(crate) enum ApplyError {
     /// The entry needs another build.
     #[error(transparent)]
     Halt(#[from] Halt),
-    /// Applying this very entry has ended the node before; it stays up for reads and diagnosis instead.
+    /// Applying this entry has crashed the node before. The node stays up for reads and diagnosis instead.
     #[error(
         "applying log index {} crashed this node {} times; it serves reads but does not vote; install a \
          build that can apply the entry",
         .0.log_index, .0.count
     )]
     Aborted(Aborts),
-    /// Applying panicked outside the rules; the node has failed and said so.
+    /// Applying panicked outside the rules. The node has already been marked as failed.
     #[error("applying panicked")]
     Panicked,
-    /// The files.
+    /// Reading or writing the evidence files failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
 }
 
-/// What applying a batch led to.
+/// The result of applying a batch.
 pub(crate) struct Step {
     pub(crate) applied: Applied,
-    /// To be run off this worker.
+    /// A flush for the sync worker to run.
     pub(crate) background_sync: Option<BackgroundSync>,
-    /// The leader's root prefix at a size where this node's is another.
+    /// Set if the leader's root prefix differs from this node's at the same size.
     pub(crate) diverged: Option<Divergence>,
 }
 
@@ -55,7 +56,7 @@ pub(crate) struct Machine {
     /// The last entry applied.
     pub(crate) position: Option<RaftLogId>,
     pub(crate) membership: RaftStoredMembership,
-    /// The newest size that the log marks.
+    /// The tree size at the newest seal mark.
     pub(crate) sealed_size: TreeSize,
     prefixes: VecDeque<(TreeSize, RootPrefix)>,
 }
@@ -80,12 +81,14 @@ impl Machine {
         clippy::panic_in_result_fn,
         reason = "a tree that grew otherwise than the state is a broken invariant"
     )]
-    /// Applies the batch of the entry at `log_id`. The state machine decides first, then the files get what it decided.
+    /// Applies the batch of the entry at `log_id`. The state machine decides first, and its leaves are then
+    /// appended to the files.
     pub(crate) fn apply(&mut self, log_id: RaftLogId, batch: &VerifiedBatch) -> Result<Step, ApplyError> {
         let at =
             EntryPosition { log_index: LogIndex(log_id.index), raft_term: RaftTerm(log_id.leader_id.term) };
         let diverged = match batch.header().map(|header| self.compare(at.raft_term, header)) {
-            // The files can't tell: that is noted, and nothing is signed until they are repaired.
+            // Damaged files cannot be compared. The damage is recorded, and nothing is signed until it is
+            // repaired.
             Some(Err(StorageError::Corrupt { .. })) | None => None,
             Some(compared) => compared?,
         };
@@ -113,7 +116,7 @@ impl Machine {
             size: self.size(),
             root: self.writer.root(),
             sealed_size: self.sealed_size,
-            world: self.ledger.view(),
+            state: self.ledger.view(),
             files: self.files.clone(),
         }
     }
@@ -136,10 +139,10 @@ impl Machine {
         self.writer.append(&AppendBatch { admissions: &admissions, leaves: &leaves })
     }
 
-    /// Holds the leader's view of the tree against ours at the same size, before anything is signed.
+    /// Compares the leader's root prefix with this node's at the same size, before anything is signed.
     fn compare(&self, raft_term: RaftTerm, header: &BatchHeader) -> Result<Option<Divergence>, StorageError> {
         let size = header.applied_size;
-        // During replay the files have not been reached; a size ahead of ours is no statement about our tree.
+        // During replay the files are not ready for this, and a size beyond ours says nothing about our tree.
         if self.writer.is_replaying() || size > self.size() {
             return Ok(None);
         }
@@ -155,7 +158,7 @@ impl Machine {
         if let Ok(at) = self.prefixes.binary_search_by_key(&size, |(size, _)| *size) {
             return Ok(self.prefixes[at].1);
         }
-        Ok(prefix(&root_at(self.ledger.world().suite(), size, &self.files)?))
+        Ok(prefix(&root_at(self.ledger.state().suite(), size, &self.files)?))
     }
 
     fn remember_prefix(&mut self) {

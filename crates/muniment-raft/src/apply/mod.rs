@@ -1,13 +1,14 @@
-//! What committed entries do: world state, evidence files, sync points, and opening them again.
+//! Applying committed entries to the state and the evidence files, making recovery points, and reopening
+//! both.
 
 pub(crate) mod apply_worker;
 pub(crate) mod machine;
 pub(crate) mod own_log;
 pub(crate) mod published;
 pub(crate) mod recovery;
+pub(crate) mod recovery_point_schedule;
 pub(crate) mod reopening;
 pub(crate) mod start_error;
 pub(crate) mod state_machine;
-pub(crate) mod sync_pace;
 pub(crate) mod sync_worker;
 pub(crate) mod verify_stage;

@@ -1,23 +1,24 @@
-//! Opening this node's own Raft log, also one that is damaged or lost.
+//! Opens this node's Raft log, even if it is damaged or lost.
 //!
-//! Before its newest segment damage costs entries only, and those were committed: the log counts as purged up to behind them. What the newest segment
-//! had may include votes, and entries that this node acknowledged and others count on: then the log begins anew behind this node's own derived point, the leader sends its entries
-//! again, and `log/kept_vote.rs` says what this node may do until they are here.
+//! Damage before the newest segment loses only committed entries, so the log counts as purged up to the end
+//! of the damage. The newest segment may hold votes, and acknowledged entries on which others rely. If it is
+//! damaged, a new log starts after this node's snapshot and the leader resends the entries.
+//! `log/vote_file.rs` explains what the node may do until they arrive.
 
 use std::sync::Arc;
 
 use muniment_core::LogIndex;
 use muniment_store::fsck::Finding;
 use muniment_store::raft_log::{self, Frame, LogReader, LogWriter, Options};
-use muniment_store::{DataDir, SideFile, StorageError, insist_on_log_end};
+use muniment_store::{DataDir, SideFile, StorageError, check_log_end};
 
 use crate::alarm::AlarmCode;
 use crate::apply::start_error::StartError;
 use crate::log::codec::{decode_log_id, encode_log_id, encode_vote};
-use crate::log::kept_vote::{KeptVote, Lacks};
 use crate::log::log_tail::LogTail;
 use crate::log::snapshot::decode_raft_state;
 use crate::log::type_config::{RaftLogId, RaftLogLeader};
+use crate::log::vote_file::{Lacks, VoteFile};
 
 /// An opened Raft log.
 pub(crate) struct OwnLog {
@@ -26,66 +27,70 @@ pub(crate) struct OwnLog {
     pub(crate) tail: LogTail,
 }
 
-/// Opens the log. With peers it may be damaged, or missing.
+/// Opens the log. A damaged or missing log is tolerated only if the node has peers.
 pub(crate) fn open_own_log(
     data_dir: &mut DataDir,
     segment_bytes: u64,
     has_peers: bool,
 ) -> Result<OwnLog, StartError> {
     let options = Options { segment_bytes, ..Options::default() };
-    let kept = data_dir.kept(SideFile::Vote)?.map(|bytes| KeptVote::decode(&bytes)).transpose()?;
-    // Looked at first: opening makes an empty log, and would blame a file that was never there.
+    let vote_file = data_dir.load(SideFile::Vote)?.map(|bytes| VoteFile::decode(&bytes)).transpose()?;
+    // Check this first: opening creates an empty log, and the error would then name a file that never
+    // existed.
     let is_absent = match data_dir.disk().list(&data_dir.raft_dir()) {
         Ok(entries) => entries.is_empty(),
         Err(error) => error.kind() == std::io::ErrorKind::NotFound,
     };
-    let log = match open_whole(data_dir, options, kept, has_peers) {
+    let log = match open_complete(data_dir, options, vote_file, has_peers) {
         Err(StartError::Storage(damage)) if has_peers => {
-            let found = Finding::of_failure(data_dir.path(), &damage).ok_or(damage)?;
+            let found = Finding::from_error(data_dir.path(), &damage).ok_or(damage)?;
             let found = if is_absent {
-                // The store keeps plain text, so the code travels in it to `Lifecycle::tell_mended`.
+                // The store keeps plain text, so the alarm code is embedded in it for
+                // `Lifecycle::report_repairs`.
                 format!("{}: {} is missing or empty", AlarmCode::RaftLogLost, data_dir.raft_dir().display())
             } else {
                 format!("{found}. The whole Raft log was moved aside")
             };
-            // Unless an earlier loss is still recorded, only the others know how this node voted.
-            let kept = kept.map_or_else(|| KeptVote::after_term(0, Lacks::Votes), KeptVote::after_loss);
-            begin_anew(data_dir, options, kept, &found)?;
-            open_whole(data_dir, options, Some(kept), has_peers)?
+            // Unless an earlier loss is still recorded, only the other members know how this node voted.
+            let vote_file =
+                vote_file.map_or_else(|| VoteFile::after_term(0, Lacks::Votes), VoteFile::after_loss);
+            replace_lost_log(data_dir, options, vote_file, &found)?;
+            open_complete(data_dir, options, Some(vote_file), has_peers)?
         }
         log => log?,
     };
-    // `VOTE` may be older than the log after a crash between the two, or an earlier release wrote it without a loss.
-    let newest = KeptVote::during(log.tail.loss(), log.tail.vote());
-    if newest != kept {
-        KeptVote::store(newest, data_dir)?;
+    // `VOTE` may be older than the log after a crash between the two writes. An earlier release may also have
+    // written it without a loss.
+    let newest = VoteFile::during(log.tail.loss(), log.tail.vote());
+    if newest != vote_file {
+        VoteFile::store(newest, data_dir)?;
     }
     Ok(log)
 }
 
-/// Opens a log that has all that it needs: the newest vote, and all entries of which the evidence files have the outcome. After a loss it need not have these:
-/// the leader is sending them again.
-fn open_whole(
+/// Opens the log, and checks that it has the newest vote and all entries that the evidence files reflect.
+/// After a loss those entries may be missing, because the leader is resending them.
+fn open_complete(
     data_dir: &mut DataDir,
     options: Options,
-    kept: Option<KeptVote>,
+    vote_file: Option<VoteFile>,
     has_peers: bool,
 ) -> Result<OwnLog, StartError> {
     let (writer, files, found) = open_files(data_dir, options, has_peers)?;
-    let tail = LogTail::open(files.clone(), kept.and_then(|kept| kept.loss));
+    let tail = LogTail::open(files.clone(), vote_file.and_then(|vote_file| vote_file.loss));
     let tail = tail.map_err(|error| StartError::Replay(error.to_string()))?;
-    if kept.is_some_and(|kept| kept.is_newer_than(tail.vote())) {
+    if vote_file.is_some_and(|vote_file| vote_file.is_newer_than(tail.vote())) {
         let what = "the log is truncated: it lacks this node's latest vote".to_owned();
         return Err(StorageError::Corrupt { path: found.tail, offset: found.tail_offset, what }.into());
     }
     if !tail.lacks_entries() {
-        insist_on_log_end(&*data_dir.disk(), &data_dir.ledger_dir(), &found)?;
+        check_log_end(&*data_dir.disk(), &data_dir.ledger_dir(), &found)?;
     }
     Ok(OwnLog { writer, files, tail })
 }
 
-/// Opens the log's files. Committed entries that are lost to damage before the newest segment count as purged: no vote and no intent is lost with
-/// them, and the state that they led to is here, or another member has it.
+/// Opens the log's files. Committed entries lost to damage before the newest segment count as purged. No vote
+/// or intent is lost with them, and this node or another member has the resulting state.
 fn open_files(
     data_dir: &mut DataDir,
     options: Options,
@@ -97,8 +102,8 @@ fn open_files(
         Err(error) if has_peers => error,
         opened => return Ok(opened?),
     };
-    let Some(found) = Finding::of_failure(data_dir.path(), &damage) else { return Err(damage.into()) };
-    let Some((mut writer, reader, before)) = raft_log::open_behind_damage(Arc::clone(&disk), &dir, options)?
+    let Some(found) = Finding::from_error(data_dir.path(), &damage) else { return Err(damage.into()) };
+    let Some((mut writer, reader, before)) = raft_log::open_after_damage(Arc::clone(&disk), &dir, options)?
     else {
         return Err(damage.into());
     };
@@ -109,7 +114,7 @@ fn open_files(
         (Some(entry), Some(hint)) if hint.index >= first.0 => {
             RaftLogId::new(RaftLogLeader::new(entry.raft_term.0), first.0)
         }
-        // Written when the segment was begun, and nothing newer is known.
+        // This commit mark was written when the segment was started, and no newer one is known.
         (_, Some(hint)) if hint.index + 1 == first.0 => hint,
         _ => return Err(damage.into()),
     };
@@ -121,39 +126,42 @@ fn open_files(
     Ok(open()?)
 }
 
-/// Begins a new log behind this node's own derived point, to which the others' logs reach back, or with the first entry.
-fn begin_anew(
+/// Moves the log aside and starts a new one after this node's snapshot, to which the other members' logs
+/// reach back. Without a snapshot it starts at the first entry.
+fn replace_lost_log(
     data_dir: &mut DataDir,
     options: Options,
-    kept: KeptVote,
+    vote_file: VoteFile,
     found: &str,
 ) -> Result<(), StartError> {
-    // First of all: without it a log that is whole and short would pass for one that never had more.
-    data_dir.keep(SideFile::Vote, &kept.encode())?;
+    // Record the loss first. Otherwise, after a crash, the short new log would look like one that never had
+    // more.
+    data_dir.store(SideFile::Vote, &vote_file.encode())?;
     let raft_dir = data_dir.raft_dir();
     data_dir
         .put_aside(std::slice::from_ref(&raft_dir), format!("{found}; the leader will resend its entries"))?;
-    begin_log(data_dir, options, Some(kept))
+    begin_log(data_dir, options, Some(vote_file))
 }
 
-/// Starts the log of a directory that was seeded from a backup. A node that may have voted before records that it
-/// has lost its votes, and so waits for all other members.
+/// Starts the log of a directory that was seeded from a backup. A node that may have voted before records
+/// that it has lost its votes, and so waits for all other members.
 pub(crate) fn begin_restored_log(
     data_dir: &DataDir,
     segment_bytes: u64,
     may_have_voted: bool,
 ) -> Result<(), StartError> {
-    let kept = may_have_voted.then(|| KeptVote::after_term(0, Lacks::Votes));
-    KeptVote::store(kept, data_dir)?;
-    begin_log(data_dir, Options { segment_bytes, ..Options::default() }, kept)
+    let vote_file = may_have_voted.then(|| VoteFile::after_term(0, Lacks::Votes));
+    VoteFile::store(vote_file, data_dir)?;
+    begin_log(data_dir, Options { segment_bytes, ..Options::default() }, vote_file)
 }
 
 /// Writes a log that has a vote, and starts after this node's snapshot.
-fn begin_log(data_dir: &DataDir, options: Options, kept: Option<KeptVote>) -> Result<(), StartError> {
-    let derived = data_dir.derived_point()?;
-    let behind = derived.map(|point| decode_raft_state(&point.membership)).transpose()?;
-    let purged = behind.and_then(|(log_id, _)| log_id);
-    let (vote, log_id) = (kept.map(|kept| encode_vote(&kept.vote)), purged.as_ref().map(encode_log_id));
+fn begin_log(data_dir: &DataDir, options: Options, vote_file: Option<VoteFile>) -> Result<(), StartError> {
+    let snapshot = data_dir.certified_snapshot()?;
+    let raft_state = snapshot.map(|point| decode_raft_state(&point.membership)).transpose()?;
+    let purged = raft_state.and_then(|(log_id, _)| log_id);
+    let (vote, log_id) =
+        (vote_file.map(|vote_file| encode_vote(&vote_file.vote)), purged.as_ref().map(encode_log_id));
     let mut frames: Vec<Frame<'_>> = vote.iter().map(|vote| Frame::Vote(vote)).collect();
     if let (Some(purged), Some(log_id)) = (purged, &log_id) {
         frames.push(Frame::Purge { upto: LogIndex(purged.index), log_id });

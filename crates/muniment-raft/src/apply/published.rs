@@ -1,10 +1,10 @@
-//! The view that readers see: one per applied entry, replaced whole.
+//! The view that readers see. Each applied entry replaces it atomically.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use muniment_core::{Hash, LogIndex, RaftTerm, TreeSize};
-use muniment_ledger::WorldView;
+use muniment_ledger::StateView;
 use muniment_store::ledger::View;
 use thiserror::Error;
 use tokio::sync::Notify;
@@ -16,47 +16,47 @@ pub struct LedgerView {
     pub log_index: Option<LogIndex>,
     /// Its Raft term.
     pub raft_term: RaftTerm,
-    /// Leaves after it.
+    /// The tree size after it.
     pub size: TreeSize,
     /// Root over those leaves.
     pub root: Hash,
     /// The newest size marked for signing.
     pub sealed_size: TreeSize,
-    /// World state after it.
-    pub world: WorldView,
+    /// The state after it.
+    pub state: StateView,
     /// The evidence files; [`LedgerView::size`] bounds what belongs to this view.
     pub files: View,
 }
 
-/// Why a read was not answered.
+/// Why a read was not served.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ReadError {
-    /// The node is recovering, or has ended.
+    /// The node is recovering, or has stopped.
     #[error("this node does not serve reads: {0}")]
     NotReadable(String),
-    /// What is asked for waits for the repair of this node's evidence files.
+    /// The read needs evidence files that this node is repairing.
     #[error("this node is repairing damaged evidence files: {0}; use another member")]
     Damaged(String),
-    /// This node's disk has no room for the entries that a majority has.
+    /// This node's disk has no space for the entries that a majority has.
     #[error("{0}; use another member")]
-    StandsStill(String),
+    Stalled(String),
     /// No leader confirmed the read in time.
     #[error("no leader confirmed the read within {} ms; a majority of voters must be reachable", .0.as_millis())]
     NoQuorum(Duration),
     /// A read replica could not have its member confirm the read.
     #[error("this replica cannot confirm that it is current: {0}")]
     Unconfirmed(String),
-    /// What was asked for did not happen in time.
+    /// The awaited event did not happen in time.
     #[error("timed out waiting for {what} after {} ms", .waited.as_millis())]
     TimedOut {
-        /// What was waited for.
+        /// The awaited event.
         what: String,
-        /// How long.
+        /// How long the node waited.
         waited: Duration,
     },
 }
 
-/// Holds the newest view and wakes who waits for it. Cheap to clone.
+/// Holds the newest view and wakes the tasks that wait for it. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Published {
     shared: Arc<Shared>,
@@ -86,20 +86,20 @@ impl Published {
         self.wait_for(|| Some(self.view()).filter(|view| view.log_index >= Some(index))).await
     }
 
-    /// Waits until `look` finds something; it looks again after each entry.
-    pub(crate) async fn wait_for<T>(&self, mut look: impl FnMut() -> Option<T>) -> T {
+    /// Waits until `poll` returns a value. It is called again after each entry.
+    pub(crate) async fn wait_for<T>(&self, mut poll: impl FnMut() -> Option<T>) -> T {
         loop {
             let mut changed = std::pin::pin!(self.shared.changed.notified());
-            // Registered before the look, so that a change in between is not missed.
+            // Register before polling, so that a change in between is not missed.
             changed.as_mut().enable();
-            if let Some(found) = look() {
+            if let Some(found) = poll() {
                 return found;
             }
             changed.await;
         }
     }
 
-    /// Lets everybody look again.
+    /// Makes all waiters poll again.
     pub(crate) fn wake(&self) {
         self.shared.changed.notify_waiters();
     }

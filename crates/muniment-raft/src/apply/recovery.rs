@@ -1,5 +1,5 @@
-//! Opening a node's directory: the world dump, then this node's own log up to its sync point, through the same apply
-//! that ran before. openraft brings what lies beyond.
+//! Opens a node's directory: loads the state dump, then replays the node's own log up to the recovery point
+//! with the same code that first applied it. openraft supplies the later entries.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -14,9 +14,9 @@ use muniment_ledger::judge::Rules;
 use muniment_ledger::{Ledger, VerifyContext};
 use muniment_store::disk::Disk;
 use muniment_store::fsck::Finding;
-use muniment_store::ledger::{CheckpointAges, Checkpoints, OpenLedger, SyncPoint, View};
+use muniment_store::ledger::{CheckpointAges, Checkpoints, OpenLedger, RecoveryPoint, View};
 use muniment_store::raft_log::{LogReader, LogWriter};
-use muniment_store::{DataDir, Identity, SideFile, StorageError, insist_on_log_start};
+use muniment_store::{DataDir, Identity, SideFile, StorageError, check_log_start};
 
 use crate::apply::machine::{ApplyError, Machine};
 use crate::apply::own_log::{OwnLog, open_own_log};
@@ -34,10 +34,10 @@ use crate::options::Options;
 /// Bytes of log that one step of replay reads.
 const REPLAY_BYTES: usize = 8 * 1024 * 1024;
 
-/// An opened directory, replayed to its sync point.
+/// An opened directory, replayed to its recovery point.
 pub(crate) struct Recovered {
     pub(crate) data_dir: Arc<DataDir>,
-    /// With what the directory has stored of it.
+    /// The configured roster, merged with the stored one.
     pub(crate) roster: Roster,
     /// This node.
     pub(crate) own: NodeEntry,
@@ -52,19 +52,19 @@ pub(crate) struct Recovered {
 
 /// The evidence files, as far as they can be used.
 pub(crate) enum Opened {
-    /// Replayed to their sync point.
-    Sound(Box<Machine>),
-    /// Damaged: nothing is read from them before they are repaired.
+    /// Replayed to their recovery point.
+    Intact(Box<Machine>),
+    /// Damaged. Nothing is read from them until they are repaired.
     Damaged(Box<Closed>),
 }
 
 /// Evidence files that wait for their repair.
 pub(crate) struct Closed {
-    /// The ledger before its first entry: what stands in for the state until there is one.
+    /// The empty ledger, as a placeholder until there is a state.
     ledger: Ledger,
-    /// Sees an empty ledger.
+    /// A view of an empty ledger.
     files: View,
-    /// What opening met.
+    /// The damage that prevented opening them.
     pub(crate) found: Finding,
     pub(crate) missing: Missing,
 }
@@ -72,36 +72,36 @@ pub(crate) struct Closed {
 impl Opened {
     pub(crate) fn files(&self) -> &View {
         match self {
-            Self::Sound(machine) => &machine.files,
+            Self::Intact(machine) => &machine.files,
             Self::Damaged(closed) => &closed.files,
         }
     }
 
     pub(crate) fn context(&self) -> VerifyContext {
         match self {
-            Self::Sound(machine) => machine.ledger.context(),
+            Self::Intact(machine) => machine.ledger.context(),
             Self::Damaged(closed) => closed.ledger.context(),
         }
     }
 
     pub(crate) fn view(&self) -> LedgerView {
         match self {
-            Self::Sound(machine) => machine.view(),
+            Self::Intact(machine) => machine.view(),
             Self::Damaged(closed) => LedgerView {
                 log_index: None,
                 raft_term: RaftTerm(0),
                 size: closed.files.size(),
                 root: closed.files.root(),
                 sealed_size: TreeSize(0),
-                world: closed.ledger.view(),
+                state: closed.ledger.view(),
                 files: closed.files.clone(),
             },
         }
     }
 }
 
-/// Opens and replays. Evidence files that are damaged or lost are left to a repair, and so are those that a lost log led to: the node takes in entries
-/// meanwhile.
+/// Opens the directory and replays the log. Evidence files that are damaged, lost, or ahead of a lost log are
+/// left for the repair task. The node accepts entries meanwhile.
 pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> {
     let (identity, own) = identity(options)?;
     let mut data_dir = DataDir::open(Arc::clone(&options.disk), &options.data_dir, &identity)?;
@@ -112,16 +112,17 @@ pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> 
     let log = open_own_log(&mut data_dir, options.limits.log_segment_bytes, has_peers)?;
     let OwnLog { writer: log_writer, files: log_files, tail } = log;
     let open = |data_dir: &DataDir| {
-        if let Some(upto) = awaited(data_dir, &tail)? {
+        if let Some(upto) = awaited_entry(data_dir, &tail)? {
             return Err(StartError::LogLost(upto));
         }
         let ages = options.timings.checkpoints;
         open_machine(data_dir, roster.founding(), options.rules.as_ref(), &tail, ages, None)
     };
     let machine = match open(&data_dir) {
-        // The log may lead on from an older state, or from the beginning. Else another member has one.
+        // The log may continue from an older state, or from the beginning. Otherwise another member has a
+        // state.
         Err(StartError::NoState(_)) if has_peers || tail.purged().is_none() => {
-            data_dir.step_back(tail.purged().map(|log_id| LogIndex(log_id.index)))?;
+            data_dir.rewind_to_snapshot(tail.purged().map(|log_id| LogIndex(log_id.index)))?;
             open(&data_dir)
         }
         opened => opened,
@@ -129,7 +130,7 @@ pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> 
     let (opened, checkpoints, log_id, membership) = match machine {
         Ok((machine, checkpoints)) => {
             let (log_id, membership) = (machine.position, machine.membership.clone());
-            (Opened::Sound(Box::new(machine)), checkpoints, log_id, membership)
+            (Opened::Intact(Box::new(machine)), checkpoints, log_id, membership)
         }
         Err(error) => open_closed(&data_dir, (&roster, has_peers), tail.purged(), error)?,
     };
@@ -148,10 +149,10 @@ pub(crate) fn recover<R>(options: &Options<R>) -> Result<Recovered, StartError> 
     })
 }
 
-/// A configured roster with the later epochs that a data directory has stored.
+/// Extends a configured roster with the later epochs that a data directory has stored.
 ///
 /// # Errors
-/// If the disk fails, or the stored roster is not of the same ledger.
+/// If the disk fails, or the stored roster belongs to another ledger.
 pub fn stored_roster(mut roster: Roster, disk: &dyn Disk, data_dir: &Path) -> Result<Roster, StartError> {
     if let Some(text) = SideFile::Members.load(disk, data_dir)? {
         let merged = Roster::decode(&text).and_then(|stored| roster.merge(&stored));
@@ -162,15 +163,17 @@ pub fn stored_roster(mut roster: Roster, disk: &dyn Disk, data_dir: &Path) -> Re
 
 type ClosedParts = (Opened, Checkpoints, Option<RaftLogId>, RaftStoredMembership);
 
-/// The sync point's entry, if the log was lost and does not reach it yet. Files that came from other members need no log: they end with a derived point.
-fn awaited(data_dir: &DataDir, tail: &LogTail) -> Result<Option<LogIndex>, StorageError> {
-    let index = |point: Option<SyncPoint>| Some(point?.position?.log_index);
-    let (synced, derived) = (index(data_dir.sync_point()?), index(data_dir.derived_point()?));
+/// The recovery point's entry, if the log was lost and does not reach it yet. Files installed from other
+/// members need no log, because they end at a snapshot.
+fn awaited_entry(data_dir: &DataDir, tail: &LogTail) -> Result<Option<LogIndex>, StorageError> {
+    let index = |point: Option<RecoveryPoint>| Some(point?.position?.log_index);
+    let (synced, snapshot) = (index(data_dir.recovery_point()?), index(data_dir.certified_snapshot()?));
     let last = tail.last().map(|log_id| LogIndex(log_id.index));
-    Ok(synced.filter(|_| tail.lacks_entries() && last.max(derived) < synced))
+    Ok(synced.filter(|_| tail.lacks_entries() && last.max(snapshot) < synced))
 }
 
-/// What a node with damaged evidence files starts with; `error` itself if it is about anything that no peer has.
+/// Prepares the start of a node with damaged evidence files. Returns `error` itself if no peer can repair its
+/// cause.
 fn open_closed(
     data_dir: &DataDir,
     (roster, has_peers): (&Roster, bool),
@@ -179,21 +182,21 @@ fn open_closed(
 ) -> Result<ClosedParts, StartError> {
     let (found, missing) = match &error {
         StartError::NoState(lost) if has_peers => {
-            (Finding::of_failure(&data_dir.ledger_dir(), lost), Missing::State)
+            (Finding::from_error(&data_dir.ledger_dir(), lost), Missing::State)
         }
         StartError::LogLost(upto) => {
             let (file, what) = (RAFT_DIR.to_owned(), error.to_string());
             (Some(Finding { file, offset: 0, length: 0, what }), Missing::Log(*upto))
         }
-        _ => (damage_behind(data_dir, &error), Missing::Bytes),
+        _ => (repairable_damage(data_dir, &error), Missing::Bytes),
     };
     let Some(found) = found else { return Err(error) };
     let closed =
         muniment_store::ledger::open_closed(data_dir.disk(), &data_dir.ledger_dir(), data_dir.identity())?;
-    // Raft goes on from where its log begins, and the entries that are handed over wait for the state. A newer derived point counts as well: openraft would
-    // install it first, and wait for it.
+    // Raft continues from the start of its log, and committed entries wait for the state. A newer snapshot
+    // also counts as applied. Otherwise openraft would install it first, and wait for that.
     let state = match missing {
-        Missing::Log(_) => data_dir.derived_point()?.map(|point| decode_raft_state(&point.membership)),
+        Missing::Log(_) => data_dir.certified_snapshot()?.map(|point| decode_raft_state(&point.membership)),
         _ => Some(decode_raft_state(&closed.point.membership)),
     };
     // The configuration must be no later than that entry, because the leader sends the later ones again.
@@ -205,8 +208,8 @@ fn open_closed(
     Ok((Opened::Damaged(Box::new(opened)), closed.checkpoints, log_id, membership))
 }
 
-/// Stands in for a Raft configuration that was lost with the recovery points, until the log or a snapshot has one.
-/// During a change it is the joint configuration, whose quorums meet those of both lists.
+/// Replaces a Raft configuration that was lost with the recovery points, until the log or a snapshot has one.
+/// During a membership change it is the joint configuration, whose quorums intersect those of both lists.
 fn possible_voters(roster: &Roster) -> Result<RaftStoredMembership, CodecError> {
     let voters = |list: &MemberList| list.node_ids().map(|node| node.0).collect();
     let sets: Vec<BTreeSet<u64>> = roster.voting_lists().iter().map(voters).collect();
@@ -216,17 +219,19 @@ fn possible_voters(roster: &Roster) -> Result<RaftStoredMembership, CodecError> 
     Ok(RaftStoredMembership::new(Some(first), membership))
 }
 
-/// The damage that kept evidence files from being opened, if a peer may have what is missing.
-pub(crate) fn damage_behind(data_dir: &DataDir, error: &StartError) -> Option<Finding> {
-    // Replay that leads to another root names `CURRENT`: a damaged hash of the tree does that, and a check tells.
+/// The damage that prevented opening the evidence files, if a peer may be able to repair it.
+pub(crate) fn repairable_damage(data_dir: &DataDir, error: &StartError) -> Option<Finding> {
+    // If replay leads to another root, the error names `CURRENT`. A damaged tree hash can cause that, and a
+    // check will find it.
     let StartError::Storage(storage @ StorageError::Corrupt { .. }) = error else { return None };
-    Finding::of_failure(&data_dir.ledger_dir(), storage)
-        .filter(|found| found.is_of_common_file() || found.file == "CURRENT")
+    Finding::from_error(&data_dir.ledger_dir(), storage)
+        .filter(|found| found.is_in_common_file() || found.file == "CURRENT")
 }
 
-/// Opens the evidence files and brings the state to their sync point. Where `restored` is the state at the entry of their world dump, the dump is not restored again.
+/// Opens the evidence files and replays the state up to their recovery point. If `restored` is the state at
+/// the entry of their state dump, the dump is not decoded again.
 ///
-/// [`StartError::NoState`] if the log begins behind what every world dump that is left leads on to.
+/// Returns [`StartError::NoState`] if no remaining state dump reaches the start of the log.
 pub(crate) fn open_machine(
     data_dir: &DataDir,
     founding: &Founding,
@@ -237,37 +242,39 @@ pub(crate) fn open_machine(
 ) -> Result<(Machine, Checkpoints), StartError> {
     let (disk, ledger_dir) = (data_dir.disk(), data_dir.ledger_dir());
     let purged = tail.purged().map(|log_id| LogIndex(log_id.index));
-    insist_on_log_start(&*disk, &ledger_dir, purged).map_err(|error| match error {
+    check_log_start(&*disk, &ledger_dir, purged).map_err(|error| match error {
         lost @ StorageError::Corrupt { .. } => StartError::NoState(lost),
         error => error.into(),
     })?;
     let opened = muniment_store::ledger::open(disk, &ledger_dir, data_dir.identity())?;
-    let OpenLedger { writer, view, checkpoints, world } = opened;
+    let OpenLedger { writer, view, checkpoints, state } = opened;
     checkpoints.set_ages(ages);
-    let dumped_at = world.as_ref().map(|dumped| dumped.about.position.log_index);
+    let dumped_at = state.as_ref().map(|dumped| dumped.reference.position.log_index);
     if let Some(purged) = purged.filter(|purged| dumped_at < Some(*purged)) {
         let what = format!(
             "no state dump reaches the Raft log, which starts after entry {purged}. {}",
-            view.mended().join(". ")
+            view.repairs().join(". ")
         );
         let path = ledger_dir.join("CURRENT");
         return Err(StartError::NoState(StorageError::Corrupt { path, offset: 0, what }));
     }
-    let ledger = match (world, restored) {
-        (Some(_), Some(ledger)) if Some(ledger.world().head().log_index) == dumped_at => ledger,
-        (Some(dumped), _) => Ledger::restore(founding, &dumped.world)?,
+    let ledger = match (state, restored) {
+        (Some(_), Some(ledger)) if Some(ledger.state().head().log_index) == dumped_at => ledger,
+        (Some(dumped), _) => Ledger::restore(founding, &dumped.state)?,
         (None, _) => Ledger::found(founding),
     };
     let ledger = match rules {
         Some(rules) => ledger.judged_by(Arc::clone(rules)),
         None => ledger,
     };
-    let (log_id, membership) = decode_raft_state(&view.sync_point().membership)?;
-    let mended = view.mended().join(". ");
+    let (log_id, membership) = decode_raft_state(&view.recovery_point().membership)?;
+    let repairs = view.repairs().join(". ");
     let mut machine = Machine::new(ledger, writer, view, None, membership);
     if let Some(log_id) = log_id {
         replay(&mut machine, tail, dumped_at, log_id).map_err(|error| match error {
-            StartError::Replay(what) if !mended.is_empty() => StartError::Replay(format!("{what}. {mended}")),
+            StartError::Replay(what) if !repairs.is_empty() => {
+                StartError::Replay(format!("{what}. {repairs}"))
+            }
             error => error,
         })?;
         machine.position = Some(log_id);
@@ -291,12 +298,12 @@ fn identity<R>(options: &Options<R>) -> Result<(Identity, NodeEntry), StartError
     Ok((identity, own.clone()))
 }
 
-/// Applies the log from behind the dump up to the sync point; the files are compared, not written.
+/// Applies the entries after the dump, up to the recovery point. The files are compared, not written.
 fn replay(
     machine: &mut Machine,
     tail: &LogTail,
     dumped_at: Option<LogIndex>,
-    sync_point: RaftLogId,
+    recovery_point: RaftLogId,
 ) -> Result<(), StartError> {
     let failed = |error: ApplyError| match error {
         ApplyError::Storage(error) => StartError::Storage(error),
@@ -306,14 +313,14 @@ fn replay(
     };
     let context = machine.ledger.context();
     let mut next = dumped_at.map_or(0, |index| index.0 + 1);
-    while next <= sync_point.index {
-        let entries = tail.read(next..sync_point.index + 1, REPLAY_BYTES);
+    while next <= recovery_point.index {
+        let entries = tail.read(next..recovery_point.index + 1, REPLAY_BYTES);
         let entries = entries.map_err(|error| StartError::Replay(error.to_string()))?;
         let first = entries.first().map(|entry| entry.log_id.index);
         if first != Some(next) {
             return Err(StartError::Replay(format!(
                 "the recovery point is at log index {}, but the log has no entry {next}",
-                sync_point.index
+                recovery_point.index
             )));
         }
         for entry in entries {
@@ -324,7 +331,7 @@ fn replay(
         }
     }
     if machine.writer.is_replaying() {
-        let (reached, needed) = (machine.size(), machine.files.sync_point().size);
+        let (reached, needed) = (machine.size(), machine.files.recovery_point().size);
         return Err(StartError::Replay(format!(
             "it ends at tree size {reached}, but the recovery point is at {needed}"
         )));

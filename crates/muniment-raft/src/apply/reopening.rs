@@ -1,4 +1,4 @@
-//! Opening the evidence files again under a running node: after a peer's took their place, or a repair.
+//! Reopens the evidence files of a running node, after a snapshot installation or a repair.
 
 use std::sync::{Arc, PoisonError};
 
@@ -12,14 +12,15 @@ use muniment_store::{DataDir, install};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::apply::machine::Machine;
-use crate::apply::recovery::{damage_behind, open_machine};
+use crate::apply::recovery::{open_machine, repairable_damage};
 use crate::apply::start_error::StartError;
 use crate::lifecycle::Lifecycle;
 use crate::log::log_tail::LogTail;
-use crate::log::snapshot::{CurrentSnapshot, FetchedPoint, SnapshotData, SnapshotFiles};
-use crate::messages::{Missing, RepairOrder};
+use crate::log::snapshot::{CurrentSnapshot, FetchedSnapshot, SnapshotData, SnapshotFiles};
+use crate::messages::{Missing, RepairRequest};
 
-/// What it takes to open the evidence files again. The apply worker owns it: nobody else may write to them meanwhile.
+/// Everything needed to reopen the evidence files. The apply worker owns it, because nothing else may write
+/// to the files meanwhile.
 pub(crate) struct Reopening {
     pub(crate) data_dir: Arc<DataDir>,
     pub(crate) founding: Founding,
@@ -28,18 +29,18 @@ pub(crate) struct Reopening {
     pub(crate) tail: LogTail,
     pub(crate) current: CurrentSnapshot,
     pub(crate) lifecycle: Lifecycle,
-    pub(crate) repairs: mpsc::UnboundedSender<RepairOrder>,
+    pub(crate) repairs: mpsc::UnboundedSender<RepairRequest>,
 }
 
 impl Reopening {
-    /// Puts another node's files in the place of this node's, and opens them.
+    /// Installs a snapshot and opens the resulting files.
     pub(crate) fn install(&self, data: &SnapshotData) -> Result<(Machine, Checkpoints), String> {
         let restored = put_in_place(&self.data_dir, &data.0)?;
         self.open(restored).map_err(|error| error.to_string())
     }
 
-    /// Has what is missing brought here, and opens the files; `None` if the node is over.
-    pub(crate) async fn mend(&self, mut missing: Missing) -> Option<(Machine, Checkpoints)> {
+    /// Has the missing data fetched, then opens the files. `None` if the node has stopped.
+    pub(crate) async fn repair_and_open(&self, mut missing: Missing) -> Option<(Machine, Checkpoints)> {
         loop {
             let all_checked = self.repair(missing).await?;
             missing = Missing::Bytes;
@@ -48,7 +49,7 @@ impl Reopening {
                 Err(error) => error,
             };
             // Unless all files were checked, there may be more damage than was known.
-            let Some(found) = damage_behind(&self.data_dir, &error).filter(|_| !all_checked) else {
+            let Some(found) = repairable_damage(&self.data_dir, &error).filter(|_| !all_checked) else {
                 self.lifecycle.fail(format!("cannot open the repaired files: {error}"));
                 return None;
             };
@@ -56,13 +57,14 @@ impl Reopening {
         }
     }
 
-    /// Orders a repair and waits for it; says whether all files were checked. `None` if the node is over.
+    /// Requests a repair and waits for it. Returns whether all files were checked, or `None` if the node has
+    /// stopped.
     async fn repair(&self, missing: Missing) -> Option<bool> {
-        let (done, mended) = oneshot::channel();
-        // A task that is gone belongs to a node that is over.
-        self.repairs.send(RepairOrder { missing, done }).ok()?;
-        let over = std::pin::pin!(self.lifecycle.over());
-        match futures::future::select(mended, over).await {
+        let (done, repaired) = oneshot::channel();
+        // Fails only if the node has stopped.
+        self.repairs.send(RepairRequest { missing, done }).ok()?;
+        let stopped = std::pin::pin!(self.lifecycle.stopped());
+        match futures::future::select(repaired, stopped).await {
             futures::future::Either::Left((all_checked, _)) => all_checked.ok(),
             futures::future::Either::Right(_) => None,
         }
@@ -77,22 +79,22 @@ impl Reopening {
             self.ages,
             restored,
         )?;
-        self.lifecycle.tell_mended(opened.0.files.mended());
+        self.lifecycle.report_repairs(opened.0.files.repairs());
         Ok(opened)
     }
 }
 
-/// Another node's files in the place of this node's. Answers their state, if it is at hand.
+/// Installs a snapshot's files in place of this node's. Returns their state, if it is already decoded.
 fn put_in_place(data_dir: &DataDir, files: &SnapshotFiles) -> Result<Option<Ledger>, String> {
     let installed = match files {
-        SnapshotFiles::Lying { disk, ledger_dir, expected } => Manifest::describe(&**disk, ledger_dir)
+        SnapshotFiles::OnDisk { disk, ledger_dir, expected } => Manifest::describe(&**disk, ledger_dir)
             .and_then(|manifest| {
                 let source = DirectorySource::new(Arc::clone(disk), ledger_dir);
                 install::install(data_dir, &manifest, *expected, &source, &check_leaves).map(|()| None)
             }),
         SnapshotFiles::Fetched(fetched) => {
             let taken = fetched.lock().unwrap_or_else(PoisonError::into_inner).take();
-            let FetchedPoint { files, state } = taken.ok_or("the fetched files are already installed")?;
+            let FetchedSnapshot { files, state } = taken.ok_or("the fetched files are already installed")?;
             files.install(data_dir).map(|()| Some(state))
         }
     };

@@ -1,4 +1,4 @@
-//! What keeps a node from starting.
+//! Errors that prevent a node from starting.
 
 use muniment_core::LogIndex;
 use muniment_ledger::RestoreError;
@@ -7,31 +7,31 @@ use thiserror::Error;
 
 use crate::log::codec::CodecError;
 
-/// Why a node does not start. Nothing was changed that the next start would not find again.
+/// Why a node does not start. Nothing that the next start needs has been changed.
 #[derive(Debug, Error)]
 pub enum StartError {
-    /// The founding file does not hold, or does not name this node.
+    /// The founding file is invalid, or does not list this node.
     #[error("founding file: {0}")]
     Founding(String),
-    /// The directory.
+    /// The data directory cannot be opened.
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// The files.
+    /// A file cannot be read or written, or is damaged.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// The world dump.
+    /// The state dump cannot be restored.
     #[error(transparent)]
     Restore(#[from] RestoreError),
-    /// No world state is left that the log leads on from. Other members have a later one.
+    /// No state is left from which the log continues. Other members have a later one.
     #[error(transparent)]
     NoState(StorageError),
-    /// The log was lost, and what led to the sync point, up to this entry, is still to come from the leader.
+    /// The log was lost, and the leader has yet to resend the entries up to this one, the recovery point's.
     #[error("the Raft log was lost, and entries up to {0} are missing")]
     LogLost(LogIndex),
-    /// The log does not lead to the sync point.
+    /// The log does not lead to the recovery point.
     #[error("cannot replay this node's Raft log: {0}; keep the data directory unchanged for diagnosis")]
     Replay(String),
-    /// What was kept for Raft.
+    /// The stored Raft state cannot be decoded.
     #[error("cannot decode the stored Raft state: {0}; keep the data directory unchanged for diagnosis")]
     RaftState(#[from] CodecError),
     /// Raft refused to start.

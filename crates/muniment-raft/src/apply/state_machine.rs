@@ -1,4 +1,4 @@
-//! openraft's state machine: a thin door in front of the apply worker.
+//! openraft's state machine: a thin adapter in front of the apply worker.
 
 use std::io;
 
@@ -13,7 +13,7 @@ use crate::gauges::Gauges;
 use crate::lifecycle::Lifecycle;
 use crate::log::snapshot::{CurrentSnapshot, RaftSnapshot, RaftSnapshotMeta, SnapshotData};
 use crate::log::type_config::{RaftEntry, RaftLogId, RaftPayload, RaftStoredMembership, TypeConfig};
-use crate::messages::{ApplyCommand, Backlog, CommittedEntry, Left};
+use crate::messages::{ApplyCommand, Backlog, BacklogExtent, CommittedEntry};
 
 /// openraft over this crate's types.
 pub(crate) type RaftOf<R> =
@@ -26,15 +26,15 @@ pub struct StateMachine<Rt: AsyncRuntime> {
     pub(crate) gauges: Gauges,
     pub(crate) lifecycle: Lifecycle,
     pub(crate) current: CurrentSnapshot,
-    /// The last entry handed over; at open the sync point.
+    /// The last entry received from openraft; initially that of the recovery point.
     pub(crate) last: Option<RaftLogId>,
     pub(crate) membership: RaftStoredMembership,
-    /// Bytes handed over and not yet applied, above which entries are left in the log.
+    /// If more bytes than this are queued and not yet applied, further entries are left in the log.
     ///
-    /// Apply stands still while damaged files are repaired, for hours perhaps. To wait for it instead would fill openraft's queue
-    /// of commands, and then openraft would acknowledge no entry any more.
-    pub(crate) handed_over_bytes_max: u64,
-    /// The newest backlog, if no entry was handed over after it.
+    /// Apply pauses while damaged files are repaired, possibly for hours. Waiting for it instead would fill
+    /// openraft's command queue, and openraft would then stop acknowledging entries.
+    pub(crate) queued_bytes_max: u64,
+    /// The newest backlog, if no entry was queued after it.
     pub(crate) backlog: Option<Backlog>,
 }
 
@@ -43,31 +43,31 @@ pub(crate) fn batch_bytes(payload: &RaftPayload) -> usize {
     if let RaftPayload::Normal(data) = payload { data.0.len() } else { 0 }
 }
 
-/// Answers the newest sync point; asked to, makes one first.
+/// Returns the current snapshot. If `make` is set, it makes a recovery point first.
 pub struct SnapshotBuilder<Rt: AsyncRuntime> {
     current: CurrentSnapshot,
     make: Option<mpsc::UnboundedSender<ApplyCommand<Rt>>>,
 }
 
 impl<Rt: AsyncRuntime> StateMachine<Rt> {
-    /// Leaves an entry in the log if too much is handed over already; says whether it did.
+    /// Leaves an entry in the log if too much is queued already. Returns whether it did.
     fn leave_in_log(&mut self, entry: &RaftEntry) -> io::Result<bool> {
         let bytes = batch_bytes(&entry.payload);
         let extends = |backlog: &Backlog| backlog.extend(entry.log_id, bytes);
         if !self.backlog.as_ref().is_some_and(extends) {
-            if self.gauges.unapplied_bytes() <= self.handed_over_bytes_max {
+            if self.gauges.unapplied_bytes() <= self.queued_bytes_max {
                 return Ok(false);
             }
-            let left = Left { upto: entry.log_id, bytes };
+            let left = BacklogExtent { upto: entry.log_id, bytes };
             let backlog = Backlog::begin(left);
             self.backlog = Some(backlog.clone());
-            self.commands.send(ApplyCommand::Backlog(backlog)).map_err(|_| self.ended())?;
+            self.commands.send(ApplyCommand::Backlog(backlog)).map_err(|_| self.stopped())?;
         }
         self.gauges.add_unapplied(bytes);
         Ok(true)
     }
 
-    fn ended(&self) -> io::Error {
+    fn stopped(&self) -> io::Error {
         let reason = self.lifecycle.reason().unwrap_or_else(|| "stopped".to_owned());
         io::Error::other(format!("the apply worker has stopped: {reason}"))
     }
@@ -91,14 +91,15 @@ impl<Rt: AsyncRuntime> RaftStateMachine<TypeConfig<Rt>> for StateMachine<Rt> {
                 self.membership = RaftStoredMembership::new(Some(log_id), membership.clone());
             }
             self.last = Some(log_id);
-            // Who proposed an entry waits for the answer to it. There are few such: a leader refuses submissions long before.
+            // Always queue an entry whose proposer waits for the outcome. There are few of those, because a
+            // leader refuses submissions long before this limit.
             if responder.is_none() && self.leave_in_log(&entry)? {
                 continue;
             }
             self.backlog = None;
-            let content = self.verify_stage.take(entry.payload);
+            let content = self.verify_stage.submit(entry.payload);
             let command = ApplyCommand::Entry(CommittedEntry { log_id, content, responder });
-            self.commands.send(command).map_err(|_| self.ended())?;
+            self.commands.send(command).map_err(|_| self.stopped())?;
         }
         Ok(())
     }
@@ -119,8 +120,8 @@ impl<Rt: AsyncRuntime> RaftStateMachine<TypeConfig<Rt>> for StateMachine<Rt> {
         snapshot: SnapshotData,
     ) -> Result<(), io::Error> {
         let (done, installed) = oneshot::channel();
-        self.commands.send(ApplyCommand::Install(snapshot, done)).map_err(|_| self.ended())?;
-        installed.await.map_err(|_| self.ended())?.map_err(io::Error::other)?;
+        self.commands.send(ApplyCommand::Install(snapshot, done)).map_err(|_| self.stopped())?;
+        installed.await.map_err(|_| self.stopped())?.map_err(io::Error::other)?;
         self.last = meta.last_log_id;
         self.membership = meta.last_membership.clone();
         Ok(())
@@ -138,10 +139,10 @@ impl<Rt: AsyncRuntime> RaftSnapshotBuilder<TypeConfig<Rt>> for SnapshotBuilder<R
         if let Some(commands) = &self.make {
             let (done, made) = oneshot::channel();
             let ended = || io::Error::other("the apply worker has stopped");
-            commands.send(ApplyCommand::SyncPoint(done)).map_err(|_| ended())?;
+            commands.send(ApplyCommand::RecoveryPoint(done)).map_err(|_| ended())?;
             made.await.map_err(|_| ended())?.map_err(io::Error::other)?;
         }
         let nothing = || io::Error::other("the evidence files are not open");
-        self.current.even_empty().ok_or_else(nothing)
+        self.current.snapshot_or_empty().ok_or_else(nothing)
     }
 }

@@ -1,12 +1,12 @@
-//! Makes sync points off the apply worker, and lets the Raft log go behind them.
+//! Writes recovery points in the background, after which the Raft log before them may be purged.
 
 use std::sync::Arc;
 
 use muniment_core::LeafIndex;
-use muniment_core::derived::Derived;
 use muniment_core::reader::Reader;
+use muniment_core::state_digest::StateDigest;
 use muniment_store::StorageError;
-use muniment_store::ledger::{SyncPointJob, View};
+use muniment_store::ledger::{RecoveryPointJob, View};
 use tokio::sync::mpsc;
 
 use crate::lifecycle::Lifecycle;
@@ -15,32 +15,32 @@ use crate::log::log_queue::{LogQueue, Write};
 use crate::log::snapshot::CurrentSnapshot;
 use crate::messages::SyncTask;
 
-/// Does sync tasks in order, on a worker of its own.
+/// Runs sync tasks in order, on a worker of its own.
 pub(crate) struct SyncWorker {
     pub(crate) tasks: mpsc::UnboundedReceiver<SyncTask>,
     pub(crate) log: LogQueue,
     pub(crate) current: CurrentSnapshot,
     pub(crate) lifecycle: Lifecycle,
-    /// Told after each derived point that others may take over.
-    pub(crate) made: Arc<tokio::sync::Notify>,
+    /// Notified whenever a new certified snapshot can be offered.
+    pub(crate) snapshot_made: Arc<tokio::sync::Notify>,
 }
 
 impl SyncWorker {
-    /// Works until the node is over.
+    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         while let Some(task) = self.lifecycle.next(&mut self.tasks).await {
             let result = match task {
                 SyncTask::Background(job) => job.run(),
                 SyncTask::Confirm { files, leaf } => self.confirm(&files, leaf),
                 SyncTask::Barrier(done) => {
-                    // A caller that went away has nobody to tell.
+                    // The caller may have stopped waiting.
                     done.send(()).ok();
                     Ok(())
                 }
-                SyncTask::Point { job, done } => {
+                SyncTask::RecoveryPoint { job, done } => {
                     let result = self.make(*job).await;
                     if let Some(done) = done {
-                        // A caller that went away has nobody to tell.
+                        // The caller may have stopped waiting.
                         drop(done.send(result.clone()));
                     }
                     result
@@ -52,31 +52,31 @@ impl SyncWorker {
         }
     }
 
-    async fn make(&self, job: SyncPointJob) -> Result<(), StorageError> {
-        // An entry may be committed and applied here before this node's own log has flushed it. A sync point behind the
-        // log's end could not be rebuilt from that log, so the log is made durable first.
+    async fn make(&self, job: RecoveryPointJob) -> Result<(), StorageError> {
+        // An entry may be committed and applied here before this node's own log has flushed it. A recovery
+        // point beyond the log's end could not be rebuilt from that log, so flush the log first.
         self.log.write(Write::Entries(Vec::new())).await?;
         let point = job.run()?;
-        self.current.note_sync_point(&point).map_err(unreadable)
+        self.current.note_recovery_point(&point).map_err(unreadable)
     }
 
     fn confirm(&self, files: &View, leaf: LeafIndex) -> Result<(), StorageError> {
         let (_, record) = match files.record(leaf) {
-            // Noted as damage: the next derived leaf is another chance.
+            // The view has recorded the damage. The next derived leaf gives another chance.
             Err(StorageError::Corrupt { .. }) => return Ok(()),
             record => record?,
         };
-        let derived = Derived::read(&mut Reader::new(&record));
-        let derived = derived.map_err(|error| StorageError::Refused { what: error.to_string() })?;
-        if let Some(point) = files.confirm_derived_point(derived.log_index, leaf)? {
-            self.current.set(&point).map_err(unreadable)?;
-            self.made.notify_one();
+        let state_digest = StateDigest::read(&mut Reader::new(&record));
+        let state_digest = state_digest.map_err(|error| StorageError::Refused { what: error.to_string() })?;
+        if let Some(snapshot) = files.certify_snapshot(state_digest.log_index, leaf)? {
+            self.current.set(&snapshot).map_err(unreadable)?;
+            self.snapshot_made.notify_one();
         }
         Ok(())
     }
 }
 
-/// What this node wrote for Raft with a sync point can't be read back.
+/// The error for Raft state in a recovery point that cannot be decoded.
 fn unreadable(error: CodecError) -> StorageError {
     StorageError::Refused { what: error.to_string() }
 }

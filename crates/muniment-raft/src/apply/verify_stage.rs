@@ -1,4 +1,4 @@
-//! The verify stage before apply: what needs no state is checked batch by batch, side by side.
+//! The verify stage before apply. It runs the checks that need no state, on several batches in parallel.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -16,7 +16,7 @@ use crate::workers::Workers;
 /// Workers of the verify stage.
 const VERIFY_WORKERS: usize = 2;
 
-/// Takes batches in the order of the log. Cheap to clone.
+/// Accepts batches in log order. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct VerifyStage {
     context: VerifyContext,
@@ -44,7 +44,7 @@ impl VerifyStage {
             let (context, lifecycle) = (context.clone(), lifecycle.clone());
             workers.start("verify", async move {
                 while let Some(ToVerify { bytes, done }) = lifecycle.next(&mut jobs).await {
-                    // The apply worker of a node that is over no longer asks.
+                    // The apply worker stops waiting when the node stops.
                     drop(done.send(verify(&context, &bytes)));
                 }
             });
@@ -53,9 +53,9 @@ impl VerifyStage {
         Self { workers: (0..VERIFY_WORKERS).map(start).collect(), context, gauges, next: 0 }
     }
 
-    /// Takes in what an entry carries. With nothing before it no other worker would be done sooner than the apply worker itself,
-    /// and two wake-ups cost more than verifying a small batch.
-    pub(crate) fn take(&mut self, payload: RaftPayload) -> Content {
+    /// Starts verifying an entry's payload. If nothing is queued, the apply worker verifies it itself: no
+    /// other worker would finish sooner, and two wake-ups cost more than verifying a small batch.
+    pub(crate) fn submit(&mut self, payload: RaftPayload) -> Content {
         let bytes = match payload {
             RaftPayload::Blank => return Content::Blank,
             RaftPayload::Membership(membership) => return Content::Membership(membership),
@@ -65,30 +65,28 @@ impl VerifyStage {
         let apply_is_idle = self.gauges.unapplied_bytes() == 0;
         self.gauges.add_unapplied(length);
         let verifying = if apply_is_idle {
-            Verifying::ByWaiter(self.context.clone(), bytes)
+            Verifying::Inline(self.context.clone(), bytes)
         } else {
-            self.hand_over(bytes)
+            self.send_to_worker(bytes)
         };
         Content::Batch { bytes: length, verifying }
     }
 
-    fn hand_over(&mut self, bytes: Bytes) -> Verifying {
+    fn send_to_worker(&mut self, bytes: Bytes) -> Verifying {
         let (done, verified) = oneshot::channel();
         self.next = (self.next + 1) % self.workers.len();
-        // A worker that is gone drops `done`, and the apply worker of the same node is over too.
+        // If the worker has stopped, `done` is dropped, and the apply worker is stopping too.
         drop(self.workers[self.next].send(ToVerify { bytes, done }));
         Verifying::ByWorker(verified)
     }
 }
 
 impl Verifying {
-    /// The batch, verified; none if verifying it panicked, or the node is over.
+    /// The verified batch; `None` if verifying it panicked, or the node has stopped.
     pub(crate) async fn finish(self) -> Option<VerifiedBatch> {
         match self {
             Self::ByWorker(verified) => verified.await.ok(),
-            Self::ByWaiter(context, bytes) => {
-                catch_unwind(AssertUnwindSafe(|| verify(&context, &bytes))).ok()
-            }
+            Self::Inline(context, bytes) => catch_unwind(AssertUnwindSafe(|| verify(&context, &bytes))).ok(),
         }
     }
 }

@@ -1,5 +1,6 @@
-//! Derived points: where the log marks one, every member derives the values of that size from its own copy, signs
-//! them and tells the others; the leader proposes the statement that q members agree on. Nobody waits for it, nobody believes a leader.
+//! Certifies snapshots. At a snapshot mark in the log, every member computes the state digest from its own
+//! copy, signs it and sends it to the others. The leader proposes the statement on which q members agree.
+//! Nothing waits for this, and the leader is not trusted.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,11 +8,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use muniment_core::batch::Part;
-use muniment_core::derived::{Derived, DerivedSignature, DerivedStatement};
 use muniment_core::keys::{PUBLIC_KEY_LENGTH, SigningKey};
 use muniment_core::reader::Reader;
+use muniment_core::state_digest::{SnapshotSignature, SnapshotStatement, StateDigest};
 use muniment_core::{BureauNumber, LogIndex, TreeSize};
-use muniment_ledger::WorldView;
+use muniment_ledger::StateView;
 use openraft::AsyncRuntime;
 use tokio::sync::{mpsc, oneshot};
 
@@ -26,14 +27,14 @@ use crate::peers::transport::Lane;
 use crate::shared::core::Core;
 use crate::submission::{PartResult, SignedPart, Wait};
 
-/// Points remembered while they wait for signatures or for this node.
-const POINTS_MAX: usize = 16;
-/// Between two rounds of telling the others.
-const ROUND: Duration = Duration::from_millis(500);
+/// The most snapshots kept while they wait for signatures or for this node's digest.
+const SNAPSHOTS_MAX: usize = 16;
+/// The interval at which signatures are resent to the other members.
+const RESEND_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Derives and signs on a worker of its own: hashing a whole state takes seconds.
+/// Computes and signs state digests on a worker of its own, because hashing a whole state takes seconds.
 pub(crate) struct DeriveWorker {
-    pub(crate) views: mpsc::UnboundedReceiver<WorldView>,
+    pub(crate) views: mpsc::UnboundedReceiver<StateView>,
     pub(crate) membership: Arc<Membership>,
     pub(crate) notary: Arc<dyn Notary>,
     pub(crate) key: SigningKey,
@@ -42,107 +43,111 @@ pub(crate) struct DeriveWorker {
 }
 
 impl DeriveWorker {
-    /// Works until the node is over.
+    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         while let Some(view) = self.lifecycle.next(&mut self.views).await {
-            let derived = self.notary.derived(&self.membership.context_at(view.head().size), &view);
+            let state_digest = self.notary.state_digest(&self.membership.context_at(view.head().size), &view);
             if !self.lifecycle.may_sign() {
                 continue;
             }
-            let signature = derived.sign(self.membership.origin(), &self.key);
-            // A task that is gone belongs to a node that is over.
-            drop(self.tasks.send(DeriveTask::Own(derived, signature)));
+            let signature = state_digest.sign(self.membership.origin(), &self.key);
+            // Fails only if the node has stopped.
+            drop(self.tasks.send(DeriveTask::Own(state_digest, signature)));
         }
     }
 }
 
-/// This node's values of one size, with the signatures under them.
-struct Own {
-    derived: Derived,
-    signatures: BTreeMap<[u8; PUBLIC_KEY_LENGTH], DerivedSignature>,
+/// A state digest that this node computed, with the signatures over it.
+struct OwnDigest {
+    state_digest: StateDigest,
+    signatures: BTreeMap<[u8; PUBLIC_KEY_LENGTH], SnapshotSignature>,
     /// The proposal under way, if this node leads.
     proposed: Option<oneshot::Receiver<PartResult>>,
 }
 
-impl Own {
-    fn statement(&self) -> DerivedStatement {
-        DerivedStatement { derived: self.derived, signatures: self.signatures.values().copied().collect() }
+impl OwnDigest {
+    fn statement(&self) -> SnapshotStatement {
+        SnapshotStatement {
+            state_digest: self.state_digest,
+            signatures: self.signatures.values().copied().collect(),
+        }
     }
 }
 
-/// Own statements and what peers said; owned by one task.
-struct Board<R: Environment> {
+/// This node's digests and the peers' statements. One task owns it.
+struct DigestBoard<R: Environment> {
     core: Arc<Core<R>>,
-    own: BTreeMap<Point, Own>,
-    /// What peers said about points that this node has not derived.
-    waiting: BTreeMap<Point, Vec<DerivedStatement>>,
+    own: BTreeMap<SnapshotId, OwnDigest>,
+    /// Peers' statements about snapshots whose digest this node has not computed.
+    waiting: BTreeMap<SnapshotId, Vec<SnapshotStatement>>,
 }
 
-/// What values are derived of. A ledger that does not grow has several points of one size: the log asks again when members lost
-/// their signatures, and the state has moved on by then.
-type Point = (TreeSize, LogIndex);
+/// Identifies the state that a digest covers. A ledger that does not grow can have several snapshots of one
+/// size: the leader sets the mark again if members lost their signatures, and the state has changed by then.
+type SnapshotId = (TreeSize, LogIndex);
 
-const fn point_of(derived: &Derived) -> Point {
-    (derived.size, derived.log_index)
+const fn id_of(state_digest: &StateDigest) -> SnapshotId {
+    (state_digest.size, state_digest.log_index)
 }
 
-/// Collects, tells, proposes, until the node is over.
+/// Collects signatures, sends them to peers and proposes complete statements, until the node stops.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut tasks: mpsc::UnboundedReceiver<DeriveTask>) {
-    let mut board = Board { core: Arc::clone(&core), own: BTreeMap::new(), waiting: BTreeMap::new() };
-    let mut told = core.clock.elapsed();
-    while !core.lifecycle.is_over() {
-        let next = R::Runtime::timeout(ROUND, core.lifecycle.next(&mut tasks)).await;
-        let news = matches!(next, Ok(Some(DeriveTask::Own(..))));
+    let mut board = DigestBoard { core: Arc::clone(&core), own: BTreeMap::new(), waiting: BTreeMap::new() };
+    let mut sent_at = core.clock.elapsed();
+    while !core.lifecycle.has_stopped() {
+        let next = R::Runtime::timeout(RESEND_INTERVAL, core.lifecycle.next(&mut tasks)).await;
+        let has_new_digest = matches!(next, Ok(Some(DeriveTask::Own(..))));
         match next {
             Ok(None) => return,
-            Ok(Some(DeriveTask::Own(derived, signature))) => board.derive(derived, signature),
-            Ok(Some(DeriveTask::Heard(statement, answer))) => {
-                board.hear(&statement);
-                if let Some(answer) = answer {
-                    let own = board.own.get(&point_of(&statement.derived)).map(Own::statement);
-                    // A peer that gave up has nobody to tell.
-                    drop(answer.send(own));
+            Ok(Some(DeriveTask::Own(state_digest, signature))) => board.add_own(state_digest, signature),
+            Ok(Some(DeriveTask::Received(statement, response))) => {
+                board.receive(&statement);
+                if let Some(response) = response {
+                    let own = board.own.get(&id_of(&statement.state_digest)).map(OwnDigest::statement);
+                    // The peer may have stopped waiting.
+                    drop(response.send(own));
                 }
             }
             Err(_) => {}
         }
-        board.forget();
+        board.prune();
         board.propose();
         let now = core.clock.elapsed();
-        if news || now.saturating_sub(told) >= ROUND {
-            told = now;
-            board.tell();
+        if has_new_digest || now.saturating_sub(sent_at) >= RESEND_INTERVAL {
+            sent_at = now;
+            board.broadcast();
         }
     }
 }
 
-impl<R: Environment> Board<R> {
-    fn derive(&mut self, derived: Derived, signature: DerivedSignature) {
-        let point = point_of(&derived);
+impl<R: Environment> DigestBoard<R> {
+    fn add_own(&mut self, state_digest: StateDigest, signature: SnapshotSignature) {
+        let id = id_of(&state_digest);
         let signatures = BTreeMap::from([(signature.public_key, signature)]);
-        self.own.insert(point, Own { derived, signatures, proposed: None });
-        for statement in self.waiting.remove(&point).unwrap_or_default() {
-            self.hear(&statement);
+        self.own.insert(id, OwnDigest { state_digest, signatures, proposed: None });
+        for statement in self.waiting.remove(&id).unwrap_or_default() {
+            self.receive(&statement);
         }
-        while self.own.len() > POINTS_MAX {
+        while self.own.len() > SNAPSHOTS_MAX {
             self.own.pop_first();
         }
     }
 
-    /// Takes signatures over the very values that this node derived; others over other values are an alarm.
-    fn hear(&mut self, statement: &DerivedStatement) {
-        let size = statement.derived.size;
-        if size <= self.core.published.view().world.head().derived_size {
+    /// Accepts signatures over exactly the digest that this node computed. Signatures over another digest
+    /// raise an alarm.
+    fn receive(&mut self, statement: &SnapshotStatement) {
+        let size = statement.state_digest.size;
+        if size <= self.core.published.view().state.head().derived_size {
             return;
         }
         let (origin, members) = (self.core.membership.origin(), self.core.membership.now());
-        let point = point_of(&statement.derived);
-        let Some(own) = self.own.get_mut(&point) else {
-            let heard = self.waiting.entry(point).or_default();
-            if heard.len() < POINTS_MAX && !heard.contains(statement) {
-                heard.push(statement.clone());
+        let id = id_of(&statement.state_digest);
+        let Some(own) = self.own.get_mut(&id) else {
+            let received = self.waiting.entry(id).or_default();
+            if received.len() < SNAPSHOTS_MAX && !received.contains(statement) {
+                received.push(statement.clone());
             }
-            while self.waiting.len() > POINTS_MAX {
+            while self.waiting.len() > SNAPSHOTS_MAX {
                 self.waiting.pop_last();
             }
             return;
@@ -152,13 +157,15 @@ impl<R: Environment> Board<R> {
             let Some(member) = members.in_force().by_admission_key(&signature.public_key) else {
                 continue;
             };
-            if own.derived == statement.derived && own.signatures.contains_key(&signature.public_key) {
+            if own.state_digest == statement.state_digest
+                && own.signatures.contains_key(&signature.public_key)
+            {
                 continue;
             }
-            if statement.derived.verify(origin, signature).is_err() {
+            if statement.state_digest.verify(origin, signature).is_err() {
                 continue;
             }
-            if own.derived == statement.derived {
+            if own.state_digest == statement.state_digest {
                 own.signatures.insert(signature.public_key, *signature);
             } else {
                 contradicting.push(member.number);
@@ -172,20 +179,20 @@ impl<R: Environment> Board<R> {
         }
     }
 
-    /// What the ledger has a statement of needs no more.
-    fn forget(&mut self) {
-        let newest = self.core.published.view().world.head().derived_size;
+    /// Drops the snapshots up to the size of the ledger's newest derived leaf.
+    fn prune(&mut self) {
+        let newest = self.core.published.view().state.head().derived_size;
         self.own.retain(|(size, _), _| *size > newest);
         self.waiting.retain(|(size, _), _| *size > newest);
     }
 
-    /// On the leader: the newest statement with q signatures goes into the log.
+    /// On the leader, proposes the newest statement that has q signatures.
     fn propose(&mut self) {
         let core = &self.core;
         let members = core.membership.now();
         let list = members.in_force();
         // Signatures from before a membership change may not count any more.
-        let has_quorum = |own: &&mut Own| {
+        let has_quorum = |own: &&mut OwnDigest| {
             own.signatures.keys().filter(|key| list.by_admission_key(key).is_some()).count()
                 >= list.q as usize
         };
@@ -196,7 +203,7 @@ impl<R: Environment> Board<R> {
         let Some(own) = complete else { return };
         if let Some(proposed) = &mut own.proposed {
             match proposed.try_recv() {
-                // Not answered yet; or answered well, and the view will show it.
+                // The proposal is pending, or it succeeded and the view will soon show it.
                 Err(oneshot::error::TryRecvError::Empty) | Ok(Ok(_)) => return,
                 Err(oneshot::error::TryRecvError::Closed) | Ok(Err(_)) => {}
             }
@@ -206,8 +213,9 @@ impl<R: Environment> Board<R> {
         own.proposed = core.router.hand_to_proposer(part);
     }
 
-    /// Tells the other members what this node has; what they answer is heard like what they say by themselves.
-    fn tell(&self) {
+    /// Sends this node's statements to the other members. Their responses are handled like their own
+    /// requests.
+    fn broadcast(&self) {
         for own in self.own.values() {
             let mut message = Kind::Derived.message();
             message.extend_from_slice(&own.statement().encode());
@@ -215,15 +223,15 @@ impl<R: Environment> Board<R> {
             for peer in self.core.membership.others() {
                 let call = self.core.transport.call(peer, Lane::Urgent, message.clone());
                 let call = R::Runtime::timeout(self.core.timings.peer_call, call);
-                let tasks = self.core.points.tasks.clone();
+                let tasks = self.core.snapshots.tasks.clone();
                 drop(R::Runtime::spawn(async move {
-                    let Ok(Ok(answer)) = call.await else { return };
-                    let mut reader = Reader::new(&answer);
-                    if let Ok(statement) = DerivedStatement::read(&mut reader)
+                    let Ok(Ok(response)) = call.await else { return };
+                    let mut reader = Reader::new(&response);
+                    if let Ok(statement) = SnapshotStatement::read(&mut reader)
                         && reader.end().is_ok()
                     {
-                        // A task that is gone belongs to a node that is over.
-                        drop(tasks.send(DeriveTask::Heard(statement, None)));
+                        // Fails only if the node has stopped.
+                        drop(tasks.send(DeriveTask::Received(statement, None)));
                     }
                 }));
             }

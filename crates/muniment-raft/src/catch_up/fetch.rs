@@ -1,8 +1,8 @@
-//! Catching up by files, when the leader's log no longer reaches back to what this node has.
+//! Fetches a snapshot when the leader's log no longer reaches back to this node's.
 //!
-//! openraft's leader asks us to install its snapshot and carries no bytes. We answer nothing yet, fetch from any members what the
-//! point's files have beyond our own, check it, and let openraft install it in answer to the leader's next question. Fetching never holds up
-//! votes or heartbeats.
+//! openraft's leader requests the installation of its snapshot, but sends no bytes. This node defers its
+//! response, fetches from any member what the snapshot has beyond its own files, and checks it. openraft
+//! installs it in response to the leader's next request. Fetching never delays votes or heartbeats.
 
 use std::convert::Infallible;
 use std::fmt;
@@ -27,101 +27,106 @@ use tokio::sync::{mpsc, oneshot};
 use crate::alarm::AlarmCode;
 use crate::catch_up::meter::{Meter, Purpose};
 use crate::catch_up::offer::{CheckedOffer, Offer, OfferError};
-use crate::catch_up::point_server::range_question;
+use crate::catch_up::snapshot_server::range_request;
 use crate::environment::Environment;
 use crate::log::codec::put_block;
-use crate::log::snapshot::{FetchedPoint, RaftSnapshot, RaftSnapshotMeta, SnapshotData};
-use crate::messages::Order;
+use crate::log::snapshot::{FetchedSnapshot, RaftSnapshot, RaftSnapshotMeta, SnapshotData};
+use crate::messages::FetchRequest;
 use crate::peers::peer_messages::Kind;
-use crate::peers::point_leases::LEASE;
+use crate::peers::snapshot_leases::LEASE_DURATION;
 use crate::peers::transport::Lane;
 use crate::shared::core::Core;
-use crate::shared::points::CatchUpState;
+use crate::shared::snapshots::CatchUpState;
 
-/// Ranges asked for at once, at most. One alone arrives in time over 1 Mbit/s; eight fill a fast line.
+/// The most ranges requested at once. One arrives in time over a 1 Mbit/s link, and eight fill a fast link.
 const RANGES_IN_FLIGHT_MAX: usize = 8;
-/// Tries for one range, each with the next member, before the attempt ends; the leader asks for another.
+/// Tries for one range, each with the next member, before the attempt ends. The leader then triggers another
+/// attempt.
 const RANGE_TRIES: usize = 6;
-/// Between two questions for an offer that the peer can't make yet.
-const ASK_AGAIN: Duration = Duration::from_millis(500);
-/// Questions for an offer before the attempt ends. Another member may lead by then, and asks for the next one.
+/// The interval between requests for an offer that the peer cannot make yet.
+const OFFER_RETRY_INTERVAL: Duration = Duration::from_millis(500);
+/// Requests for an offer before the attempt ends. Another member may lead by then, and triggers the next
+/// attempt.
 const OFFER_TRIES: usize = 5;
-/// Pause after an attempt that failed. Without it the leader would have the next one begin within 100 ms.
-const PAUSE: Duration = Duration::from_secs(1);
+/// The pause after a failed attempt. Without it the leader would trigger the next one within 100 ms.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Why a file did not arrive.
 pub(crate) enum FetchError {
-    /// No member answered.
-    Unanswered(String),
-    /// This node's disk.
+    /// No member responded.
+    NoResponse(String),
+    /// Storing or checking the fetched bytes failed.
     Storage(StorageError),
-    /// The node is over.
-    Over,
+    /// The node has stopped.
+    Stopped,
 }
 
 impl fmt::Display for FetchError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Unanswered(what) => f.write_str(what),
+            Self::NoResponse(what) => f.write_str(what),
             Self::Storage(error) => error.fmt(f),
-            Self::Over => f.write_str("the node has stopped"),
+            Self::Stopped => f.write_str("the node has stopped"),
         }
     }
 }
 
-/// Fetches what is ordered, until the node is over.
+/// Fetches each requested snapshot, until the node stops.
 pub(crate) async fn run<R: Environment>(
     core: Arc<Core<R>>,
     founding: Founding,
-    mut orders: mpsc::UnboundedReceiver<Order>,
+    mut requests: mpsc::UnboundedReceiver<FetchRequest>,
 ) {
     let mut failures = 0;
-    while let Some(Order { from, log_id }) = core.lifecycle.next(&mut orders).await {
+    while let Some(FetchRequest { from, log_id }) = core.lifecycle.next(&mut requests).await {
         tracing::info!(
             from = from.0,
             index = log_id.index,
             "too far behind for log replication: fetching a snapshot"
         );
-        // Files of the same point are the same on all members: after a failure another one is asked first.
+        // A snapshot's files are the same on all members, so try another member first after a failure.
         let source = {
             let mut peers = core.membership.peers();
             peers.sort_by_key(|peer| (*peer < from, *peer));
             peers.get(failures).copied()
         };
-        // If the leader has a newer point by now, its next question is to install that one.
+        // If the leader has a newer snapshot by now, its next request will be to install that one.
         let from_entry = LogIndex(log_id.index);
-        let state = match fetch_point(&core, &founding, (from, source.unwrap_or(from)), from_entry).await {
-            Ok((meta, point)) => {
+        let state = match fetch_snapshot(&core, &founding, (from, source.unwrap_or(from)), from_entry).await {
+            Ok((meta, snapshot)) => {
                 tracing::info!(
-                    size = point.files.manifest().size().0,
+                    size = snapshot.files.manifest().size().0,
                     "the snapshot is fetched and verified; resuming log replication"
                 );
-                CatchUpState::Ready(Box::new(RaftSnapshot { meta, snapshot: SnapshotData::fetched(point) }))
+                CatchUpState::Ready(Box::new(RaftSnapshot {
+                    meta,
+                    snapshot: SnapshotData::fetched(snapshot),
+                }))
             }
             Err(reason) => {
                 failures = (failures + 1) % core.membership.peers().len().max(1);
                 let fault = format!("cannot fetch a snapshot from node {from}: {reason}");
-                core.points.catch_up.set_fault(Some((log_id, fault.clone())));
+                core.snapshots.catch_up.set_fault(Some((log_id, fault.clone())));
                 core.lifecycle.alarm(AlarmCode::SnapshotFetchFailed, fault);
-                R::Runtime::sleep(PAUSE).await;
-                CatchUpState::Idle(core.points.catch_up.progress())
+                R::Runtime::sleep(RETRY_DELAY).await;
+                CatchUpState::Idle(core.snapshots.catch_up.progress())
             }
         };
-        core.points.catch_up.set(state);
+        core.snapshots.catch_up.set(state);
     }
 }
 
-/// Fetches what the point that `from` offers has beyond this node's own files, from `source` first, and checks it. The point must be of
-/// `from_entry` or a later one.
-pub(crate) async fn fetch_point<R: Environment>(
+/// Fetches and checks what the snapshot offered by `from` has beyond this node's files, trying `source`
+/// first. The snapshot must be at `from_entry` or later.
+pub(crate) async fn fetch_snapshot<R: Environment>(
     core: &Core<R>,
     founding: &Founding,
     (from, source): (NodeId, NodeId),
     from_entry: LogIndex,
-) -> Result<(RaftSnapshotMeta, FetchedPoint), String> {
-    let held = core.published.view().files.sync_point();
-    let question = point_question(held.size, from_entry);
-    let offer = ask_for_offer(core, from, &question).await?;
+) -> Result<(RaftSnapshotMeta, FetchedSnapshot), String> {
+    let held = core.published.view().files.recovery_point();
+    let request = offer_request(held.size, from_entry);
+    let offer = request_offer(core, from, &request).await?;
     let offer = offer
         .check(core.membership.now().verifier.trust(), (held.size, held.root))
         .map_err(|error| error.to_string())?;
@@ -132,35 +137,36 @@ pub(crate) async fn fetch_point<R: Environment>(
     let begun = on_disk(core, move |data| Incoming::begin(data, manifest, expected)).await;
     let incoming = begun.map_err(|error| error.to_string())?;
     let source = Source::peers(source);
-    let taking = std::pin::pin!(take_in(core, founding, &source, &offer, (held.size, incoming)));
-    match futures::future::select(taking, std::pin::pin!(keep_lease(core, from, question))).await {
-        Either::Left((Ok(point), _)) => Ok((offer.meta.clone(), point)),
-        Either::Left((Err(error), _)) => Err(refusal(core, error).await),
+    let taking = std::pin::pin!(fetch_and_check(core, founding, &source, &offer, (held.size, incoming)));
+    match futures::future::select(taking, std::pin::pin!(renew_lease(core, from, request))).await {
+        Either::Left((Ok(snapshot), _)) => Ok((offer.meta.clone(), snapshot)),
+        Either::Left((Err(error), _)) => Err(report_failure(core, error).await),
         Either::Right((never, _)) => match never {},
     }
 }
 
-/// Why the files of an offer were not taken, in words. Of damaged ones the other members are told.
-async fn refusal<R: Environment>(core: &Core<R>, error: FetchError) -> String {
+/// Describes why an offer's files were rejected. If one was damaged, reports it to the other members.
+async fn report_failure<R: Environment>(core: &Core<R>, error: FetchError) -> String {
     let FetchError::Storage(StorageError::Corrupt { path, offset, what }) = error else {
         return error.to_string();
     };
     let name = fetched_name(core.space.data_dir(), &path);
-    suspect(core, &name).await;
+    report_suspect(core, &name).await;
     format!(
         "the fetched copy of {name} is damaged at byte {offset}: {what}; the peers will check their copies, \
          and the fetch will be retried"
     )
 }
 
-/// Fetches the files of an offer that holds, and checks them. The world dump comes first, and is restored while the others arrive.
-async fn take_in<R: Environment>(
+/// Fetches and checks the files of a verified offer. The state dump comes first, and is restored while the
+/// others arrive.
+async fn fetch_and_check<R: Environment>(
     core: &Core<R>,
     founding: &Founding,
     source: &Source,
     offer: &CheckedOffer,
     (held, incoming): (TreeSize, Incoming),
-) -> Result<FetchedPoint, FetchError> {
+) -> Result<FetchedSnapshot, FetchError> {
     let incoming = Arc::new(incoming);
     let size = offer.manifest.size();
     let mut meter = Meter::new(core, Purpose::CatchUp, size);
@@ -177,64 +183,66 @@ async fn take_in<R: Environment>(
     let (dump, evidence) = incoming.files().into_iter().partition(|file| Some(&file.name) == dump.as_ref());
     fetch(dump).await?;
     let reading = Arc::clone(&incoming);
-    let restored = restore(core, founding, offer, on_disk(core, move |_| reading.world()).await?);
+    let restored = restore(core, founding, offer, on_disk(core, move |_| reading.state()).await?);
     let fetched = fetch(evidence).await;
-    // Also where fetching failed: the next attempt would begin to restore beside this one, and each holds a whole state.
+    // Wait even if fetching failed. Otherwise the next attempt would restore concurrently, and each holds a
+    // whole state.
     let restored = restored.await;
     fetched?;
-    let restored = restored.map_err(|_| FetchError::Over)?;
+    let restored = restored.map_err(|_| FetchError::Stopped)?;
     let incoming = Arc::into_inner(incoming).expect("every job that had it has ended");
     let check = restored.as_ref().map(|state| meter.state_check(state.view())).map_err(ToString::to_string);
     let checked = on_disk(core, move |_| {
         let files =
             incoming.finish(check.as_ref().map(|check| check as LeafCheck<'_>).map_err(Clone::clone))?;
-        Ok(FetchedPoint { files, state: restored.expect("files are not taken without their state") })
+        Ok(FetchedSnapshot { files, state: restored.expect("files are not taken without their state") })
     });
-    meter.follow(size.0.saturating_sub(held.0), checked).await
+    meter.track_check(size.0.saturating_sub(held.0), checked).await
 }
 
-/// Restores the state of an offer's world dump on a worker of its own, which touches no file.
+/// Restores an offer's state dump on a worker of its own, which touches no file.
 fn restore<R: Environment>(
     core: &Core<R>,
     founding: &Founding,
     offer: &CheckedOffer,
-    world: Vec<u8>,
+    dump: Vec<u8>,
 ) -> oneshot::Receiver<Result<Ledger, OfferError>> {
     let (done, restored) = oneshot::channel();
     let (founding, offer) = (founding.clone(), offer.clone());
-    // A task that is gone belongs to a node that is over.
-    let work = async move { drop(done.send(offer.restore(&founding, &world))) };
+    // The receiver is gone only if the node has stopped.
+    let work = async move { drop(done.send(offer.restore(&founding, &dump))) };
     core.environment.spawn_worker("restore", core.lifecycle.clone().guard("restore", work));
     restored
 }
 
-/// What a job of the files' worker answers.
+/// Runs a job on the files worker and returns its result.
 async fn on_disk<R: Environment, T: Send + 'static>(
     core: &Core<R>,
     job: impl FnOnce(&DataDir) -> Result<T, StorageError> + Send + 'static,
 ) -> Result<T, FetchError> {
-    core.files.run(job).await.ok_or(FetchError::Over)?.map_err(FetchError::Storage)
+    core.files.run(job).await.ok_or(FetchError::Stopped)?.map_err(FetchError::Storage)
 }
 
-/// Asks a peer for its offer again and again, so that it keeps its point and the log behind it. The leader is asked, too, if that is another
-/// member by now: the point is installed only while the leader has it.
-async fn keep_lease<R: Environment>(core: &Core<R>, from: NodeId, question: Bytes) -> Infallible {
+/// Repeats the offer request, so that the peer keeps its snapshot and the log after it. If another member
+/// leads by now, it gets the request too: the snapshot is installed only while the leader has it.
+async fn renew_lease<R: Environment>(core: &Core<R>, from: NodeId, request: Bytes) -> Infallible {
     loop {
-        R::Runtime::sleep(LEASE / 4).await;
+        R::Runtime::sleep(LEASE_DURATION / 4).await;
         let leader = core.router.leader().filter(|leader| ![from, core.me].contains(leader));
         let calls = std::iter::once(from).chain(leader).map(|peer| {
             R::Runtime::timeout(
                 core.timings.peer_call * 5,
-                core.transport.call(peer, Lane::Bulk, question.clone()),
+                core.transport.call(peer, Lane::Bulk, request.clone()),
             )
         });
-        // One that does not answer is asked again.
+        // A peer that does not respond gets the request again in the next round.
         drop(futures::future::join_all(calls).await);
     }
 }
 
-/// Has the other members check a file of which damaged bytes came: whose they were is not known.
-async fn suspect<R: Environment>(core: &Core<R>, name: &str) {
+/// Asks all other members to check a file that arrived damaged. It is not known which of them sent the bad
+/// bytes.
+async fn report_suspect<R: Environment>(core: &Core<R>, name: &str) {
     let mut message = Kind::Suspect.message();
     put_block(&mut message, name.as_bytes());
     let message = Bytes::from(message);
@@ -243,52 +251,54 @@ async fn suspect<R: Environment>(core: &Core<R>, name: &str) {
         let call = core.transport.call(*peer, Lane::Urgent, message.clone());
         R::Runtime::timeout(core.timings.peer_call, call)
     });
-    // One that does not hear of it finds the damage when it checks that file in turn.
+    // A member that misses this finds the damage when its scrub reaches that file.
     drop(futures::future::join_all(calls).await);
 }
 
-fn point_question(held: TreeSize, from_entry: LogIndex) -> Bytes {
-    let mut question = Kind::Point.message();
-    question.extend_from_slice(&held.0.to_be_bytes());
-    question.extend_from_slice(&from_entry.0.to_be_bytes());
-    question.into()
+fn offer_request(held: TreeSize, from_entry: LogIndex) -> Bytes {
+    let mut request = Kind::Point.message();
+    request.extend_from_slice(&held.0.to_be_bytes());
+    request.extend_from_slice(&from_entry.0.to_be_bytes());
+    request.into()
 }
 
-async fn ask_for_offer<R: Environment>(
+async fn request_offer<R: Environment>(
     core: &Core<R>,
     from: NodeId,
-    question: &Bytes,
+    request: &Bytes,
 ) -> Result<Offer, String> {
     for _ in 0..OFFER_TRIES {
-        let call = core.transport.call(from, Lane::Bulk, question.clone());
-        if let Ok(Ok(answer)) = R::Runtime::timeout(core.timings.peer_call, call).await {
-            return Offer::decode(&answer).map_err(|error| error.to_string());
+        let call = core.transport.call(from, Lane::Bulk, request.clone());
+        if let Ok(Ok(response)) = R::Runtime::timeout(core.timings.peer_call, call).await {
+            return Offer::decode(&response).map_err(|error| error.to_string());
         }
-        if core.lifecycle.is_over() {
+        if core.lifecycle.has_stopped() {
             break;
         }
-        R::Runtime::sleep(ASK_AGAIN).await;
+        R::Runtime::sleep(OFFER_RETRY_INTERVAL).await;
     }
     Err("it offers no certified snapshot; if this persists, read its alarms and start the other members: a \
          new snapshot needs as many signatures as a checkpoint"
         .to_owned())
 }
 
-/// Who is asked for the bytes of files.
+/// The members from which file bytes are requested.
 pub(crate) struct Source {
-    /// The member that is asked first. One that answers takes the place of one that does not: to find a member frozen takes seconds each time.
+    /// The member that is tried first. One that responds replaces one that does not, because detecting a
+    /// frozen member takes seconds each time.
     first: AtomicU64,
-    /// Whether this node's own bytes do where no member hands out any.
+    /// Whether to use this node's own bytes if no member returns any.
     or_own: bool,
 }
 
 impl Source {
-    /// This member, or others where it does not answer.
+    /// Tries `first`, and the other members if it does not respond.
     pub(crate) const fn peers(first: NodeId) -> Self {
         Self { first: AtomicU64::new(first.0), or_own: false }
     }
 
-    /// The same and, where none of them answers, this node itself: for files that are damaged in other places on each member.
+    /// Like `peers`, but falls back to this node's own bytes. This is for files that are damaged in a
+    /// different place on each member.
     pub(crate) const fn peers_or_own(first: NodeId) -> Self {
         Self { first: AtomicU64::new(first.0), or_own: true }
     }
@@ -302,36 +312,37 @@ pub(crate) async fn fetch_file<R: Environment>(
     mut file: IncomingFile,
     meter: &mut Meter<'_, R>,
 ) -> Result<(), FetchError> {
-    meter.find(file.fetched_bytes());
+    meter.add_existing(file.fetched_bytes());
     let mut missing = file.missing();
     let (mut under_way, mut at_once) = (FuturesOrdered::new(), 1_usize);
     loop {
         let free = at_once.saturating_sub(under_way.len());
         under_way.extend(missing.by_ref().take(free).map(|(offset, length)| async move {
-            let asked = core.clock.elapsed();
-            let answered = fetch_range(core, source, name, offset, length).await;
-            (answered, core.clock.elapsed().saturating_sub(asked))
+            let sent_at = core.clock.elapsed();
+            let response = fetch_range(core, source, name, offset, length).await;
+            (response, core.clock.elapsed().saturating_sub(sent_at))
         }));
-        let Some((answered, took)) = meter.wait(under_way.next()).await else { break };
-        let bytes = answered.map_err(FetchError::Unanswered)?;
-        // All that is under way shares the line, and an answer that is given up still takes its share. So fewer are asked for before one is late.
-        let is_quick = took < range_time_out(core) / 4;
+        let Some((response, took)) = meter.wait(under_way.next()).await else { break };
+        let bytes = response.map_err(FetchError::NoResponse)?;
+        // All ranges in flight share the link, even one that has timed out. So reduce their number before any
+        // is late.
+        let is_quick = took < range_timeout(core) / 4;
         at_once = if is_quick { (at_once + 1).min(RANGES_IN_FLIGHT_MAX) } else { at_once.div_ceil(2) };
         let length = bytes.len() as u64;
         file = on_disk(core, move |_| file.write(&bytes).map(|()| file)).await?;
-        meter.take(length);
+        meter.add_fetched(length);
     }
     on_disk(core, move |_| file.finish()).await
 }
 
-fn range_time_out<R: Environment>(core: &Core<R>) -> Duration {
+fn range_timeout<R: Environment>(core: &Core<R>) -> Duration {
     core.timings.peer_call * 5
 }
 
-/// One range, from whichever member answers: below a point the files are the same on all.
+/// Fetches one range from any member that responds. Up to a snapshot, the files are the same on all members.
 ///
-/// Nobody hands out a range with a damaged byte. Where each member has one, its halves are asked for, until each byte comes from one that
-/// has it whole.
+/// No member serves a range with a damaged byte. If each has one in this range, it is halved until every part
+/// comes from a member that has it intact.
 async fn fetch_range<R: Environment>(
     core: &Core<R>,
     source: &Source,
@@ -344,10 +355,10 @@ async fn fetch_range<R: Environment>(
     let sources: Vec<NodeId> = std::iter::once(from).chain(others).collect();
     let mut is_damaged = false;
     for (tries, peer) in (1..).zip(sources.iter().cycle().take(RANGE_TRIES.max(sources.len()))) {
-        let call = core.transport.call(*peer, Lane::Bulk, range_question(name, offset, length));
-        match R::Runtime::timeout(range_time_out(core), call).await {
+        let call = core.transport.call(*peer, Lane::Bulk, range_request(name, offset, length));
+        match R::Runtime::timeout(range_timeout(core), call).await {
             Ok(Ok(bytes)) if bytes.len() as u64 == length => {
-                // One that says a range is damaged does answer, and is asked for the next one.
+                // A member that reports a damaged range did respond, so it stays first for the next range.
                 if tries > 1 && !is_damaged {
                     source.first.store(peer.0, Ordering::Relaxed);
                 }
@@ -356,7 +367,7 @@ async fn fetch_range<R: Environment>(
             Ok(Ok(bytes)) => is_damaged |= bytes.is_empty(),
             Ok(Err(_)) | Err(_) => {}
         }
-        if core.lifecycle.is_over() || is_damaged && tries >= sources.len() {
+        if core.lifecycle.has_stopped() || is_damaged && tries >= sources.len() {
             break;
         }
     }
@@ -365,7 +376,7 @@ async fn fetch_range<R: Environment>(
     {
         return Ok(bytes);
     }
-    if !is_damaged || length < 2 || core.lifecycle.is_over() {
+    if !is_damaged || length < 2 || core.lifecycle.has_stopped() {
         return Err(format!("no member returned {length} bytes at offset {offset} of {name}"));
     }
     let half = length / 2;
@@ -374,7 +385,7 @@ async fn fetch_range<R: Environment>(
     Ok([first, second].concat().into())
 }
 
-/// This node's own bytes, unless they are known to be damaged. Whoever uses them checks them like others.
+/// This node's own bytes, unless they are known to be damaged. The caller checks them like fetched bytes.
 async fn own_range<R: Environment>(core: &Core<R>, name: &str, offset: u64, length: u64) -> Option<Bytes> {
     if core.has_damage(name, offset, length) {
         return None;

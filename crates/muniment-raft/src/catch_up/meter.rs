@@ -1,103 +1,103 @@
-//! How far fetching and checking files is, for the status and the log. Either may take hours.
+//! Tracks the progress of fetching and checking files, for the status and the log. Either may take hours.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use muniment_core::TreeSize;
-use muniment_ledger::WorldView;
+use muniment_ledger::StateView;
 use openraft::AsyncRuntime;
 
 use crate::environment::Environment;
 use crate::shared::core::Core;
-use crate::shared::points::{CatchUpProgress, CatchUpState};
+use crate::shared::snapshots::{CatchUpProgress, CatchUpState};
 use crate::shared::state_check::StateCheck;
 
-/// Between two updates of the figures while a range or a check is waited for.
-const LOOK_AGAIN: Duration = Duration::from_secs(1);
-/// Between two lines in the log.
-const TELL_AGAIN: Duration = Duration::from_secs(10);
+/// The interval between progress updates while waiting for a range or a check.
+const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
+/// The interval between log messages.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
-/// What files are fetched and checked for.
+/// Why files are fetched and checked.
 #[derive(Clone, Copy)]
 pub(crate) enum Purpose {
     CatchUp,
     Repair,
 }
 
-/// Counts the bytes that arrive and the leaves that are checked. The time left is that of the step at hand.
+/// Counts fetched bytes and checked leaves. The time left is that of the current step.
 pub(crate) struct Meter<'a, R: Environment> {
     core: &'a Core<R>,
     purpose: Purpose,
     progress: CatchUpProgress,
     /// Bytes that were here when fetching began.
-    found_bytes: u64,
+    existing_bytes: u64,
     /// Counted by the threads that check.
     checked_leaves: Arc<AtomicU64>,
     step_begun: Duration,
-    told: Duration,
+    logged_at: Duration,
 }
 
 impl<'a, R: Environment> Meter<'a, R> {
-    /// For files that will have `size` leaves.
+    /// Creates a meter for files that will have `size` leaves.
     pub(crate) fn new(core: &'a Core<R>, purpose: Purpose, size: TreeSize) -> Self {
         let now = core.clock.elapsed();
         let progress = CatchUpProgress { size, ..CatchUpProgress::default() };
         let checked_leaves = Arc::default();
-        Self { core, purpose, progress, found_bytes: 0, checked_leaves, step_begun: now, told: now }
+        Self { core, purpose, progress, existing_bytes: 0, checked_leaves, step_begun: now, logged_at: now }
     }
 
-    /// So many bytes are needed now.
+    /// Starts a step that fetches `bytes`.
     pub(crate) fn begin_fetch(&mut self, bytes: u64) {
         self.progress = CatchUpProgress { size: self.progress.size, bytes, ..CatchUpProgress::default() };
-        (self.found_bytes, self.step_begun) = (0, self.core.clock.elapsed());
+        (self.existing_bytes, self.step_begun) = (0, self.core.clock.elapsed());
     }
 
-    /// These were here before.
-    pub(crate) fn find(&mut self, bytes: u64) {
-        self.found_bytes += bytes;
+    /// Counts bytes that were already on disk.
+    pub(crate) fn add_existing(&mut self, bytes: u64) {
+        self.existing_bytes += bytes;
         self.progress.fetched_bytes += bytes;
-        self.show();
+        self.publish();
     }
 
-    /// These have arrived.
-    pub(crate) fn take(&mut self, bytes: u64) {
+    /// Counts bytes that have just arrived.
+    pub(crate) fn add_fetched(&mut self, bytes: u64) {
         self.progress.fetched_bytes += bytes;
-        self.core.points.catch_up.set_fault(None);
-        self.show();
+        self.core.snapshots.catch_up.set_fault(None);
+        self.publish();
     }
 
-    /// Checks leaves against a state, and counts them here.
-    pub(crate) fn state_check(&self, world: WorldView) -> StateCheck {
-        StateCheck { world, checked_leaves: Arc::clone(&self.checked_leaves) }
+    /// Returns a check of leaves against a state, which reports its progress to this meter.
+    pub(crate) fn state_check(&self, state: StateView) -> StateCheck {
+        StateCheck { state, checked_leaves: Arc::clone(&self.checked_leaves) }
     }
 
-    /// Waits for a check of so many leaves by a [`Self::state_check`].
-    pub(crate) async fn follow<T>(&mut self, leaves: u64, check: impl Future<Output = T> + Send) -> T {
+    /// Waits for a [`Self::state_check`] of `leaves` leaves.
+    pub(crate) async fn track_check<T>(&mut self, leaves: u64, check: impl Future<Output = T> + Send) -> T {
         self.checked_leaves.store(0, Ordering::Relaxed);
         (self.progress.leaves, self.step_begun) = (leaves, self.core.clock.elapsed());
-        self.show();
+        self.publish();
         let outcome = self.wait(check).await;
-        self.show();
+        self.publish();
         outcome
     }
 
-    /// Waits for something, and keeps the figures true meanwhile: where nothing arrives, the time left grows.
+    /// Waits for a future and updates the progress meanwhile, so that the time left grows if nothing arrives.
     pub(crate) async fn wait<T>(&mut self, awaited: impl Future<Output = T> + Send) -> T {
         let mut awaited = std::pin::pin!(awaited);
         loop {
-            if let Ok(outcome) = R::Runtime::timeout(LOOK_AGAIN, awaited.as_mut()).await {
+            if let Ok(outcome) = R::Runtime::timeout(UPDATE_INTERVAL, awaited.as_mut()).await {
                 return outcome;
             }
-            self.show();
+            self.publish();
         }
     }
 
-    fn show(&mut self) {
+    fn publish(&mut self) {
         let CatchUpProgress { size, fetched_bytes, bytes, leaves, .. } = self.progress;
         let checked_leaves = self.checked_leaves.load(Ordering::Relaxed).min(leaves);
         let (done, to_do) = match leaves {
-            0 => (fetched_bytes - self.found_bytes, bytes.saturating_sub(fetched_bytes)),
+            0 => (fetched_bytes - self.existing_bytes, bytes.saturating_sub(fetched_bytes)),
             _ => (checked_leaves, leaves - checked_leaves),
         };
         let now = self.core.clock.elapsed();
@@ -105,18 +105,18 @@ impl<'a, R: Environment> Meter<'a, R> {
         (self.progress.checked_leaves, self.progress.left) = (checked_leaves, left);
         let what = match self.purpose {
             Purpose::CatchUp => {
-                self.core.points.catch_up.set(CatchUpState::Fetching(Some(self.progress)));
+                self.core.snapshots.catch_up.set(CatchUpState::Fetching(Some(self.progress)));
                 "fetching a snapshot"
             }
             Purpose::Repair => {
-                self.core.points.set_repair(Some(self.progress));
+                self.core.snapshots.set_repair(Some(self.progress));
                 "repairing files"
             }
         };
-        if now.saturating_sub(self.told) < TELL_AGAIN {
+        if now.saturating_sub(self.logged_at) < LOG_INTERVAL {
             return;
         }
-        self.told = now;
+        self.logged_at = now;
         let (size, seconds_left) = (size.0, left.map(|left| left.as_secs()));
         tracing::info!(size, fetched_bytes, bytes, checked_leaves, leaves, seconds_left, "{what}");
     }

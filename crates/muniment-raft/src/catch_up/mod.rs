@@ -1,8 +1,8 @@
-//! Derived points, and the way back of a member that the log no longer reaches.
+//! Certified snapshots, and catching up a member that is too far behind for the Raft log.
 
 pub(crate) mod derive;
 pub(crate) mod fetch;
 pub(crate) mod meter;
 pub(crate) mod offer;
-pub(crate) mod point_server;
 pub(crate) mod retention;
+pub(crate) mod snapshot_server;

@@ -1,20 +1,21 @@
-//! What a node hands to one that the Raft log no longer serves: its newest derived point, and why to believe it.
+//! A snapshot offer: a node's newest certified snapshot with its proofs, for a node that is too far behind
+//! for the log.
 //!
-//! The point's files are believed for three reasons, each checked before a byte is installed: q members signed the
-//! values derived at its size, that statement is a leaf of the ledger, and a checkpoint that q bureaus cosigned covers
-//! leaf and point alike. The peer that hands it over is trusted with nothing.
+//! The snapshot's files are trusted for three reasons, each checked before a byte is installed: q members
+//! signed the state digest at its size, that statement is a leaf of the ledger, and a checkpoint that q
+//! bureaus cosigned covers both the leaf and the snapshot. The offering peer is not trusted at all.
 
-use muniment_core::derived::Derived;
 use muniment_core::founding::Founding;
 use muniment_core::index::root_of_no_runs;
 use muniment_core::leaf::Content;
 use muniment_core::members::MemberList;
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_core::receipt::Receipt;
+use muniment_core::state_digest::StateDigest;
 use muniment_core::tree::TreeAt;
 use muniment_core::trust::TrustFile;
 use muniment_core::{Hash, Kind, Tree, TreeSize, verify};
-use muniment_ledger::world::changes::Changes;
+use muniment_ledger::state::changes::Changes;
 use muniment_ledger::{Ledger, RestoreError};
 use muniment_store::StorageError;
 use muniment_store::ledger::EntryPosition;
@@ -28,40 +29,40 @@ use crate::write::voters;
 /// Hashes of a consistency path, at most: two for each level of a tree of 2^62 leaves.
 const PATH_MAX: u32 = 124;
 
-/// A derived point on its way to another node.
+/// A certified snapshot as offered to another node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Offer {
     /// The files, as [`Manifest::encode`] writes them.
     pub(crate) manifest: Vec<u8>,
-    /// The receipt of the point's derived leaf.
+    /// The receipt of the snapshot's derived leaf.
     pub(crate) receipt: Vec<u8>,
-    /// From the point's size to the receipt's checkpoint (RFC 9162 2.1.4).
-    pub(crate) point: Vec<Hash>,
-    /// The same from the size that the asking node has.
+    /// The consistency proof from the snapshot's size to the receipt's checkpoint (RFC 9162 2.1.4).
+    pub(crate) snapshot_path: Vec<Hash>,
+    /// The consistency proof from the size that the requesting node has.
     pub(crate) held: Vec<Hash>,
 }
 
-/// An offer that holds.
+/// A verified offer.
 #[derive(Clone, Debug)]
 pub(crate) struct CheckedOffer {
     pub(crate) manifest: Manifest,
-    pub(crate) derived: Derived,
+    pub(crate) state_digest: StateDigest,
     pub(crate) meta: RaftSnapshotMeta,
 }
 
-/// Why an offer is not taken.
+/// Why an offer is rejected.
 #[derive(Debug, Error)]
 pub(crate) enum OfferError {
     /// Too few or too many bytes.
     #[error("{0}")]
     Shape(#[from] ShapeError),
-    /// The layout.
+    /// The encoding is invalid.
     #[error("{0}")]
     Codec(#[from] CodecError),
-    /// The manifest.
+    /// The manifest is invalid.
     #[error("{0}")]
     Manifest(#[from] StorageError),
-    /// The world dump.
+    /// The state dump is invalid.
     #[error("{0}")]
     Dump(#[from] RestoreError),
     /// It does not prove what it claims.
@@ -75,7 +76,7 @@ impl Offer {
         let mut bytes = Vec::with_capacity(self.manifest.len() + self.receipt.len() + 4096);
         put_block(&mut bytes, &self.manifest);
         put_block(&mut bytes, &self.receipt);
-        for path in [&self.point, &self.held] {
+        for path in [&self.snapshot_path, &self.held] {
             put_count(&mut bytes, path.len());
             path.iter().for_each(|hash| bytes.extend_from_slice(&hash.0));
         }
@@ -86,39 +87,41 @@ impl Offer {
         let mut reader = Reader::new(bytes);
         let manifest = reader.block()?.to_vec();
         let receipt = reader.block()?.to_vec();
-        let (point, held) = (read_path(&mut reader)?, read_path(&mut reader)?);
+        let (snapshot_path, held) = (read_path(&mut reader)?, read_path(&mut reader)?);
         reader.end()?;
-        Ok(Self { manifest, receipt, point, held })
+        Ok(Self { manifest, receipt, snapshot_path, held })
     }
 
-    /// Checks all that can be checked before the files are there; `held` is what this node's own end at.
+    /// Checks all that can be checked without the files. `held` is the size and root of this node's own
+    /// files.
     pub(crate) fn check(
         &self,
         trust: &TrustFile,
         held: (TreeSize, Hash),
     ) -> Result<CheckedOffer, OfferError> {
         let manifest = Manifest::decode(&self.manifest)?;
-        let derived = self.derived(trust, held)?;
+        let state_digest = self.state_digest(trust, held)?;
         let suite = trust.suite;
-        let position = EntryPosition { log_index: derived.log_index, raft_term: derived.raft_term };
+        let position = EntryPosition { log_index: state_digest.log_index, raft_term: state_digest.raft_term };
         let (meta_log_id, last_membership) = decode_raft_state(manifest.membership())?;
         let last_log_id = meta_log_id.filter(|log_id| {
-            log_id.index == derived.log_index.0 && log_id.leader_id.term == derived.raft_term.0
+            log_id.index == state_digest.log_index.0 && log_id.leader_id.term == state_digest.raft_term.0
         });
-        let holds = [
-            ("its size", derived.size == manifest.size()),
+        let matches = [
+            ("its size", state_digest.size == manifest.size()),
             ("its log position", manifest.position() == Some(position) && last_log_id.is_some()),
-            // Runs come with the index; until then there are none at any size.
-            ("its index root", derived.index_root == root_of_no_runs(suite)),
+            // The index root covers no runs yet, so it is the same at every size.
+            ("its index root", state_digest.index_root == root_of_no_runs(suite)),
         ];
-        if let Some((what, _)) = holds.into_iter().find(|(_, holds)| !holds) {
+        if let Some((what, _)) = matches.into_iter().find(|(_, matches)| !matches) {
             return Err(OfferError::Unproven(format!("{what} does not match the signed state digest")));
         }
-        Ok(CheckedOffer { manifest, derived, meta: RaftSnapshotMeta { last_log_id, last_membership } })
+        Ok(CheckedOffer { manifest, state_digest, meta: RaftSnapshotMeta { last_log_id, last_membership } })
     }
 
-    /// The values that the receipt proves, and that the point and what this node holds are both the beginning of the receipt's tree.
-    fn derived(&self, trust: &TrustFile, held: (TreeSize, Hash)) -> Result<Derived, OfferError> {
+    /// Returns the state digest that the receipt proves. Also verifies that the snapshot and this node's tree
+    /// are both prefixes of the receipt's tree.
+    fn state_digest(&self, trust: &TrustFile, held: (TreeSize, Hash)) -> Result<StateDigest, OfferError> {
         let unproven = |what: String| OfferError::Unproven(what);
         if let Some(failure) = verify::verify(&self.receipt, trust).failure {
             return Err(unproven(format!("receipt of the state digest's leaf: {}", failure.reason)));
@@ -134,12 +137,12 @@ impl Offer {
             )));
         }
         let mut reader = Reader::new(record);
-        let derived = Derived::read(&mut reader).map_err(|error| unproven(error.to_string()))?;
+        let state_digest = StateDigest::read(&mut reader).map_err(|error| unproven(error.to_string()))?;
         reader.end()?;
         let root = Manifest::decode(&self.manifest)?.root();
         let body = &receipt.checkpoint.body;
         let tree = TreeAt { suite: trust.suite, tree: Tree::Ledger, size: body.size };
-        tree.verify_consistency(derived.size, root, &self.point, body.root)
+        tree.verify_consistency(state_digest.size, root, &self.snapshot_path, body.root)
             .map_err(|error| unproven(format!("consistency proof for the snapshot's root: {error}")))?;
         let (size, root) = held;
         tree.verify_consistency(size, root, &self.held, body.root).map_err(|error| {
@@ -148,7 +151,7 @@ impl Offer {
                  member can, this node has diverged: move its data directory aside and investigate"
             ))
         })?;
-        Ok(derived)
+        Ok(state_digest)
     }
 }
 
@@ -161,12 +164,12 @@ fn read_path(reader: &mut Reader<'_>) -> Result<Vec<Hash>, OfferError> {
 }
 
 impl CheckedOffer {
-    /// The state of the fetched world dump, if it is the one that members derived.
+    /// Restores the fetched state dump, if it matches the state digest that the members signed.
     pub(crate) fn restore(&self, founding: &Founding, dump: &[u8]) -> Result<Ledger, OfferError> {
-        let ledger = Ledger::restore_derived(founding, dump, &self.derived)?;
-        let world = ledger.view();
-        let outgoing = world.get::<Changes>(&()).and_then(Changes::outgoing);
-        let lists: Vec<MemberList> = outgoing.into_iter().chain([world.members().clone()]).collect();
+        let ledger = Ledger::restore_certified(founding, dump, &self.state_digest)?;
+        let state = ledger.view();
+        let outgoing = state.get::<Changes>(&()).and_then(Changes::outgoing);
+        let lists: Vec<MemberList> = outgoing.into_iter().chain([state.members().clone()]).collect();
         if !voters::is_proven(&lists, None, self.meta.last_membership.membership()) {
             return Err(OfferError::Unproven(
                 "the set of Raft voters does not match the signed state digest".to_owned(),

@@ -1,4 +1,4 @@
-//! What may be let go: the Raft log behind derived points and world dumps, but not what a peer is fetching.
+//! Purges the Raft log up to snapshots and state dumps, but keeps what a peer needs for its fetch.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,18 +12,18 @@ use crate::environment::Environment;
 use crate::messages::ApplyCommand;
 use crate::shared::core::Core;
 
-/// Between two looks at what may be let go.
-const RETENTION: Duration = Duration::from_secs(1);
+/// The interval between checks for what can be purged.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Between two questions for a derived point where this node's own is lost. To make one takes a moment.
-const ASK_AGAIN: Duration = Duration::from_secs(20);
+/// The interval between requests for a new snapshot, if this node's own is lost. Making one takes some time.
+const SNAPSHOT_RETRY_INTERVAL: Duration = Duration::from_secs(20);
 
-/// After each derived point that others may take over openraft learns of it.
-pub(crate) async fn snapshots<R: Environment>(core: Arc<Core<R>>, made: Arc<Notify>) {
+/// Notifies openraft of each new certified snapshot.
+pub(crate) async fn announce_snapshots<R: Environment>(core: Arc<Core<R>>, snapshot_made: Arc<Notify>) {
     loop {
-        let over = std::pin::pin!(core.lifecycle.over());
-        let made = std::pin::pin!(made.notified());
-        if let futures::future::Either::Right(_) = futures::future::select(made, over).await {
+        let stopped = std::pin::pin!(core.lifecycle.stopped());
+        let snapshot_made = std::pin::pin!(snapshot_made.notified());
+        if let futures::future::Either::Right(_) = futures::future::select(snapshot_made, stopped).await {
             return;
         }
         // Fails only when Raft has stopped, which the loop notices next.
@@ -31,75 +31,77 @@ pub(crate) async fn snapshots<R: Environment>(core: Arc<Core<R>>, made: Arc<Noti
     }
 }
 
-/// Has derived points offered whose leaf is cosigned, and lets the log go behind them.
+/// Offers each snapshot whose derived leaf is cosigned, and purges the log up to it.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    let (mut confirmed, mut ask_at) = (TreeSize(0), Duration::ZERO);
-    while !core.lifecycle.is_over() {
+    let (mut confirmed, mut request_at) = (TreeSize(0), Duration::ZERO);
+    while !core.lifecycle.has_stopped() {
         let now = core.clock.elapsed();
-        // One that fetches a point has its own when that is here.
-        let is_fetching = core.points.catch_up.progress().is_some();
-        if now >= ask_at && !is_fetching && core.lacks_point() && core.ask_for_point().await {
-            ask_at = now + ASK_AGAIN;
+        // A node that is fetching a snapshot will have one when that arrives.
+        let is_fetching = core.snapshots.catch_up.progress().is_some();
+        if now >= request_at && !is_fetching && core.lacks_snapshot() && core.request_snapshot().await {
+            request_at = now + SNAPSHOT_RETRY_INTERVAL;
         }
         let committed = core.raft.metrics().borrow_watched().local_committed;
-        core.points.catch_up.forget_up_to(committed);
+        core.snapshots.catch_up.discard_up_to(committed);
         let view = core.published.view();
-        let (size, leaf) = (view.world.head().derived_size, view.world.head().derived_leaf);
+        let (size, leaf) = (view.state.head().derived_size, view.state.head().derived_leaf);
         let is_cosigned = (leaf.0 + 1..=view.size.0).contains(&core.cosigned.size().0);
-        if size != confirmed && is_cosigned && !core.must_keep_point() {
+        if size != confirmed && is_cosigned && !core.must_keep_snapshot() {
             confirmed = size;
-            // A worker that is gone belongs to a node that is over.
+            // Fails only if the node has stopped.
             drop(core.apply.send(ApplyCommand::Offer(leaf)));
         }
         if let Some(upto) = core.purgeable() {
             // Fails only when Raft has stopped.
             drop(core.raft.trigger().purge_log(upto.0).await);
         }
-        R::Runtime::sleep(RETENTION).await;
+        R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }
 
 impl<R: Environment> Core<R> {
-    /// Whether a peer is taking over the point that is offered now: a newer one would send it back to the start.
-    fn must_keep_point(&self) -> bool {
+    /// Whether a peer is fetching the offered snapshot. Offering a newer one would make it start again.
+    fn must_keep_snapshot(&self) -> bool {
         let limits = &self.limits;
-        let fits = |kept: LogIndex| self.snapshot_index().is_none_or(|point| point >= kept);
+        let fits = |kept: LogIndex| self.snapshot_index().is_none_or(|snapshot| snapshot >= kept);
         let kept = self.tail.first_index_kept(limits.log_keep_for_peer_bytes, limits.log_segment_bytes);
         let now = self.clock.now_ms();
-        // Who carries the ledger again has what it came for, from whichever member.
-        let fetches = |peer: &NodeId| !self.peers.carriers.carries(*peer, now);
-        self.points.leases.holders(now).iter().any(fetches) && kept.is_none_or(fits)
+        // A peer that is healthy again has caught up, from whichever member.
+        let fetches = |peer: &NodeId| !self.peers.reports.is_healthy(*peer, now);
+        self.snapshots.leases.holders(now).iter().any(fetches) && kept.is_none_or(fits)
     }
 
-    /// The entry of the point that is offered now.
+    /// The log index of the offered snapshot.
     pub(crate) fn snapshot_index(&self) -> Option<LogIndex> {
         self.current.snapshot()?.meta.last_log_id.map(|log_id| LogIndex(log_id.index))
     }
 
-    /// Bytes of log that are kept. openraft sends a snapshot only where the log is gone, so a leader cuts its own short for a member that will be
-    /// back sooner by files. The log is a second way back, though, which needs no world dump: the others keep theirs, and so does a leader that
-    /// has no majority without that member.
+    /// Bytes of log to keep. openraft sends a snapshot only if the log is purged, so a leader shortens its
+    /// log while a member is away that would catch up faster by snapshot. But the log is a second way to
+    /// catch up, and needs no state dump. So followers keep theirs, as does a leader that has no majority
+    /// without that member.
     fn log_keep_bytes(&self) -> u64 {
         let now = self.clock.now_ms();
-        let carriers = 1 + self
+        let healthy_voters = 1 + self
             .membership
             .peers()
             .iter()
-            .filter(|peer| self.peers.carriers.carries(**peer, now))
+            .filter(|peer| self.peers.reports.is_healthy(**peer, now))
             .count();
         let has_majority =
-            self.router.leader() == Some(self.me) && 2 * carriers > 1 + self.membership.peers().len();
+            self.router.leader() == Some(self.me) && 2 * healthy_voters > 1 + self.membership.peers().len();
         let quick_bytes =
-            if has_majority && self.peers.misses_member() { self.quick_log_bytes() } else { u64::MAX };
+            if has_majority && self.peers.has_absent_member() { self.quick_log_bytes() } else { u64::MAX };
         self.limits.log_keep_bytes.min(quick_bytes)
     }
 
-    /// The last entry that the log may lose: behind the offered point, behind the world dump that a restart replays from if the newest is
-    /// damaged, and further back than what is kept for members that were away for a while.
+    /// The last entry that may be purged. It is no later than the offered snapshot, or than the state dump
+    /// from which a restart replays if the newest is damaged. It also precedes the entries kept for members
+    /// that were away for a while.
     fn purgeable(&self) -> Option<LogIndex> {
         let limits = &self.limits;
         let kept = self.tail.first_index_kept(self.log_keep_bytes(), limits.log_segment_bytes)?;
-        let needless = self.published.view().files.needless_log()?;
+        let needless = self.published.view().files.purgeable_index()?;
         let upto = LogIndex(kept.0.checked_sub(1)?).min(needless).min(self.snapshot_index()?);
         let purged = self.tail.purged().map(|log_id| LogIndex(log_id.index));
         (Some(upto) > purged).then_some(upto)

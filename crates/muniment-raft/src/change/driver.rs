@@ -14,8 +14,8 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Time};
 use muniment_core::{Blind, Kind, NodeId, RequestId};
 use muniment_ledger::Outcome;
-use muniment_ledger::world::changes::Changes;
-use muniment_ledger::world::entities::Bureau;
+use muniment_ledger::state::changes::Changes;
+use muniment_ledger::state::entities::Bureau;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::impls::EmptyNode;
 use openraft::{AsyncRuntime, ChangeMembers, Precondition};
@@ -29,7 +29,7 @@ use crate::shared::core::Core;
 use crate::submission::{Submission, Wait};
 
 /// The pause after a step that failed.
-const RETRY: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// One step of a membership change.
 #[derive(Debug)]
@@ -40,15 +40,15 @@ enum Step {
     Record(Box<Body>),
 }
 
-/// Works until the node is over.
+/// Runs until the node stops.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let mut learners = BTreeSet::new();
-    while !core.lifecycle.is_over() {
+    while !core.lifecycle.has_stopped() {
         R::Runtime::sleep(core.timings.heartbeat).await;
         let view = core.published.view();
         let leads = core.router.leader() == Some(core.me) && core.lifecycle.is_running();
-        let Some(changes) = view.world.get::<Changes>(&()).filter(|_| leads) else { continue };
-        // Cloned at once: a watch that is held blocks openraft's core.
+        let Some(changes) = view.state.get::<Changes>(&()).filter(|_| leads) else { continue };
+        // Clone at once: a borrowed watch blocks openraft's core.
         let config = Arc::clone(&core.raft.server_metrics().borrow_watched().membership_config);
         // Once the configuration is applied it is committed, and the state is at least as new.
         if view.log_index.map(|index| index.0) < config.log_id().map(|log_id| log_id.index) {
@@ -63,10 +63,10 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         else {
             continue;
         };
-        let done = R::Runtime::timeout(core.timings.submit, take(&core, &config, step)).await;
+        let done = R::Runtime::timeout(core.timings.submit, execute(&core, &config, step)).await;
         if let Err(error) = done.unwrap_or_else(|_| Err("it timed out".to_owned())) {
             tracing::warn!(%error, "a step of a membership change failed; retrying");
-            R::Runtime::sleep(RETRY).await;
+            R::Runtime::sleep(RETRY_DELAY).await;
         }
     }
 }
@@ -78,10 +78,11 @@ fn open_invitations(members: &Members) -> impl Iterator<Item = &Invitation> {
     invited.filter_map(|node| roster.invitation(node.node_id))
 }
 
-/// Lets learners start again with an empty disk, since no commit depends on them, and withdraws that from voters.
+/// Lets learners restart with an empty disk, since no commit depends on them, and withdraws that permission
+/// from voters.
 ///
-/// `config` is committed. So a new voter that loses its disk later hears of its epoch from any majority, and rejoins
-/// as other members do.
+/// `config` is committed. So a new voter that loses its disk later learns of its epoch from any majority, and
+/// rejoins as other members do.
 async fn allow_empty_disks<R: Environment>(
     core: &Core<R>,
     config: &RaftStoredMembership,
@@ -89,7 +90,7 @@ async fn allow_empty_disks<R: Environment>(
 ) {
     let before = std::mem::replace(learners, config.membership().learner_ids().collect());
     let promoted = config.voter_ids().filter(|node| before.contains(node)).map(|node| (node, false));
-    // openraft uses a permission up, so a learner gets it each time.
+    // openraft consumes a permission when it is used, so renew it for each learner every time.
     let changes: Vec<(u64, bool)> = promoted.chain(learners.iter().map(|node| (*node, true))).collect();
     for (node, is_allowed) in changes {
         // Fails only if this node has stopped leading. The next leader starts without permissions.
@@ -97,7 +98,8 @@ async fn allow_empty_disks<R: Environment>(
     }
 }
 
-/// A voter that should lead instead: this node is leaving, or its bureau is suspended and cannot record steps.
+/// A voter that should lead instead: this node is leaving, or its bureau is suspended and cannot record
+/// steps.
 fn successor<R: Environment>(
     core: &Core<R>,
     members: &Members,
@@ -106,7 +108,7 @@ fn successor<R: Environment>(
     let view = core.published.view();
     let can_record = |node: NodeId| {
         let member = members.in_force().by_node_id(node);
-        member.and_then(|member| view.world.get::<Bureau>(&member.number)).is_some_and(|it| !it.suspended)
+        member.and_then(|member| view.state.get::<Bureau>(&member.number)).is_some_and(|it| !it.suspended)
     };
     if can_record(core.me) || !members.is_changing() && open_invitations(members).next().is_none() {
         return None;
@@ -114,8 +116,8 @@ fn successor<R: Environment>(
     config.voter_ids().map(NodeId).find(|node| can_record(*node) && core.is_healthy(*node))
 }
 
-/// The next change to Raft's configuration: invited nodes that respond are learners, and the members of the latest
-/// proven epoch are the voters.
+/// The next change to Raft's configuration: invited nodes that respond are learners, and the members of the
+/// latest proven epoch are the voters.
 fn configure<R: Environment>(
     core: &Core<R>,
     members: &Members,
@@ -163,7 +165,7 @@ fn record<R: Environment>(
     Some(MembershipDocument::Completion(note.as_bytes()).to_body())
 }
 
-async fn take<R: Environment>(
+async fn execute<R: Environment>(
     core: &Core<R>,
     config: &RaftStoredMembership,
     step: Step,
@@ -206,7 +208,7 @@ async fn submit<R: Environment>(core: &Core<R>, body: Body) -> Result<(), String
     let records = vec![NewRecord { blind, bytes: bytes.into() }];
     let (done, result) = oneshot::channel();
     let submissions = vec![Submission { request_id, records, wait: Wait::Cosigned }];
-    // An admitter that is gone drops `done`.
+    // If the admitter has stopped, `done` is dropped.
     drop(core.submissions.send(Waiting { submissions, done }));
     let outcome = result.await.map_err(|_| "the node has stopped")?.map_err(|error| error.to_string())?;
     match outcome.outcomes.first() {

@@ -1,4 +1,4 @@
-//! What keeps a membership change from being safe now, by this node's peer health reports.
+//! Checks whether a membership change is safe now, using this node's peer health reports.
 
 use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::members::{Member, MemberList};
@@ -15,8 +15,8 @@ use crate::shared::core::Core;
 pub struct NodeReport {
     /// The node.
     pub node_id: NodeId,
-    /// Where it stands in the roster.
-    pub standing: Standing,
+    /// Its state in the roster.
+    pub state: Standing,
     /// Its tree size; `None` if it did not respond to the last request.
     pub size: Option<TreeSize>,
     /// Whether it runs, has caught up and can sign.
@@ -30,25 +30,25 @@ impl<R: Environment> Core<R> {
     pub(crate) fn node_reports(&self) -> Vec<NodeReport> {
         let members = self.membership.now();
         let report = |node_id: NodeId| {
-            let standing = members.roster.standing(node_id).filter(|it| *it != Standing::Removed)?;
+            let state = members.roster.standing(node_id).filter(|it| *it != Standing::Removed)?;
             let is_in_force = members.in_force().by_node_id(node_id).is_some();
             let was_member = members.roster.voting_lists()[0].by_node_id(node_id).is_some();
             let waits_for = match members.roster.invitation(node_id) {
                 _ if is_in_force != was_member => Some(self.change_waits_for(&members)),
-                Some(invitation) if standing == Standing::Invited => {
+                Some(invitation) if state == Standing::Invited => {
                     let obstacle = self.admission_obstacle(&members, invitation);
                     Some(obstacle.unwrap_or_else(|| "the leader is about to admit it".to_owned()))
                 }
                 _ => None,
             };
             let (size, is_healthy) = (self.size_of(node_id), self.is_healthy(node_id));
-            Some(NodeReport { node_id, standing, size, is_healthy, waits_for })
+            Some(NodeReport { node_id, state, size, is_healthy, waits_for })
         };
         members.roster.nodes().filter_map(|node| report(node.node_id)).collect()
     }
 
-    /// Why this node does not submit a record about the members. The rules cannot see which nodes are up, and an
-    /// epoch cannot be taken back once it has begun.
+    /// Why this node refuses to submit a membership record. The rules cannot see which nodes are up, and an
+    /// epoch cannot be undone once it has begun.
     pub(crate) fn objection(&self, body: &Body) -> Option<String> {
         let document = MembershipDocument::of(body);
         // Every submitted record passes here.
@@ -87,7 +87,7 @@ impl<R: Environment> Core<R> {
         if members.is_changing() {
             return Some("another change must complete first".to_owned());
         }
-        // Two nodes that sign with one key would sooner or later give it a conflict file.
+        // Two nodes that sign with one key would sooner or later produce a conflict file for that key.
         let twin = list.members.iter().find(|member| member.cosigning_key == node.cosigning_key);
         if let Some(twin) = twin.filter(|twin| self.size_of(twin.node_id).is_some()) {
             return Some(format!("node {} has the same keys, and must be stopped first", twin.node_id));
@@ -97,7 +97,7 @@ impl<R: Environment> Core<R> {
 
     /// Why an invited node did not respond to the last request.
     fn why_silent(&self, node: NodeId) -> String {
-        let fault = self.peers.carriers.silence(node, self.clock.now_ms()).fault;
+        let fault = self.peers.reports.silence(node, self.clock.now_ms()).fault;
         let own = &self.membership.own().code;
         // The transport gives only text. Each failed handshake names a certificate or an alert.
         if ["certificate", "alert"].iter().any(|word| fault.contains(word)) {
@@ -107,11 +107,12 @@ impl<R: Environment> Core<R> {
         }
     }
 
-    /// That an invited node responds to this one but has no connection to the leader, which alone can admit it.
+    /// A message if an invited node responds to this one but has no connection to the leader, which alone can
+    /// admit it.
     fn cut_off_from_leader(&self, list: &MemberList, node: NodeId) -> Option<String> {
         let leader = list.by_node_id(self.router.leader()?)?;
-        let accounts = self.peers.carriers.accounts(self.clock.now_ms());
-        let reached = &accounts.get(&node)?.carriers;
+        let reports = self.peers.reports.reports(self.clock.now_ms());
+        let reached = &reports.get(&node)?.healthy_voters;
         let is_cut_off =
             leader.node_id != self.me && reached.contains(&self.me) && !reached.contains(&leader.node_id);
         is_cut_off.then(|| {
@@ -121,7 +122,11 @@ impl<R: Environment> Core<R> {
 
     /// Whether a node runs, has caught up and can sign.
     pub(crate) fn is_healthy(&self, node: NodeId) -> bool {
-        if node == self.me { self.carries() } else { self.peers.carriers.carries(node, self.clock.now_ms()) }
+        if node == self.me {
+            self.is_self_healthy()
+        } else {
+            self.peers.reports.is_healthy(node, self.clock.now_ms())
+        }
     }
 
     /// A node's tree size, if it responded to the last request.
@@ -129,7 +134,7 @@ impl<R: Environment> Core<R> {
         if node == self.me {
             return Some(self.published.view().size);
         }
-        self.peers.carriers.accounts(self.clock.now_ms()).get(&node).map(|account| TreeSize(account.size))
+        self.peers.reports.reports(self.clock.now_ms()).get(&node).map(|report| TreeSize(report.size))
     }
 
     fn change_waits_for(&self, members: &Members) -> String {

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use muniment_core::NodeId;
 use muniment_core::reader::Reader;
 use muniment_core::roster::{Roster, Standing};
-use muniment_ledger::world::entities::Node;
+use muniment_ledger::state::entities::Node;
 use muniment_store::SideFile;
 use openraft::AsyncRuntime;
 
@@ -19,7 +19,7 @@ use crate::peers::transport::Lane;
 use crate::shared::core::Core;
 
 /// The pause between two rounds of requests.
-const ROUND: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// How far a roster reaches: its latest epoch, and the latest whose change is complete.
 type Reach = (u64, u64);
@@ -28,26 +28,26 @@ fn reach(roster: &Roster) -> Reach {
     (roster.epoch(), roster.completed())
 }
 
-/// Asks the other nodes for their rosters whenever this node's may be out of date. A node that follows a leader
-/// learns of changes from the log, and asks nobody.
+/// Requests the other nodes' rosters whenever this node's may be out of date. A node that follows a leader
+/// learns of changes from the log, and sends no requests.
 pub(crate) async fn fetch<R: Environment>(core: Arc<Core<R>>) {
-    while !core.lifecycle.is_over() {
+    while !core.lifecycle.has_stopped() {
         let may_be_behind = core.membership.take_behind()
             || !core.lifecycle.is_running()
             || core.membership.now().is_changing()
             || core.router.leader().is_none()
             || core.quorum_lost().is_some();
         if may_be_behind {
-            // On tasks of their own, so that a node that is down delays nothing.
+            // Use a task for each request, so that a node that is down delays nothing.
             for peer in core.membership.others() {
-                core.spawn("roster request", ask(Arc::clone(&core), peer));
+                core.spawn("roster request", request_roster(Arc::clone(&core), peer));
             }
         }
-        R::Runtime::sleep(ROUND).await;
+        R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }
 
-async fn ask<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
+async fn request_roster<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
     let (epoch, completed) = reach(&core.membership.now().roster);
     let request = [&Kind::Roster.message()[..], &epoch.to_be_bytes(), &completed.to_be_bytes()].concat();
     let call = core.transport.call(peer, Lane::Bulk, request.into());
@@ -59,26 +59,26 @@ async fn ask<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
     }
 }
 
-/// This node's roster if it reaches further than the requesting node's, else no bytes.
-pub(crate) fn answer<R: Environment>(core: &Core<R>, reader: &mut Reader<'_>) -> Result<Bytes, CodecError> {
+/// Returns this node's roster if it is newer than the requesting node's, and otherwise no bytes.
+pub(crate) fn respond<R: Environment>(core: &Core<R>, reader: &mut Reader<'_>) -> Result<Bytes, CodecError> {
     let theirs = (reader.u64()?, reader.u64()?);
     reader.end()?;
-    let is_news = reach(&core.membership.now().roster) > theirs;
-    Ok(if is_news { core.membership.proven().encode().into() } else { Bytes::new() })
+    let is_newer = reach(&core.membership.now().roster) > theirs;
+    Ok(if is_newer { core.membership.proven().encode().into() } else { Bytes::new() })
 }
 
-/// Writes each new roster to `MEMBERS`, and ends the node once it has no place in the ledger.
-pub(crate) async fn keep<R: Environment>(core: Arc<Core<R>>) {
-    // From nothing, so that a roster from the configuration, or one that outlived a lost file, is written too.
+/// Writes each new roster to `MEMBERS`, and stops the node once it is removed or its invitation is cancelled.
+pub(crate) async fn persist<R: Environment>(core: Arc<Core<R>>) {
+    // Start from zero, so that a roster from the configuration, or one whose file was lost, is written too.
     let mut stored: Reach = (0, 0);
-    while !core.lifecycle.is_over() {
+    while !core.lifecycle.has_stopped() {
         if core.lifecycle.is_running() {
             core.membership.set_current();
         }
         if reach(&core.membership.now().roster) > stored {
             let roster = core.membership.proven();
             let text = roster.encode();
-            match core.files.run(move |data| data.keep(SideFile::Members, &text)).await {
+            match core.files.run(move |data| data.store(SideFile::Members, &text)).await {
                 Some(Ok(())) => stored = reach(&roster),
                 Some(Err(error)) => {
                     return core.lifecycle.fail(format!("cannot persist the roster: {error}"));
@@ -91,21 +91,21 @@ pub(crate) async fn keep<R: Environment>(core: Arc<Core<R>>) {
             tracing::info!(epoch = roster.epoch(), nodes = nodes.join(" "), is_complete, "members changed");
         }
         let roster = &core.membership.now().roster;
-        let has_no_place = match roster.standing(core.me) {
+        let is_removed = match roster.standing(core.me) {
             Some(Standing::Removed) => true,
             Some(Standing::Invited) => {
-                core.published.view().world.get::<Node>(&core.me).is_some_and(|it| it.removed)
+                core.published.view().state.get::<Node>(&core.me).is_some_and(|it| it.removed)
             }
             _ => false,
         };
-        if has_no_place && reach(roster) == stored {
+        if is_removed && reach(roster) == stored {
             return core.lifecycle.fail(removal_notice(roster, core.me));
         }
         R::Runtime::sleep(core.timings.heartbeat).await;
     }
 }
 
-/// Why a node stops that was removed or replaced, or whose invitation was cancelled.
+/// The exit message of a node that was removed or replaced, or whose invitation was cancelled.
 #[must_use]
 pub fn removal_notice(roster: &Roster, node: NodeId) -> String {
     let last = roster.lists().iter().rposition(|list| list.by_node_id(node).is_some());

@@ -19,13 +19,13 @@ use crate::apply::recovery::{open_machine, stored_roster};
 use crate::apply::start_error::StartError;
 use crate::copies::backup::Backup;
 use crate::copies::error::CopyError;
-use crate::copies::local_copy::{LocalCopy, keep_roster, open_dir};
+use crate::copies::local_copy::{LocalCopy, open_dir, store_roster};
 use crate::copies::progress::Progress;
 use crate::copies::salvage::losses::{Losses, LostPart};
 use crate::lifecycle::RAFT_DIR;
 use crate::notary::root_at;
 
-/// What a data directory has that an archive does not need.
+/// The entries of a data directory that an archive does not need.
 const NOT_COPIED: [&str; 4] = ["LOCK", "lookup", "damaged", "lost+found"];
 /// Bytes of log that are read at once.
 pub(super) const READ_BYTES: usize = 8 * 1024 * 1024;
@@ -36,9 +36,9 @@ pub struct Archive {
     copy: LocalCopy,
     /// The given roster, with the later epochs that the source has.
     pub roster: Roster,
-    /// The largest checkpoint of its leaves that it has. It may not cover all of them.
+    /// Its largest stored checkpoint, which may not cover all of its leaves.
     pub checkpoint: Option<Checkpoint>,
-    /// What its leaves lack.
+    /// The parts of its leaves that are lost.
     pub losses: Losses,
 }
 
@@ -55,8 +55,9 @@ impl Archive {
         Self::open(dir, roster, Losses::default())
     }
 
-    /// Copies the intact data directory of a stopped member or replica to the new directory `dir`. A member's whole
-    /// Raft log is applied, since an entry may have been acknowledged without its knowledge.
+    /// Copies the intact data directory of a stopped member or replica to the new directory `dir`. A member's
+    /// whole Raft log is applied, since an entry may have been acknowledged to a client without this member's
+    /// knowledge.
     pub(super) fn of_data_dir(source: &Path, dir: &Path, roster: &Roster) -> Result<Self, CopyError> {
         convert(source, dir, roster)?;
         match fsck(&(Arc::new(FileDisk) as Arc<dyn Disk>), dir, &check_leaves)?.findings.first() {
@@ -110,14 +111,14 @@ impl Archive {
     /// # Errors
     /// Those of the disk.
     pub fn keep(&self, checkpoint: &Checkpoint, roster: &Roster) -> Result<(), StorageError> {
-        keep_roster(&self.data_dir, roster)?;
+        store_roster(&self.data_dir, roster)?;
         self.copy.sync(Some(checkpoint))
     }
 }
 
 /// Copies a data directory, opens the copy as its node would, and keeps the evidence files.
 fn convert(source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> {
-    // Another failure means a read-only disk, on which no node runs.
+    // Any other failure means a read-only disk, on which no node runs.
     let lock = FileDisk.lock(&source.join("LOCK"));
     if lock.as_ref().is_err_and(|error| error.kind() == ErrorKind::WouldBlock) {
         return Err(OpenError::Locked { path: source.join("LOCK") }.into());
@@ -141,16 +142,16 @@ fn convert(source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> 
         moved => moved,
     };
     moved.and_then(|()| fs::remove_dir_all(&work)).map_err(|error| CopyError::io("move", &work, &error))?;
-    Ok(keep_roster(&open_dir(dir, roster.founding())?, &roster)?)
+    Ok(store_roster(&open_dir(dir, roster.founding())?, &roster)?)
 }
 
 /// Applies a member's log to its end, and makes a recovery point there.
 fn apply_log(data_dir: &mut DataDir, roster: &Roster) -> Result<(), StartError> {
     let replay = |error: &dyn std::fmt::Display| StartError::Replay(error.to_string());
-    // As a node without peers, which refuses a damaged log instead of dropping entries.
+    // Open it as a node without peers, which refuses a damaged log instead of dropping entries.
     let log = open_own_log(data_dir, SEGMENT_BYTES, false)?;
     let (machine, checkpoints) =
-        open_machine(data_dir, roster.founding(), None, &log.tail, CheckpointAges::DESIGN, None)?;
+        open_machine(data_dir, roster.founding(), None, &log.tail, CheckpointAges::DEFAULT, None)?;
     let mut copy = LocalCopy { machine, checkpoints };
     loop {
         let entries = log.tail.read(copy.next().0..u64::MAX, READ_BYTES).map_err(|error| replay(&error))?;

@@ -39,7 +39,7 @@ const BACKUP_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// Snapshots that one backup tries.
 const ATTEMPTS: usize = 3;
 
-/// A complete backup whose proofs hold. [`Backup::verify`] also checks its files.
+/// A complete backup whose proofs are valid. [`Backup::verify`] also checks its files.
 #[derive(Clone, Debug)]
 pub struct Backup {
     dir: PathBuf,
@@ -53,7 +53,7 @@ pub struct Backup {
 pub struct BackupCheck {
     /// `None` if the backup is incomplete, or its file `BACKUP` is damaged.
     pub backup: Option<Backup>,
-    /// What is damaged; files are named from the backup's directory.
+    /// The damage found. File names are relative to the backup's directory.
     pub report: Report,
 }
 
@@ -120,7 +120,8 @@ impl Backup {
         if fs::metadata(&path)?.len() > BACKUP_BYTES_MAX { Ok(Vec::new()) } else { fs::read(&path) }
     }
 
-    /// The roster and the offer in a file `BACKUP` that may be damaged. A block that cannot be found is empty.
+    /// The roster and the offer in a file `BACKUP` that may be damaged. A block that cannot be found is
+    /// empty.
     pub(super) fn blocks(bytes: &[u8]) -> (&[u8], &[u8]) {
         let mut reader = Reader::new(bytes.get(MAGIC.len() + size_of::<u64>()..).unwrap_or_default());
         (reader.block().unwrap_or_default(), reader.block().unwrap_or_default())
@@ -174,8 +175,8 @@ impl Backup {
         Ok(BackupCheck { backup: Some(backup), report })
     }
 
-    /// Makes `dir` a backup of all that is committed now, copying only what it lacks. Returns the backup and the
-    /// bytes that it gained.
+    /// Makes `dir` a backup of all that is committed now, copying only what it lacks. Returns the backup and
+    /// the bytes that it gained.
     ///
     /// # Errors
     /// [`CopyError`]. An earlier backup in `dir` stays valid.
@@ -205,7 +206,8 @@ impl Backup {
                 "the ledger has no records yet, so there is nothing to back up".into(),
             ));
         }
-        // An idle ledger's last leaf may be the one that certifies its snapshot. Another would only add a leaf.
+        // An idle ledger's last leaf may be the one that certifies its snapshot. Another snapshot would only
+        // add a leaf.
         let mut min_size = TreeSize(size.0.saturating_sub(1).max(1));
         let mut failure = CopyError::Member("the member has no checkpoint for its snapshot".to_owned());
         for _ in 0..ATTEMPTS {
@@ -220,7 +222,7 @@ impl Backup {
             match extend(&files, base, &snapshot, feed, progress) {
                 Ok(bytes) => {
                     commit(dir, &files, certified, &snapshot)?;
-                    // Only a metric depends on it.
+                    // Ignore a failure: only a metric depends on this call.
                     block_on(feed.call(Request::BackedUp.encode())).ok();
                     return Ok((Self::open(dir)?, bytes));
                 }
@@ -252,11 +254,12 @@ fn checksum(bytes: &[u8]) -> [u8; 32] {
     Suite::Blake3.hash(&[bytes]).0
 }
 
-/// Locks a directory that is new, empty or a backup of this ledger. Returns the complete backup in it, if any.
+/// Locks a directory that is new, empty or a backup of this ledger. Returns the complete backup in it, if
+/// any.
 fn claim(dir: &Path, roster: &Roster) -> Result<(Box<dyn DiskLock>, Option<Backup>), CopyError> {
     let refused = |what: String| CopyError::Refused(format!("{} {what}", dir.display()));
     let failed = |error| refused(format!("cannot be written: {error}"));
-    // A backup has confidential records.
+    // Only the owner may read the directory, because a backup has confidential records.
     let create = |dir: &Path| fs::DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(failed);
     create(dir)?;
     let is_used = FileDisk.list(dir).map_err(failed)?.iter().any(|entry| entry.name != "lost+found");
@@ -292,7 +295,7 @@ fn extend(
     let missing = files.prepare(base, &snapshot.offer.manifest)?;
     let bytes = missing.iter().map(|file| file.bytes - held_bytes(base, &file.name)).sum();
     progress.begin(snapshot.offer.manifest.size(), bytes);
-    // The state dump first: the member deletes it when it has a later snapshot.
+    // Copy the state dump first, because the member deletes it when it has a later snapshot.
     for about in missing.iter().rev() {
         let file = files.file(base, about).map_err(|error| match error {
             StorageError::Corrupt { path, what, .. } => {
@@ -338,14 +341,15 @@ fn check(
     Ok(report)
 }
 
-/// Makes a snapshot whose files are checked the directory's backup.
+/// Makes a snapshot, whose files have been checked, the directory's backup.
 fn commit(
     dir: &Path,
     files: &SnapshotDir,
     mut certified: Certified,
     snapshot: &Snapshot,
 ) -> Result<(), StorageError> {
-    // A backup is verified from an empty tree, and by the roster that it was verified with.
+    // A backup is verified from an empty tree, so it needs no proof for `held`. Store the roster that
+    // verified it.
     certified.offer.held.clear();
     certified.roster = snapshot.roster.encode();
     let mut bytes = [MAGIC, &SystemEnvironment.now().0.to_be_bytes()[..], &certified.encode()].concat();

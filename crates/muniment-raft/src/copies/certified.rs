@@ -1,4 +1,4 @@
-//! A certified snapshot with all that proves it to someone who has only the founding file.
+//! A certified snapshot with all the proofs needed to verify it from the founding file alone.
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::reader::Reader;
@@ -9,7 +9,7 @@ use crate::catch_up::offer::{CheckedOffer, Offer, OfferError};
 use crate::copies::error::CopyError;
 use crate::log::codec::put_block;
 
-/// As a member sends it, and as a backup keeps it.
+/// An unverified snapshot, as a member sends it and a backup stores it.
 #[derive(Clone, Debug)]
 pub(crate) struct Certified {
     pub(crate) roster: Vec<u8>,
@@ -18,7 +18,7 @@ pub(crate) struct Certified {
     pub(crate) checkpoint: Vec<u8>,
 }
 
-/// A [`Certified`] whose proofs hold. Its files are not checked yet.
+/// A [`Certified`] whose proofs are valid. Its files are not checked yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Snapshot {
     /// The receiver's roster, with the later epochs of the sender's.
@@ -63,7 +63,7 @@ impl Certified {
     }
 }
 
-/// A roster with the later epochs of another one's text.
+/// Extends a roster with the later epochs of an encoded one.
 pub(crate) fn merged(roster: &Roster, other: &[u8]) -> Result<Roster, CopyError> {
     let mut roster = roster.clone();
     let merged = Roster::decode(other).and_then(|other| roster.merge(&other));

@@ -14,16 +14,16 @@ pub enum CopyError {
     /// The member did not respond, or refused. A later attempt may succeed.
     #[error("{0}")]
     Member(String),
-    /// What the source gave fails its checks. Nothing of it was kept.
+    /// The data from the source fails its checks. None of it was kept.
     #[error("{0}")]
     Invalid(String),
-    /// This directory cannot be used for it.
+    /// The directory cannot be used for this purpose.
     #[error("{0}")]
     Refused(String),
     /// The directory cannot be opened.
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// The local disk.
+    /// The local disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// The directory's state cannot be restored.

@@ -1,4 +1,5 @@
-//! The feed: what a replica or a backup asks its bureau's member (`docs/internals/node-format.md`, "Feed").
+//! The feed: the requests that a replica or a backup sends to its bureau's member
+//! (`docs/internals/node-format.md`, "Feed").
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -17,22 +18,22 @@ pub(crate) const ENTRIES_MAX: u32 = 16_384;
 
 /// The connection to a member's feed.
 pub trait Feed: Send + Sync {
-    /// Sends a request at once. The future needs no runtime, and ends within a minute with the response or the
-    /// reason for which there is none.
+    /// Sends a request at once. The future needs no runtime, and completes within a minute with the response
+    /// or an error.
     fn call(&self, request: Bytes) -> BoxFuture<'static, Result<Bytes, String>>;
 
-    /// Tells of a later roster, whose CAs are to be trusted.
+    /// Passes on a later roster, whose CAs are to be trusted.
     fn set_roster(&self, roster: &Roster);
 }
 
 /// One request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Request {
-    /// The [`Entries`] from `next` on, once more than `size` leaves are cosigned. `roster` is the caller's latest
-    /// epoch and its latest completed one.
+    /// The [`Entries`] from `next` on, once more than `size` leaves are cosigned. `roster` is the caller's
+    /// latest epoch and its latest completed one.
     Entries { next: LogIndex, size: TreeSize, roster: (u64, u64) },
-    /// A certified snapshot of at least `min_size` leaves, with a proof for the first `held`. If there is none,
-    /// the response is empty and the member requests one.
+    /// A certified snapshot of at least `min_size` leaves, with a proof for the first `held`. If there is
+    /// none, the response is empty and the member requests one.
     Snapshot { held: TreeSize, min_size: TreeSize },
     /// Bytes of a snapshot's file.
     Range { name: String, offset: u64, length: u64 },
@@ -48,7 +49,7 @@ pub(crate) struct Entries {
     pub(crate) raft_term: RaftTerm,
     /// Whether the member runs and reaches a majority, so that its checkpoint is recent.
     pub(crate) is_current: bool,
-    /// Empty unless it differs from the caller's.
+    /// The member's roster; empty unless it differs from the caller's.
     pub(crate) roster: Vec<u8>,
     /// The latest cosigned checkpoint; empty before the first.
     pub(crate) checkpoint: Vec<u8>,

@@ -1,7 +1,7 @@
 //! A member's side of the feed.
 //!
-//! It shares no worker with Raft and keeps no state for its callers, so they can delay neither replication nor
-//! the purging of the log.
+//! It shares no worker with Raft and keeps no state for its callers, so they can delay neither replication
+//! nor the purging of the log.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,11 +24,11 @@ use crate::shared::core::Core;
 pub(crate) const LONG_POLL: Duration = Duration::from_secs(1);
 /// Bytes of entries in one response, unless the first alone has more.
 const ENTRY_BYTES_MAX: usize = 2 * 1024 * 1024;
-/// A caller that lacks so many leaves of the snapshot is faster with it than with the log.
+/// A caller that lacks this many leaves of the snapshot catches up faster with it than with the log.
 const SNAPSHOT_LEAVES_MIN: u64 = 65_536;
-/// Between two requests for a snapshot, if the first led to none.
-const ASK_AGAIN: Duration = Duration::from_secs(20);
-/// Disk reads at a time, for all callers together.
+/// The interval before a snapshot is requested again, if the first request produced none.
+const SNAPSHOT_RETRY_INTERVAL: Duration = Duration::from_secs(20);
+/// The most concurrent disk reads, for all callers together.
 const READS_MAX: usize = 4;
 
 /// Why a feed request is refused.
@@ -47,7 +47,7 @@ pub struct FeedServer {
     node: Handle<SystemEnvironment>,
     reads: Arc<Semaphore>,
     /// When a snapshot was last requested, and the tree size then.
-    asked: Mutex<Option<(Instant, TreeSize)>>,
+    last_request: Mutex<Option<(Instant, TreeSize)>>,
     backed_up_at: AtomicU64,
 }
 
@@ -58,7 +58,7 @@ impl FeedServer {
     #[must_use]
     pub fn new(node: Handle<SystemEnvironment>) -> Self {
         let reads = Arc::new(Semaphore::new(READS_MAX));
-        Self { node, reads, asked: Mutex::default(), backed_up_at: AtomicU64::new(0) }
+        Self { node, reads, last_request: Mutex::default(), backed_up_at: AtomicU64::new(0) }
     }
 
     /// When a backup last reported that it was complete; 0 if none has since the start.
@@ -83,7 +83,7 @@ impl FeedServer {
             Request::Snapshot { held, min_size } => {
                 let snapshot = self.read(move |core| Ok(snapshot(core, held, min_size))).await?;
                 if snapshot.is_none() {
-                    self.ask_for_snapshot().await;
+                    self.request_snapshot().await;
                 }
                 snapshot.map(|snapshot| snapshot.encode().into()).unwrap_or_default()
             }
@@ -111,28 +111,31 @@ impl FeedServer {
         done.await.map_err(|error| ReadError::NotReadable(error.to_string()))?
     }
 
-    /// One at a time: members keep one snapshot that awaits its signatures, and a second would replace it.
-    async fn ask_for_snapshot(&self) {
+    /// Requests a new snapshot, one at a time: members keep only one that awaits signatures, and a second
+    /// would replace it.
+    async fn request_snapshot(&self) {
         let view = self.node.core.published.view();
-        let offered = view.files.derived_point().map(|point| point.size);
+        let offered = view.files.certified_snapshot().map(|snapshot| snapshot.size);
         {
-            let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
-            if asked.is_some_and(|(at, size)| at.elapsed() < ASK_AGAIN && offered < Some(size)) {
+            let mut last_request = self.last_request.lock().unwrap_or_else(PoisonError::into_inner);
+            if last_request
+                .is_some_and(|(at, size)| at.elapsed() < SNAPSHOT_RETRY_INTERVAL && offered < Some(size))
+            {
                 return;
             }
-            *asked = Some((Instant::now(), view.size));
+            *last_request = Some((Instant::now(), view.size));
         }
-        if !self.node.core.ask_for_point().await {
-            *self.asked.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        if !self.node.core.request_snapshot().await {
+            *self.last_request.lock().unwrap_or_else(PoisonError::into_inner) = None;
         }
     }
 }
 
 fn entries(core: &Member, next: LogIndex, size: TreeSize, known: (u64, u64)) -> Result<Entries, ReadError> {
-    // In this order, so that the view and the roster cover the checkpoint.
+    // Read them in this order, so that the view and the roster cover the checkpoint.
     let checkpoint = core.cosigned.latest();
     let (view, members) = (core.published.view(), core.membership.now());
-    let offered = view.files.derived_point().map_or(0, |point| point.size.0);
+    let offered = view.files.certified_snapshot().map_or(0, |snapshot| snapshot.size.0);
     let is_purged = || core.tail.purged().is_some_and(|purged| purged.index >= next.0);
     let entries = if checkpoint.as_ref().is_none_or(|checkpoint| checkpoint.body.size <= size) {
         Some(Vec::new())
@@ -161,7 +164,7 @@ fn snapshot(core: &Member, held: TreeSize, min_size: TreeSize) -> Option<Certifi
     let manifest = core.current.manifest().ok().filter(|manifest| manifest.size() >= min_size.max(held))?;
     let offer = core.offer_of(&manifest, held)?;
     let last = muniment_core::LeafIndex(manifest.size().0.saturating_sub(1));
-    let checkpoint = core.published.view().files.first_note_over(last).ok().flatten().unwrap_or_default();
+    let checkpoint = core.published.view().files.first_note_covering(last).ok().flatten().unwrap_or_default();
     Some(Certified { roster: core.membership.proven().encode(), offer, checkpoint })
 }
 

@@ -1,5 +1,5 @@
-//! A replica's thread: it fetches entries or a snapshot from the member, applies them, and publishes each state
-//! that matches a cosigned checkpoint.
+//! A replica's thread: it fetches entries or a snapshot from the member, applies them, and publishes each
+//! state that matches a cosigned checkpoint.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::apply::start_error::StartError;
 use crate::copies::certified::{merged, verified_checkpoint};
 use crate::copies::error::CopyError;
 use crate::copies::feed::{Entries, Feed, Request};
-use crate::copies::local_copy::{LocalCopy, keep_roster, open_dir};
+use crate::copies::local_copy::{LocalCopy, open_dir, store_roster};
 use crate::copies::replica::{Replica, ReplicaOptions, Shared};
 use crate::copies::transfer::{Source, request_snapshot};
 use crate::lifecycle::{Lifecycle, message};
@@ -31,13 +31,13 @@ use crate::log::type_config::RaftEntry;
 use crate::notary::root_at;
 
 /// The pause after a failed request.
-const PAUSE: Duration = Duration::from_millis(250);
+const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// The pause after a response that failed its checks: fetching it again may be costly.
-const PAUSE_AFTER_INVALID: Duration = Duration::from_secs(2);
+const INVALID_RETRY_DELAY: Duration = Duration::from_secs(2);
 /// A recovery point writes the whole state, so the next one waits this many times as long as it took.
-const SYNC_REST: u32 = 20;
+const SYNC_DELAY_FACTOR: u32 = 20;
 /// The longest such wait.
-const SYNC_REST_MAX: Duration = Duration::from_secs(60);
+const SYNC_DELAY_MAX: Duration = Duration::from_secs(60);
 
 struct Follower {
     shared: Arc<Shared>,
@@ -46,7 +46,7 @@ struct Follower {
     copy: LocalCopy,
     /// The checkpoint that the entries being applied must lead to.
     target: Option<Checkpoint>,
-    /// The least size of the next snapshot: one that failed its checks is not fetched again.
+    /// The minimum size of the next snapshot, so that one that failed its checks is not fetched again.
     min_snapshot: TreeSize,
     /// The earliest time for the next recovery point.
     next_sync: Instant,
@@ -61,7 +61,7 @@ impl Feed for Stoppable {
     fn call(&self, request: Bytes) -> BoxFuture<'static, Result<Bytes, String>> {
         let (call, lifecycle) = (self.0.call(request), self.1.clone());
         let until_stopped = async move {
-            match select(std::pin::pin!(lifecycle.over()), call).await {
+            match select(std::pin::pin!(lifecycle.stopped()), call).await {
                 Either::Left(_) => Err("the replica is stopping".to_owned()),
                 Either::Right((response, _)) => response,
             }
@@ -109,14 +109,14 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
     }
     let (running, ended) = mpsc::channel(1);
     let shared = Arc::new(Shared::new(options, view.clone(), ended));
-    shared.lifecycle.tell_mended(data_dir.mended());
+    shared.lifecycle.report_repairs(data_dir.repairs());
     checkpoint.into_iter().for_each(|checkpoint| shared.publish(view.clone(), checkpoint));
     let (lifecycle, followed) = (shared.lifecycle.clone(), Arc::clone(&shared));
     thread::spawn(move || {
         let _running = running;
         let Some(feed) = feed else {
             // The directory stays locked meanwhile.
-            block_on(lifecycle.over());
+            block_on(lifecycle.stopped());
             return drop(data_dir);
         };
         let follower = Follower {
@@ -160,7 +160,7 @@ fn discard(data_dir: &mut DataDir, damage: &str) -> Result<(), StorageError> {
 impl Follower {
     fn run(mut self) {
         let lifecycle = self.shared.lifecycle.clone();
-        while !lifecycle.is_over() && !lifecycle.is_halted() {
+        while !lifecycle.has_stopped() && !lifecycle.is_halted() {
             if let Some(damage) = self.copy.machine.files.damage().first() {
                 self.finish_sync().ok();
                 let moved = discard(&mut self.data_dir, &damage.to_string());
@@ -170,10 +170,10 @@ impl Follower {
             }
             match self.sync_if_due().map_err(CopyError::from).and_then(|()| self.step()) {
                 Ok(()) => {}
-                Err(CopyError::Member(fault)) => self.pause(fault, PAUSE),
+                Err(CopyError::Member(fault)) => self.pause(fault, RETRY_DELAY),
                 Err(CopyError::Invalid(fault)) => {
                     lifecycle.alarm(AlarmCode::ReplicaFeedInvalid, fault.clone());
-                    self.pause(fault, PAUSE_AFTER_INVALID);
+                    self.pause(fault, INVALID_RETRY_DELAY);
                 }
                 Err(_) if self.copy.machine.files.is_damaged() => {}
                 Err(error) => lifecycle.fail(error.to_string()),
@@ -188,7 +188,7 @@ impl Follower {
     }
 
     fn pause(&self, fault: String, pause: Duration) {
-        if self.shared.lifecycle.is_over() {
+        if self.shared.lifecycle.has_stopped() {
             return;
         }
         let mut contact = self.shared.contact();
@@ -200,7 +200,7 @@ impl Follower {
         thread::sleep(pause);
     }
 
-    /// One request to the member, and all that follows from its response.
+    /// Sends one request to the member and handles its response.
     fn step(&mut self) -> Result<(), CopyError> {
         let roster = self.shared.roster();
         let (next, size) = (self.copy.next(), self.copy.machine.size());
@@ -208,7 +208,7 @@ impl Follower {
         let response = block_on(self.feed.call(request.encode())).map_err(CopyError::Member)?;
         let response = Entries::decode(&response).map_err(CopyError::invalid("the member's response"))?;
         if !response.roster.is_empty() {
-            self.take_roster(merged(&roster, &response.roster)?)?;
+            self.update_roster(merged(&roster, &response.roster)?)?;
         }
         let latest = verified_checkpoint(&self.shared.roster(), &response.checkpoint)?;
         let latest_size = latest.as_ref().map(|latest| latest.body.size);
@@ -244,9 +244,9 @@ impl Follower {
         (contact.is_current, contact.fault) = (is_current, fault);
     }
 
-    fn take_roster(&self, roster: Roster) -> Result<(), StorageError> {
+    fn update_roster(&self, roster: Roster) -> Result<(), StorageError> {
         if roster != *self.shared.roster() {
-            keep_roster(&self.data_dir, &roster)?;
+            store_roster(&self.data_dir, &roster)?;
             self.shared.set_roster(roster);
         }
         Ok(())
@@ -270,7 +270,8 @@ impl Follower {
                 Err(ApplyError::Storage(error)) => return Err(error.into()),
                 Err(halt) => self.shared.lifecycle.halt(AlarmCode::ApplyHalted, halt.to_string()),
             }
-            // The target stays until it is reached: a replica that is behind would never reach the latest.
+            // Keep the target until it is reached: a replica that is behind would never reach the latest
+            // checkpoint.
             let target = self.target.take().unwrap_or_else(|| latest.clone());
             if self.copy.machine.size() < target.body.size {
                 self.target = Some(target);
@@ -327,10 +328,10 @@ impl Follower {
             return Ok(());
         }
         self.finish_sync()?;
-        let (began, durable) = (Instant::now(), self.copy.machine.files.sync_point().size);
+        let (began, durable) = (Instant::now(), self.copy.machine.files.recovery_point().size);
         if let Some(checkpoint) = self.served().filter(|it| it.body.size > durable && began >= self.next_sync)
         {
-            let next = move |_| Instant::now() + SYNC_REST_MAX.min(SYNC_REST * began.elapsed());
+            let next = move |_| Instant::now() + SYNC_DELAY_MAX.min(SYNC_DELAY_FACTOR * began.elapsed());
             let job = self.copy.prepare_sync(Some(&checkpoint))?;
             self.syncing = job.map(|job| thread::spawn(move || job.run().map(next)));
         }
@@ -357,12 +358,12 @@ impl Follower {
     /// Installs the member's snapshot.
     fn install(&mut self) -> Result<(), CopyError> {
         self.finish_sync()?;
-        let held = self.copy.machine.files.sync_point();
+        let held = self.copy.machine.files.recovery_point();
         let min_size = self.min_snapshot.max(self.copy.machine.size());
         tracing::info!(size = self.copy.machine.size().0, "too far behind for the log: fetching a snapshot");
         let certified = request_snapshot(&self.feed, held.size, min_size)?;
         let snapshot = certified.verify(&self.shared.roster(), Some((held.size, held.root)))?;
-        self.take_roster(snapshot.roster.clone())?;
+        self.update_roster(snapshot.roster.clone())?;
         let manifest = &snapshot.offer.manifest;
         let later = TreeSize(manifest.size().0 + 1);
         if manifest.position().is_none_or(|position| position.log_index < self.copy.next()) {

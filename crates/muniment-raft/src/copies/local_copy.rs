@@ -11,7 +11,7 @@ use muniment_core::roster::Roster;
 use muniment_core::{LogIndex, RaftTerm};
 use muniment_ledger::Ledger;
 use muniment_store::ledger::{
-    Checkpoints, EntryPosition, OpenLedger, SyncPointJob, SyncPointMeta, WorldDump,
+    Checkpoints, EntryPosition, OpenLedger, RecoveryPointJob, RecoveryPointMeta, StateDump,
 };
 use muniment_store::{DataDir, FileDisk, Identity, SideFile, StorageError};
 
@@ -35,28 +35,29 @@ pub(crate) fn open_dir(path: &Path, founding: &Founding) -> Result<DataDir, Copy
 }
 
 /// Stores the later epochs that a roster has, if any.
-pub(crate) fn keep_roster(data_dir: &DataDir, roster: &Roster) -> Result<(), StorageError> {
-    if roster.epoch() == 0 { Ok(()) } else { data_dir.keep(SideFile::Members, &roster.encode()) }
+pub(crate) fn store_roster(data_dir: &DataDir, roster: &Roster) -> Result<(), StorageError> {
+    if roster.epoch() == 0 { Ok(()) } else { data_dir.store(SideFile::Members, &roster.encode()) }
 }
 
 impl LocalCopy {
-    /// Opens the files at their recovery point. `state` is that point's, if the caller has it already.
+    /// Opens the files at their recovery point. `restored` is the state at that point, if the caller has it
+    /// already.
     pub(crate) fn open(
         data_dir: &DataDir,
         founding: &Founding,
-        state: Option<Ledger>,
+        restored: Option<Ledger>,
     ) -> Result<Self, StartError> {
         let dir = data_dir.ledger_dir();
-        let OpenLedger { writer, view, checkpoints, world } =
+        let OpenLedger { writer, view, checkpoints, state } =
             muniment_store::ledger::open(data_dir.disk(), &dir, data_dir.identity())?;
-        let point = view.sync_point();
-        if world.as_ref().map(|dumped| dumped.about.position) != point.position {
+        let point = view.recovery_point();
+        if state.as_ref().map(|dumped| dumped.reference.position) != point.position {
             let what = "the state dump of the recovery point is damaged or missing".to_owned();
             return Err(StorageError::Corrupt { path: dir.join("world"), offset: 0, what }.into());
         }
-        let ledger = match (state, world) {
-            (Some(state), _) => state,
-            (None, Some(dumped)) => Ledger::restore(founding, &dumped.world)?,
+        let ledger = match (restored, state) {
+            (Some(restored), _) => restored,
+            (None, Some(dumped)) => Ledger::restore(founding, &dumped.state)?,
             (None, None) => Ledger::found(founding),
         };
         let (position, membership) = decode_raft_state(&point.membership)?;
@@ -90,11 +91,12 @@ impl LocalCopy {
         Ok(())
     }
 
-    /// Stores a checkpoint, and prepares a recovery point of the state as it is. `None` before the first entry.
+    /// Stores a checkpoint, and prepares a recovery point of the current state. `None` before the first
+    /// entry.
     pub(crate) fn prepare_sync(
         &self,
         checkpoint: Option<&Checkpoint>,
-    ) -> Result<Option<SyncPointJob>, StorageError> {
+    ) -> Result<Option<RecoveryPointJob>, StorageError> {
         let Machine { ledger, writer, files, membership, .. } = &self.machine;
         let Some(log_id) = self.machine.position else { return Ok(None) };
         if let Some(checkpoint) = checkpoint {
@@ -102,14 +104,14 @@ impl LocalCopy {
         }
         let position =
             EntryPosition { log_index: LogIndex(log_id.index), raft_term: RaftTerm(log_id.leader_id.term) };
-        let is_dumped = files.sync_point().dump.is_some_and(|dump| dump.position == position);
-        let (world, ledger_id) = (ledger.view(), ledger.ledger_id());
-        let dump: WorldDump = Box::new(move |out| world.dump(&ledger_id, out));
-        let meta = SyncPointMeta { position, membership: encode_raft_state(&log_id, membership) };
-        writer.prepare_sync_point(meta, (!is_dumped).then_some(dump)).map(Some)
+        let is_dumped = files.recovery_point().dump.is_some_and(|dump| dump.position == position);
+        let (state, ledger_id) = (ledger.view(), ledger.ledger_id());
+        let dump: StateDump = Box::new(move |out| state.dump(&ledger_id, out));
+        let meta = RecoveryPointMeta { position, membership: encode_raft_state(&log_id, membership) };
+        writer.prepare_recovery_point(meta, (!is_dumped).then_some(dump)).map(Some)
     }
 
-    /// Makes that recovery point now.
+    /// Like `prepare_sync`, but writes the recovery point at once.
     pub(crate) fn sync(&self, checkpoint: Option<&Checkpoint>) -> Result<(), StorageError> {
         self.prepare_sync(checkpoint)?.map_or(Ok(()), |job| job.run().map(drop))
     }

@@ -4,12 +4,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use muniment_core::TreeSize;
-use muniment_ledger::WorldView;
+use muniment_ledger::StateView;
 
-use crate::shared::points::CatchUpProgress;
+use crate::shared::snapshots::CatchUpProgress;
 use crate::shared::state_check::StateCheck;
 
-/// Shared between the thread that copies and whoever watches. Cheap to clone.
+/// Shared between the thread that copies and the threads that report its progress. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Progress {
     work: Arc<Mutex<Option<CatchUpProgress>>>,
@@ -17,7 +17,7 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// How far the work is; `None` while nothing is copied or checked.
+    /// The current progress; `None` while nothing is copied or checked.
     #[must_use]
     pub fn now(&self) -> Option<CatchUpProgress> {
         let checked_leaves = self.checked_leaves.load(Ordering::Relaxed);
@@ -32,11 +32,11 @@ impl Progress {
         self.lock().iter_mut().for_each(|work| work.fetched_bytes += bytes);
     }
 
-    /// Begins the check of so many leaves against a state.
-    pub(crate) fn check(&self, leaves: u64, world: WorldView) -> StateCheck {
+    /// Begins the check of `leaves` leaves against a state.
+    pub(crate) fn check(&self, leaves: u64, state: StateView) -> StateCheck {
         self.checked_leaves.store(0, Ordering::Relaxed);
         self.lock().iter_mut().for_each(|work| work.leaves = leaves);
-        StateCheck { world, checked_leaves: Arc::clone(&self.checked_leaves) }
+        StateCheck { state, checked_leaves: Arc::clone(&self.checked_leaves) }
     }
 
     pub(crate) fn end(&self) {

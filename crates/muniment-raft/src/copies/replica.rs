@@ -26,13 +26,13 @@ use crate::seal::board::Cosigned;
 use crate::seal::receipt::{ProvenReceipt, prove};
 
 /// How long a read waits for its member or for a checkpoint.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// Between two attempts to have a read confirmed.
-const RETRY: Duration = Duration::from_millis(100);
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
+/// The interval between attempts to have a read confirmed.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Why a replica without a member is not current.
 const OFFLINE: &str = "it runs offline, without a member";
 
-/// What a replica is started with.
+/// The options with which a replica is started.
 pub struct ReplicaOptions {
     /// Its directory, which is created if needed.
     pub data_dir: PathBuf,
@@ -47,13 +47,13 @@ pub struct ReplicaOptions {
 /// How well a replica follows its member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Following {
-    /// Zero while it has the latest checkpoint; else the time since it last had, or since its start.
+    /// Zero while it has the latest checkpoint; otherwise the time since it last did, or since its start.
     pub lag: Duration,
     /// Whether it has been current since its start, or runs offline.
     pub has_caught_up: bool,
     /// Whether it runs without a member, and so is not expected to be current.
     pub is_offline: bool,
-    /// Why the member brings no news, if that is the cause of the lag.
+    /// Why it gets no updates from the member, if that is the cause of the lag.
     pub fault: Option<String>,
 }
 
@@ -61,7 +61,7 @@ pub struct Following {
 #[derive(Clone)]
 pub struct Replica(pub(super) Arc<Shared>);
 
-/// What the follower thread and the readers share.
+/// The state shared by the follower thread and the readers.
 pub(super) struct Shared {
     pub(super) options: ReplicaOptions,
     pub(super) lifecycle: Lifecycle,
@@ -76,7 +76,7 @@ pub(super) struct Shared {
     ended: tokio::sync::Mutex<mpsc::Receiver<()>>,
 }
 
-/// What the member last said.
+/// The result of the last request to the member.
 pub(super) struct Contact {
     pub(super) leader: Option<NodeId>,
     pub(super) raft_term: RaftTerm,
@@ -183,11 +183,11 @@ impl Replica {
     ///
     /// # Errors
     /// [`ReadError`].
-    pub async fn read_index_within(&self, patience: Duration) -> Result<Arc<LedgerView>, ReadError> {
+    pub async fn read_index_within(&self, max_wait: Duration) -> Result<Arc<LedgerView>, ReadError> {
         self.view()?;
         let feed =
             self.0.options.feed.as_deref().ok_or_else(|| ReadError::Unconfirmed(OFFLINE.to_owned()))?;
-        let (waited, began) = (patience.min(PATIENCE), Instant::now());
+        let (waited, began) = (max_wait.min(READ_TIMEOUT), Instant::now());
         let mut fault = "its member does not respond".to_owned();
         let confirm = async {
             loop {
@@ -195,7 +195,7 @@ impl Replica {
                     Ok(size) => return size,
                     Err(reason) => fault = reason,
                 }
-                sleep(RETRY).await;
+                sleep(RETRY_DELAY).await;
             }
         };
         let size = timeout(waited, confirm).await.map_err(|_| ReadError::Unconfirmed(fault))?;
@@ -207,11 +207,12 @@ impl Replica {
         self.view()
     }
 
-    /// Reads that wait together share one call to the member, which must begin after them.
+    /// Gets the committed size from the member. Reads that wait together share one call, which must begin
+    /// after them.
     async fn confirm(&self, feed: &dyn Feed) -> Result<TreeSize, String> {
-        let asked = Instant::now();
+        let requested_at = Instant::now();
         let mut confirmed = self.0.confirmed.lock().await;
-        if let Some((_, size)) = confirmed.as_ref().filter(|(began, _)| *began > asked) {
+        if let Some((_, size)) = confirmed.as_ref().filter(|(began, _)| *began > requested_at) {
             return size.clone();
         }
         let began = Instant::now();
@@ -223,7 +224,7 @@ impl Replica {
     /// # Errors
     /// [`ReadError::TimedOut`].
     pub async fn wait_applied(&self, index: LogIndex) -> Result<Arc<LedgerView>, ReadError> {
-        within(PATIENCE, format!("log index {index} to be applied"), self.0.published.wait_applied(index))
+        within(READ_TIMEOUT, format!("log index {index} to be applied"), self.0.published.wait_applied(index))
             .await
     }
 
@@ -232,7 +233,8 @@ impl Replica {
     /// # Errors
     /// [`ReadError::TimedOut`].
     pub async fn wait_cosigned(&self, size: TreeSize) -> Result<Arc<Checkpoint>, ReadError> {
-        within(PATIENCE, format!("a cosigned checkpoint of {size} leaves"), self.0.cosigned.wait(size)).await
+        within(READ_TIMEOUT, format!("a cosigned checkpoint of {size} leaves"), self.0.cosigned.wait(size))
+            .await
     }
 
     /// The verified receipt of a leaf under the latest checkpoint, waiting for one that covers it.
@@ -260,7 +262,7 @@ impl Replica {
         }
     }
 
-    /// Its status, in the form of a member's. What concerns Raft and signing is empty.
+    /// Its status, in the form of a member's. The fields for Raft and signing are empty.
     #[must_use]
     pub fn status(&self) -> Status {
         let Shared { options, lifecycle, published, cosigned, progress, .. } = &*self.0;
@@ -274,7 +276,7 @@ impl Replica {
             size: view.size,
             sealed_size: cosigned.size(),
             cosigned_size: cosigned.size(),
-            sync_point_size: view.files.sync_point().size,
+            recovery_point_size: view.files.recovery_point().size,
             catching_up: progress.now(),
             damaged: view.files.damage(),
             disk_available_bytes,

@@ -10,7 +10,7 @@ use muniment_store::{DataDir, FileDisk, Identity, SideFile};
 use crate::apply::own_log::begin_restored_log;
 use crate::copies::backup::Backup;
 use crate::copies::error::CopyError;
-use crate::copies::local_copy::{LocalCopy, keep_roster};
+use crate::copies::local_copy::{LocalCopy, store_roster};
 use crate::copies::progress::Progress;
 use crate::copies::transfer::Source;
 
@@ -23,8 +23,8 @@ pub fn has_been_used(dir: &Path) -> bool {
 }
 
 impl Backup {
-    /// Checks the backup's files while it copies them into an unused data directory, a member's or a replica's.
-    /// `log_segment_bytes` is the member's setting.
+    /// Checks the backup's files while it copies them into an unused data directory, a member's or a
+    /// replica's. `log_segment_bytes` is the member's setting.
     ///
     /// # Errors
     /// [`CopyError`]. The directory then has no leaves, and the call can be repeated.
@@ -53,7 +53,7 @@ impl Backup {
             return refused(format!("{} has been used, and is never overwritten; {remedy}", dir.display()));
         }
         let data_dir = DataDir::open(Arc::new(FileDisk), dir, identity)?;
-        keep_roster(&data_dir, &roster)?;
+        store_roster(&data_dir, &roster)?;
         let state = Source::Backup(self.files().source()).install(&data_dir, &self.snapshot, progress)?;
         LocalCopy::open(&data_dir, roster.founding(), Some(state))?.sync(Some(self.checkpoint()))?;
         if !identity.is_replica() {

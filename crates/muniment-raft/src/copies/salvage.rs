@@ -1,7 +1,7 @@
 //! Getting all that can be proven out of a backup or a stopped node's directory. The source is only read.
 //!
-//! An intact source is copied. Any other is rebuilt leaf by leaf, up to the largest signed root that its hashes lead
-//! to, with the help of the other sources' files and checkpoints (`docs/internals/copies.md`).
+//! An intact source is copied. Any other is rebuilt leaf by leaf, up to the largest signed root that its
+//! hashes lead to, with the help of the other sources' files and checkpoints (`docs/internals/copies.md`).
 
 mod hashes;
 mod leaves;
@@ -18,7 +18,7 @@ use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{Tree, TreeSize};
 use muniment_ledger::Ledger;
-use muniment_store::ledger::{DumpedWorld, Remains};
+use muniment_store::ledger::{DumpedState, Remains};
 use muniment_store::{Identity, OpenError, ReadOnlyDisk, StorageError};
 
 use self::hashes::{Hashes, Roots};
@@ -36,13 +36,13 @@ use crate::copies::progress::Progress;
 use crate::lifecycle::RAFT_DIR;
 use crate::notary::root_at;
 
-/// A source that was looked at, and copied if it is intact.
+/// A source that was inspected, and copied if it is intact.
 pub struct Salvage {
     source: PathBuf,
     dir: PathBuf,
     layout: Layout,
     copied: Option<Archive>,
-    /// Its checkpoints, not verified; the one that stands for it first.
+    /// Its checkpoints, not verified, with the preferred one first.
     notes: Vec<Checkpoint>,
     /// The given roster, with the later epochs that the source has.
     pub roster: Roster,
@@ -57,11 +57,11 @@ enum Layout {
     Replica,
 }
 
-/// What a source gave.
+/// The result of salvaging one source.
 pub struct Salvaged {
     /// `None` if none of its leaves can be proven.
     pub archive: Option<Archive>,
-    /// What else it had that could not be used, a sentence for each.
+    /// One sentence for each part of the source that could not be used.
     pub unused: Vec<String>,
 }
 
@@ -69,8 +69,8 @@ impl Salvage {
     /// Reads a source, and copies it to the new directory `dir` if it is intact.
     ///
     /// # Errors
-    /// [`CopyError::Refused`] if it is no copy of this ledger, or cannot be read. Any other if a node runs on it,
-    /// or `dir` is full.
+    /// [`CopyError::Refused`] if it is no copy of this ledger, or cannot be read. Any other if a node runs on
+    /// it, or `dir` is full.
     pub fn begin(source: &Path, dir: &Path, roster: &Roster, progress: &Progress) -> Result<Self, CopyError> {
         let mut salvage = Self::identify(source, dir, roster)?;
         let copy = dir.join("copy");
@@ -105,7 +105,7 @@ impl Salvage {
         Ok(salvage)
     }
 
-    /// Finds out what the source is, from whichever of its small files are left.
+    /// Determines the kind of source, from whichever of its small files are left.
     fn identify(source: &Path, dir: &Path, roster: &Roster) -> Result<Self, CopyError> {
         let founding = roster.founding();
         let foreign = |origin: &str| CopyError::Refused(format!("it belongs to another ledger, {origin}"));
@@ -117,7 +117,8 @@ impl Salvage {
             {
                 return Err(foreign(&own.founding().origin));
             }
-            // The checkpoint of exactly its leaves is the last one. The one before is that of the offer's receipt.
+            // The checkpoint of exactly its leaves is the last one. The one before is that of the offer's
+            // receipt.
             let notes = notes_in(&bytes, &founding.origin).into_iter().rev().collect();
             (
                 Layout::Backup(Offer::decode(offer).ok()),
@@ -238,24 +239,24 @@ impl Salvage {
         verified.iter().filter(|it| fits(it)).cloned().chain(own).max_by_key(|it| it.body.size)
     }
 
-    /// Its state dump of so many leaves. A backup's must be the one that the members signed.
+    /// Its state dump at `size` leaves. A backup's must be the one that the members signed.
     fn state_at(&self, size: u64, rebuild: &Rebuild<'_>, offer: Option<&CheckedOffer>) -> Option<State> {
         let founding = rebuild.roster.founding();
-        let restore = |dump: DumpedWorld| {
+        let restore = |dump: DumpedState| {
             let ledger = match self.layout {
-                Layout::Backup(_) => offer?.restore(founding, &dump.world).ok(),
-                Layout::Member | Layout::Replica => Ledger::restore(founding, &dump.world).ok(),
+                Layout::Backup(_) => offer?.restore(founding, &dump.state).ok(),
+                Layout::Member | Layout::Replica => Ledger::restore(founding, &dump.state).ok(),
             };
-            Some((ledger?, Some(dump.about.position)))
+            Some((ledger?, Some(dump.reference.position)))
         };
         rebuild.copies[0]
             .dumps(founding.ledger_id())
-            .filter(|dump| dump.about.size.0 == size)
+            .filter(|dump| dump.reference.size.0 == size)
             .find_map(restore)
     }
 
-    /// Rebuilds a member's leaves up to the oldest state that its log follows, and applies the log. `None` if that
-    /// is not possible, or proves fewer leaves than `proven`.
+    /// Rebuilds a member's leaves up to the oldest state that its log follows, and applies the log. `None` if
+    /// that is not possible, or proves fewer leaves than `proven`.
     fn with_log(
         &self,
         rebuild: &Rebuild<'_>,
@@ -268,10 +269,10 @@ impl Salvage {
         };
         let dumps = rebuild.copies[0].dumps(founding.ledger_id());
         let mut states =
-            dumps.filter(|dump| dump.about.position.log_index.0 + 1 >= log.first.0).filter_map(|dump| {
+            dumps.filter(|dump| dump.reference.position.log_index.0 + 1 >= log.first.0).filter_map(|dump| {
                 Some((
-                    dump.about.size.0,
-                    (Ledger::restore(founding, &dump.world).ok()?, Some(dump.about.position)),
+                    dump.reference.size.0,
+                    (Ledger::restore(founding, &dump.state).ok()?, Some(dump.reference.position)),
                 ))
             });
         let empty = (log.first.0 == 0).then(|| (0, (Ledger::found(founding), None)));

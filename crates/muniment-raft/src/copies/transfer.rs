@@ -20,10 +20,10 @@ use crate::copies::progress::Progress;
 
 /// Ranges that are requested ahead of the one being written.
 const RANGES_AHEAD: usize = 8;
-/// Between two requests for a snapshot that the members are still making.
-const POLL: Duration = Duration::from_millis(100);
-/// How long the members may take to make one.
-const SNAPSHOT_PATIENCE: Duration = Duration::from_secs(300);
+/// The interval between requests for a snapshot that the members are still making.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How long the members may take to make a snapshot.
+const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Where a snapshot's bytes come from.
 pub(crate) enum Source<'a> {
@@ -79,8 +79,8 @@ impl Source<'_> {
         }
     }
 
-    /// Copies what a snapshot has beyond a data directory's recovery point, checks it and installs it. Returns
-    /// its state.
+    /// Copies what a snapshot has beyond a data directory's recovery point, checks it and installs it.
+    /// Returns its state.
     pub(crate) fn install(
         &self,
         data_dir: &DataDir,
@@ -95,16 +95,16 @@ impl Source<'_> {
             other => other.into(),
         };
         let (size, root) = (offer.manifest.size(), offer.manifest.root());
-        let held = data_dir.sync_point()?.map_or(0, |point| point.size.0);
+        let held = data_dir.recovery_point()?.map_or(0, |point| point.size.0);
         let incoming = Incoming::begin(data_dir, offer.manifest.clone(), (size, root))?;
         progress.begin(size, incoming.bytes());
-        // The state dump first: the member deletes it when it has a later snapshot.
+        // Copy the state dump first, because the member deletes it when it has a later snapshot.
         for about in incoming.files().iter().rev() {
             let file = incoming.file(about)?;
             progress.add_bytes(file.fetched_bytes());
             self.copy(&about.name, file, progress)?;
         }
-        let state = offer.restore(roster.founding(), &incoming.world().map_err(damaged)?);
+        let state = offer.restore(roster.founding(), &incoming.state().map_err(damaged)?);
         let check = state.as_ref().map(|state| progress.check(size.0.saturating_sub(held), state.view()));
         let check = check.as_ref().map(|check| check as _).map_err(ToString::to_string);
         incoming.finish(check).map_err(damaged)?.install(data_dir)?;
@@ -112,26 +112,26 @@ impl Source<'_> {
     }
 }
 
-/// The member's snapshot of at least `min_size` leaves, with a proof for the first `held`. Waits while the members
-/// make one.
+/// The member's snapshot of at least `min_size` leaves, with a proof for the first `held`. Waits while the
+/// members make one.
 pub(crate) fn request_snapshot(
     feed: &dyn Feed,
     held: TreeSize,
     min_size: TreeSize,
 ) -> Result<Certified, CopyError> {
     let began = Instant::now();
-    while began.elapsed() < SNAPSHOT_PATIENCE {
+    while began.elapsed() < SNAPSHOT_TIMEOUT {
         let response = block_on(feed.call(Request::Snapshot { held, min_size }.encode()));
         let response = response.map_err(CopyError::Member)?;
         if !response.is_empty() {
             return Certified::decode(&response).map_err(CopyError::invalid("the snapshot"));
         }
-        std::thread::sleep(POLL);
+        std::thread::sleep(POLL_INTERVAL);
     }
     Err(CopyError::Member(format!(
         "the members certified no snapshot of {min_size} leaves within {} s; that takes as many signatures as a \
          checkpoint",
-        SNAPSHOT_PATIENCE.as_secs()
+        SNAPSHOT_TIMEOUT.as_secs()
     )))
 }
 

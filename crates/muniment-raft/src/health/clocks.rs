@@ -1,6 +1,6 @@
-//! Whether this node's clock can be believed. A wrong clock can't be seen from inside, so each node asks the others for theirs
-//! twice a second, leader or not: one that is off must not campaign either. How the answers are weighed stands in
-//! `peers/peer_clocks.rs`.
+//! Checks whether this node's clock is right. A node cannot see that by itself, so each one polls the others'
+//! clocks twice a second. Followers do so too, because a node with a wrong clock must not campaign.
+//! `peers/peer_clocks.rs` evaluates the responses.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,21 +12,20 @@ use openraft::AsyncRuntime;
 
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
-use crate::peers::peer_clocks::{Heard, signed};
+use crate::peers::peer_clocks::{ClockSample, signed};
 use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
 use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
 use crate::submission::off_by;
 
-/// Between two rounds of questions.
-const ROUND: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Asks until the node is over. A node whose clock is off does not campaign, and hands over what it leads.
+/// Polls until the node stops. A node whose clock is wrong does not campaign, and transfers leadership.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let (mut was_off, mut was_ahead) = (false, false);
-    while !core.lifecycle.is_over() {
-        ask(&core).await;
+    while !core.lifecycle.has_stopped() {
+        poll(&core).await;
         let off = core.unsynced_ms();
         core.abstain(Abstention::Clock, off.is_some());
         if let Some(ahead) = off {
@@ -39,11 +38,12 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
                     ),
                 );
             }
-            // Of two members that differ each takes the other's clock for the right one: they would hand over to each other for ever.
+            // Choose only a healthy peer. Two members that disagree each take the other's clock for right,
+            // and would pass leadership back and forth indefinitely.
             let peers = core.membership.peers();
             let near = peers.iter().find(|peer| {
-                core.peers.clocks.is_near(**peer, ahead.saturating_neg(), core.moment())
-                    && core.peers.carriers.carries(**peer, core.clock.now_ms())
+                core.peers.clocks.is_near(**peer, ahead.saturating_neg(), core.read_clocks())
+                    && core.peers.reports.is_healthy(**peer, core.clock.now_ms())
             });
             if let (Some(peer), true) = (near, core.router.leader() == Some(core.me)) {
                 // Fails only when Raft has stopped.
@@ -56,44 +56,46 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             core.lifecycle.alarm(AlarmCode::LedgerAhead, ahead.clone());
         }
         was_ahead = ahead.is_some();
-        R::Runtime::sleep(ROUND).await;
+        R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// What this node answers when others ask.
-pub(crate) fn answer<R: Environment>(core: &Core<R>) -> Bytes {
+/// This node's response to a clock request.
+pub(crate) fn response<R: Environment>(core: &Core<R>) -> Bytes {
     Bytes::copy_from_slice(&core.environment.now().0.to_be_bytes())
 }
 
-/// One round of questions. Half of the way there and back is taken for the way back.
-async fn ask<R: Environment>(core: &Core<R>) {
-    let question = Bytes::from(Kind::Clock.message());
+/// Polls every peer once. Half of the round trip is taken as the delay of the response.
+async fn poll<R: Environment>(core: &Core<R>) {
+    let request = Bytes::from(Kind::Clock.message());
     let peers = core.membership.peers();
-    let mut answers: FuturesUnordered<_> = peers
+    let mut responses: FuturesUnordered<_> = peers
         .iter()
         .map(|peer| {
-            let call = core.transport.call(*peer, Lane::Urgent, question.clone());
-            let asked = core.clock.elapsed();
+            let call = core.transport.call(*peer, Lane::Urgent, request.clone());
+            let sent_at = core.clock.elapsed();
             async move {
-                let answer = R::Runtime::timeout(core.timings.peer_call, call).await;
-                let answered = core.clock.elapsed();
+                let response = R::Runtime::timeout(core.timings.peer_call, call).await;
+                let received_at = core.clock.elapsed();
                 let late = |_| format!("no response within {} ms", core.timings.peer_call.as_millis());
-                let answer = answer.map_err(late).and_then(|answer| answer.map_err(|error| error.reason));
-                let heard = answer.and_then(|answer| {
-                    let theirs = answer.as_ref().try_into().map_err(|_| "its response is not a timestamp")?;
-                    let took = answered.saturating_sub(asked);
-                    let way = took / 2;
-                    let shown_at = u64::try_from((answered - way).as_millis()).unwrap_or(u64::MAX);
-                    let at_start = signed(u64::from_be_bytes(theirs)).saturating_sub(signed(shown_at));
-                    Ok(Heard { at_start, at_ms: shown_at, took })
+                let response =
+                    response.map_err(late).and_then(|response| response.map_err(|error| error.reason));
+                let sample = response.and_then(|response| {
+                    let theirs =
+                        response.as_ref().try_into().map_err(|_| "its response is not a timestamp")?;
+                    let took = received_at.saturating_sub(sent_at);
+                    let one_way = took / 2;
+                    let read_at = u64::try_from((received_at - one_way).as_millis()).unwrap_or(u64::MAX);
+                    let at_start = signed(u64::from_be_bytes(theirs)).saturating_sub(signed(read_at));
+                    Ok(ClockSample { at_start, at_ms: read_at, took })
                 });
-                (*peer, heard)
+                (*peer, sample)
             }
         })
         .collect();
-    while let Some((peer, heard)) = answers.next().await {
-        match heard {
-            Ok(heard) => core.peers.clocks.note(peer, heard),
+    while let Some((peer, sample)) = responses.next().await {
+        match sample {
+            Ok(sample) => core.peers.clocks.note(peer, sample),
             Err(fault) => core.peers.clocks.note_fault(peer, fault),
         }
     }

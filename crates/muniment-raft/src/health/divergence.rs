@@ -1,4 +1,4 @@
-//! A leader saw another tree than this node: find out who is wrong before anything is signed.
+//! When a leader's root differs from this node's, finds out which is wrong before anything is signed.
 
 use std::sync::Arc;
 
@@ -15,16 +15,16 @@ use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
 use crate::shared::core::Core;
 
-/// Between two rounds of questions while too few peers answer.
-const ASK_AGAIN: std::time::Duration = std::time::Duration::from_millis(500);
+/// The interval between polls while too few peers respond.
+const RETRY_INTERVAL: std::time::Duration = std::time::Duration::from_millis(500);
 
-/// Works until the node is over.
+/// Runs until the node stops.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut found: mpsc::UnboundedReceiver<Divergence>) {
     while let Some(divergence) = core.lifecycle.next(&mut found).await {
-        if core.lifecycle.is_doubtful() {
+        if core.lifecycle.is_root_disputed() {
             continue;
         }
-        core.lifecycle.set_doubtful(true);
+        core.lifecycle.set_root_disputed(true);
         let Divergence { raft_term, size, ours, leaders } = divergence;
         core.lifecycle.alarm(AlarmCode::RootMismatch, format!(
             "at tree size {size} this node's root starts with {ours:02x?}, but that of the leader of Raft \
@@ -34,26 +34,26 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut found: mpsc::Unb
     }
 }
 
-/// Asks every member until a majority agrees on one side.
+/// Polls every member until a majority agrees with one of the two roots.
 async fn settle<R: Environment>(core: &Core<R>, divergence: Divergence) {
     let Divergence { raft_term, size, ours, leaders } = divergence;
     let majority = core.membership.voters() / 2 + 1;
     loop {
-        let mut question = Kind::RootPrefix.message();
-        question.extend_from_slice(&size.0.to_be_bytes());
-        let question = Bytes::from(question);
-        let mut answers: FuturesUnordered<_> = core
+        let mut request = Kind::RootPrefix.message();
+        request.extend_from_slice(&size.0.to_be_bytes());
+        let request = Bytes::from(request);
+        let mut responses: FuturesUnordered<_> = core
             .membership
             .peers()
             .iter()
             .map(|peer| {
-                let call = core.transport.call(*peer, Lane::Urgent, question.clone());
+                let call = core.transport.call(*peer, Lane::Urgent, request.clone());
                 R::Runtime::timeout(core.timings.peer_call, call)
             })
             .collect();
         let (mut with_us, mut against_us) = (1, 0);
-        while let Some(answer) = answers.next().await {
-            if let Ok(Ok(prefix)) = answer {
+        while let Some(response) = responses.next().await {
+            if let Ok(Ok(prefix)) = response {
                 with_us += usize::from(prefix == ours[..]);
                 against_us += usize::from(prefix == leaders[..]);
             }
@@ -65,14 +65,15 @@ async fn settle<R: Environment>(core: &Core<R>, divergence: Divergence) {
             return;
         }
         if with_us >= majority {
-            // The leader is wrong: without this node's acknowledgements it loses its quorum, and an election follows.
+            // The leader is wrong. Without this node's acknowledgements it loses its quorum, and an election
+            // follows.
             core.refuse_term(raft_term);
-            core.lifecycle.set_doubtful(false);
+            core.lifecycle.set_root_disputed(false);
             return;
         }
-        if core.lifecycle.is_over() {
+        if core.lifecycle.has_stopped() {
             return;
         }
-        R::Runtime::sleep(ASK_AGAIN).await;
+        R::Runtime::sleep(RETRY_INTERVAL).await;
     }
 }

@@ -1,10 +1,15 @@
-//! Whether writes through this member get through. Raft does not say: a leader without its followers goes on leading, and waits.
+//! Detects whether writes through this member can succeed. Raft does not report that: a leader without
+//! followers keeps leading, and waits.
 //!
-//! A write needs three things, and each is asked for where the write itself would go. A majority's clocks, without which nothing is
-//! signed (`health/clocks.rs`). The leader, over the connection that forwarded writes take. And the leader's way to a
-//! majority, over the connections that entries take, with no entry that waits for its majority, and answers that come while its lease
-//! holds: without one, openraft takes no entry. So every member asks every other
-//! one over these connections twice a second, and the leader's answer says since when a write gets through there.
+//! A write needs three things, and each is tested on the path that the write would take:
+//!
+//! - The clocks of a majority, without which nothing is signed (`health/clocks.rs`).
+//! - The leader, over the connection for forwarded writes.
+//! - The leader's path to a majority, over the replication connections. No entry may be stalled, and
+//!   responses must arrive within the leader's lease, without which openraft accepts no entry.
+//!
+//! So every member polls every other over these connections twice a second, and the leader's response says
+//! when a write could last succeed there.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -19,75 +24,77 @@ use openraft::{AsyncRuntime, Instant as _};
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::messages::ApplyCommand;
-use crate::peers::carriers::{Account, Accounts};
+use crate::peers::health_reports::{HealthReport, PeerReports};
 use crate::peers::peer_clocks::Silence;
 use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
 use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
-use crate::shared::peer_health::{MISSING, SILENCE_MAX, as_ms, majority_ms};
+use crate::shared::peer_health::{MISSING_AFTER, SILENCE_MAX, as_ms, majority_ms};
 
-/// Within which the last calls of all members came when a port was shut.
-const MOMENT: Duration = Duration::from_secs(2);
-/// Between two questions to a member, and between two looks.
-const ROUND: Duration = Duration::from_millis(500);
-/// How long an answer may take: it may wait behind entries.
-const ANSWER_MAX: Duration = Duration::from_secs(5);
-/// The same where somebody waits for it, and for each time that the answering member asks the others itself first.
-const PROMPT_ANSWER_MAX: Duration = Duration::from_secs(1);
+/// When a port is blocked, the last calls of all members arrive within this time of each other.
+const LAST_CALL_SPREAD: Duration = Duration::from_secs(2);
+/// The interval between requests to a member, and between checks of this node's own progress.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How long a response may take. It may be queued behind entries.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The timeout when a caller is waiting. It is allowed once more for each round in which the responder polls
+/// the others first.
+const PROMPT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long a leader may commit nothing before it looks whether that is for want of the right time.
-const HELD_UP: Duration = Duration::from_secs(5);
-/// How many election timeouts a held-up leader stays silent at most. A candidate that has seen its longer log waits
-/// three timeouts per attempt, and an attempt can end in a split vote.
+/// How long a leader may commit nothing before it checks whether a future timestamp is the cause.
+const STALL_TIMEOUT: Duration = Duration::from_secs(5);
+/// The most election timeouts for which a blocked leader stays silent. A candidate that has seen its longer
+/// log waits three timeouts per attempt, and an attempt can end in a split vote.
 const SILENT_ELECTIONS: u32 = 20;
 
-/// A node that did not look for so long was paused itself, by a debugger or with its machine.
-const PAUSE: Duration = Duration::from_secs(2);
+/// A longer gap between polls means that this node was itself paused, by a debugger or with its machine.
+const PAUSE_THRESHOLD: Duration = Duration::from_secs(2);
 
-/// Committed entries that a member may not have applied yet and still carry the ledger.
+/// The most committed entries that a healthy voter may have left to apply.
 const BEHIND_MAX: u64 = 1_000;
-/// Leaves of the leader's that a member may lack some time later.
-const LACKS_MAX: u64 = 1_000;
+/// The most leaves that a healthy voter may lack of those that the leader had some time ago.
+const MISSING_LEAVES_MAX: u64 = 1_000;
 
-/// Nothing that is written through this member reaches a majority.
+/// The condition that no write through this member reaches a majority.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuorumLost {
-    /// Since when.
+    /// How long it has lasted.
     pub lasting: Duration,
-    /// Who does not answer this member, ascending by node id. Empty where its leader is the one that reaches no majority.
+    /// The members that do not respond to this one, ascending by node ID. Empty if it is the leader that
+    /// reaches no majority.
     pub missing: Vec<Silence>,
-    /// Who leads, as far as this member knows.
+    /// The leader, as far as this member knows.
     pub leader: Option<NodeId>,
 }
 
-/// Since when all entries of this node's log are committed, or their number grows.
-struct Progress {
+/// When the commit index last advanced, or the log was last fully committed.
+struct CommitProgress {
     committed: Option<u64>,
     at_ms: u64,
 }
 
-/// Looks until the node is over, and asks all other members meanwhile.
+/// Polls all other members and checks for a lost majority, until the node stops.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let mut polled = BTreeSet::new();
-    let mut progress = Progress { committed: None, at_ms: core.clock.now_ms() };
-    let (mut was_lost, mut was_unreached, mut made_way_ms) = (false, false, 0);
-    let (mut looked_at, mut leader) = (core.clock.elapsed(), None);
-    while !core.lifecycle.is_over() {
+    let mut progress = CommitProgress { committed: None, at_ms: core.clock.now_ms() };
+    let (mut was_lost, mut was_unreached, mut stepped_down_ms) = (false, false, 0);
+    let (mut polled_at, mut leader) = (core.clock.elapsed(), None);
+    while !core.lifecycle.has_stopped() {
         for peer in core.membership.others().into_iter().filter(|peer| polled.insert(*peer)) {
-            core.spawn("peer health poll", ask(Arc::clone(&core), peer));
+            core.spawn("peer health poll", poll_peer(Arc::clone(&core), peer));
         }
-        let since_look = core.clock.elapsed().saturating_sub(looked_at);
-        looked_at += since_look;
-        if since_look > PAUSE {
-            core.peers.carriers.note_pause(as_ms(since_look));
+        let since_poll = core.clock.elapsed().saturating_sub(polled_at);
+        polled_at += since_poll;
+        if since_poll > PAUSE_THRESHOLD {
+            core.peers.reports.note_pause(as_ms(since_poll));
         }
         let leads = core.router.leader();
         if let Some(leads) = leads.filter(|_| leads != leader) {
             tracing::info!("node {leads} is now the leader");
         }
         leader = leads;
-        core.look(&mut progress);
+        core.update_written_at(&mut progress);
         let lost = core.quorum_lost();
         match &lost {
             Some(lost) if !was_lost => {
@@ -105,27 +112,31 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             core.lifecycle.alarm(AlarmCode::NotReached, unreached.clone());
         }
         was_unreached = unreached.is_some();
-        let (is_shut, is_halted) = (core.peers.is_shut(), core.lifecycle.is_halted());
-        // Its heartbeats would keep the others from electing one that they reach, and that writes.
-        core.abstain(Abstention::Unreached, is_shut);
+        let (is_unreachable, is_halted) = (core.peers.is_unreachable(), core.lifecycle.is_halted());
+        // Step down, because this node's heartbeats would keep the others from electing a leader that is
+        // reachable and can write.
+        core.abstain(Abstention::Unreached, is_unreachable);
         core.abstain(Abstention::Halted, is_halted);
-        if is_shut || is_halted {
-            core.hand_over().await;
+        if is_unreachable || is_halted {
+            core.transfer_leadership().await;
         }
         let now = core.clock.now_ms();
-        if leader == Some(core.me) && now.saturating_sub(progress.at_ms.max(made_way_ms)) > as_ms(HELD_UP) {
-            made_way_ms = now;
-            core.spawn("leader step-down", make_way(Arc::clone(&core)));
+        if leader == Some(core.me)
+            && now.saturating_sub(progress.at_ms.max(stepped_down_ms)) > as_ms(STALL_TIMEOUT)
+        {
+            stepped_down_ms = now;
+            core.spawn("leader step-down", step_down_if_blocked(Arc::clone(&core)));
         }
-        R::Runtime::sleep(ROUND).await;
+        R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// Lets another member lead if this one, which leads, commits nothing because others refuse an entry of its log for its time. It is silent until
-/// another leads. If no majority has the entry, one without it may lead, and it was never written; else it is committed with the next leader's first one.
-async fn make_way<R: Environment>(core: Arc<Core<R>>) {
-    let Some(index) = core.refused_for_its_time(core.positions().1) else { return };
-    // Without this one they must be a majority.
+/// Lets another member lead, if this leader commits nothing because others refuse one of its entries for its
+/// timestamp. It sends no heartbeats until another leads. If no majority has the entry, a member without it
+/// may be elected, and it was never written. Otherwise it is committed with the next leader's first entry.
+async fn step_down_if_blocked<R: Environment>(core: Arc<Core<R>>) {
+    let Some(index) = core.first_future_entry(core.positions().1) else { return };
+    // The others must be a majority without this node.
     let can_elect = 2 * core.peers.present().len() > core.membership.voters();
     let what = match can_elect {
         true => "pausing heartbeats so that another node can be elected",
@@ -139,7 +150,7 @@ async fn make_way<R: Environment>(core: Arc<Core<R>>) {
         return;
     }
     let be_silent = |is_silent: bool| {
-        core.abstain(Abstention::HeldUp, is_silent);
+        core.abstain(Abstention::FutureTimestamp, is_silent);
         core.raft.runtime_config().heartbeat(!is_silent);
     };
     be_silent(true);
@@ -148,117 +159,123 @@ async fn make_way<R: Environment>(core: Arc<Core<R>>) {
             R::Runtime::sleep(core.timings.heartbeat).await;
         }
     };
-    // After a timeout this node leads on, and tries again later.
+    // After a timeout this node keeps leading, and tries again later.
     R::Runtime::timeout(SILENT_ELECTIONS * core.timings.election_max, another_leads).await.ok();
     be_silent(false);
 }
 
-/// Asks one member until the node is over: one that is slow holds up no question to another.
-async fn ask<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
-    while !core.lifecycle.is_over() {
+/// Polls one member until the node stops. Each has its own task, so that a slow one delays no other.
+async fn poll_peer<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
+    while !core.lifecycle.has_stopped() {
         if !core.membership.others().contains(&peer) {
-            core.peers.carriers.note_fault(peer, "it has left the ledger".to_owned());
-            R::Runtime::sleep(ROUND).await;
+            core.peers.reports.note_fault(peer, "it has left the ledger".to_owned());
+            R::Runtime::sleep(POLL_INTERVAL).await;
             continue;
         }
-        let asked = core.clock.now_ms();
-        match core.account_of(peer, 0, ANSWER_MAX).await {
-            Ok(account) => {
-                let written = account.written_ago_ms.filter(|_| core.router.leader() == Some(peer));
-                core.peers.carriers.note(peer, account, asked);
+        let sent_at = core.clock.now_ms();
+        match core.request_report(peer, 0, RESPONSE_TIMEOUT).await {
+            Ok(report) => {
+                let written = report.written_ago_ms.filter(|_| core.router.leader() == Some(peer));
+                core.peers.reports.note(peer, report, sent_at);
                 if let Some(ago) = written {
                     core.peers
-                        .carriers
-                        .note_written(core.peers.clocks_heard_ms().min(asked.saturating_sub(ago)));
+                        .reports
+                        .note_written(core.peers.clocks_heard_ms().min(sent_at.saturating_sub(ago)));
                 }
             }
-            Err(fault) => core.peers.carriers.note_fault(peer, fault),
+            Err(fault) => core.peers.reports.note_fault(peer, fault),
         }
-        R::Runtime::sleep(ROUND).await;
+        R::Runtime::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// Each member with those that carry the ledger as far as it reaches them: answers who may be missing.
+/// Returns the members that can be stopped, given each member with the healthy voters that it reaches.
 fn dispensable(members: &[(NodeId, Vec<NodeId>)]) -> Vec<NodeId> {
     let majority = members.len() / 2 + 1;
-    let goes_on_without = |gone: NodeId| {
+    let works_without = |gone: NodeId| {
         let able = members.iter().filter(|(node, reached)| {
             let left = reached.iter().filter(|other| **other != gone).count();
             *node != gone && reached.contains(node) && left >= majority
         });
         able.count() >= majority
     };
-    members.iter().map(|(node, _)| *node).filter(|node| goes_on_without(*node)).collect()
+    members.iter().map(|(node, _)| *node).filter(|node| works_without(*node)).collect()
 }
 
 impl<R: Environment> Core<R> {
-    /// What this node answers when others ask over the connection that carries entries, by what they said of themselves.
-    pub(crate) fn account(&self, others: &Accounts) -> Account {
+    /// This node's peer health report, based on the reports of the others.
+    pub(crate) fn health_report(&self, others: &PeerReports) -> HealthReport {
         let leads = self.router.leader() == Some(self.me);
-        let ago = self.clock.now_ms().saturating_sub(self.peers.carriers.written_at_ms());
-        let carriers = self.carriers(others);
+        let ago = self.clock.now_ms().saturating_sub(self.peers.reports.written_at_ms());
+        let healthy_voters = self.healthy_voters(others);
         let reached_by = |node: NodeId| match others.get(&node) {
-            _ if node == self.me => carriers.clone(),
-            other => other.map(|other| other.carriers.clone()).unwrap_or_default(),
+            _ if node == self.me => healthy_voters.clone(),
+            other => other.map(|other| other.healthy_voters.clone()).unwrap_or_default(),
         };
         let members = self.membership.now();
         let reached: Vec<_> = members.list().node_ids().map(|node| (node, reached_by(node))).collect();
-        // A ledger that stands still would not go on without one either.
+        // A ledger that cannot commit now would not commit with one member fewer either.
         let dispensable = if self.quorum_lost().is_some() { Vec::new() } else { dispensable(&reached) };
         let size = self.published.view().size.0;
-        Account { carriers, dispensable, written_ago_ms: leads.then_some(ago), size }
+        HealthReport { healthy_voters, dispensable, written_ago_ms: leads.then_some(ago), size }
     }
 
-    /// What the other members say of themselves: when they were last asked, or asked now, if `rounds` are left. They ask each other in
-    /// turn, with one round less. Questions that come while the others are being asked share the answers: else each would become as many as
-    /// there are members, in each round again.
-    pub(crate) async fn accounts(&self, rounds: u8) -> Accounts {
+    /// The other members' health reports: the stored ones if `rounds` is 0, otherwise fresh ones. Each peer
+    /// first polls the others with one round less. Requests that arrive during a poll share its responses.
+    /// Otherwise every round would multiply the requests by the number of members.
+    pub(crate) async fn peer_reports(&self, rounds: u8) -> PeerReports {
         let Some(left) = rounds.checked_sub(1) else {
-            return self.peers.carriers.accounts(self.clock.now_ms());
+            return self.peers.reports.reports(self.clock.now_ms());
         };
         let began_ms = self.clock.now_ms();
-        let mut answers = self.peers.carriers.asked[usize::from(left)].lock().await;
-        if answers.at_ms.is_some_and(|at_ms| at_ms >= began_ms) {
-            return answers.accounts.clone();
+        let mut shared = self.peers.reports.polls[usize::from(left)].lock().await;
+        if shared.at_ms.is_some_and(|at_ms| at_ms >= began_ms) {
+            return shared.reports.clone();
         }
-        let limit = PROMPT_ANSWER_MAX * u32::from(rounds);
-        let ask = async |peer: &NodeId| Some((*peer, self.account_of(*peer, left, limit).await.ok()?));
-        answers.accounts =
-            join_all(self.membership.peers().iter().map(ask)).await.into_iter().flatten().collect();
-        answers.at_ms = Some(self.clock.now_ms());
-        answers.accounts.clone()
+        let limit = PROMPT_TIMEOUT * u32::from(rounds);
+        let poll_peer =
+            async |peer: &NodeId| Some((*peer, self.request_report(*peer, left, limit).await.ok()?));
+        shared.reports =
+            join_all(self.membership.peers().iter().map(poll_peer)).await.into_iter().flatten().collect();
+        shared.at_ms = Some(self.clock.now_ms());
+        shared.reports.clone()
     }
 
-    /// Asks a member what it says of itself, or why it does not answer.
-    async fn account_of(&self, peer: NodeId, rounds: u8, limit: Duration) -> Result<Account, String> {
-        let mut question = Kind::Account.message();
-        question.push(rounds);
-        let call = self.transport.call(peer, Lane::Bulk, question.into());
-        let answer = R::Runtime::timeout(limit, call).await;
-        let answer = answer.map_err(|_| format!("no response within {} ms", limit.as_millis()))?;
-        Account::decode(&answer.map_err(|error| error.reason)?).map_err(|error| error.to_string())
+    /// Requests a member's health report. The error says why it did not respond.
+    async fn request_report(
+        &self,
+        peer: NodeId,
+        rounds: u8,
+        limit: Duration,
+    ) -> Result<HealthReport, String> {
+        let mut request = Kind::Account.message();
+        request.push(rounds);
+        let call = self.transport.call(peer, Lane::Bulk, request.into());
+        let response = R::Runtime::timeout(limit, call).await;
+        let response = response.map_err(|_| format!("no response within {} ms", limit.as_millis()))?;
+        HealthReport::decode(&response.map_err(|error| error.reason)?).map_err(|error| error.to_string())
     }
 
-    /// Notes when a write would have got through, if this node leads and may write. Followers hear it from their leader. Before a
-    /// ledger begins nobody leads, and a majority that answers is all that can be asked for.
-    fn look(&self, progress: &mut Progress) {
+    /// If this node leads and may write, records when a write could last have succeeded. Followers learn that
+    /// from the leader. Before the bootstrap there is no leader, so a responding majority is enough.
+    fn update_written_at(&self, progress: &mut CommitProgress) {
         let now = self.clock.now_ms();
         let (last, committed) = self.positions();
         if last <= committed || committed != progress.committed {
-            *progress = Progress { committed, at_ms: now };
+            *progress = CommitProgress { committed, at_ms: now };
         }
         if (self.router.leader() == Some(self.me) && self.holds_lease()) || last.is_none() {
-            let answered =
-                |peer: &NodeId| now.saturating_sub(as_ms(self.peers.carriers.silence(*peer, now).lasting));
-            let reached = majority_ms(self.membership.peers().iter().map(answered).collect(), now);
-            self.peers.carriers.note_written(reached.min(progress.at_ms).min(self.peers.clocks_heard_ms()));
+            let responded_at =
+                |peer: &NodeId| now.saturating_sub(as_ms(self.peers.reports.silence(*peer, now).lasting));
+            let reached = majority_ms(self.membership.peers().iter().map(responded_at).collect(), now);
+            self.peers.reports.note_written(reached.min(progress.at_ms).min(self.peers.clocks_heard_ms()));
         }
     }
 
-    /// Whether a majority has answered this node, which leads, within its lease. Where answers always take longer, its heartbeats still
-    /// keep the others from an election.
+    /// Whether a majority has responded to this leader within its lease. If responses always take longer, its
+    /// heartbeats still keep the others from an election.
     fn holds_lease(&self) -> bool {
-        // Cloned at once: a watch that is held blocks openraft's core.
+        // Clone at once: a borrowed watch blocks openraft's core.
         let metrics = self.raft.metrics().borrow_watched().clone();
         let lease = self.timings.election_max;
         self.membership.peers().is_empty()
@@ -267,62 +284,68 @@ impl<R: Environment> Core<R> {
 
     /// The last entry of the log, and the last that is known to be committed.
     fn positions(&self) -> (Option<u64>, Option<u64>) {
-        // Cloned at once: a watch that is held blocks openraft's core.
+        // Clone at once: a borrowed watch blocks openraft's core.
         let metrics = self.raft.metrics().borrow_watched().clone();
         (metrics.last_log_index, metrics.local_committed.map(|log_id| log_id.index))
     }
 
-    /// That nothing that is written through this member reaches a majority, if it is so.
+    /// The details, if no write through this member reaches a majority.
     pub(crate) fn quorum_lost(&self) -> Option<QuorumLost> {
-        let lasting = self.clock.now_ms().saturating_sub(self.peers.carriers.written_at_ms());
+        let lasting = self.clock.now_ms().saturating_sub(self.peers.reports.written_at_ms());
         let lasting = Duration::from_millis(lasting);
         let missing =
-            || self.peers.silences().into_iter().filter(|silence| silence.lasting > MISSING).collect();
+            || self.peers.silences().into_iter().filter(|silence| silence.lasting > MISSING_AFTER).collect();
         let leader = self.router.leader();
         (lasting > SILENCE_MAX).then(|| QuorumLost { lasting, missing: missing(), leader })
     }
 
-    /// That nobody calls this member though others answer it, or not the one that leads, and what to do.
+    /// A message with a remedy, if peers respond to this member but none of them, or not the leader, can call
+    /// it.
     pub(crate) fn unreached(&self) -> Option<String> {
         const REMEDY: &str = "open its peer port, or correct its address on the other members";
-        let answering = self.peers.answering();
-        if self.peers.is_shut() {
+        let responding = self.peers.responding();
+        if self.peers.is_unreachable() {
             let shortest =
                 self.membership.peers().iter().filter_map(|peer| self.peers.uncalled_by(*peer)).min()?;
-            let answering: Vec<String> = answering.iter().map(ToString::to_string).collect();
+            let responding: Vec<String> = responding.iter().map(ToString::to_string).collect();
             return Some(format!(
                 "no member has reached this member for {} s, although it reaches nodes {}: {REMEDY}",
                 shortest.as_secs(),
-                answering.join(", ")
+                responding.join(", ")
             ));
         }
-        let leader = self.router.leader().filter(|leader| answering.contains(leader))?;
-        // The others' last calls may have come a moment later.
-        let lasting =
-            self.peers.uncalled_by(leader).filter(|lasting| *lasting > SILENCE_MAX + MOMENT)?.as_secs();
+        let leader = self.router.leader().filter(|leader| responding.contains(leader))?;
+        // The others' last calls may have arrived slightly later.
+        let lasting = self
+            .peers
+            .uncalled_by(leader)
+            .filter(|lasting| *lasting > SILENCE_MAX + LAST_CALL_SPREAD)?
+            .as_secs();
         Some(format!(
             "the leader, node {leader}, responds but has not reached this member for {lasting} s, so \
              replication is stalled; {REMEDY}"
         ))
     }
 
-    /// Leaves that this member still lacks of those that the leader had some time ago, where it lacks many: one that was frozen, or has a slow
-    /// line, does not know what is committed before it arrives.
-    pub(crate) fn lacks(&self) -> Option<u64> {
+    /// How many leaves this member lacks of those that the leader had some time ago, if it lacks many. The
+    /// commit index cannot show this: a member that was frozen or has a slow link learns it late.
+    pub(crate) fn missing_leaves(&self) -> Option<u64> {
         let leader = self.router.leader().filter(|leader| *leader != self.me)?;
-        let lacks = self.peers.carriers.size_before(leader)?.saturating_sub(self.published.view().size.0);
-        (lacks > LACKS_MAX).then_some(lacks)
+        let missing_leaves =
+            self.peers.reports.size_before(leader)?.saturating_sub(self.published.view().size.0);
+        (missing_leaves > MISSING_LEAVES_MAX).then_some(missing_leaves)
     }
 
-    /// Whether this member knows what it lacks: one that was paused believes for a moment that it has everything.
+    /// Whether this member knows how far behind it is. After a pause it briefly believes that it has
+    /// everything.
     fn knows_size(&self) -> bool {
         let leader = self.router.leader().filter(|leader| *leader != self.me);
-        leader.is_none_or(|leader| self.peers.carriers.size_before(leader).is_some())
+        leader.is_none_or(|leader| self.peers.reports.size_before(leader).is_some())
     }
 
-    /// Whether this member carries the ledger: it runs, signs, has the right time and room on its disk, and has applied all but the
-    /// newest entries. Only then can another one do without its own.
-    pub(crate) fn carries(&self) -> bool {
+    /// Whether this member is a healthy voter: it runs, signs, has the right time and free disk space, and
+    /// has applied all but the newest entries. Only then can another member be spared.
+    pub(crate) fn is_self_healthy(&self) -> bool {
         let committed = self.positions().1.map_or(0, |index| index + 1);
         let view = self.published.view();
         let behind = committed.saturating_sub(view.log_index.map_or(0, |index| index.0 + 1));
@@ -332,36 +355,38 @@ impl<R: Environment> Core<R> {
             && signs
             && behind <= BEHIND_MAX
             && self.knows_size()
-            && self.lacks().is_none()
+            && self.missing_leaves().is_none()
             && self.unsynced_ms().is_none()
-            && self.report().room_bytes > 0
+            && self.capacity().spare_bytes > 0
     }
 
-    /// The members without which the ledger goes on, as far as this one or any that it reaches can tell, ascending: one that is cut off from
-    /// some knows less than the others.
-    pub(crate) fn dispensable(&self, others: &Accounts) -> Vec<NodeId> {
-        let own = self.account(others).dispensable;
+    /// The members that can be stopped, ascending, according to this one or any that it reaches. A member
+    /// that is cut off from some peers knows less than the others.
+    pub(crate) fn dispensable(&self, others: &PeerReports) -> Vec<NodeId> {
+        let own = self.health_report(others).dispensable;
         let known: BTreeSet<NodeId> =
             others.values().flat_map(|other| &other.dispensable).copied().chain(own).collect();
         known.into_iter().collect()
     }
 
-    /// Whether a member is near enough to lead it or follow it: its answer to an entry comes within the lease, also when the entry had to
-    /// wait for the answers to two others.
+    /// Whether a member is near enough to lead or follow this one. Its response to an entry must arrive
+    /// within the lease, even if the entry had to wait for the responses to two others.
     fn is_near(&self, peer: NodeId) -> bool {
         self.peers.clocks.round_trip(peer).is_none_or(|taken| 3 * taken < self.timings.election_max)
     }
 
-    /// The members that carry the ledger, ascending: this one, and those that say so and are near enough.
-    pub(crate) fn carriers(&self, others: &Accounts) -> Vec<NodeId> {
+    /// The healthy voters, ascending: this one if it is healthy, and those that report being healthy and are
+    /// near enough.
+    pub(crate) fn healthy_voters(&self, others: &PeerReports) -> Vec<NodeId> {
         let peers = self.membership.peers();
-        let is_carrier = |(peer, other): &(&NodeId, &Account)| {
-            peers.contains(peer) && other.carriers.contains(peer) && self.is_near(**peer)
+        let is_healthy = |(peer, other): &(&NodeId, &HealthReport)| {
+            peers.contains(peer) && other.healthy_voters.contains(peer) && self.is_near(**peer)
         };
-        let others = others.iter().filter(is_carrier).map(|(peer, _)| *peer);
-        let mut carriers: Vec<NodeId> = others.chain(self.carries().then_some(self.me)).collect();
-        carriers.sort_unstable();
-        carriers
+        let others = others.iter().filter(is_healthy).map(|(peer, _)| *peer);
+        let mut healthy_voters: Vec<NodeId> =
+            others.chain(self.is_self_healthy().then_some(self.me)).collect();
+        healthy_voters.sort_unstable();
+        healthy_voters
     }
 }
 
@@ -374,7 +399,7 @@ impl fmt::Display for QuorumLost {
             (Some(leader), []) => {
                 write!(f, "no majority for {lasting} s, node {leader} leads but cannot commit")?;
             }
-            // The others may well go on.
+            // The others may still have a majority.
             (Some(leader), [only]) if leader == *only => {
                 write!(f, "the leader, node {leader}, has not responded to this member for {lasting} s")?;
             }
@@ -394,7 +419,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_majority_was_heard_when_enough_others_had_been() {
+    fn majority_ms_is_when_enough_peers_had_responded() {
         let cases: [(&[u64], u64); 7] = [
             (&[], 99),
             (&[10], 10),
@@ -431,19 +456,22 @@ mod tests {
     }
 
     #[test]
-    fn who_is_missing_is_named_and_else_who_leads() {
-        let silence =
-            |node, fault: &str| Silence { node: NodeId(node), lasting: MISSING, fault: fault.to_owned() };
-        let told = |missing, leader: Option<u64>| {
+    fn the_message_names_the_missing_members_or_else_the_leader() {
+        let silence = |node, fault: &str| Silence {
+            node: NodeId(node),
+            lasting: MISSING_AFTER,
+            fault: fault.to_owned(),
+        };
+        let message = |missing, leader: Option<u64>| {
             QuorumLost { lasting: Duration::from_secs(12), missing, leader: leader.map(NodeId) }.to_string()
         };
-        let both = told(vec![silence(1, "refused"), silence(3, "")], Some(2));
+        let both = message(vec![silence(1, "refused"), silence(3, "")], Some(2));
         assert!(
             both.contains("for 12 s, nodes 1, 3 do not respond") && both.ends_with("; node 1: refused"),
             "{both}"
         );
-        assert!(told(vec![], Some(2)).contains("node 2 leads but cannot commit"));
-        assert!(told(vec![silence(2, "")], Some(2)).starts_with("the leader, node 2, has not responded"));
-        assert!(told(vec![], None).contains("there is no leader"));
+        assert!(message(vec![], Some(2)).contains("node 2 leads but cannot commit"));
+        assert!(message(vec![silence(2, "")], Some(2)).starts_with("the leader, node 2, has not responded"));
+        assert!(message(vec![], None).contains("there is no leader"));
     }
 }

@@ -1,8 +1,8 @@
-//! Repairing damaged evidence files from peers while the node runs.
+//! Repairs damaged evidence files from peers while the node runs.
 //!
-//! The apply worker orders a repair and waits: nothing is written to the files meanwhile. Raft goes on, so that the
-//! others lose neither a vote nor a copy of the log; but this node hands leadership over, does not campaign, and signs
-//! nothing.
+//! The apply worker requests a repair and waits, so nothing is written to the files meanwhile. Raft
+//! continues, so that the others lose neither a vote nor a copy of the log. But this node transfers
+//! leadership, does not campaign, and signs nothing.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -13,52 +13,51 @@ use muniment_core::founding::Founding;
 use muniment_core::{LogIndex, NodeId};
 use muniment_store::StorageError;
 use muniment_store::manifest::ManifestFile;
-use muniment_store::repair::{Checked, Repair, SoundRepair};
+use muniment_store::repair::{Checked, Repair, VerifiedRepair};
 use openraft::AsyncRuntime;
 use thiserror::Error;
 use tokio::sync::mpsc;
 
 use crate::alarm::AlarmCode;
-use crate::catch_up::fetch::{FetchError, Source, fetch_file, fetch_point};
+use crate::catch_up::fetch::{FetchError, Source, fetch_file, fetch_snapshot};
 use crate::catch_up::meter::{Meter, Purpose};
 use crate::environment::Environment;
-use crate::log::snapshot::FetchedPoint;
-use crate::messages::{Missing, RepairOrder};
+use crate::log::snapshot::FetchedSnapshot;
+use crate::messages::{Missing, RepairRequest};
 use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
 
-/// Between two attempts.
-const AGAIN: Duration = Duration::from_secs(2);
-/// Checks of one attempt for each peer: what the first copy brings to light may be in other files, too.
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+/// Checks per peer in one attempt. The first copy may reveal damage in other files too.
 const CHECKS_FOR_EACH_PEER: usize = 3;
-/// Without an entry from the leader for so long, a node that lost its log looks for another way.
+/// If the leader sends no entry for this long, a node that lost its log tries a snapshot instead.
 const LOG_SILENT_MAX: Duration = Duration::from_secs(10);
-/// Tries to hand leadership over before the repair begins all the same.
-const HAND_OVER_TRIES: usize = 10;
+/// Attempts to transfer leadership, after which the repair begins anyway.
+const TRANSFER_TRIES: usize = 10;
 
-/// Why an attempt led to nothing. The node's own files are untouched.
+/// Why an attempt failed. The node's own files are untouched.
 #[derive(Debug, Error)]
 enum RepairError {
-    /// Peers may answer better next time.
+    /// A later attempt may succeed.
     #[error("{0}")]
-    NotYet(String),
+    Transient(String),
     /// The copies of all peers fail verification. Theirs may be repaired by the next attempt.
     #[error("{0}")]
     NoValidCopy(String),
     /// No peer can help.
     #[error("{0}")]
-    Beyond(String),
-    /// The node is over.
+    Fatal(String),
+    /// The node has stopped.
     #[error("the node has stopped")]
-    Over,
+    Stopped,
 }
 
 impl From<StorageError> for RepairError {
     fn from(error: StorageError) -> Self {
         match error {
-            StorageError::Full { .. } => Self::NotYet(error.to_string()),
+            StorageError::Full { .. } => Self::Transient(error.to_string()),
             StorageError::Corrupt { .. } | StorageError::Io { .. } | StorageError::Refused { .. } => {
-                Self::Beyond(error.to_string())
+                Self::Fatal(error.to_string())
             }
         }
     }
@@ -67,47 +66,48 @@ impl From<StorageError> for RepairError {
 impl From<FetchError> for RepairError {
     fn from(error: FetchError) -> Self {
         match error {
-            FetchError::Unanswered(what) => Self::NotYet(what),
+            FetchError::NoResponse(what) => Self::Transient(what),
             FetchError::Storage(error) => error.into(),
-            FetchError::Over => Self::Over,
+            FetchError::Stopped => Self::Stopped,
         }
     }
 }
 
-/// Repairs what is ordered, until the node is over.
+/// Carries out each requested repair, until the node stops.
 pub(crate) async fn run<R: Environment>(
     core: Arc<Core<R>>,
     founding: Founding,
-    mut orders: mpsc::UnboundedReceiver<RepairOrder>,
+    mut requests: mpsc::UnboundedReceiver<RepairRequest>,
 ) {
-    while let Some(RepairOrder { missing, done }) = core.lifecycle.next(&mut orders).await {
+    while let Some(RepairRequest { missing, done }) = core.lifecycle.next(&mut requests).await {
         core.abstain(Abstention::Damaged, true);
-        hand_over(&core).await;
+        step_down(&core).await;
         let repaired = repair(&core, &founding, missing).await;
-        core.points.set_repair(None);
+        core.snapshots.set_repair(None);
         if let Some(all_checked) = repaired {
             core.abstain(Abstention::Damaged, false);
-            // A worker that is gone belongs to a node that is over.
+            // Fails only if the node has stopped.
             done.send(all_checked).ok();
         }
     }
 }
 
-/// Tries until it is done; says whether all files were checked. `None` if it can't be done.
+/// Retries until the repair succeeds. Returns whether all files were checked, or `None` if it cannot succeed.
 async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Missing) -> Option<bool> {
     loop {
         let attempt = match missing {
             Missing::Bytes => attempt(core).await,
-            // What openraft was told of: the log leads on from there, and this node's own files may reach as far.
+            // Require the snapshot position that openraft knows. The log continues from there, and this
+            // node's own files may reach that far.
             Missing::State => {
                 let from_entry = core.snapshot_index().unwrap_or_default();
-                take_point(core, founding, from_entry).await.map(|()| false)
+                install_snapshot(core, founding, from_entry).await.map(|()| false)
             }
             Missing::Log(upto) => await_log(core, founding, upto).await.map(|()| false),
         };
         match attempt {
             Ok(all_checked) => return Some(all_checked),
-            Err(RepairError::NotYet(reason)) => {
+            Err(RepairError::Transient(reason)) => {
                 core.lifecycle.alarm(
                     AlarmCode::RepairRetrying,
                     format!("cannot repair evidence files: {reason}; retrying"),
@@ -116,35 +116,35 @@ async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Mi
             Err(RepairError::NoValidCopy(reason)) => {
                 core.lifecycle.alarm(AlarmCode::NoValidCopy, format!("{reason}; retrying"));
             }
-            Err(RepairError::Beyond(reason)) => {
+            Err(RepairError::Fatal(reason)) => {
                 core.lifecycle.fail(format!("cannot repair evidence files from a peer: {reason}"));
                 return None;
             }
-            Err(RepairError::Over) => return None,
+            Err(RepairError::Stopped) => return None,
         }
-        R::Runtime::sleep(AGAIN).await;
+        R::Runtime::sleep(RETRY_INTERVAL).await;
     }
 }
 
-/// Puts another member's derived point in the place of a world state that is lost: the files that it has beyond this node's own. This node's log
-/// must lead on from it, so it is of `from_entry` or a later one.
-async fn take_point<R: Environment>(
+/// Replaces a lost state with another member's snapshot, fetching what that has beyond this node's files.
+/// This node's log must continue from the snapshot, so it must be at `from_entry` or later.
+async fn install_snapshot<R: Environment>(
     core: &Core<R>,
     founding: &Founding,
     from_entry: LogIndex,
 ) -> Result<(), RepairError> {
     let mut refusal = "there is no other member".to_owned();
     for from in &core.membership.peers() {
-        let fetched = fetch_point(core, founding, (*from, *from), from_entry).await;
+        let fetched = fetch_snapshot(core, founding, (*from, *from), from_entry).await;
         let installed = match fetched {
-            Ok((_, FetchedPoint { files, .. })) => {
+            Ok((_, FetchedSnapshot { files, .. })) => {
                 let size = files.manifest().size();
                 let installed = core.files.run(move |data| files.install(data)).await;
-                Ok((size, installed.ok_or(RepairError::Over)?))
+                Ok((size, installed.ok_or(RepairError::Stopped)?))
             }
             Err(reason) => Err(reason),
         };
-        core.points.catch_up.end();
+        core.snapshots.catch_up.end();
         match installed {
             Ok((size, installed)) => {
                 installed?;
@@ -156,58 +156,58 @@ async fn take_point<R: Environment>(
             }
             Err(reason) => refusal = format!("node {from}: {reason}"),
         }
-        if core.lifecycle.is_over() {
-            return Err(RepairError::Over);
+        if core.lifecycle.has_stopped() {
+            return Err(RepairError::Stopped);
         }
     }
-    Err(RepairError::NotYet(refusal))
+    Err(RepairError::Transient(refusal))
 }
 
-/// Waits until the log, which was lost, has all entries again that led to the evidence files. Where the leader's log no longer has them, a derived point
-/// that another member makes now takes their place.
+/// Waits until a lost log again has all entries that the evidence files reflect. If the leader's log no
+/// longer has them, a new snapshot from another member is installed instead.
 async fn await_log<R: Environment>(
     core: &Core<R>,
     founding: &Founding,
     upto: LogIndex,
 ) -> Result<(), RepairError> {
-    let (mut last, mut came) = (None, core.clock.elapsed());
-    let is_gone = || core.points.log_is_gone.swap(false, Ordering::Relaxed);
-    while core.clock.elapsed().saturating_sub(came) < LOG_SILENT_MAX && !is_gone() {
+    let (mut last, mut arrived_at) = (None, core.clock.elapsed());
+    let is_gone = || core.snapshots.log_is_gone.swap(false, Ordering::Relaxed);
+    while core.clock.elapsed().saturating_sub(arrived_at) < LOG_SILENT_MAX && !is_gone() {
         let now = core.tail.last().map(|log_id| LogIndex(log_id.index));
         if now >= Some(upto) {
             return Ok(());
         }
         if now > last {
-            (last, came) = (now, core.clock.elapsed());
+            (last, arrived_at) = (now, core.clock.elapsed());
         }
-        if core.lifecycle.is_over() {
-            return Err(RepairError::Over);
+        if core.lifecycle.has_stopped() {
+            return Err(RepairError::Stopped);
         }
         R::Runtime::sleep(core.timings.heartbeat).await;
     }
-    let taken = take_point(core, founding, upto).await;
-    if taken.is_err() {
-        core.ask_for_point().await;
+    let installed = install_snapshot(core, founding, upto).await;
+    if installed.is_err() {
+        core.request_snapshot().await;
     }
-    taken
+    installed
 }
 
-/// Mends what is known to be damaged. Where that does not tell what is wrong, checks all files; says whether it did.
+/// Repairs the known damage. If that is not enough, checks all files. Returns whether it checked all.
 async fn attempt<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
-    let reason = match mend_known(core).await {
+    let reason = match repair_known(core).await {
         Ok(true) => return Ok(false),
         Ok(false) => "replacing the files known to be damaged is not enough".to_owned(),
-        // Damage that is not known yet may have been in the way.
-        Err(RepairError::Beyond(reason)) => reason,
+        // The cause may be damage that is not known yet.
+        Err(RepairError::Fatal(reason)) => reason,
         Err(error) => return Err(error),
     };
     core.lifecycle.alarm(AlarmCode::FullCheckStarted, format!("checking all evidence files: {reason}"));
-    mend_all(core).await.map(|()| true)
+    repair_all(core).await.map(|()| true)
 }
 
-/// Puts copies of the damaged files in place, from the first peer whose copies hold; says whether there was one. Takes no
-/// longer in a large ledger than in a small one.
-async fn mend_known<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
+/// Replaces the damaged files with those of the first peer whose copies are valid. Returns whether there was
+/// one. The time taken does not depend on the ledger's size.
+async fn repair_known<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
     for from in &core.membership.peers() {
         if let Some(sound) = fetch_known(core, *from).await? {
             return put_in_place(core, sound).await.map(|()| true);
@@ -216,25 +216,25 @@ async fn mend_known<R: Environment>(core: &Core<R>) -> Result<bool, RepairError>
     Ok(false)
 }
 
-/// Fetches a peer's copies of the damaged files, and of those that the check of the copies finds damaged, too. `None` if the
-/// copies do not hold, or if no peer has the damaged file.
+/// Fetches a peer's copies of the damaged files, and of any others that checking them shows to be damaged.
+/// `None` if the copies are invalid, or no peer has the damaged file.
 async fn fetch_known<R: Environment>(
     core: &Core<R>,
     from: NodeId,
-) -> Result<Option<SoundRepair>, RepairError> {
+) -> Result<Option<VerifiedRepair>, RepairError> {
     let mut known = core.lifecycle.damage();
-    let mut repair = core.files.run(Repair::begin).await.ok_or(RepairError::Over)??;
+    let mut repair = core.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
     let mut meter = Meter::new(core, Purpose::Repair, repair.size());
     loop {
         let suspects = repair.suspects(&known)?;
         if suspects.is_empty() {
-            core.files.run(|_| repair.discard()).await.ok_or(RepairError::Over)??;
+            core.files.run(|_| repair.discard()).await.ok_or(RepairError::Stopped)??;
             return Ok(None);
         }
         repair = fetch(core, from, repair, suspects, &mut meter).await?;
-        let (places, by_state) = (known.clone(), meter.state_check(core.published.view().world.clone()));
-        let checked = core.files.run(move |_| repair.check_copies(&places, &by_state));
-        match checked.await.ok_or(RepairError::Over)?? {
+        let (findings, by_state) = (known.clone(), meter.state_check(core.published.view().state.clone()));
+        let checked = core.files.run(move |_| repair.check_copies(&findings, &by_state));
+        match checked.await.ok_or(RepairError::Stopped)?? {
             Checked::Sound(sound) => return Ok(Some(sound)),
             Checked::Damaged(damaged, findings) => {
                 repair = damaged;
@@ -245,14 +245,14 @@ async fn fetch_known<R: Environment>(
 }
 
 /// Checks everything, fetches what is damaged, checks everything again, and puts the copies in place.
-async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
-    let mut repair = core.files.run(Repair::begin).await.ok_or(RepairError::Over)??;
+async fn repair_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
+    let mut repair = core.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
     let (size, mut found) = (repair.size(), String::new());
     let mut meter = Meter::new(core, Purpose::Repair, size);
     for round in 0..CHECKS_FOR_EACH_PEER * core.membership.peers().len().max(1) {
-        let by_state = meter.state_check(core.published.view().world.clone());
-        let checked = meter.follow(size.0, core.files.run(move |_| repair.check(&by_state)));
-        let findings = match checked.await.ok_or(RepairError::Over)?? {
+        let by_state = meter.state_check(core.published.view().state.clone());
+        let checked = meter.track_check(size.0, core.files.run(move |_| repair.check(&by_state)));
+        let findings = match checked.await.ok_or(RepairError::Stopped)?? {
             Checked::Sound(sound) => return put_in_place(core, sound).await,
             Checked::Damaged(damaged, findings) => {
                 repair = damaged;
@@ -260,9 +260,10 @@ async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
             }
         };
         if round == 0 {
-            // Before anything is fetched all findings are in this node's own files: now it is known where.
+            // Nothing has been fetched yet, so all findings are in this node's own files. Record where they
+            // are.
             core.lifecycle.set_damage(findings.clone());
-            core.published.view().files.note_damage(findings.clone());
+            core.published.view().files.add_damage(findings.clone());
         }
         found = findings.first().map(ToString::to_string).unwrap_or_default();
         let needed = repair.needed(&findings)?;
@@ -270,7 +271,7 @@ async fn mend_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
         let Some(from) = peers.get(round / CHECKS_FOR_EACH_PEER) else { break };
         repair = fetch(core, *from, repair, needed, &mut meter).await?;
     }
-    core.files.run(|_| repair.discard()).await.ok_or(RepairError::Over)??;
+    core.files.run(|_| repair.discard()).await.ok_or(RepairError::Stopped)??;
     Err(RepairError::NoValidCopy(format!(
         "no peer has a copy that matches this node's root; first mismatch: {found}"
     )))
@@ -290,14 +291,14 @@ async fn fetch<R: Environment>(
         let name = about.name.clone();
         let begun = core.files.run(move |_| repair.copy(&about).map(|copy| (repair, copy))).await;
         let copy;
-        (repair, copy) = begun.ok_or(RepairError::Over)??;
+        (repair, copy) = begun.ok_or(RepairError::Stopped)??;
         fetch_file(core, &source, &name, copy, meter).await?;
     }
     Ok(repair)
 }
 
-/// The last look before anything changes: the files must lead to what q bureaus signed, too.
-async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Result<(), RepairError> {
+/// Installs the copies after a last check: the files must also lead to the root that q bureaus signed.
+async fn put_in_place<R: Environment>(core: &Core<R>, sound: VerifiedRepair) -> Result<(), RepairError> {
     let members = core.membership.now();
     let put = core.files.run(move |_| {
         let (size, _) = sound.tree_head();
@@ -305,7 +306,7 @@ async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Res
             None => format!("this node's own root at size {size}"),
             Some((signed_size, note)) => {
                 let unproven = |error: &dyn std::fmt::Display| {
-                    RepairError::Beyond(format!("this node's checkpoint of size {signed_size}: {error}"))
+                    RepairError::Fatal(format!("this node's checkpoint of size {signed_size}: {error}"))
                 };
                 let checkpoint = Checkpoint::parse(&note).map_err(|error| unproven(&error))?;
                 checkpoint.verify(members.at(signed_size)).map_err(|error| unproven(&error))?;
@@ -315,10 +316,10 @@ async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Res
                 format!("the root that the members signed at size {signed_size}")
             }
         };
-        // Checked up to a root that is signed: only now a file of this node changes.
+        // Only now that they are checked up to a signed root does any file of this node change.
         Ok((sound.put_in_place()?, against))
     });
-    let (kept, against) = put.await.ok_or(RepairError::Over)??;
+    let (kept, against) = put.await.ok_or(RepairError::Stopped)??;
     match kept {
         Some(kept) => core.lifecycle.alarm(AlarmCode::EvidenceRepaired, format!(
             "damaged evidence files were repaired from a peer and verified against {against}; the damaged \
@@ -330,13 +331,13 @@ async fn put_in_place<R: Environment>(core: &Core<R>, sound: SoundRepair) -> Res
     Ok(())
 }
 
-/// Asks peers in turn to lead instead. A leader that applies nothing would answer nobody.
-async fn hand_over<R: Environment>(core: &Core<R>) {
-    for _ in 0..HAND_OVER_TRIES {
-        if core.router.leader() != Some(core.me) || core.lifecycle.is_over() {
+/// Offers leadership to the peers in turn. A leader that applies nothing could respond to no submitter.
+async fn step_down<R: Environment>(core: &Core<R>) {
+    for _ in 0..TRANSFER_TRIES {
+        if core.router.leader() != Some(core.me) || core.lifecycle.has_stopped() {
             return;
         }
-        core.hand_over().await;
+        core.transfer_leadership().await;
         R::Runtime::sleep(core.timings.election_max).await;
     }
 }

@@ -1,5 +1,5 @@
-//! Looking for damage before somebody needs what is damaged: the newest files and the derived point's state at start, all of them once in
-//! a while.
+//! Finds damage before the damaged data is needed. The newest files and the snapshot's state dump are checked
+//! at startup, and all files periodically.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,48 +14,48 @@ use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::shared::core::Core;
 
-/// Between two looks at whether a repair is over.
-const LOOK_AGAIN: Duration = Duration::from_millis(200);
+/// The interval between checks for whether a repair has finished.
+const REPAIR_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Checks until the node is over. Nothing is signed until the newest files are checked.
+/// Checks until the node stops. Nothing is signed until the newest files are checked.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let newest = core.files.run(newest_files).await;
     check_all(&core, newest, Duration::ZERO).await;
     core.lifecycle.set_checked();
     let mut is_first_pass = true;
-    while !core.lifecycle.is_over() {
-        core.check_point().await;
+    while !core.lifecycle.has_stopped() {
+        core.check_snapshot().await;
         let Some(Ok(mut files)) = core.files.run(synced_files).await else {
             check_suspects(&core, core.timings.scrub).await;
             continue;
         };
         let count = u32::try_from(files.len()).unwrap_or(u32::MAX).max(1);
-        let between = core.timings.scrub / count;
+        let interval = core.timings.scrub / count;
         if files.is_empty() {
-            check_suspects(&core, between).await;
+            check_suspects(&core, interval).await;
         } else if std::mem::take(&mut is_first_pass) {
-            let (next, wait) = resume(Duration::from_millis(core.environment.now().0), between, files.len());
+            let (next, wait) = resume(Duration::from_millis(core.environment.now().0), interval, files.len());
             files.drain(..next);
             check_suspects(&core, wait).await;
-            check_until_sound(&core, files.remove(0)).await;
+            check_until_intact(&core, files.remove(0)).await;
         }
-        check_all(&core, Some(Ok(files)), between).await;
+        check_all(&core, Some(Ok(files)), interval).await;
     }
 }
 
-/// The position of the next of `count` files to check, and how long to wait for it. The clock decides, so a restart
-/// continues the pass although no position is stored.
-fn resume(since_1970: Duration, between: Duration, count: usize) -> (usize, Duration) {
-    let (now, between) = (since_1970.as_nanos(), between.as_nanos().max(1));
-    let next = usize::try_from((now / between) % count as u128).unwrap_or(0);
-    (next, Duration::from_nanos(u64::try_from(between - now % between).unwrap_or(u64::MAX)))
+/// The position of the next of `count` files to check, and how long to wait for it. The clock decides, so a
+/// restart continues the pass although no position is stored.
+fn resume(since_1970: Duration, interval: Duration, count: usize) -> (usize, Duration) {
+    let (now, interval) = (since_1970.as_nanos(), interval.as_nanos().max(1));
+    let next = usize::try_from((now / interval) % count as u128).unwrap_or(0);
+    (next, Duration::from_nanos(u64::try_from(interval - now % interval).unwrap_or(u64::MAX)))
 }
 
 /// Checks files one by one, with a pause before each.
 async fn check_all<R: Environment>(
     core: &Core<R>,
     files: Option<Result<Vec<LedgerFile>, StorageError>>,
-    between: Duration,
+    interval: Duration,
 ) {
     let files = match files {
         None => return,
@@ -67,40 +67,42 @@ async fn check_all<R: Environment>(
         }
     };
     for file in files {
-        if !between.is_zero() {
-            check_suspects(core, between).await;
+        if !interval.is_zero() {
+            check_suspects(core, interval).await;
         }
-        if core.lifecycle.is_over() {
+        if core.lifecycle.has_stopped() {
             return;
         }
-        check_until_sound(core, file).await;
+        check_until_intact(core, file).await;
     }
 }
 
-/// Waits so long, and checks meanwhile what others suspect.
+/// Waits for `time`, and meanwhile checks the files that are reported as suspect.
 async fn check_suspects<R: Environment>(core: &Core<R>, time: Duration) {
     let mut pause = std::pin::pin!(pause(core, time));
     loop {
-        let next = std::pin::pin!(core.points.suspects.next());
-        // The pause first: who names files without end must not keep the others from being checked.
+        let next = std::pin::pin!(core.snapshots.suspects.next());
+        // Poll the pause first, so that a peer that keeps reporting files cannot keep the other files from
+        // being checked.
         match futures::future::select(pause.as_mut(), next).await {
             Either::Left(_) => return,
-            Either::Right((file, _)) => check_until_sound(core, file).await,
+            Either::Right((file, _)) => check_until_intact(core, file).await,
         }
     }
 }
 
-/// Checks a file, and again after each repair that it leads to: that may have looked at a part of the damage alone.
-async fn check_until_sound<R: Environment>(core: &Core<R>, file: LedgerFile) {
-    let mut is_sound = false;
-    while !is_sound {
-        repaired(core).await;
+/// Checks a file, and again after each repair that this causes, since a repair may fix only part of the
+/// damage.
+async fn check_until_intact<R: Environment>(core: &Core<R>, file: LedgerFile) {
+    let mut is_intact = false;
+    while !is_intact {
+        wait_repaired(core).await;
         let checked = core.files.run(move |data| {
-            // What can't be read is damaged, too.
-            let found = |error| Finding::of_failure(&data.ledger_dir(), &error).ok_or(error);
+            // A file that cannot be read counts as damaged too.
+            let found = |error| Finding::from_error(&data.ledger_dir(), &error).ok_or(error);
             check_file(data, file).or_else(|error| found(error).map(|found| vec![found]))
         });
-        is_sound = match checked.await {
+        is_intact = match checked.await {
             None => return,
             Some(Ok(findings)) => !core.note_damage(findings),
             Some(Err(error)) => {
@@ -111,24 +113,24 @@ async fn check_until_sound<R: Environment>(core: &Core<R>, file: LedgerFile) {
 }
 
 /// Waits while damage is known.
-async fn repaired<R: Environment>(core: &Core<R>) {
+async fn wait_repaired<R: Environment>(core: &Core<R>) {
     let is_damaged = || core.lifecycle.is_damaged() || core.published.view().files.is_damaged();
-    while is_damaged() && !core.lifecycle.is_over() {
-        pause(core, LOOK_AGAIN).await;
+    while is_damaged() && !core.lifecycle.has_stopped() {
+        pause(core, REPAIR_POLL_INTERVAL).await;
     }
 }
 
 async fn pause<R: Environment>(core: &Core<R>, time: Duration) {
-    let over = std::pin::pin!(core.lifecycle.over());
+    let stopped = std::pin::pin!(core.lifecycle.stopped());
     let time = std::pin::pin!(R::Runtime::sleep(time));
-    futures::future::select(time, over).await;
+    futures::future::select(time, stopped).await;
 }
 
 impl<R: Environment> Core<R> {
-    /// Notes what a check found: from now on these places are not read, nothing is signed, and the apply worker has them
-    /// repaired. Says whether there is anything to repair.
+    /// Records the findings of a check. From then on the damaged ranges are not read, nothing is signed, and
+    /// the apply worker has them repaired. Returns whether there is anything to repair.
     fn note_damage(&self, findings: Vec<Finding>) -> bool {
-        let (common, own): (Vec<_>, Vec<_>) = findings.into_iter().partition(Finding::is_of_common_file);
+        let (common, own): (Vec<_>, Vec<_>) = findings.into_iter().partition(Finding::is_in_common_file);
         for finding in own {
             self.lifecycle.alarm(
                 AlarmCode::LocalFileDamaged,
@@ -136,7 +138,7 @@ impl<R: Environment> Core<R> {
             );
         }
         let is_damaged = !common.is_empty();
-        self.published.view().files.note_damage(common);
+        self.published.view().files.add_damage(common);
         is_damaged
     }
 }

@@ -1,4 +1,4 @@
-//! What a node says about itself.
+//! A node's status.
 
 use muniment_core::{LogIndex, NodeId, RaftTerm, TreeSize};
 use muniment_store::fsck::Finding;
@@ -7,10 +7,10 @@ use crate::alarm::{Alarm, AlarmCode};
 use crate::health::quorum::QuorumLost;
 use crate::lifecycle::NodeState;
 use crate::peers::peer_clocks::Silence;
-use crate::shared::points::CatchUpProgress;
+use crate::shared::snapshots::CatchUpProgress;
 use crate::submission::off_by;
 
-/// A node's part in Raft.
+/// A node's role in Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// Orders entries.
@@ -25,30 +25,31 @@ pub enum Role {
     Shutdown,
 }
 
-/// A node at one moment. Positions of different fields are read one after another, not at once.
+/// A node's status at one moment. The fields are read one after another, not atomically.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
     /// The node.
     pub node_id: NodeId,
-    /// Whether it runs.
+    /// Its lifecycle state.
     pub state: NodeState,
-    /// Whether members have told what it promised them before this start. It neither votes, acknowledges nor signs before.
+    /// Whether it has passed the rollback check at startup. Until then it neither votes, acknowledges nor
+    /// signs.
     pub confirmed: bool,
-    /// Its part in Raft.
+    /// Its role in Raft.
     pub role: Role,
-    /// Who leads, as far as it knows.
+    /// The leader, as far as it knows.
     pub leader: Option<NodeId>,
-    /// Raft's term.
+    /// The current Raft term.
     pub raft_term: RaftTerm,
     /// Last entry of its log.
     pub last_log_index: Option<LogIndex>,
     /// Last entry that it knows to be committed.
     pub committed_index: Option<LogIndex>,
-    /// Leaves that the leader had some time ago and this node still lacks, where it lacks many.
-    pub lacks: Option<u64>,
-    /// Last entry that it has applied, all of it.
+    /// How many leaves it lacks of those that the leader had some time ago, if it lacks many.
+    pub missing_leaves: Option<u64>,
+    /// Last entry that it has completely applied.
     pub applied_index: Option<LogIndex>,
-    /// Leaves of its tree.
+    /// The size of its tree.
     pub size: TreeSize,
     /// The newest size that the log marks for signing, as far as applied here.
     pub sealed_size: TreeSize,
@@ -56,55 +57,57 @@ pub struct Status {
     pub signed_size: TreeSize,
     /// The newest size that q bureaus cosigned, as far as it knows.
     pub cosigned_size: TreeSize,
-    /// Leaves that a crash now would rebuild from its own log.
-    pub sync_point_size: TreeSize,
-    /// The last entry that its log no longer holds.
+    /// The tree size at its recovery point.
+    pub recovery_point_size: TreeSize,
+    /// The last entry that was purged from its log.
     pub purged_index: Option<LogIndex>,
-    /// The size that the newest derived leaf is of; 0 = none.
+    /// The tree size that the newest derived leaf certifies; 0 if there is none.
     pub derived_size: TreeSize,
-    /// The size at which this node's files may be taken over by others; `None` before its first derived point.
+    /// The size of the certified snapshot that it offers to others; `None` before its first one.
     pub offered_size: Option<TreeSize>,
-    /// How far it is with fetching files that its log no longer reaches.
+    /// The progress of fetching a snapshot.
     pub catching_up: Option<CatchUpProgress>,
-    /// Why the last attempt to fetch them failed, if nothing has arrived since.
+    /// Why the last attempt to fetch a snapshot failed, if nothing has arrived since.
     pub catch_up_fault: Option<String>,
-    /// How far it is with repairing damaged files.
+    /// The progress of repairing damaged files.
     pub repairing: Option<CatchUpProgress>,
-    /// What of its evidence files is damaged and not yet repaired: not read, not handed to peers.
+    /// Damage in its evidence files that is not yet repaired. These bytes are neither read nor served to
+    /// peers.
     pub damaged: Vec<Finding>,
-    /// Whether it signs what it computes. It does not before its newest files are checked, while anything is damaged, or
-    /// after its tree was found to differ from others'.
+    /// Whether it signs what it computes. It does not before its newest files are checked, while anything is
+    /// damaged, or after its tree was found to differ from others'.
     pub signs: bool,
-    /// How far its clock is ahead of the median of a quorum's, in milliseconds; `None` while too few answer.
+    /// How far its clock is ahead of the median of a quorum's, in milliseconds; `None` while too few respond.
     pub clock_ahead_ms: Option<i64>,
-    /// Whether that is too far for a leader: it then neither campaigns nor leads.
+    /// Whether its clock is too far off for a leader. It then neither campaigns nor leads.
     pub clock_unsynced: bool,
-    /// That the last record's time is far ahead of this node's clock, if it is so, and what follows.
+    /// A message if the last record's time is far ahead of this node's clock.
     pub ledger_ahead: Option<String>,
-    /// That nothing that is written through this member reaches a majority, if it is so.
+    /// Set if no write through this member reaches a majority.
     pub quorum_lost: Option<QuorumLost>,
-    /// That the ledger has not begun, as far as this member knows, and what it waits for.
-    pub unbegun: Option<String>,
-    /// Whom it waits for before it takes part, if it is set to wait for all.
+    /// A message if the ledger is not bootstrapped, as far as this member knows. It says what is awaited.
+    pub not_bootstrapped: Option<String>,
+    /// A message with the members that it waits for at startup, if it is set to wait for all.
     pub awaited: Option<String>,
-    /// That nobody reaches this member though it reaches others, and what to do.
+    /// A message with a remedy, if it reaches other members but they cannot reach it.
     pub unreached: Option<String>,
-    /// How long ago each of the other members answered this one, ascending by node id.
+    /// How long ago each other member last responded to this one, ascending by node ID.
     pub silences: Vec<Silence>,
-    /// Members that run, sign, have the right time and room on their disks, and have applied all but the newest entries, ascending: this one, and those
-    /// that told it so within the last 10 s.
-    pub carriers: Vec<NodeId>,
-    /// The members without which the ledger goes on, ascending: those that are left reach each other and are a majority.
+    /// The healthy voters, ascending: those that run, sign, have the right time and free disk space, and have
+    /// applied all but the newest entries. Other members count if they reported so within the last 10 s.
+    pub healthy_voters: Vec<NodeId>,
+    /// The members that can be stopped, ascending. Without any one of them, the rest reach each other and are
+    /// a majority.
     pub dispensable: Vec<NodeId>,
-    /// The members that did not answer this one when it last asked what they say of themselves, ascending.
+    /// The members that did not respond to its last request for a health report, ascending.
     pub silent: Vec<NodeId>,
-    /// That its disk is at its reserve, and what to do.
+    /// A message with a remedy, if its disk is at the reserve, or it leads and too many other disks are.
     pub full: Option<String>,
-    /// Whether it has so little room that it takes no entries: its copy stands still.
-    pub stands_still: bool,
+    /// Whether it has so little disk space that it accepts no entries.
+    pub is_stalled: bool,
     /// Bytes that the data directory's file system has left for this process.
     pub disk_available_bytes: u64,
-    /// What an operator must look at, oldest first; the newest 64.
+    /// The newest 64 alarms, oldest first.
     pub alarms: Vec<Alarm>,
     /// Alarms since the node started.
     pub alarms_raised: u64,
@@ -120,18 +123,18 @@ impl Status {
             confirmed: false,
             signs: false,
             clock_unsynced: false,
-            stands_still: false,
+            is_stalled: false,
             raft_term: RaftTerm(0),
             size: TreeSize(0),
             sealed_size: TreeSize(0),
             signed_size: TreeSize(0),
             cosigned_size: TreeSize(0),
-            sync_point_size: TreeSize(0),
+            recovery_point_size: TreeSize(0),
             derived_size: TreeSize(0),
             leader: None,
             last_log_index: None,
             committed_index: None,
-            lacks: None,
+            missing_leaves: None,
             applied_index: None,
             purged_index: None,
             offered_size: None,
@@ -141,13 +144,13 @@ impl Status {
             clock_ahead_ms: None,
             ledger_ahead: None,
             quorum_lost: None,
-            unbegun: None,
+            not_bootstrapped: None,
             awaited: None,
             unreached: None,
             full: None,
             damaged: Vec::new(),
             silences: Vec::new(),
-            carriers: Vec::new(),
+            healthy_voters: Vec::new(),
             dispensable: Vec::new(),
             silent: Vec::new(),
             alarms: Vec::new(),
@@ -167,7 +170,8 @@ impl Status {
         self.alarm_texts(code).next().is_some()
     }
 
-    /// What an operator should know of a node that runs, as what keeps it from taking its whole part: the first of several.
+    /// The first of the conditions that keep a running node from taking its full part, as a message for the
+    /// operator.
     #[must_use]
     pub fn hindrance(&self) -> Option<String> {
         let off = self.clock_ahead_ms.filter(|_| self.clock_unsynced);
@@ -175,7 +179,7 @@ impl Status {
             format!("its clock is {}; it will not lead until its time source is fixed", off_by(ahead))
         });
         let rest = clock.or_else(|| self.catch_up_fault.clone()).or_else(|| self.ledger_ahead.clone());
-        let start = self.unbegun.clone().or_else(|| self.awaited.clone());
+        let start = self.not_bootstrapped.clone().or_else(|| self.awaited.clone());
         start.or_else(|| self.full.clone()).or_else(|| self.unreached.clone()).or(rest)
     }
 }

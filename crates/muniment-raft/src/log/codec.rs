@@ -1,7 +1,9 @@
-//! Our own bytes for what openraft stores and sends (`docs/internals/node-format.md`, "Messages between nodes").
+//! Muniment's own encoding of what openraft stores and sends (`docs/internals/node-format.md`, "Messages
+//! between nodes").
 //!
-//! openraft's serde derives promise no stable form, so votes, log ids, memberships and entries have fixed big-endian
-//! layouts here. An entry has room for data *and* membership at one log id, which later openraft versions may need.
+//! openraft's serde derives guarantee no stable form, so votes, log IDs, memberships and entries have fixed
+//! big-endian layouts here. An entry has room for data *and* a membership at one log ID, which later openraft
+//! versions may need.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,10 +25,10 @@ pub(crate) const LOG_ID_LENGTH: usize = 16;
 const HAS_DATA: u8 = 1;
 /// Bit of the content byte: a membership follows.
 const HAS_MEMBERSHIP: u8 = 2;
-/// Most voters and learners of one membership, which bounds what a hostile count can make us allocate.
+/// The most voters and learners in one membership. It bounds the allocation that a hostile count can cause.
 const NODES_MAX: u32 = 1024;
 
-/// Why bytes are not what this crate writes.
+/// Why bytes cannot be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum CodecError {
     /// Too few or too many bytes.
@@ -35,7 +37,7 @@ pub enum CodecError {
     /// A byte that this build does not know.
     #[error("{what} {found} is unknown to this build")]
     Unknown {
-        /// What the byte says.
+        /// What the byte encodes.
         what: &'static str,
         /// Its value.
         found: u8,
@@ -50,7 +52,7 @@ pub enum CodecError {
         /// The limit.
         limit: u32,
     },
-    /// An answer to an append that says nothing of the apply worker.
+    /// A response to an append that lacks the follower's capacity report.
     #[error("a response of {0} bytes is too short for its count of unapplied bytes")]
     NoReport(usize),
     /// A membership that Raft could never have written.
@@ -65,7 +67,7 @@ pub(crate) fn put_block(bytes: &mut Vec<u8>, block: &[u8]) {
     bytes.extend_from_slice(block);
 }
 
-/// Writes what `put` writes as a block, without a copy of it.
+/// Writes the output of `put` as a block, without copying it.
 pub(crate) fn put_as_block(bytes: &mut Vec<u8>, put: impl FnOnce(&mut Vec<u8>)) {
     let start = bytes.len() + 4;
     bytes.extend_from_slice(&[0; 4]);
@@ -74,13 +76,13 @@ pub(crate) fn put_as_block(bytes: &mut Vec<u8>, put: impl FnOnce(&mut Vec<u8>)) 
     bytes[start - 4..start].copy_from_slice(&length.to_be_bytes());
 }
 
-/// Writes a count that this process made itself.
+/// Writes the length of one of this process's own lists.
 pub(crate) fn put_count(bytes: &mut Vec<u8>, count: usize) {
     let count = u32::try_from(count).expect("every list of this crate is far below 2^32");
     bytes.extend_from_slice(&count.to_be_bytes());
 }
 
-/// Reads a count and holds it against a limit.
+/// Reads a count and checks it against a limit.
 pub(crate) fn read_count(reader: &mut Reader<'_>, what: &'static str, limit: u32) -> Result<u32, CodecError> {
     let found = reader.u32()?;
     if found > limit {
@@ -89,7 +91,7 @@ pub(crate) fn read_count(reader: &mut Reader<'_>, what: &'static str, limit: u32
     Ok(found)
 }
 
-/// Reads a byte that says yes or no.
+/// Reads a byte that must be 0 or 1.
 pub(crate) fn read_bool(reader: &mut Reader<'_>, what: &'static str) -> Result<bool, CodecError> {
     match reader.u8()? {
         0 => Ok(false),
@@ -211,7 +213,7 @@ pub(crate) fn encode_stored_membership(stored: &RaftStoredMembership) -> Vec<u8>
     bytes
 }
 
-/// Reads a stored membership; no bytes are the membership of a node that was never initialised.
+/// Reads a stored membership. Empty input is the membership of a node that was never initialised.
 pub(crate) fn decode_stored_membership(bytes: &[u8]) -> Result<RaftStoredMembership, CodecError> {
     if bytes.is_empty() {
         return Ok(RaftStoredMembership::default());
@@ -230,7 +232,7 @@ pub(crate) fn encode_entry(entry: &RaftEntry) -> Vec<u8> {
     bytes
 }
 
-/// Writes what [`encode_entry`] answers.
+/// Appends the bytes that [`encode_entry`] returns.
 pub(crate) fn put_entry(bytes: &mut Vec<u8>, entry: &RaftEntry) {
     let data_length = if let RaftPayload::Normal(data) = &entry.payload { data.0.len() } else { 0 };
     bytes.reserve(32 + data_length);
@@ -295,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_of_entry_survives_its_bytes() {
+    fn every_kind_of_entry_round_trips() {
         for entry in entries() {
             let bytes = Bytes::from(encode_entry(&entry));
             assert_eq!(decode_entry(&bytes), Ok(entry));

@@ -1,7 +1,8 @@
-//! The one queue in front of the Raft log's files: votes, entries, signing intents, truncation and purge, in order.
+//! The single queue in front of the Raft log's files. It orders votes, entries, signing intents, truncation
+//! and purging.
 //!
-//! A worker drains all that waits into one group and makes it durable with one flush; only then are the waiting told.
-//! The first failure stops the node and is never tried again.
+//! A worker takes all waiting writes as one group and makes it durable with one flush. Only then are the
+//! callers notified. The first failure stops the node and is never retried.
 
 use std::sync::Arc;
 
@@ -13,14 +14,14 @@ use tokio::sync::mpsc;
 use crate::gauges::Gauges;
 use crate::lifecycle::Lifecycle;
 use crate::log::codec;
-use crate::log::kept_vote::KeptVote;
 use crate::log::log_tail::LogTail;
 use crate::log::type_config::{RaftLogId, RaftVote};
+use crate::log::vote_file::VoteFile;
 
-/// Bytes that one group takes at most, so that a burst is not one endless write.
+/// The most bytes in one group, so that a burst does not become one endless write.
 const GROUP_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// Told once the frame is durable, or why it never will be.
+/// Called once the frame is durable, or with the reason why it never will be.
 pub(crate) type Done = Box<dyn FnOnce(Result<(), StorageError>) + Send>;
 
 /// An entry on its way to the files.
@@ -30,7 +31,7 @@ pub(crate) struct QueuedEntry {
     pub(crate) bytes: Vec<u8>,
 }
 
-/// What is written; the order of the queue is the order on disk.
+/// One write to the log. The order of the queue is the order on disk.
 pub(crate) enum Write {
     Entries(Vec<QueuedEntry>),
     Vote(RaftVote),
@@ -51,7 +52,7 @@ pub(crate) struct LogQueue {
     lifecycle: Lifecycle,
 }
 
-/// Writes what the queue holds; `run` until every [`LogQueue`] is gone.
+/// Writes the queued jobs until every [`LogQueue`] is dropped.
 pub(crate) struct LogWorker {
     jobs: mpsc::UnboundedReceiver<Job>,
     writer: LogWriter,
@@ -65,7 +66,7 @@ pub(crate) struct LogWorker {
     gauges: Gauges,
 }
 
-/// A queue and its worker.
+/// Creates a queue and its worker.
 pub(crate) fn log_queue(
     writer: LogWriter,
     data_dir: Arc<DataDir>,
@@ -80,7 +81,7 @@ pub(crate) fn log_queue(
 }
 
 impl LogQueue {
-    /// Queues a write; `done` is told when it is durable.
+    /// Queues a write. `done` is called when it is durable.
     pub(crate) fn push(&self, write: Write, done: Done) {
         if let Err(mpsc::error::SendError(job)) = self.jobs.send(Job { write, done }) {
             (job.done)(Err(self.stopped()));
@@ -90,11 +91,11 @@ impl LogQueue {
     /// Queues a write and waits until it is durable.
     ///
     /// # Errors
-    /// The first failure of the log, for ever.
+    /// The log's first failure, for this and every later write.
     pub(crate) async fn write(&self, write: Write) -> Result<(), StorageError> {
         let (sender, receiver) = tokio::sync::oneshot::channel();
         let done = move |result| {
-            // A caller that went away has nobody to tell.
+            // The caller may have stopped waiting.
             drop(sender.send(result));
         };
         self.push(write, Box::new(done));
@@ -119,11 +120,12 @@ impl LogWorker {
                 bytes += job.write.bytes();
                 group.push(job);
             }
-            self.gauges.flush_turns();
+            self.gauges.toggle_flush();
             let result = self.write_group(&group);
-            self.gauges.flush_turns();
+            self.gauges.toggle_flush();
             if let Err(error) = &result {
-                // A failed flush says nothing about what is on disk; the node stops and a restart reads what is there.
+                // After a failed flush it is unknown what is on disk. The node stops, and a restart reads
+                // what is there.
                 self.lifecycle.fail(format!("Raft log: {error}"));
             }
             for job in group {
@@ -131,14 +133,14 @@ impl LogWorker {
             }
         }
         if self.lifecycle.failure().is_none()
-            // What was committed last is written with the next group, and there is none.
+            // The newest commit mark is written with the next group, so write an empty one.
             && let Err(error) = self.write_group(&[]).and_then(|()| self.writer.close())
         {
             tracing::warn!(%error, "cannot close the Raft log; acknowledged entries are still durable");
         }
     }
 
-    /// One group, one flush. On return every frame of it survives a crash.
+    /// Writes a group with one flush. On return every frame of it survives a crash.
     fn write_group(&mut self, group: &[Job]) -> Result<(), StorageError> {
         if let Some(reason) = self.lifecycle.failure() {
             return Err(StorageError::Refused { what: format!("the node has failed: {reason}") });
@@ -170,40 +172,41 @@ impl LogWorker {
         if frames.is_empty() {
             return Ok(());
         }
-        self.keep_loss(group)?;
+        self.record_loss(group)?;
         self.writer.write_group(&frames)?;
         self.writer.sync()?;
         if let Some(index) = last_entry {
             self.tail.mark_written(index);
         }
-        self.keep_vote(group)
+        self.update_vote_file(group)
     }
 
-    /// Where the group has the vote with which a loss begins, keeps it beside the log before that has it: else the log would pass after a crash for one that never
-    /// had more.
-    fn keep_loss(&mut self, group: &[Job]) -> Result<(), StorageError> {
+    /// If the group has the vote that begins a loss, writes it to `VOTE` before the log. Otherwise, after a
+    /// crash, the log would look like one that never had more.
+    fn record_loss(&mut self, group: &[Job]) -> Result<(), StorageError> {
         let loss = self.tail.loss();
         let begins = |vote: &RaftVote| loss.is_some_and(|loss| loss.begins_with(vote));
         let Some(vote) = group.iter().rev().find_map(|job| job.write.vote()).filter(begins) else {
             return Ok(());
         };
-        self.store_vote_file(Some(KeptVote { vote, loss }))
+        self.store_vote_file(Some(VoteFile { vote, loss }))
     }
 
-    /// Brings `VOTE` up to date before anybody is told of the group. After a loss is over, the next group removes it.
-    fn keep_vote(&mut self, group: &[Job]) -> Result<(), StorageError> {
+    /// Updates `VOTE` before any caller is notified of the group. After a loss has ended, the next group
+    /// removes the file.
+    fn update_vote_file(&mut self, group: &[Job]) -> Result<(), StorageError> {
         let vote = group.iter().rev().find_map(|job| job.write.vote());
         let term = group.iter().filter_map(|job| job.write.last_term()).max();
         let has_ended_loss = term.is_some_and(|term| self.tail.end_loss(term));
         self.vote = vote.or(self.vote);
-        let kept = KeptVote::during(self.tail.loss(), self.vote);
-        let has_changed = if kept.is_some() { vote.is_some() || has_ended_loss } else { self.has_vote_file };
-        if has_changed { self.store_vote_file(kept) } else { Ok(()) }
+        let file = VoteFile::during(self.tail.loss(), self.vote);
+        let has_changed = if file.is_some() { vote.is_some() || has_ended_loss } else { self.has_vote_file };
+        if has_changed { self.store_vote_file(file) } else { Ok(()) }
     }
 
-    fn store_vote_file(&mut self, kept: Option<KeptVote>) -> Result<(), StorageError> {
-        self.has_vote_file = kept.is_some();
-        KeptVote::store(kept, &self.data_dir)
+    fn store_vote_file(&mut self, file: Option<VoteFile>) -> Result<(), StorageError> {
+        self.has_vote_file = file.is_some();
+        VoteFile::store(file, &self.data_dir)
     }
 }
 
@@ -224,7 +227,7 @@ impl Write {
         }
     }
 
-    /// The Raft term of the last entry that it adds, or that led to what it purges.
+    /// The Raft term of the last entry that this write adds or purges.
     fn last_term(&self) -> Option<u64> {
         match self {
             Self::Entries(entries) => entries.last().map(|entry| entry.raft_term.0),

@@ -1,7 +1,8 @@
-//! Reads of the Raft log for openraft, which does them where it also sends heartbeats and counts votes.
+//! Reads of the Raft log for openraft, which issues them on the thread that also sends heartbeats and counts
+//! votes.
 //!
-//! The newest entries are in memory. A member that was away for long needs older ones, from a disk that may take its time: those are
-//! read by a worker, and openraft goes on meanwhile.
+//! The newest entries are in memory. A member that was away for long needs older ones, and the disk may be
+//! slow. A worker reads those, so that openraft continues meanwhile.
 
 use std::io;
 use std::ops::Range;
@@ -12,11 +13,11 @@ use crate::lifecycle::Lifecycle;
 use crate::log::log_tail::LogTail;
 use crate::log::type_config::RaftEntry;
 
-/// A question for the worker: as [`LogTail::read`].
+/// A request to the worker, with the arguments of [`LogTail::read`].
 struct Job {
     range: Range<u64>,
     bytes_max: usize,
-    answer: oneshot::Sender<io::Result<Vec<RaftEntry>>>,
+    done: oneshot::Sender<io::Result<Vec<RaftEntry>>>,
 }
 
 /// Reads entries without waiting for the disk on the caller's thread. Cheap to clone.
@@ -26,7 +27,7 @@ pub struct LogReads {
     jobs: mpsc::UnboundedSender<Job>,
 }
 
-/// Reads what is not in memory; `run` until every [`LogReads`] is gone.
+/// Reads the entries that are not in memory, until every [`LogReads`] is dropped.
 pub(crate) struct LogReadWorker {
     tail: LogTail,
     jobs: mpsc::UnboundedReceiver<Job>,
@@ -44,10 +45,10 @@ impl LogReads {
         if self.tail.is_in_memory(range.start) {
             return self.tail.read(range, bytes_max);
         }
-        let (answer, answered) = oneshot::channel();
-        // Without the worker nobody answers, which is seen below.
-        drop(self.jobs.send(Job { range, bytes_max, answer }));
-        answered
+        let (done, result) = oneshot::channel();
+        // If the worker has stopped, `done` is dropped, which is handled below.
+        drop(self.jobs.send(Job { range, bytes_max, done }));
+        result
             .await
             .unwrap_or_else(|_| Err(io::Error::other("cannot read the Raft log: the node is stopping")))
     }
@@ -55,9 +56,9 @@ impl LogReads {
 
 impl LogReadWorker {
     pub(crate) async fn run(mut self) {
-        while let Some(Job { range, bytes_max, answer }) = self.lifecycle.next(&mut self.jobs).await {
-            // Who asked may have gone.
-            drop(answer.send(self.tail.read(range, bytes_max)));
+        while let Some(Job { range, bytes_max, done }) = self.lifecycle.next(&mut self.jobs).await {
+            // The caller may have stopped waiting.
+            drop(done.send(self.tail.read(range, bytes_max)));
         }
     }
 }

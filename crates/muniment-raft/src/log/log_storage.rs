@@ -85,7 +85,7 @@ impl<Rt: AsyncRuntime> RaftLogStorage<TypeConfig<Rt>> for LogStorage<Rt> {
         self.reads.clone()
     }
 
-    /// On return the vote survives a crash: a node that forgets its vote elects two leaders (Raft 5.2).
+    /// On return the vote survives a crash. A node that loses its vote can elect two leaders (Raft 5.2).
     async fn save_vote(&mut self, vote: &RaftVote) -> Result<(), io::Error> {
         let began = Rt::Instant::now();
         self.queue.write(Write::Vote(*vote)).await.map_err(io::Error::other)?;
@@ -94,20 +94,22 @@ impl<Rt: AsyncRuntime> RaftLogStorage<TypeConfig<Rt>> for LogStorage<Rt> {
         Ok(())
     }
 
-    /// For members that ask this one after a restart what was committed (`docs/internals/recovery.md`, "Rollback detection"); the next group takes it along.
+    /// Saves the commit mark with the next group. Restarted members request it in their rollback check
+    /// (`docs/internals/recovery.md`, "Rollback detection").
     async fn save_committed(&mut self, committed: Option<RaftLogId>) -> Result<(), io::Error> {
         self.reads.tail.note_committed(committed);
         Ok(())
     }
 
-    /// Nothing, whatever was saved: openraft would apply up to there before it starts. It refuses to start when a crash kept
-    /// the hint and not the entries, and it would wait for files that are repaired only once it runs. The leader says it
-    /// again at once.
+    /// Returns `None` whatever was saved, because openraft would apply up to that entry before it starts. It
+    /// would refuse to start if a crash kept the mark but not the entries, and would wait for files that are
+    /// repaired only once it runs. The leader resends the commit index at once.
     async fn read_committed(&mut self) -> Result<Option<RaftLogId>, io::Error> {
         Ok(None)
     }
 
-    /// Readable on return; the callback fires when the entries survive a crash, which is the acknowledgement.
+    /// The entries are readable on return. The callback fires when they survive a crash, which is the
+    /// acknowledgement.
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig<Rt>>) -> Result<(), io::Error>
     where
         I: IntoIterator<Item = RaftEntry> + OptionalSend,
@@ -129,7 +131,8 @@ impl<Rt: AsyncRuntime> RaftLogStorage<TypeConfig<Rt>> for LogStorage<Rt> {
     async fn truncate_after(&mut self, last_log_id: Option<RaftLogId>) -> Result<(), io::Error> {
         let kept = last_log_id.map(|log_id| LogIndex(log_id.index));
         self.queue.write(Write::TruncateAfter(kept)).await.map_err(io::Error::other)?;
-        // Only now: entries queued before must not be taken for written ones that follow.
+        // Truncate the tail only now. Otherwise entries queued earlier could mark the ones that replace them
+        // as written.
         self.reads.tail.truncate_after(last_log_id);
         Ok(())
     }
@@ -154,7 +157,7 @@ fn entries_in_steps(reads: LogReads, range: Range<u64>) -> BoxStream<'static, Re
             Ok(entries) => {
                 let mut buffered = entries.into_iter();
                 let Some(entry) = buffered.next() else {
-                    // The log ends here, unless it should hold the entry: then it has a hole.
+                    // The log ends here. If it should have this entry, it has a hole.
                     let missing = reads.tail.last().is_some_and(|last| last.index >= range.start);
                     let error = io::Error::other(format!("the log has no entry {}", range.start));
                     return missing.then_some((Err(error), (reads, range.end..range.end, buffered)));

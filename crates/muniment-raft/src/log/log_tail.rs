@@ -1,4 +1,5 @@
-//! The log's newest entries in memory: what openraft may read before the writer thread has written it, and a cache.
+//! The log's newest entries in memory. openraft may read them here before the log worker has written them,
+//! and they then serve as a cache.
 
 use std::collections::VecDeque;
 use std::io;
@@ -10,15 +11,15 @@ use muniment_core::LogIndex;
 use muniment_store::raft_log::{Intent, LogReader};
 
 use crate::log::codec::{self, CodecError};
-use crate::log::kept_vote::Loss;
 use crate::log::type_config::{RaftEntry, RaftLogId, RaftPayload, RaftVote};
+use crate::log::vote_file::Loss;
 
 /// Bytes of written entries that stay in memory for replication and apply.
 const CACHE_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// What an entry costs besides its batch.
+/// The memory that an entry takes besides its batch.
 const ENTRY_OVERHEAD: usize = 128;
 
-/// Entries, vote and marks as openraft knows them; the files follow.
+/// The entries, vote and marks as openraft knows them. The files may lag behind.
 #[derive(Clone)]
 pub(crate) struct LogTail {
     state: Arc<Mutex<State>>,
@@ -26,7 +27,7 @@ pub(crate) struct LogTail {
 }
 
 struct State {
-    /// Entries without a gap, the last one the log's last; those not yet written are always here.
+    /// Consecutive entries up to the end of the log. All entries that are not yet written are here.
     entries: VecDeque<RaftEntry>,
     bytes: usize,
     /// The last entry that the files hold.
@@ -37,12 +38,12 @@ struct State {
     committed: Option<RaftLogId>,
     /// `committed` has changed since it was last written.
     committed_is_new: bool,
-    /// That the log was lost, or its end.
+    /// Set if the log, or its end, was lost.
     loss: Option<Loss>,
 }
 
 impl LogTail {
-    /// Starts from what the files hold, after a loss perhaps.
+    /// Starts from the content of the files, and from a recorded loss if there is one.
     pub(crate) fn open(files: LogReader, loss: Option<Loss>) -> io::Result<Self> {
         let decode_log_id = |bytes: Vec<u8>| codec::decode_log_id(&bytes).map_err(damaged);
         let purged = files.purged().map(|purged| decode_log_id(purged.log_id)).transpose()?;
@@ -100,7 +101,7 @@ impl LogTail {
         state.last = state.last.max(Some(upto));
     }
 
-    /// Says that the files hold everything up to `index`; what exceeds the cache is forgotten.
+    /// Records that the files have everything up to `index`, and evicts entries that exceed the cache.
     pub(crate) fn mark_written(&self, index: u64) {
         let mut state = self.lock();
         state.written = state.written.max(Some(index));
@@ -127,7 +128,7 @@ impl LogTail {
         state.committed = committed;
     }
 
-    /// The committed hint, once after each change: it rides along with the next group.
+    /// The commit mark, once after each change. It is written with the next group.
     pub(crate) fn take_new_committed(&self) -> Option<RaftLogId> {
         let mut state = self.lock();
         if std::mem::take(&mut state.committed_is_new) { state.committed } else { None }
@@ -150,13 +151,14 @@ impl LogTail {
         self.lock().last
     }
 
-    /// Says that entries are missing which this node had acknowledged.
+    /// Records that entries which this node had acknowledged are missing.
     pub(crate) fn begin_loss(&self, loss: Loss) {
         self.lock().loss = Some(loss);
     }
 
-    /// Forgets a loss that was made good: all members have said what this node signed before. The next write removes `VOTE`.
-    pub(crate) fn forget_loss(&self) {
+    /// Clears a repaired loss, once all members have reported what this node signed before. The next write
+    /// removes `VOTE`.
+    pub(crate) fn clear_loss(&self) {
         self.lock().loss = None;
     }
 
@@ -165,8 +167,8 @@ impl LogTail {
         self.lock().loss
     }
 
-    /// Whether this node may have signed a larger size than its log says. An intent in a log without entries was taken
-    /// over from a peer, which may not remember the latest.
+    /// Whether this node may have signed a larger size than its log says. An intent in a log without entries
+    /// was adopted from a peer, which may not remember the latest.
     pub(crate) fn may_lack_intents(&self) -> bool {
         self.last_intent().is_none() || self.last().is_none() || self.loss().is_some()
     }
@@ -177,11 +179,11 @@ impl LogTail {
         state.loss.is_some_and(|loss| loss.lasts(state.last.map(|last| last.leader_id.term)))
     }
 
-    /// Says that the files hold an entry of this term; answers whether that makes good a loss.
+    /// Records that the files have an entry of this Raft term. Returns whether that ends a loss of entries.
     pub(crate) fn end_loss(&self, term: u64) -> bool {
         let mut state = self.lock();
-        let ended = state.loss.filter(|loss| !loss.lasts(Some(term)) && *loss != loss.over());
-        state.loss = ended.map(Loss::over).or(state.loss);
+        let ended = state.loss.filter(|loss| !loss.lasts(Some(term)) && *loss != loss.restored());
+        state.loss = ended.map(Loss::restored).or(state.loss);
         ended.is_some()
     }
 
@@ -197,8 +199,8 @@ impl LogTail {
         first.is_some_and(|first| first <= index) || state.last.is_none_or(|last| last.index < index)
     }
 
-    /// The entries of `range` from its start on, until the next would exceed `bytes_max`; at least one if the log holds
-    /// the first.
+    /// The entries of `range` from its start on, until the next would exceed `bytes_max`; at least one if the
+    /// log holds the first.
     pub(crate) fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<RaftEntry>> {
         let mut found: Vec<RaftEntry> = Vec::new();
         let mut bytes = 0;
@@ -229,11 +231,12 @@ impl LogTail {
         }
         let state = self.lock();
         let first_cached = state.entries.front().map_or(u64::MAX, |entry| entry.log_id.index);
-        // A log need not begin where the range does: nothing was ever there, or it was purged.
+        // The log may begin after the start of the range: earlier entries never existed, or were purged.
         let next = found.last().map_or(range.start.max(on_disk.end), |last| last.log_id.index + 1);
         let skip = usize::try_from(next.saturating_sub(first_cached)).unwrap_or(usize::MAX);
         if next < first_cached {
-            // Written and forgotten since the first look, or there is no more.
+            // Either the entries were written and evicted since the lock was first taken, or there are no
+            // more.
             let more = state.last.is_some_and(|last| next <= last.index) && next < range.end;
             drop(state);
             if more {
@@ -255,7 +258,7 @@ impl LogTail {
     }
 }
 
-/// What an entry takes in memory, in bytes.
+/// The memory that an entry takes, in bytes.
 fn weight(entry: &RaftEntry) -> usize {
     let data = if let RaftPayload::Normal(data) = &entry.payload { data.0.len() } else { 0 };
     data + ENTRY_OVERHEAD

@@ -1,7 +1,6 @@
-//! The Raft log: its entries, its file on disk, and what openraft calls a snapshot.
+//! The Raft log: its entries, its files, and openraft's snapshots.
 
 pub(crate) mod codec;
-pub(crate) mod kept_vote;
 pub(crate) mod log_queue;
 pub(crate) mod log_reads;
 pub(crate) mod log_storage;
@@ -9,3 +8,4 @@ pub(crate) mod log_tail;
 pub(crate) mod outcome;
 pub(crate) mod snapshot;
 pub(crate) mod type_config;
+pub(crate) mod vote_file;

@@ -1,9 +1,9 @@
-//! What `apply` answers to whoever proposed an entry.
+//! The result that `apply` returns to the proposer of an entry.
 
 use muniment_core::{LogIndex, TreeSize, UnixMillis};
 use muniment_ledger::PartOutcome;
 
-/// What became of one entry.
+/// The outcome of one entry.
 #[derive(Debug)]
 pub(crate) struct EntryOutcome {
     pub(crate) log_index: LogIndex,

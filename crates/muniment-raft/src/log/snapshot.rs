@@ -1,4 +1,4 @@
-//! What openraft calls a snapshot: a node's newest derived point.
+//! openraft's snapshot, which is a node's newest certified snapshot.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -8,59 +8,60 @@ use muniment_ledger::Ledger;
 use muniment_store::StorageError;
 use muniment_store::disk::Disk;
 use muniment_store::install::Fetched;
-use muniment_store::ledger::{SyncPoint, View};
+use muniment_store::ledger::{RecoveryPoint, View};
 use muniment_store::manifest::Manifest;
 use openraft::impls::EmptyNode;
 
 use crate::log::codec::{self, CodecError};
 use crate::log::type_config::{RaftLogId, RaftLogLeader, RaftStoredMembership};
 
-/// What a snapshot covers.
+/// The log ID and membership of a snapshot.
 pub(crate) type RaftSnapshotMeta = openraft::storage::SnapshotMeta<RaftLogLeader, u64, EmptyNode>;
 /// A snapshot in openraft's sense.
 pub(crate) type RaftSnapshot = openraft::storage::Snapshot<RaftLogLeader, u64, EmptyNode, SnapshotData>;
 
-/// The files of a derived point.
+/// The files of a snapshot.
 #[derive(Clone, Debug)]
 pub struct SnapshotData(pub(crate) SnapshotFiles);
 
 #[derive(Clone, Debug)]
 pub(crate) enum SnapshotFiles {
-    /// Where they lie: another node's, or this one's own. Installing them reads and checks every byte first.
-    Lying {
+    /// Files in a directory, another node's or this one's. Installing them reads and checks every byte first.
+    OnDisk {
         disk: Arc<dyn Disk>,
         ledger_dir: PathBuf,
-        /// Leaves and root: what is installed must be just that.
+        /// The size and root that the installed files must have.
         expected: (TreeSize, Hash),
     },
     /// Fetched from members and checked; installed once.
-    Fetched(Arc<Mutex<Option<FetchedPoint>>>),
+    Fetched(Arc<Mutex<Option<FetchedSnapshot>>>),
 }
 
-/// Another member's derived point, checked and not yet installed.
+/// Another member's snapshot, checked and not yet installed.
 #[derive(Debug)]
-pub(crate) struct FetchedPoint {
+pub(crate) struct FetchedSnapshot {
     pub(crate) files: Fetched,
-    /// What their world dump was restored to for the check.
+    /// The state that was restored from its dump for the check.
     pub(crate) state: Ledger,
 }
 
 impl SnapshotData {
-    pub(crate) fn fetched(fetched: FetchedPoint) -> Self {
+    pub(crate) fn fetched(fetched: FetchedSnapshot) -> Self {
         Self(SnapshotFiles::Fetched(Arc::new(Mutex::new(Some(fetched)))))
     }
 }
 
-/// Which sync points openraft gets to see as snapshots.
+/// Which recovery points openraft sees as snapshots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SnapshotPoints {
-    /// Derived points whose leaf is in the ledger.
-    Derived,
-    /// Every one: a storage without a Raft around it has nobody to sign.
-    Every,
+pub(crate) enum SnapshotMode {
+    /// Certified snapshots whose derived leaf is in the ledger.
+    Certified,
+    /// All of them. This is for a storage without Raft, which has no members to sign.
+    EveryRecoveryPoint,
 }
 
-/// What Raft wants back with a sync point: its log id in full, and the membership as of then.
+/// Encodes the Raft state that is stored with a recovery point: its full log ID, and the membership at that
+/// entry.
 pub(crate) fn encode_raft_state(log_id: &RaftLogId, membership: &RaftStoredMembership) -> Vec<u8> {
     let mut bytes = codec::encode_log_id(log_id);
     bytes.extend_from_slice(&codec::encode_stored_membership(membership));
@@ -77,44 +78,44 @@ pub(crate) fn decode_raft_state(
     Ok((Some(codec::decode_log_id(log_id)?), codec::decode_stored_membership(membership)?))
 }
 
-/// The snapshot as openraft sees it: the newest derived point, which others may take over and behind which the log may
-/// go. Cheap to clone.
+/// The snapshot as openraft sees it: the newest certified one. Others may install it, and the log up to it
+/// may be purged. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct CurrentSnapshot {
-    points: SnapshotPoints,
+    mode: SnapshotMode,
     disk: Arc<dyn Disk>,
     ledger_dir: PathBuf,
     newest: Arc<Mutex<Option<RaftSnapshot>>>,
 }
 
 impl CurrentSnapshot {
-    /// None yet, of the files in `ledger_dir`.
-    pub(crate) fn new(points: SnapshotPoints, disk: Arc<dyn Disk>, ledger_dir: PathBuf) -> Self {
-        Self { points, disk, ledger_dir, newest: Arc::default() }
+    /// Starts without a snapshot, for the files in `ledger_dir`.
+    pub(crate) fn new(mode: SnapshotMode, disk: Arc<dyn Disk>, ledger_dir: PathBuf) -> Self {
+        Self { mode, disk, ledger_dir, newest: Arc::default() }
     }
 
-    /// Takes what the files hold after they were opened.
+    /// Takes the snapshot from newly opened files.
     pub(crate) fn open(&self, files: &View) -> Result<(), CodecError> {
-        match self.points {
-            SnapshotPoints::Derived => files.derived_point().map_or(Ok(()), |point| self.set(&point)),
-            SnapshotPoints::Every => self.set(&files.sync_point()),
+        match self.mode {
+            SnapshotMode::Certified => files.certified_snapshot().map_or(Ok(()), |point| self.set(&point)),
+            SnapshotMode::EveryRecoveryPoint => self.set(&files.recovery_point()),
         }
     }
 
-    /// Takes a new sync point, if every one counts.
-    pub(crate) fn note_sync_point(&self, point: &SyncPoint) -> Result<(), CodecError> {
-        match self.points {
-            SnapshotPoints::Derived => Ok(()),
-            SnapshotPoints::Every => self.set(point),
+    /// Makes a new recovery point the snapshot, if the mode counts every one.
+    pub(crate) fn note_recovery_point(&self, point: &RecoveryPoint) -> Result<(), CodecError> {
+        match self.mode {
+            SnapshotMode::Certified => Ok(()),
+            SnapshotMode::EveryRecoveryPoint => self.set(point),
         }
     }
 
-    /// Takes over a point that is durable.
-    pub(crate) fn set(&self, point: &SyncPoint) -> Result<(), CodecError> {
+    /// Makes a durable recovery point the snapshot.
+    pub(crate) fn set(&self, point: &RecoveryPoint) -> Result<(), CodecError> {
         let (last_log_id, last_membership) = decode_raft_state(&point.membership)?;
         let newest = RaftSnapshot {
             meta: RaftSnapshotMeta { last_log_id, last_membership },
-            snapshot: SnapshotData(SnapshotFiles::Lying {
+            snapshot: SnapshotData(SnapshotFiles::OnDisk {
                 disk: Arc::clone(&self.disk),
                 ledger_dir: self.ledger_dir.clone(),
                 expected: (point.size, point.root),
@@ -125,8 +126,8 @@ impl CurrentSnapshot {
     }
 
     /// A snapshot from before the first entry.
-    pub(crate) fn of_nothing(&self) -> RaftSnapshot {
-        let snapshot = SnapshotData(SnapshotFiles::Lying {
+    pub(crate) fn empty(&self) -> RaftSnapshot {
+        let snapshot = SnapshotData(SnapshotFiles::OnDisk {
             disk: Arc::clone(&self.disk),
             ledger_dir: self.ledger_dir.clone(),
             expected: (TreeSize(0), Hash([0; 32])),
@@ -134,38 +135,39 @@ impl CurrentSnapshot {
         RaftSnapshot { meta: RaftSnapshotMeta::default(), snapshot }
     }
 
-    /// Insists on something to show for what led to the beginning of the log, behind `purged`: openraft does not start without. Where the derived
-    /// point is lost, this node's own position has to do; no files go with it, and others get nothing from it.
-    pub(crate) fn insist_on_start(&self, purged: Option<RaftLogId>, own: RaftSnapshotMeta) {
+    /// Ensures that a snapshot covers the log up to `purged`, because openraft does not start otherwise. If
+    /// the certified snapshot is lost, a placeholder at this node's own position is used. It has no files,
+    /// and cannot be offered.
+    pub(crate) fn ensure_covers(&self, purged: Option<RaftLogId>, own: RaftSnapshotMeta) {
         if self.snapshot().and_then(|point| point.meta.last_log_id) < purged {
-            let stand_in = RaftSnapshot { meta: own, ..self.of_nothing() };
-            *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = Some(stand_in);
+            let placeholder = RaftSnapshot { meta: own, ..self.empty() };
+            *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = Some(placeholder);
         }
     }
 
-    /// Whether openraft sees a point that no files go with: another one is needed.
-    pub(crate) fn is_stand_in(&self) -> bool {
+    /// Whether openraft's snapshot is a placeholder without files, so that a new one is needed.
+    pub(crate) fn is_placeholder(&self) -> bool {
         let files = self.snapshot().map(|point| point.snapshot.0);
-        matches!(files, Some(SnapshotFiles::Lying { expected: (TreeSize(0), _), .. }))
+        matches!(files, Some(SnapshotFiles::OnDisk { expected: (TreeSize(0), _), .. }))
     }
 
-    /// The disk that the files lie on.
+    /// The disk that holds the files.
     pub(crate) fn disk(&self) -> Arc<dyn Disk> {
         Arc::clone(&self.disk)
     }
 
-    /// What the newest derived point has, for a peer.
+    /// The manifest of the newest certified snapshot, for a peer.
     pub(crate) fn manifest(&self) -> Result<Manifest, StorageError> {
-        Manifest::describe_derived(&*self.disk, &self.ledger_dir)
+        Manifest::describe_snapshot(&*self.disk, &self.ledger_dir)
     }
 
-    /// The newest sync point; `None` while nothing was applied.
+    /// The current snapshot; `None` if there is none, or it covers no entry.
     pub(crate) fn snapshot(&self) -> Option<RaftSnapshot> {
-        self.even_empty().filter(|snapshot| snapshot.meta.last_log_id.is_some())
+        self.snapshot_or_empty().filter(|snapshot| snapshot.meta.last_log_id.is_some())
     }
 
-    /// The newest sync point, be it that of an empty ledger.
-    pub(crate) fn even_empty(&self) -> Option<RaftSnapshot> {
+    /// The current snapshot, even that of an empty ledger.
+    pub(crate) fn snapshot_or_empty(&self) -> Option<RaftSnapshot> {
         self.newest.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 }

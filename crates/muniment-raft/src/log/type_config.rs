@@ -15,9 +15,9 @@ use crate::log::outcome::EntryOutcome;
 /// The type configuration over the runtime `Rt`.
 pub struct TypeConfig<Rt>(PhantomData<fn() -> Rt>);
 
-/// Who a node votes for in a term: one leader a term, as Raft 5.2 has it.
+/// The candidate that a node votes for in a Raft term. There is one leader per Raft term (Raft 5.2).
 pub(crate) type RaftLeader = LeaderId<u64, u64>;
-/// Whom a quorum voted for: the term alone, since it has one leader.
+/// An elected leader. The Raft term alone identifies it, since that has one leader.
 pub(crate) type RaftLogLeader = CommittedLeaderId<u64>;
 /// Vote of a node.
 pub(crate) type RaftVote = openraft::Vote<RaftLeader>;
@@ -27,7 +27,7 @@ pub(crate) type RaftLogId = LogId<RaftLogLeader>;
 pub(crate) type RaftMembership = Membership<u64, EmptyNode>;
 /// Membership with the log id that set it.
 pub(crate) type RaftStoredMembership = StoredMembership<RaftLogLeader, u64, EmptyNode>;
-/// What an entry carries.
+/// The payload of an entry.
 pub(crate) type RaftPayload = EntryPayload<EntryData, u64, EmptyNode>;
 /// An entry of the log.
 pub(crate) type RaftEntry = Entry<RaftLogLeader, RaftPayload>;
@@ -36,9 +36,9 @@ pub(crate) type RaftEntry = Entry<RaftLogLeader, RaftPayload>;
 #[derive(Clone, PartialEq, Eq)]
 pub struct EntryData(pub(crate) Bytes);
 
-/// What `apply` answers to the proposer; empty for blank and membership entries.
+/// The response of `apply` to the proposer; empty for blank and membership entries.
 #[derive(Clone, Debug, Default)]
-pub struct EntryAnswer(pub(crate) Option<Arc<EntryOutcome>>);
+pub struct EntryResponse(pub(crate) Option<Arc<EntryOutcome>>);
 
 impl fmt::Debug for EntryData {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -54,7 +54,7 @@ impl fmt::Display for EntryData {
 
 impl<Rt: AsyncRuntime> RaftTypeConfig for TypeConfig<Rt> {
     type D = EntryData;
-    type R = EntryAnswer;
+    type R = EntryResponse;
     type NodeId = u64;
     type Node = EmptyNode;
     type Term = u64;
@@ -74,7 +74,7 @@ impl<Rt: AsyncRuntime> RaftTypeConfig for TypeConfig<Rt> {
     type ErrorSource = BoxedErrorSource;
 }
 
-// Derived impls would ask the same of `Rt`, which is only a name here.
+// Derived impls would require the same traits of `Rt`, which is only a marker here.
 impl<Rt> Clone for TypeConfig<Rt> {
     fn clone(&self) -> Self {
         *self

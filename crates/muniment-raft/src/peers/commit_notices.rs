@@ -1,7 +1,7 @@
 //! Lets the next entry carry the commit index, instead of a request of its own.
 //!
-//! openraft tells each follower of every commit at once. Under load the next entry follows a moment later and says the
-//! same, so that request and its response are wasted.
+//! openraft notifies each follower of every commit at once. Under load the next entry follows a moment later
+//! with the same commit index, so that request and its response are wasted.
 
 use std::time::Duration;
 
@@ -17,7 +17,8 @@ const HOLD: Duration = Duration::from_millis(2);
 
 type Request<Rt> = AppendEntriesRequest<TypeConfig<Rt>>;
 
-/// The requests of a stream, without those that a later one replaces. The first never waits: it may be a heartbeat.
+/// The requests of a stream, without those that a later one replaces. The first never waits: it may be a
+/// heartbeat.
 pub(crate) fn merged<Rt: AsyncRuntime>(
     first: Request<Rt>,
     rest: impl Stream<Item = Request<Rt>> + Unpin + Send,
@@ -36,7 +37,8 @@ pub(crate) fn merged<Rt: AsyncRuntime>(
     futures::stream::iter([first]).chain(rest)
 }
 
-/// The last entry whose commit a follower must learn of at once: it has to sign there, or it is no batch.
+/// The last entry whose commit a follower must learn of at once: one with a seal mark, or one that is not a
+/// batch.
 fn last_urgent<Rt: AsyncRuntime>(request: &Request<Rt>) -> Option<RaftLogId> {
     let can_wait = |entry: &RaftEntry| {
         matches!(&entry.payload, RaftPayload::Normal(data)

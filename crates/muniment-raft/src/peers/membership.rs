@@ -1,7 +1,7 @@
-//! Who the members are, as far as this node knows. Every part of the node learns that here.
+//! The members, as far as this node knows them. Every part of the node gets them from here.
 //!
-//! The applied state is not enough: after a restart nothing is applied until a leader is known, and the leader
-//! may have joined meanwhile. So proven epochs also come from the file `MEMBERS` and from peers.
+//! The applied state is not enough: after a restart nothing is applied until a leader is known, and the
+//! leader may have joined meanwhile. So proven epochs also come from the file `MEMBERS` and from peers.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -14,8 +14,8 @@ use muniment_core::roster::{Roster, RosterError, Standing};
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::verify::ReceiptVerifier;
 use muniment_core::{LedgerId, NodeId, Suite, TreeSize};
-use muniment_ledger::WorldView;
-use muniment_ledger::world::changes::Changes;
+use muniment_ledger::StateView;
+use muniment_ledger::state::changes::Changes;
 
 use crate::notary::CheckpointContext;
 use crate::peers::transport::Transport;
@@ -30,7 +30,7 @@ pub(crate) struct Members {
     pub(crate) verifier: ReceiptVerifier,
 }
 
-/// Collects what is known about the members, and tells the transport of each change.
+/// Collects what is known about the members, and notifies the transport of each change.
 pub(crate) struct Membership {
     own: NodeEntry,
     ledger_id: LedgerId,
@@ -47,9 +47,9 @@ pub(crate) struct Membership {
 }
 
 struct Sources {
-    /// Of nodes that are not members yet it has this node only.
+    /// The proven roster. It includes no invited node except this one.
     proven: Roster,
-    /// What the applied state had last, with the member list in force there.
+    /// The membership changes of the latest applied state, with the member list in force there.
     applied: Option<(Changes, MemberList)>,
     /// Whether that state has caught up. An older one may have invitations that were cancelled since.
     is_current: bool,
@@ -151,7 +151,7 @@ impl Membership {
         Arc::clone(&lock(&self.current))
     }
 
-    /// What the checkpoint of a tree size states besides the tree.
+    /// The suite and member list for the checkpoint of a tree size.
     pub(crate) fn context_at(&self, size: TreeSize) -> CheckpointContext {
         CheckpointContext { suite: self.suite, members: self.now().at(size).clone() }
     }
@@ -177,25 +177,25 @@ impl Membership {
         roster.nodes().map(|node| node.node_id).filter(takes_part).collect()
     }
 
-    /// Takes in the membership changes of an applied state, before anything else sees that state.
+    /// Adds the membership changes of an applied state. Call it before anything else sees that state.
     ///
     /// # Errors
     /// If the state's handovers do not continue the proven ones.
-    pub(crate) fn follow(&self, world: &WorldView) -> Result<(), RosterError> {
-        let Some(changes) = world.get::<Changes>(&()) else { return Ok(()) };
+    pub(crate) fn update_from(&self, state: &StateView) -> Result<(), RosterError> {
+        let Some(changes) = state.get::<Changes>(&()) else { return Ok(()) };
         if lock(&self.sources).applied.as_ref().is_some_and(|(seen, _)| seen == changes) {
             return Ok(());
         }
         self.change(|sources| {
-            sources.applied = Some((changes.clone(), world.members().clone()));
-            let handovers = changes.handovers(world.members());
+            sources.applied = Some((changes.clone(), state.members().clone()));
+            let handovers = changes.handovers(state.members());
             sources.extend(handovers, self.own.node_id)?;
             sources.proven.complete(changes.notes.len() as u64);
             Ok(())
         })
     }
 
-    /// Takes in a handover whose signatures this node has collected.
+    /// Adds a handover whose signatures this node has collected.
     ///
     /// # Errors
     /// If it lacks a quorum of either list.
@@ -204,7 +204,7 @@ impl Membership {
         self.change(|sources| sources.extend([handover], self.own.node_id))
     }
 
-    /// Takes in the later epochs of a peer's roster.
+    /// Adds the later epochs of a peer's roster.
     ///
     /// # Errors
     /// If they do not continue the proven ones.
@@ -219,7 +219,7 @@ impl Membership {
         }
     }
 
-    /// The roster as `MEMBERS` and peers get it.
+    /// The roster that is written to `MEMBERS` and sent to peers.
     pub(crate) fn proven(&self) -> Roster {
         lock(&self.sources).proven.clone()
     }
@@ -233,7 +233,7 @@ impl Membership {
         self.stored_epoch.store(epoch, Ordering::SeqCst);
     }
 
-    /// Has the peers asked for their rosters.
+    /// Triggers a request for the peers' rosters.
     pub(crate) fn note_behind(&self) {
         self.is_behind.store(true, Ordering::Relaxed);
     }
@@ -244,7 +244,7 @@ impl Membership {
     }
 
     fn change<T>(&self, change: impl FnOnce(&mut Sources) -> T) -> T {
-        // Held to the end, so that the transport sees the changes in order.
+        // Hold the lock to the end, so that the transport sees the changes in order.
         let mut sources = lock(&self.sources);
         let result = change(&mut sources);
         let members = sources.members(self.own.node_id, &self.signatures);
@@ -267,7 +267,7 @@ impl Sources {
         roster
     }
 
-    /// Adds the handovers that are news.
+    /// Adds the handovers that are not known yet.
     fn extend(
         &mut self,
         handovers: impl IntoIterator<Item = Handover>,

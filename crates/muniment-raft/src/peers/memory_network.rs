@@ -1,4 +1,4 @@
-//! A network inside one process: nodes that live together, and the simulation's network with its faults.
+//! A network inside one process, for nodes that share a process and for the simulation with its faults.
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
@@ -19,7 +19,7 @@ use crate::peers::transport::{Lane, PeerService, Transport, Unreachable};
 
 type InstantOf<R> = <<R as Environment>::Runtime as AsyncRuntime>::Instant;
 
-/// What happens to one message on its way.
+/// The fate of one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transit {
     /// It arrives after this time.
@@ -31,15 +31,15 @@ pub enum Transit {
 /// One message on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Message<'a> {
-    /// A question, its kind in the first byte.
+    /// A request, with its kind in the first byte.
     Request(&'a [u8]),
-    /// What is answered to one.
-    Answer(&'a [u8]),
+    /// The response to a request.
+    Response(&'a [u8]),
 }
 
-/// The links between nodes: decides for each message, each direction apart.
+/// The links between nodes. It decides the fate of each message, separately for each direction.
 pub trait Links: Send + Sync + 'static {
-    /// What happens to `message` from `from` to `to`; answers travel as messages of their own.
+    /// The fate of `message` from `from` to `to`. Responses travel as messages of their own.
     fn transit(&self, from: NodeId, to: NodeId, message: Message<'_>) -> Transit;
 }
 
@@ -84,7 +84,7 @@ impl<R: Environment> MemoryNetwork<R> {
         Self { shared: Arc::new(shared), environment: PhantomData }
     }
 
-    /// The side of `me`, to send from.
+    /// The transport through which `me` sends.
     #[must_use]
     pub fn endpoint(&self, me: NodeId) -> Arc<dyn Transport> {
         Arc::new(Endpoint { me, network: self.clone() })
@@ -124,11 +124,11 @@ impl<R: Environment> Transport for Endpoint<R> {
         let (network, me) = (self.network.clone(), self.me);
         async move {
             network.carry(me, to, Message::Request(&request)).await;
-            let answer = network.service(to)?.answer(me, request).await;
+            let response = network.service(to)?.respond(me, request).await;
             let refused = || Unreachable { to, reason: "it does not respond".to_owned() };
-            let answer = answer.ok_or_else(refused)?;
-            network.carry(to, me, Message::Answer(&answer)).await;
-            Ok(answer)
+            let response = response.ok_or_else(refused)?;
+            network.carry(to, me, Message::Response(&response)).await;
+            Ok(response)
         }
         .boxed()
     }
@@ -144,20 +144,19 @@ impl<R: Environment> Transport for Endpoint<R> {
                 Ok(service) => service,
                 Err(error) => return futures::stream::iter([Err(error)]).boxed(),
             };
-            let arriving =
-                delay_line::<R>(network.clone(), (me, to), requests, |bytes| Message::Request(bytes));
-            let answers = service.answer_stream(me, arriving);
+            let arriving = delayed::<R>(network.clone(), (me, to), requests, |bytes| Message::Request(bytes));
+            let responses = service.respond_stream(me, arriving);
             let closed = Unreachable { to, reason: "it closed the stream".to_owned() };
-            let answers = delay_line::<R>(network, (to, me), answers, |bytes| Message::Answer(bytes));
-            answers.map(Ok).chain(futures::stream::iter([Err(closed)])).boxed()
+            let responses = delayed::<R>(network, (to, me), responses, |bytes| Message::Response(bytes));
+            responses.map(Ok).chain(futures::stream::iter([Err(closed)])).boxed()
         };
         open.flatten_stream().boxed()
     }
 }
 
-/// Carries a stream's messages in order: each arrives after its own delay, never before an earlier one. A lost message
-/// breaks the stream, as a connection that stops answering does.
-fn delay_line<R: Environment>(
+/// Carries a stream's messages in order: each arrives after its own delay, never before an earlier one. A
+/// lost message breaks the stream, as an unresponsive connection does.
+fn delayed<R: Environment>(
     network: MemoryNetwork<R>,
     (from, to): (NodeId, NodeId),
     messages: BoxStream<'static, Bytes>,

@@ -1,4 +1,5 @@
-//! openraft's network over a [`Transport`]: Raft's messages as bytes, pipelined appends, own time-outs.
+//! openraft's network over a [`Transport`], with encoded Raft messages, pipelined appends and its own
+//! timeouts.
 
 use std::convert::Infallible;
 use std::marker::PhantomData;
@@ -26,34 +27,34 @@ use crate::environment::Environment;
 use crate::log::codec::{self, CodecError};
 use crate::log::snapshot::{RaftSnapshot, SnapshotData};
 use crate::log::type_config::{RaftVote, TypeConfig};
+use crate::peers::capacity::{Capacity, PeerCapacities};
 use crate::peers::commit_notices;
-use crate::peers::lags::{Lags, Report};
+use crate::peers::durable_state::DurableStates;
 use crate::peers::peer_messages::Kind;
-use crate::peers::point_leases::PointLeases;
-use crate::peers::promises::Promises;
 use crate::peers::raft_messages as messages;
+use crate::peers::snapshot_leases::SnapshotLeases;
 use crate::peers::transport::{Lane, Transport};
 
-/// Between two questions to a member whether it has fetched the files of a point.
-const ASK_AGAIN: Duration = Duration::from_millis(100);
+/// The interval between installation requests to a member that is fetching a snapshot.
+const INSTALL_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Makes clients for openraft; making one never connects.
+/// Makes clients for openraft. Making one never connects.
 pub(crate) struct NetworkFactory<R> {
     transport: Arc<dyn Transport>,
-    leases: PointLeases,
-    lags: Lags,
-    promises: Promises,
+    leases: SnapshotLeases,
+    capacities: PeerCapacities,
+    durable_states: DurableStates,
     environment: PhantomData<fn() -> R>,
 }
 
-/// openraft's way to one peer. Heartbeats and votes go where entries do: who can't deliver entries must neither stay in the lead nor
-/// be elected.
+/// openraft's client for one peer. Heartbeats and votes use the same connection as entries, because a node
+/// that cannot deliver entries must neither remain leader nor be elected.
 pub(crate) struct PeerClient<R> {
     to: NodeId,
     transport: Arc<dyn Transport>,
-    leases: PointLeases,
-    lags: Lags,
-    promises: Promises,
+    leases: SnapshotLeases,
+    capacities: PeerCapacities,
+    durable_states: DurableStates,
     /// Whether openraft uses this client to have a snapshot installed.
     installs: bool,
     environment: PhantomData<fn() -> R>,
@@ -61,23 +62,32 @@ pub(crate) struct PeerClient<R> {
 
 type Config<R> = TypeConfig<<R as Environment>::Runtime>;
 type RpcError<R> = RPCError<Config<R>>;
-/// Answers to appends: how far they matched, or why they did not, or why there is none.
-type Answers<'s, T, A, E> = BoxStream<'s, Result<Result<T, A>, E>>;
+/// Responses to appends. Each is the matched log ID, the reason for a mismatch, or a transport error.
+type Responses<'s, T, A, E> = BoxStream<'s, Result<Result<T, A>, E>>;
 
 impl<R: Environment> NetworkFactory<R> {
     pub(crate) fn new(
         transport: Arc<dyn Transport>,
-        leases: PointLeases,
-        lags: Lags,
-        promises: Promises,
+        leases: SnapshotLeases,
+        capacities: PeerCapacities,
+        durable_states: DurableStates,
     ) -> Self {
-        Self { transport, leases, lags, promises, environment: PhantomData }
+        Self { transport, leases, capacities, durable_states, environment: PhantomData }
     }
 
     fn client(&self, target: u64) -> PeerClient<R> {
-        let (transport, leases, lags) = (Arc::clone(&self.transport), self.leases.clone(), self.lags.clone());
-        let (to, promises) = (NodeId(target), self.promises.clone());
-        PeerClient { to, transport, leases, lags, promises, installs: false, environment: PhantomData }
+        let (transport, leases, capacities) =
+            (Arc::clone(&self.transport), self.leases.clone(), self.capacities.clone());
+        let (to, durable_states) = (NodeId(target), self.durable_states.clone());
+        PeerClient {
+            to,
+            transport,
+            leases,
+            capacities,
+            durable_states,
+            installs: false,
+            environment: PhantomData,
+        }
     }
 }
 
@@ -90,8 +100,8 @@ impl<R: Environment> RaftNetworkFactory<Config<R>> for NetworkFactory<R> {
 }
 
 impl<R: Environment> PeerClient<R> {
-    /// One request, one answer, within openraft's time for it. Whatever goes wrong is `Unreachable`, which backs off;
-    /// a network error would be tried again at once.
+    /// Sends one request and waits for its response within openraft's timeout. Every failure is
+    /// `Unreachable`, which backs off. A network error would be retried at once.
     async fn call<T>(
         &self,
         request: Vec<u8>,
@@ -99,22 +109,22 @@ impl<R: Environment> PeerClient<R> {
         decode: impl FnOnce(&[u8]) -> Result<T, CodecError> + Send,
     ) -> Result<T, RaftUnreachable<Config<R>>> {
         let call = self.transport.call(self.to, Lane::Bulk, request.into());
-        let answer = match R::Runtime::timeout(option.hard_ttl(), call).await {
-            Ok(answer) => answer.map_err(|error| RaftUnreachable::new(&error))?,
+        let response = match R::Runtime::timeout(option.hard_ttl(), call).await {
+            Ok(response) => response.map_err(|error| RaftUnreachable::new(&error))?,
             Err(_) => {
                 let late = AnyError::error(format!("node {} did not respond in time", self.to));
                 return Err(RaftUnreachable::new(&late));
             }
         };
-        decode(&answer).map_err(|error| RaftUnreachable::new(&error))
+        decode(&response).map_err(|error| RaftUnreachable::new(&error))
     }
 }
 
-/// How far one stream of appends has come: what openraft gave, and what was answered.
+/// The progress of one stream of appends.
 #[derive(Default)]
 struct Exchange {
-    unanswered: AtomicUsize,
-    /// openraft gives no further request.
+    pending: AtomicUsize,
+    /// Whether openraft has sent its last request.
     ended: AtomicBool,
 }
 
@@ -131,77 +141,82 @@ impl Exchange {
         });
         requests
             .inspect(move |_| {
-                taken.unanswered.fetch_add(1, Ordering::SeqCst);
+                taken.pending.fetch_add(1, Ordering::SeqCst);
             })
             .chain(end)
     }
 
-    fn note_answer(&self) {
-        self.unanswered.fetch_sub(1, Ordering::SeqCst);
+    fn note_response(&self) {
+        self.pending.fetch_sub(1, Ordering::SeqCst);
     }
 
-    /// Whether openraft asked all that it wanted and has heard all of it.
-    fn is_over(&self) -> bool {
-        self.ended.load(Ordering::SeqCst) && self.unanswered.load(Ordering::SeqCst) == 0
+    /// Whether openraft has sent its last request and received every response.
+    fn is_finished(&self) -> bool {
+        self.ended.load(Ordering::SeqCst) && self.pending.load(Ordering::SeqCst) == 0
     }
 }
 
-/// Answers up to the first that ends the stream, which ends without an error when all was asked and answered.
+/// Yields responses up to the first that ends the stream. If every request has its response, the stream ends
+/// without an error.
 ///
-/// Two ways in which a cluster wrote nothing any more, though a majority was well, meet here:
+/// This prevents two ways in which a cluster with a healthy majority can stop writing:
 ///
-/// - A stream ended in a conflict, and its transport, still waiting for a request, took that of the next stream, whose
-///   answer nobody heard. So the gate is shut before that answer is handed out, and when the answers are dropped.
-/// - A stream that openraft itself had ended was reported as closed by the peer. openraft 0.10.0-alpha.37 forgets what
-///   is under way at any such report, also when it belongs to an earlier stream (`update_progress` looks at the id of
-///   what was under way for an answer, not for an error); it starts over under a new id, the stream that runs meanwhile
-///   ends, is reported too, and its answer comes under an id that no longer counts. While the back-off of a peer
-///   that had been away delays each request, that went on for ever.
+/// - A stream ends in a conflict, and its transport, still waiting for a request, takes that of the next
+///   stream. The response to it is then lost. So `keep_open` is dropped before the conflict is yielded, and
+///   when the responses are dropped.
+/// - A stream that openraft itself ended is reported as closed by the peer. On any such report openraft
+///   0.10.0-alpha.37 discards what is in flight, even if the report is about an earlier stream
+///   (`update_progress` checks the in-flight ID for a response, but not for an error). It restarts under a
+///   new ID. The stream that runs meanwhile ends and is reported too, and its response arrives under an ID
+///   that no longer counts. While the back-off for a peer that was away delays each request, this repeats
+///   indefinitely.
 fn until_it_ends<'s, T: Send + 's, A: Send + 's, E: Send + 's>(
-    answers: Answers<'s, T, A, E>,
-    gate: oneshot::Sender<Infallible>,
+    responses: Responses<'s, T, A, E>,
+    keep_open: oneshot::Sender<Infallible>,
     exchange: Arc<Exchange>,
-) -> Answers<'s, T, A, E> {
-    let step = move |open: Option<(Answers<'s, T, A, E>, oneshot::Sender<Infallible>)>| {
+) -> Responses<'s, T, A, E> {
+    let step = move |open: Option<(Responses<'s, T, A, E>, oneshot::Sender<Infallible>)>| {
         let exchange = Arc::clone(&exchange);
         async move {
-            let (mut answers, gate) = open?;
-            let answer = answers.next().await?;
-            match &answer {
+            let (mut responses, keep_open) = open?;
+            let response = responses.next().await?;
+            match &response {
                 Ok(Ok(_)) => {
-                    exchange.note_answer();
-                    return Some((answer, Some((answers, gate))));
+                    exchange.note_response();
+                    return Some((response, Some((responses, keep_open))));
                 }
-                Err(_) if exchange.is_over() => return None,
-                Ok(Err(_)) | Err(_) => drop(gate),
+                Err(_) if exchange.is_finished() => return None,
+                Ok(Err(_)) | Err(_) => drop(keep_open),
             }
-            Some((answer, None))
+            Some((response, None))
         }
     };
-    futures::stream::unfold(Some((answers, gate)), step).boxed()
+    futures::stream::unfold(Some((responses, keep_open)), step).boxed()
 }
 
-/// Elections that a member may have missed.
+/// The most elections that a member may have missed.
 pub(crate) const TERMS_MISSED_MAX: u64 = 1 << 32;
 
-/// Whether a member in term `own` believes another one that names `term`.
+/// Whether a member in Raft term `own` accepts `term` from another member as plausible.
 pub(crate) const fn is_credible_term(own: u64, term: u64) -> bool {
     term.saturating_sub(own) <= TERMS_MISSED_MAX
 }
 
-/// Refuses the answer of a member that names a term which can't be.
-fn insist_on_term(own: u64, vote: &RaftVote) -> Result<(), CodecError> {
+/// Refuses a response with an implausible Raft term.
+fn check_term(own: u64, vote: &RaftVote) -> Result<(), CodecError> {
     if is_credible_term(own, vote.leader_id.term) {
         return Ok(());
     }
     Err(CodecError::Unknown { what: "implausibly high Raft term, first byte", found: u8::MAX })
 }
 
-/// Reads the answer to a candidate of this term.
-fn voted<Rt: AsyncRuntime>(own: u64) -> impl Fn(&[u8]) -> Result<VoteResponse<TypeConfig<Rt>>, CodecError> {
+/// Returns a decoder for responses to a candidate in Raft term `own`.
+fn vote_decoder<Rt: AsyncRuntime>(
+    own: u64,
+) -> impl Fn(&[u8]) -> Result<VoteResponse<TypeConfig<Rt>>, CodecError> {
     move |bytes| {
         let response: VoteResponse<TypeConfig<Rt>> = messages::decode_vote_response(bytes)?;
-        insist_on_term(own, &response.vote).map(|()| response)
+        check_term(own, &response.vote).map(|()| response)
     }
 }
 
@@ -215,18 +230,18 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
     ) -> Result<AppendEntriesResponse<Config<R>>, RpcError<R>> {
         let mut bytes = Kind::Append.message();
         messages::put_append(&mut bytes, &request);
-        let (lags, to, own) = (self.lags.clone(), self.to, request.vote.leader_id.term);
+        let (capacities, to, own) = (self.capacities.clone(), self.to, request.vote.leader_id.term);
         let decode = move |bytes: &[u8]| {
-            let (answer, report) = Report::split(bytes)?;
-            lags.note(to, report);
-            let answer = messages::decode_append_response(answer)?;
-            if let AppendEntriesResponse::HigherVote(vote) = &answer {
-                insist_on_term(own, vote)?;
+            let (response, report) = Capacity::split(bytes)?;
+            capacities.note(to, report);
+            let response = messages::decode_append_response(response)?;
+            if let AppendEntriesResponse::HigherVote(vote) = &response {
+                check_term(own, vote)?;
             }
-            Ok(answer)
+            Ok(response)
         };
-        let answer = self.call(bytes, &option, decode).await?;
-        let matched = match &answer {
+        let response = self.call(bytes, &option, decode).await?;
+        let matched = match &response {
             AppendEntriesResponse::Success => {
                 request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id)
             }
@@ -234,12 +249,12 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
             AppendEntriesResponse::Conflict | AppendEntriesResponse::HigherVote(_) => None,
         };
         if let Some(log_id) = matched {
-            self.promises.note_acknowledged(self.to, request.vote.leader_id.term, log_id);
+            self.durable_states.note_acknowledged(self.to, request.vote.leader_id.term, log_id);
         }
-        Ok(answer)
+        Ok(response)
     }
 
-    /// Requests go out without waiting for answers, which come back in order.
+    /// Sends requests without waiting for their responses, which arrive in order.
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
@@ -248,44 +263,44 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
     where
         S: Stream<Item = AppendEntriesRequest<Config<R>>> + OptionalSend + Unpin + 'static,
     {
-        let (transport, lags) = (Arc::clone(&self.transport), self.lags.clone());
-        let (to, promises) = (self.to, self.promises.clone());
+        let (transport, capacities) = (Arc::clone(&self.transport), self.capacities.clone());
+        let (to, durable_states) = (self.to, self.durable_states.clone());
         Box::pin(async move {
             let mut input = input;
-            // openraft applies its back-off for unreachable peers inside the request stream: a stream that fails
-            // before its first request was polled is opened again at once, for ever.
+            // openraft applies its back-off for unreachable peers inside the request stream. A stream that
+            // fails before its first request is polled would be reopened at once, in an endless loop.
             let Some(first) = input.next().await else {
                 return Ok(futures::stream::empty().boxed() as BoxStream<'s, _>);
             };
-            // openraft's stream is one leader's, of one term.
+            // All requests of a stream come from one leader in one Raft term.
             let leader_term = first.vote.leader_id.term;
-            let (gate, shut) = oneshot::channel::<Infallible>();
+            let (keep_open, closed) = oneshot::channel::<Infallible>();
             let exchange = Arc::new(Exchange::default());
             let requests = exchange.counted(commit_notices::merged(first, input)).map(|request| {
                 let mut bytes = Kind::Append.message();
                 messages::put_append(&mut bytes, &request);
                 Bytes::from(bytes)
             });
-            let requests = requests.take_until(shut).boxed();
+            let requests = requests.take_until(closed).boxed();
             let decode = move |bytes: Bytes| -> Result<StreamAppendResult<Config<R>>, CodecError> {
-                let (answer, report) = Report::split(&bytes)?;
-                lags.note(to, report);
-                let result = messages::decode_stream_result(answer)?;
+                let (response, report) = Capacity::split(&bytes)?;
+                capacities.note(to, report);
+                let result = messages::decode_stream_result(response)?;
                 if let Err(StreamAppendError::HigherVote(vote)) = &result {
-                    insist_on_term(leader_term, vote)?;
+                    check_term(leader_term, vote)?;
                 }
                 if let Ok(Some(log_id)) = &result {
-                    promises.note_acknowledged(to, leader_term, *log_id);
+                    durable_states.note_acknowledged(to, leader_term, *log_id);
                 }
                 Ok(result)
             };
-            let answers = transport.stream(to, requests).map(move |answer| match answer {
+            let responses = transport.stream(to, requests).map(move |response| match response {
                 Ok(bytes) => {
                     decode(bytes).map_err(|error| RPCError::Unreachable(RaftUnreachable::new(&error)))
                 }
                 Err(error) => Err(RPCError::Unreachable(RaftUnreachable::new(&error))),
             });
-            Ok(until_it_ends(answers.boxed(), gate, exchange) as BoxStream<'s, _>)
+            Ok(until_it_ends(responses.boxed(), keep_open, exchange) as BoxStream<'s, _>)
         })
     }
 
@@ -296,9 +311,9 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
     ) -> Result<VoteResponse<Config<R>>, RpcError<R>> {
         let mut bytes = Kind::Vote.message();
         messages::put_vote_request(&mut bytes, &request);
-        let response = self.call(bytes, &option, voted(request.vote.leader_id.term)).await?;
+        let response = self.call(bytes, &option, vote_decoder(request.vote.leader_id.term)).await?;
         if response.vote_granted {
-            self.promises.note_vote(self.to, response.vote.leader_id.term);
+            self.durable_states.note_vote(self.to, response.vote.leader_id.term);
         }
         Ok(response)
     }
@@ -310,11 +325,12 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
     ) -> Result<VoteResponse<Config<R>>, RpcError<R>> {
         let mut bytes = Kind::PreVote.message();
         messages::put_vote_request(&mut bytes, &request);
-        Ok(self.call(bytes, &option, voted(request.vote.leader_id.term)).await?)
+        Ok(self.call(bytes, &option, vote_decoder(request.vote.leader_id.term)).await?)
     }
 
-    /// A member that the log no longer serves fetches files outside Raft and checks them; openraft carries none.
-    /// Until it has them it answers nothing, which backs off; then it installs, and answers.
+    /// Asks a member to install a snapshot. openraft sends no files: the member fetches and checks them
+    /// outside Raft. Until then it does not respond, and openraft backs off. Then it installs the snapshot
+    /// and responds.
     async fn full_snapshot(
         &mut self,
         vote: RaftVote,
@@ -328,7 +344,7 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
         let own = vote.leader_id.term;
         let decode = |bytes: &[u8]| {
             let vote = codec::decode_vote(bytes)?;
-            insist_on_term(own, &vote).map(|()| vote)
+            check_term(own, &vote).map(|()| vote)
         };
         let vote = self.call(bytes, &option, decode).await;
         let vote = vote.map_err(StreamingError::Unreachable)?;
@@ -336,10 +352,10 @@ impl<R: Environment> RaftNetworkV2<Config<R>> for PeerClient<R> {
         Ok(SnapshotResponse::new(vote))
     }
 
-    /// A member that is back fetches nothing until it is asked to install, so that small question is repeated often. Entries keep openraft's
-    /// back-off of up to a second, since each try reads the log.
+    /// A returning member fetches nothing until it is asked to install, so that small request is repeated
+    /// often. Entries keep openraft's back-off of up to a second, since each try reads the log.
     fn backoff(&self) -> Option<Backoff> {
-        self.installs.then(|| Backoff::new(std::iter::repeat(ASK_AGAIN)))
+        self.installs.then(|| Backoff::new(std::iter::repeat(INSTALL_POLL_INTERVAL)))
     }
 
     async fn transfer_leader(
@@ -365,10 +381,10 @@ mod tests {
     use crate::log::type_config::{RaftLogId, RaftLogLeader};
     use crate::peers::transport::Unreachable;
 
-    /// Takes requests on a task of its own, as every network does, and answers what it was given; closes the stream when
-    /// there are no requests any more, as a peer does.
+    /// A transport that takes requests on a task of its own, as every network does, and returns fixed
+    /// responses. Like a peer, it closes the stream when the requests end.
     struct Pumping {
-        answers: Vec<Bytes>,
+        responses: Vec<Bytes>,
         taken: mpsc::UnboundedSender<()>,
     }
 
@@ -390,21 +406,22 @@ mod tests {
                 }
                 drop(over.send(Err(Unreachable { to, reason: "it closed the stream".to_owned() })));
             }));
-            let answers: Vec<_> = self.answers.iter().cloned().map(Ok).collect();
+            let responses: Vec<_> = self.responses.iter().cloned().map(Ok).collect();
             let end = futures::stream::once(end).map(|end| end.expect("the requests end"));
-            futures::stream::iter(answers).chain(end).boxed()
+            futures::stream::iter(responses).chain(end).boxed()
         }
     }
 
-    /// A client whose peer answers `answers`, and where to hear of each request that its transport takes.
-    async fn client(answers: Vec<Bytes>) -> (PeerClient<SystemEnvironment>, mpsc::UnboundedReceiver<()>) {
+    /// A client whose peer returns `responses`, and a channel that signals each request that its transport
+    /// takes.
+    async fn client(responses: Vec<Bytes>) -> (PeerClient<SystemEnvironment>, mpsc::UnboundedReceiver<()>) {
         let (taken, seen) = mpsc::unbounded_channel();
-        let transport = Arc::new(Pumping { answers, taken });
+        let transport = Arc::new(Pumping { responses, taken });
         let mut factory = NetworkFactory::<SystemEnvironment>::new(
             transport,
-            PointLeases::default(),
-            Lags::default(),
-            Promises::default(),
+            SnapshotLeases::default(),
+            PeerCapacities::default(),
+            DurableStates::default(),
         );
         (factory.new_client(2, &EmptyNode {}).await, seen)
     }
@@ -413,8 +430,8 @@ mod tests {
         RaftLogId { leader_id: RaftLogLeader::new(1), index: 3 }
     }
 
-    fn answer(result: &StreamAppendResult<TypeConfig<TokioRuntime>>) -> Bytes {
-        Report { unapplied_bytes: 0, room_bytes: 0 }.behind(&messages::encode_stream_result(result))
+    fn response(result: &StreamAppendResult<TypeConfig<TokioRuntime>>) -> Bytes {
+        Capacity { unapplied_bytes: 0, spare_bytes: 0 }.append_to(&messages::encode_stream_result(result))
     }
 
     type Request = AppendEntriesRequest<TypeConfig<TokioRuntime>>;
@@ -428,44 +445,44 @@ mod tests {
         }
     }
 
-    /// The story of this test: after a leader was stopped, some clusters wrote nothing any more. One way to that: the new
-    /// leader's first stream ended in a conflict, its transport still waited for a request, took that of the next
-    /// stream, and nobody heard the answer.
+    /// After a leader change, the new leader's first stream may end in a conflict. If its transport then took
+    /// the next stream's request, the response would be lost and the cluster would stop writing.
     #[tokio::test]
     async fn a_stream_that_has_ended_takes_no_further_request() {
-        let conflict = answer(&Err(StreamAppendError::Conflict(log_id())));
-        let (mut client, mut seen) = client(vec![answer(&Ok(Some(log_id()))), conflict]).await;
+        let conflict = response(&Err(StreamAppendError::Conflict(log_id())));
+        let (mut client, mut seen) = client(vec![response(&Ok(Some(log_id()))), conflict]).await;
         let (requests, input) = mpsc::unbounded_channel::<Request>();
         let input =
             futures::stream::unfold(input, |mut input| async move { Some((input.recv().await?, input)) });
         requests.send(heartbeat()).expect("the stream takes it");
         let option = RPCOption::new(Duration::from_secs(1));
-        let mut answers = client.stream_append(input.boxed(), option).await.expect("it opens");
-        assert!(matches!(answers.next().await, Some(Ok(Ok(Some(_))))));
+        let mut responses = client.stream_append(input.boxed(), option).await.expect("it opens");
+        assert!(matches!(responses.next().await, Some(Ok(Ok(Some(_))))));
         seen.recv().await.expect("the first request is taken");
-        assert!(matches!(answers.next().await, Some(Ok(Err(StreamAppendError::Conflict(_))))));
-        // What comes now belongs to the next stream.
+        assert!(matches!(responses.next().await, Some(Ok(Err(StreamAppendError::Conflict(_))))));
+        // This request belongs to the next stream.
         drop(requests.send(heartbeat()));
-        assert!(answers.next().await.is_none(), "nothing follows a conflict");
-        drop(answers);
+        assert!(responses.next().await.is_none(), "nothing follows a conflict");
+        drop(responses);
         drop(client);
         let ended = tokio::time::timeout(Duration::from_secs(10), seen.recv()).await;
         assert_eq!(ended.ok(), Some(None), "the pump has ended without another request");
     }
 
-    /// The other way to the same end: openraft had asked all it wanted, and was told that the peer closed the stream.
+    /// The cluster would also stop writing if a stream that openraft had finished were reported as closed by
+    /// the peer.
     #[tokio::test]
-    async fn a_stream_that_openraft_ended_is_no_error_when_all_is_answered_and_one_when_not() {
-        let matched = || answer(&Ok(Some(log_id())));
-        for (answered, is_error) in [(2, false), (1, true), (0, true)] {
-            let (mut client, _seen) = client(vec![matched(); answered]).await;
+    async fn a_stream_that_openraft_ended_is_an_error_only_if_a_response_is_missing() {
+        let matched = || response(&Ok(Some(log_id())));
+        for (responded, is_error) in [(2, false), (1, true), (0, true)] {
+            let (mut client, _seen) = client(vec![matched(); responded]).await;
             let input = futures::stream::iter([heartbeat(), heartbeat()]).boxed();
             let option = RPCOption::new(Duration::from_secs(1));
-            let answers = client.stream_append(input, option).await.expect("it opens");
-            let answers: Vec<_> = answers.collect().await;
-            let errors = answers.iter().filter(|answer| answer.is_err()).count();
-            assert_eq!(answers.len() - errors, answered);
-            assert_eq!(errors, usize::from(is_error), "{answered} of 2 requests are answered");
+            let responses = client.stream_append(input, option).await.expect("it opens");
+            let responses: Vec<_> = responses.collect().await;
+            let errors = responses.iter().filter(|response| response.is_err()).count();
+            assert_eq!(responses.len() - errors, responded);
+            assert_eq!(errors, usize::from(is_error), "{responded} of 2 requests are answered");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The other members' clocks, what they say about this node's own, and who answers.
+//! The other members' clocks, this node's offset from them, and which members respond.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -6,38 +6,38 @@ use std::time::Duration;
 
 use muniment_core::{NodeId, UnixMillis};
 
-/// How old an answer may be.
+/// The age at which a response expires.
 const FRESH_MS: u64 = 10_000;
-/// Round trips to a member that are remembered.
+/// The number of round trips kept for each member.
 const ROUND_TRIPS: usize = 6;
-/// How far a clock may be from the median of a quorum's: beyond, its node does not lead.
+/// A node whose clock is further than this from the median of a quorum does not lead.
 const OFF_MAX_MS: u64 = 5_000;
 
-/// The other members' clocks, as last heard. Cheap to clone.
+/// The latest samples of the other members' clocks. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct Clocks {
     /// Locked only while one entry is read or written.
-    heard: Arc<Mutex<BTreeMap<NodeId, Heard>>>,
-    /// How long the last answers took: a single one may have waited for a busy processor.
+    heard: Arc<Mutex<BTreeMap<NodeId, ClockSample>>>,
+    /// The last round-trip times. Several are kept, because one may have been delayed by a busy processor.
     took: Arc<Mutex<BTreeMap<NodeId, [Duration; ROUND_TRIPS]>>>,
-    /// Why those did not answer who were asked in vain last time.
+    /// The error for each member that did not respond to the last request.
     faults: Arc<Mutex<BTreeMap<NodeId, String>>>,
 }
 
-/// Another member, and for how long it has not answered this one.
+/// Another member, and how long it has not responded to this one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Silence {
-    /// Who.
+    /// The member.
     pub node: NodeId,
-    /// Since its last answer, or since this node's start if there was none.
+    /// The time since its last response, or since this node's start if there was none.
     pub lasting: Duration,
-    /// What went wrong when it was last asked; empty if it answered.
+    /// The error of the last request; empty if it responded.
     pub fault: String,
 }
 
 impl Silence {
-    /// The silence of a member of whom two connections are needed: this one for clocks and signatures, `entries` for entries and
-    /// forwarded writes.
+    /// Combines the silences on a member's two connections: `self` for clocks and signatures, `entries` for
+    /// entries and forwarded writes.
     pub(crate) fn and(self, entries: Self) -> Self {
         let fault = if self.fault.is_empty() && !entries.fault.is_empty() {
             format!("it responds, but not on the replication connection: {}", entries.fault)
@@ -48,34 +48,34 @@ impl Silence {
     }
 }
 
-/// Another member's clock.
+/// A sample of another member's clock.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Heard {
-    /// What it showed, or would have, when this node started.
+pub(crate) struct ClockSample {
+    /// The time that it showed, or would have shown, when this node started.
     pub(crate) at_start: i64,
-    /// When it was heard, in the node's life.
+    /// This node's uptime when it was sampled.
     pub(crate) at_ms: u64,
-    /// How long the question and its answer took.
+    /// The round-trip time of the request.
     pub(crate) took: Duration,
 }
 
-/// A moment on this node's clock, and on the one that only counts since the node started. Other clocks are kept beside the
-/// second, so that a jump of the first is seen at once, and not when they are asked again.
+/// A reading of this node's wall clock and of its uptime. Other clocks are stored relative to the uptime, so
+/// that a jump of the wall clock is seen at once, and not only at the next poll.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Moment {
+pub(crate) struct ClockReading {
     pub(crate) time: UnixMillis,
-    pub(crate) life_ms: u64,
+    pub(crate) uptime_ms: u64,
 }
 
-impl Moment {
-    /// What this node's clock would have shown when the node started.
+impl ClockReading {
+    /// The time that this node's clock would have shown when the node started.
     fn at_start(self) -> i64 {
-        signed(self.time.0).saturating_sub(signed(self.life_ms))
+        signed(self.time.0).saturating_sub(signed(self.uptime_ms))
     }
 }
 
 impl Clocks {
-    pub(crate) fn note(&self, peer: NodeId, heard: Heard) {
+    pub(crate) fn note(&self, peer: NodeId, heard: ClockSample) {
         self.lock().insert(peer, heard);
         let mut took = self.took.lock().unwrap_or_else(PoisonError::into_inner);
         let last = took.entry(peer).or_insert([heard.took; ROUND_TRIPS]);
@@ -84,14 +84,14 @@ impl Clocks {
         self.lock_faults().remove(&peer);
     }
 
-    /// How far this node's clock is ahead of the median of those heard lately and its own, in milliseconds. `None` if
-    /// these are fewer than a quorum of `members`: then nothing can be said.
+    /// How far this node's clock is ahead of the median of the recent samples and its own, in milliseconds.
+    /// `None` if those are fewer than a quorum of `members`.
     ///
-    /// Of an even number of clocks the middle one that disagrees more counts: of two that differ nobody knows which
-    /// is right.
-    pub(crate) fn ahead_ms(&self, members: usize, now: Moment) -> Option<i64> {
+    /// With an even number of clocks, the middle one that disagrees more counts, because it is unknown which
+    /// of the two is right.
+    pub(crate) fn ahead_ms(&self, members: usize, now: ClockReading) -> Option<i64> {
         let heard = self.lock();
-        let fresh = heard.values().filter(|heard| now.life_ms.saturating_sub(heard.at_ms) <= FRESH_MS);
+        let fresh = heard.values().filter(|heard| now.uptime_ms.saturating_sub(heard.at_ms) <= FRESH_MS);
         let ahead = fresh.map(|heard| heard.at_start.saturating_sub(now.at_start()));
         let mut ahead: Vec<i64> = ahead.chain([0]).collect();
         if ahead.len() < members / 2 + 1 {
@@ -103,39 +103,40 @@ impl Clocks {
         Some(median.saturating_neg())
     }
 
-    /// The time, as a quorum of `members` has it: this node's clock, put right if it is off. `None` as in [`Clocks::ahead_ms`].
-    pub(crate) fn time(&self, members: usize, now: Moment) -> Option<UnixMillis> {
+    /// The time according to a quorum of `members`: this node's clock, corrected if it is off. `None` as in
+    /// [`Clocks::ahead_ms`].
+    pub(crate) fn time(&self, members: usize, now: ClockReading) -> Option<UnixMillis> {
         let off = Some(self.ahead_ms(members, now)?).filter(is_off).unwrap_or_default();
         Some(UnixMillis(now.time.0.saturating_add_signed(off.saturating_neg())))
     }
 
-    /// Whether a peer's clock was last heard to be about `ahead_ms` ahead of this one's.
-    pub(crate) fn is_near(&self, peer: NodeId, ahead_ms: i64, now: Moment) -> bool {
+    /// Whether a peer's clock was about `ahead_ms` ahead of this node's at its last sample.
+    pub(crate) fn is_near(&self, peer: NodeId, ahead_ms: i64, now: ClockReading) -> bool {
         let heard = self.lock().get(&peer).copied();
         heard.is_some_and(|heard| {
             heard.at_start.saturating_sub(now.at_start()).abs_diff(ahead_ms) <= OFF_MAX_MS
         })
     }
 
-    /// How long a message to a peer and its answer take at least, as far as it was asked lately.
+    /// The shortest recent round-trip time to a peer.
     pub(crate) fn round_trip(&self, peer: NodeId) -> Option<Duration> {
         let took = self.took.lock().unwrap_or_else(PoisonError::into_inner);
         took.get(&peer).and_then(|last| last.iter().min().copied())
     }
 
-    /// For how long a peer has not answered.
-    pub(crate) fn silence(&self, node: NodeId, life_ms: u64) -> Silence {
+    /// How long a peer has not responded.
+    pub(crate) fn silence(&self, node: NodeId, uptime_ms: u64) -> Silence {
         let heard_at = self.lock().get(&node).map_or(0, |heard| heard.at_ms);
-        let lasting = Duration::from_millis(life_ms.saturating_sub(heard_at));
+        let lasting = Duration::from_millis(uptime_ms.saturating_sub(heard_at));
         Silence { node, lasting, fault: self.lock_faults().get(&node).cloned().unwrap_or_default() }
     }
 
-    /// Notes why a peer did not answer.
+    /// Records why a peer did not respond.
     pub(crate) fn note_fault(&self, peer: NodeId, fault: String) {
         self.lock_faults().insert(peer, fault);
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, Heard>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, ClockSample>> {
         self.heard.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -144,12 +145,12 @@ impl Clocks {
     }
 }
 
-/// Whether a clock that is so far ahead is further from the median than a leader's may be.
+/// Whether this offset from the median is too large for a leader.
 pub(crate) const fn is_off(ahead_ms: &i64) -> bool {
     ahead_ms.unsigned_abs() > OFF_MAX_MS
 }
 
-/// As a difference between clocks is counted.
+/// Converts milliseconds to the signed type used for clock differences.
 pub(crate) fn signed(ms: u64) -> i64 {
     i64::try_from(ms).unwrap_or(i64::MAX)
 }
@@ -159,14 +160,14 @@ mod tests {
     use super::*;
 
     const TEN_YEARS_MS: i64 = 315_360_000_000;
-    const NOW: Moment = Moment { time: UnixMillis(1_000_000_000_000), life_ms: 2_000 };
+    const NOW: ClockReading = ClockReading { time: UnixMillis(1_000_000_000_000), uptime_ms: 2_000 };
 
     fn clocks(ahead_ms: &[i64]) -> Clocks {
         let clocks = Clocks::default();
         for (peer, ahead_ms) in (2..).map(NodeId).zip(ahead_ms) {
             clocks.note(
                 peer,
-                Heard { at_start: NOW.at_start() + ahead_ms, at_ms: 1_000, took: Duration::ZERO },
+                ClockSample { at_start: NOW.at_start() + ahead_ms, at_ms: 1_000, took: Duration::ZERO },
             );
         }
         clocks
@@ -187,18 +188,18 @@ mod tests {
         for (ahead, members, expected) in cases {
             assert_eq!(clocks(ahead).ahead_ms(members, NOW), expected, "{ahead:?} of {members}");
         }
-        let later = Moment { life_ms: 20_000, ..NOW };
+        let later = ClockReading { uptime_ms: 20_000, ..NOW };
         assert_eq!(clocks(&[5_001, 5_001]).ahead_ms(3, later), None, "nobody was heard lately");
     }
 
     #[test]
-    fn nothing_is_signed_by_a_clock_that_no_quorum_confirms() {
+    fn there_is_no_signing_time_without_a_quorum_of_clocks() {
         assert_eq!(clocks(&[]).time(3, NOW), None, "nobody was heard");
         let others = clocks(&[5_000, 5_000]);
         assert_eq!(others.time(3, NOW), Some(NOW.time), "a small difference is left alone");
         assert_eq!(clocks(&[5_001, 5_001]).time(3, NOW), Some(UnixMillis(NOW.time.0 + 5_001)));
-        // The clock jumps, and nobody was asked since.
-        let jumped = Moment { time: UnixMillis(NOW.time.0 + TEN_YEARS_MS.unsigned_abs()), ..NOW };
+        // The clock jumps, and no peer has been polled since.
+        let jumped = ClockReading { time: UnixMillis(NOW.time.0 + TEN_YEARS_MS.unsigned_abs()), ..NOW };
         assert_eq!(others.time(3, jumped), Some(UnixMillis(NOW.time.0 + 5_000)));
     }
 }

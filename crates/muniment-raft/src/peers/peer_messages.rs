@@ -1,4 +1,5 @@
-//! Bytes of the messages between nodes that are not Raft's: forwarded admissions, cosignatures, questions.
+//! The encoding of the messages between nodes that are not Raft's, such as forwarded admissions and
+//! cosignatures.
 
 use std::time::Duration;
 
@@ -12,7 +13,8 @@ use crate::bureau_rates::{OverRate, Rate};
 use crate::log::codec::{CodecError, put_block, put_count, read_bool, read_count};
 use crate::submission::{Refusal, SignedPart, SubmissionOutcome, SubmitError, Wait};
 
-/// What a message is, its first byte.
+/// The kind of a message, which is its first byte. `docs/internals/node-format.md` describes each under the
+/// same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Kind {
@@ -59,12 +61,13 @@ const KINDS: [Kind; 19] = [
     Kind::Question,
 ];
 
-/// Most outcomes of one answer: the records of one batch.
+/// The most outcomes in one response: the records of one batch.
 const OUTCOMES_MAX: u32 = 2_048;
-/// Longest wait that a leader may ask for: a bucket refills in a second, the largest batch at the lowest rate in an hour.
+/// The longest wait that a leader may ask for. A bucket refills in a second, and the largest batch at the
+/// lowest rate takes an hour.
 const RETRY_AFTER_MAX_MICROS: u64 = 3_600_000_000;
 /// Most signature lines of one message.
-const LINES_MAX: u32 = 32;
+const SIGNATURES_MAX: u32 = 32;
 
 impl Kind {
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -79,7 +82,7 @@ impl Kind {
     }
 }
 
-/// A forwarded part.
+/// Encodes a forwarded part.
 pub(crate) fn encode_submit(part: &SignedPart) -> Bytes {
     let mut bytes = Kind::Submit.message();
     bytes.push(u8::from(part.wait == Wait::Cosigned));
@@ -94,9 +97,9 @@ pub(crate) fn read_submit(reader: &mut Reader<'_>, message: &Bytes) -> Result<Si
     Ok(SignedPart { bytes: message.slice(reader.at()..), records, wait })
 }
 
-pub(crate) fn encode_submit_answer(answer: &Result<SubmissionOutcome, SubmitError>) -> Bytes {
+pub(crate) fn encode_submit_response(response: &Result<SubmissionOutcome, SubmitError>) -> Bytes {
     let mut bytes = Vec::new();
-    match answer {
+    match response {
         Ok(outcome) => {
             bytes.push(0);
             bytes.extend_from_slice(&outcome.accepted_at.0.to_be_bytes());
@@ -117,11 +120,11 @@ pub(crate) fn encode_submit_answer(answer: &Result<SubmissionOutcome, SubmitErro
     bytes.into()
 }
 
-pub(crate) fn decode_submit_answer(
+pub(crate) fn decode_submit_response(
     bytes: &[u8],
 ) -> Result<Result<SubmissionOutcome, SubmitError>, CodecError> {
     let mut reader = Reader::new(bytes);
-    let answer = match reader.u8()? {
+    let response = match reader.u8()? {
         0 => {
             let accepted_at = UnixMillis(reader.u64()?);
             let log_index = LogIndex(reader.u64()?);
@@ -135,7 +138,7 @@ pub(crate) fn decode_submit_answer(
         found => return Err(CodecError::Unknown { what: "submit answer", found }),
     };
     reader.end()?;
-    Ok(answer)
+    Ok(response)
 }
 
 fn put_outcome(bytes: &mut Vec<u8>, outcome: &Outcome) {
@@ -192,7 +195,7 @@ fn read_reason(reader: &mut Reader<'_>) -> Result<Reason, CodecError> {
     known.copied().ok_or(CodecError::Unknown { what: "reason", found })
 }
 
-/// Refusals travel as kind and numbers; those that only a caller's own node answers travel as text.
+/// Encodes a refusal as a kind and numbers. Those that only the caller's own node returns are sent as text.
 fn put_refusal(bytes: &mut Vec<u8>, refusal: &Refusal) {
     match refusal {
         Refusal::Rejected(rejection) => {
@@ -270,18 +273,18 @@ fn read_refusal(reader: &mut Reader<'_>) -> Result<Refusal, CodecError> {
     })
 }
 
-/// A body and signature lines over it: a cosignature on its way, or what a node answers to one.
+/// A checkpoint body with signatures over it: a cosignature request, or the response to one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct SignedBody {
     /// The checkpoint's text.
     pub(crate) body: String,
-    pub(crate) lines: Vec<Line>,
+    pub(crate) signatures: Vec<Line>,
 }
 
 pub(crate) fn put_signed_body(bytes: &mut Vec<u8>, signed: &SignedBody) {
     put_block(bytes, signed.body.as_bytes());
-    put_count(bytes, signed.lines.len());
-    for line in &signed.lines {
+    put_count(bytes, signed.signatures.len());
+    for line in &signed.signatures {
         put_block(bytes, line.name.as_bytes());
         bytes.extend_from_slice(&line.key_id.0);
         put_block(bytes, &line.signature);
@@ -290,13 +293,13 @@ pub(crate) fn put_signed_body(bytes: &mut Vec<u8>, signed: &SignedBody) {
 
 pub(crate) fn read_signed_body(reader: &mut Reader<'_>) -> Result<SignedBody, CodecError> {
     let body = read_text(reader)?;
-    let mut lines = Vec::new();
-    for _ in 0..read_count(reader, "signature lines", LINES_MAX)? {
+    let mut signatures = Vec::new();
+    for _ in 0..read_count(reader, "signature lines", SIGNATURES_MAX)? {
         let name = read_text(reader)?;
         let key_id = KeyId(reader.array()?);
-        lines.push(Line { name, key_id, signature: reader.block()?.to_vec() });
+        signatures.push(Line { name, key_id, signature: reader.block()?.to_vec() });
     }
-    Ok(SignedBody { body, lines })
+    Ok(SignedBody { body, signatures })
 }
 
 pub(crate) fn read_text(reader: &mut Reader<'_>) -> Result<String, CodecError> {
@@ -325,7 +328,7 @@ mod tests {
             .collect()
     }
 
-    /// A name of the code in words: `PreVote` is "pre vote".
+    /// A variant's name in words: `PreVote` is "pre vote".
     fn words(kind: Kind) -> String {
         let mut words = String::new();
         for letter in format!("{kind:?}").chars() {
@@ -355,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn every_answer_to_a_submission_survives_its_bytes() {
+    fn every_response_to_a_submission_round_trips() {
         let rejection =
             Rejection { reason: Reason::Expired, field: "request_id".to_owned(), detail: "late".to_owned() };
         let outcomes = vec![
@@ -387,15 +390,15 @@ mod tests {
         ];
         let failures = refusals.map(|refusal| Err(SubmitError::NotWritten(refusal)));
         let unknown = Err(SubmitError::OutcomeUnknown("lost".to_owned()));
-        for answer in failures.into_iter().chain([Ok(done), unknown]) {
-            assert_eq!(decode_submit_answer(&encode_submit_answer(&answer)), Ok(answer));
+        for response in failures.into_iter().chain([Ok(done), unknown]) {
+            assert_eq!(decode_submit_response(&encode_submit_response(&response)), Ok(response));
         }
     }
 
     #[test]
-    fn an_answer_with_one_byte_less_or_more_is_refused() {
-        let bytes = encode_submit_answer(&Err(SubmitError::OutcomeUnknown("lost".to_owned())));
-        assert!(decode_submit_answer(&bytes[..bytes.len() - 1]).is_err());
-        assert!(decode_submit_answer(&[&bytes[..], &[0]].concat()).is_err());
+    fn a_response_with_one_byte_less_or_more_is_refused() {
+        let bytes = encode_submit_response(&Err(SubmitError::OutcomeUnknown("lost".to_owned())));
+        assert!(decode_submit_response(&bytes[..bytes.len() - 1]).is_err());
+        assert!(decode_submit_response(&[&bytes[..], &[0]].concat()).is_err());
     }
 }

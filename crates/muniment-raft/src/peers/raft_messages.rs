@@ -1,4 +1,4 @@
-//! Bytes of Raft's own messages between nodes (append, vote, pre-vote, transfer of leadership).
+//! The encoding of Raft's own messages between nodes (append, vote, pre-vote, transfer of leadership).
 
 use bytes::Bytes;
 use muniment_core::reader::Reader;
@@ -154,7 +154,7 @@ pub(crate) fn decode_vote_response<Rt: AsyncRuntime>(
     Ok(VoteResponse { vote, vote_granted, last_log_id })
 }
 
-/// The leader's vote and the log id of its snapshot; the files are fetched apart from it.
+/// Writes the leader's vote and the log ID of its snapshot. The files are fetched separately.
 pub(crate) fn put_snapshot_request(bytes: &mut Vec<u8>, vote: &RaftVote, log_id: Option<&RaftLogId>) {
     put_vote(bytes, vote);
     put_optional_log_id(bytes, log_id);

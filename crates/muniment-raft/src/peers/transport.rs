@@ -1,4 +1,4 @@
-//! How nodes reach each other: bytes out, bytes back. What the bytes say is this crate's business alone.
+//! The transport between nodes. It carries opaque requests and responses, which only this crate interprets.
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -7,7 +7,7 @@ use muniment_core::NodeId;
 use muniment_core::roster::Roster;
 use thiserror::Error;
 
-/// Why a message got no answer. Whether the peer saw it is unknown.
+/// Why a request got no response. Whether the peer saw it is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("node {to} is unreachable: {reason}")]
 pub struct Unreachable {
@@ -17,10 +17,10 @@ pub struct Unreachable {
     pub reason: String,
 }
 
-/// Keeps small urgent messages off the connection that carries bulk.
+/// The connection that a request uses. Small urgent messages are kept apart from bulk data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lane {
-    /// Clocks, cosignatures, questions.
+    /// Clocks, cosignatures and other small requests.
     Urgent,
     /// Raft's own messages, forwarded admissions, files.
     Bulk,
@@ -28,26 +28,26 @@ pub enum Lane {
 
 /// A node's side of the network. The peer layer authenticates both ends and carries ledger id and node ids.
 pub trait Transport: Send + Sync + 'static {
-    /// Sends one request and waits for its answer.
+    /// Sends one request and waits for its response.
     fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>>;
 
-    /// Opens a pipelined stream: requests go out in order, answers come back in the same order. The implementation
-    /// must not poll `requests` after it has answered an error, and ends the stream after an error.
+    /// Opens a pipelined stream, whose responses arrive in the order of the requests. After yielding an
+    /// error, the implementation must end the stream and must not poll `requests` again.
     fn stream(
         &self,
         to: NodeId,
         requests: BoxStream<'static, Bytes>,
     ) -> BoxStream<'static, Result<Bytes, Unreachable>>;
 
-    /// Tells which nodes there are: at the start, and whenever that changes.
+    /// Sets the known nodes, at the start and whenever they change.
     fn set_roster(&self, _: &Roster) {}
 }
 
-/// What a node answers its peers; the transport's server side calls it with an authenticated `from`.
+/// A node's responses to its peers. The transport's server side calls it with an authenticated `from`.
 pub trait PeerService: Send + Sync + 'static {
-    /// Answers one request; `None` if it is not answered at all, which the caller sees as unreachable.
-    fn answer(&self, from: NodeId, request: Bytes) -> BoxFuture<'static, Option<Bytes>>;
+    /// Responds to one request. `None` means no response, which the caller sees as unreachable.
+    fn respond(&self, from: NodeId, request: Bytes) -> BoxFuture<'static, Option<Bytes>>;
 
-    /// Answers a stream of requests, in order, until a request is not answered.
-    fn answer_stream(&self, from: NodeId, requests: BoxStream<'static, Bytes>) -> BoxStream<'static, Bytes>;
+    /// Responds to a stream of requests in order, until one gets no response.
+    fn respond_stream(&self, from: NodeId, requests: BoxStream<'static, Bytes>) -> BoxStream<'static, Bytes>;
 }

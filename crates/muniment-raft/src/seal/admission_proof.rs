@@ -14,13 +14,13 @@ use crate::apply::published::ReadError;
 /// Why there is no receipt.
 #[derive(Clone, Debug, Error)]
 pub enum ReceiptError {
-    /// The leaf is not cosigned yet, or the node does not answer.
+    /// The leaf is not cosigned yet, or the node does not serve reads.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// The evidence files.
+    /// The evidence files cannot be read.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// The files hold something else than a leaf of this build.
+    /// The files hold something that this build cannot read as a leaf.
     #[error("leaf {leaf}: {what}; run `munimentd fsck` on this node")]
     Unreadable {
         /// The leaf.
@@ -28,7 +28,7 @@ pub enum ReceiptError {
         /// What is wrong.
         what: String,
     },
-    /// The proof made from this node's files does not hold: it is not handed out.
+    /// The proof made from this node's files is invalid, so it is not returned.
     #[error("leaf {leaf}: this node's proof is invalid ({reason}); run `munimentd fsck` on this node")]
     DoesNotVerify {
         /// The leaf.
@@ -59,8 +59,9 @@ pub(crate) fn admission_proof(
     Ok(Some(AdmissionProof { statement: statement.encode(), position, path }))
 }
 
-/// Digests of an admission's records at `positions`, one of which is that of `known`. Its leaves lie side by side, since it
-/// is an indivisible part of one entry; those of its records that became no leaf are in `absent`.
+/// The digests of an admission's records at `positions`. `known` is one of its leaves with that leaf's
+/// position. Its leaves are adjacent, since it is an indivisible part of one entry. Records that became no
+/// leaf are in `absent`.
 fn digests(
     files: &View,
     known: (LeafIndex, u32),
@@ -74,10 +75,10 @@ fn digests(
     let (leaf, position) = known;
     let first = leaf.0.saturating_sub(leaves_before(position));
     let leaf = |position| LeafIndex(first + leaves_before(position));
-    let mut places = files.places(leaf(positions.start)..leaf(positions.end))?.into_iter();
+    let mut locations = files.leaf_addresses(leaf(positions.start)..leaf(positions.end))?.into_iter();
     let digest = |position: u32| match absent.binary_search_by_key(&position, |(absent, _)| *absent) {
         Ok(found) => Some(absent[found].1),
-        Err(_) => places.next().map(|place| place.record_digest),
+        Err(_) => locations.next().map(|location| location.record_digest),
     };
     Ok(positions.filter_map(digest).collect())
 }

@@ -1,4 +1,4 @@
-//! Collects cosignatures: this node's own checkpoints, and who has signed them.
+//! Collects cosignatures over the checkpoints that this node has formed itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,16 +12,17 @@ use muniment_core::signatures::HeldSignatures;
 use muniment_core::{BureauNumber, TreeSize};
 use tokio::sync::Notify;
 
+use crate::peers::durable_state::DurableStates;
 use crate::peers::membership::Membership;
 use crate::peers::peer_messages::SignedBody;
-use crate::peers::promises::Promises;
 
-/// Sizes kept while they wait for lines or for this node's tree; the smallest go first.
+/// The most sizes kept while they wait for signatures or for this node's tree. The smallest are dropped
+/// first.
 const SIZES_MAX: usize = 256;
 /// Messages kept for one size that this node has not reached.
 const WAITING_MAX: usize = 32;
 
-/// What readers see of cosigning. Cheap to clone.
+/// The newest cosigned checkpoint and this node's signed size, for readers. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct Cosigned {
     shared: Arc<CosignedShared>,
@@ -34,12 +35,12 @@ struct CosignedShared {
 }
 
 impl Cosigned {
-    /// The newest checkpoint with q lines.
+    /// The newest checkpoint with q signatures.
     pub(crate) fn latest(&self) -> Option<Arc<Checkpoint>> {
         self.lock().1.clone()
     }
 
-    /// Size of the newest checkpoint with q lines.
+    /// The size of the newest checkpoint with q signatures.
     pub(crate) fn size(&self) -> TreeSize {
         self.latest().map_or(TreeSize(0), |checkpoint| checkpoint.body.size)
     }
@@ -62,7 +63,7 @@ impl Cosigned {
     pub(crate) async fn wait(&self, size: TreeSize) -> Arc<Checkpoint> {
         loop {
             let mut changed = std::pin::pin!(self.shared.changed.notified());
-            // Registered before the look, so that a change in between is not missed.
+            // Register before checking, so that a change in between is not missed.
             changed.as_mut().enable();
             if let Some(checkpoint) = self.latest().filter(|checkpoint| checkpoint.body.size >= size) {
                 return checkpoint;
@@ -76,43 +77,44 @@ impl Cosigned {
     }
 }
 
-/// A checkpoint that this node formed from its own state, with the lines over that very body.
+/// A checkpoint that this node formed from its own state, with the signatures over exactly that body.
 struct Candidate {
     body: CheckpointBody,
-    /// By key: during a handover a bureau may sign with an old and a new one.
-    lines: BTreeMap<(String, KeyId), Line>,
+    /// Indexed by key, because during a handover a bureau may sign with an old and a new one.
+    signatures: BTreeMap<(String, KeyId), Line>,
 }
 
-/// What lines from a peer led to.
+/// The result of receiving signatures.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Reaction {
-    /// Nothing new, or nothing that holds.
+    /// Nothing new, or nothing valid.
     Nothing,
-    /// The size is not known here: once its body is formed, they are looked at again.
+    /// This node has no body of that size yet. The signatures are checked once it is formed.
     Wanted(TreeSize),
-    /// q bureaus have signed: `verify` held.
+    /// q bureaus have signed, and the checkpoint is verified.
     Cosigned(Checkpoint),
-    /// These bureaus signed another body of a size for which this node has its own.
+    /// Other bureaus signed a body that differs from this node's own of that size.
     Contradicted {
         /// The size.
         size: TreeSize,
-        /// Who signed the other body, all of them so far.
+        /// All bureaus that have signed the other body so far.
         by: Vec<BureauNumber>,
     },
 }
 
-/// Candidates and what peers said, owned by the seal worker.
+/// The candidates and the peers' signatures. The seal worker owns it.
 pub(crate) struct Board {
     membership: Arc<Membership>,
     candidates: BTreeMap<TreeSize, Candidate>,
-    /// Sizes that this node's tree has not reached.
+    /// Signatures for sizes that this node's tree has not reached.
     waiting: BTreeMap<TreeSize, Vec<SignedBody>>,
     contradictions: BTreeMap<(TreeSize, String), BTreeSet<BureauNumber>>,
-    /// Nothing at or below is collected any more.
+    /// Signatures at or below this size are no longer collected.
     cosigned: TreeSize,
-    /// Who has signed what at most, late lines included.
-    promises: Promises,
-    /// A line is looked at when it comes, when it is counted and when its checkpoint is complete.
+    /// Records the largest size that each member signed, including late signatures.
+    durable_states: DurableStates,
+    /// Avoids verifying a signature three times: when it arrives, when it is counted and when its checkpoint
+    /// is complete.
     signatures: HeldSignatures,
 }
 
@@ -120,7 +122,7 @@ impl Board {
     pub(crate) fn new(
         membership: Arc<Membership>,
         cosigned: TreeSize,
-        promises: Promises,
+        durable_states: DurableStates,
         signatures: HeldSignatures,
     ) -> Self {
         Self {
@@ -129,16 +131,16 @@ impl Board {
             waiting: BTreeMap::new(),
             contradictions: BTreeMap::new(),
             cosigned,
-            promises,
+            durable_states,
             signatures,
         }
     }
 
-    /// Takes in a body that this node formed itself. Answers what peers said about that size before.
+    /// Adds a body that this node formed itself. Returns the signatures for that size that arrived earlier.
     pub(crate) fn form(&mut self, body: CheckpointBody) -> Vec<SignedBody> {
         let size = body.size;
         if size > self.cosigned {
-            self.candidates.entry(size).or_insert(Candidate { body, lines: BTreeMap::new() });
+            self.candidates.entry(size).or_insert(Candidate { body, signatures: BTreeMap::new() });
             while self.candidates.len() > SIZES_MAX {
                 self.candidates.pop_first();
             }
@@ -146,8 +148,8 @@ impl Board {
         self.waiting.remove(&size).unwrap_or_default()
     }
 
-    /// Looks at a signed body from a peer, or from this node.
-    pub(crate) fn take(&mut self, signed: &SignedBody) -> Reaction {
+    /// Processes a signed body from a peer, or from this node.
+    pub(crate) fn receive(&mut self, signed: &SignedBody) -> Reaction {
         let Ok(body) = CheckpointBody::parse(&signed.body) else { return Reaction::Nothing };
         let size = body.size;
         if body.origin != self.membership.origin() {
@@ -165,56 +167,56 @@ impl Board {
         let members = self.membership.now();
         let list = members.at(size);
         let outgoing = (agrees && list.epoch > members.list().epoch).then(|| members.list());
-        let holding: Vec<(BureauNumber, Line)> = signed
-            .lines
+        let valid: Vec<(BureauNumber, Line)> = signed
+            .signatures
             .iter()
             .filter_map(|line| {
                 let member = list.by_cosigning_line(line).or_else(|| outgoing?.by_cosigning_line(line))?;
-                let known = agrees && candidate.lines.contains_key(&key_of(line));
+                let known = agrees && candidate.signatures.contains_key(&key_of(line));
                 let verify = |key| cosignature::verify_once(&body, line, key, &self.signatures);
-                let holds = !known && verify(&member.cosigning_key).is_ok();
-                holds.then(|| (member.number, line.clone()))
+                let is_valid = !known && verify(&member.cosigning_key).is_ok();
+                is_valid.then(|| (member.number, line.clone()))
             })
             .collect();
-        // Also without new lines: those at hand suffice once a peer has sent the handover.
+        // Try even without new signatures: the existing ones suffice once a peer has sent the handover.
         if agrees {
-            candidate.lines.extend(holding.into_iter().map(|(_, line)| (key_of(&line), line)));
+            candidate.signatures.extend(valid.into_iter().map(|(_, line)| (key_of(&line), line)));
             return self.complete(size, list, outgoing.is_some());
         }
-        if holding.is_empty() {
+        if valid.is_empty() {
             return Reaction::Nothing;
         }
         let by = self.contradictions.entry((size, signed.body.clone())).or_default();
-        by.extend(holding.into_iter().map(|(number, _)| number));
+        by.extend(valid.into_iter().map(|(number, _)| number));
         Reaction::Contradicted { size, by: by.iter().copied().collect() }
     }
 
-    /// Remembers the largest size that each member signed, proven by its line. q lines make a checkpoint, and whoever signed
-    /// after that is held to it all the same.
+    /// Records the largest size that each member signed, with the signature as proof. A signature that
+    /// arrives after the quorum is complete binds its signer too.
     fn note_signers(&self, body: &CheckpointBody, signed: &SignedBody) {
         let members = self.membership.now();
         let list = members.of_epoch(body.members_epoch).unwrap_or_else(|| members.in_force());
-        for line in &signed.lines {
+        for line in &signed.signatures {
             let Some(member) = list.by_cosigning_line(line) else { continue };
-            let is_new = self.promises.signed_size(member.node_id) < body.size;
+            let is_new = self.durable_states.signed_size(member.node_id) < body.size;
             let verify = |key| cosignature::verify_once(body, line, key, &self.signatures);
             if is_new && verify(&member.cosigning_key).is_ok() {
-                let alone = SignedBody { body: signed.body.clone(), lines: vec![line.clone()] };
-                self.promises.note_signed(member.node_id, body.size, alone);
+                let alone = SignedBody { body: signed.body.clone(), signatures: vec![line.clone()] };
+                self.durable_states.note_signed(member.node_id, body.size, alone);
             }
         }
     }
 
-    /// The lines that this node holds over its own body of `size`.
-    pub(crate) fn lines(&self, size: TreeSize) -> Option<SignedBody> {
+    /// This node's own body of `size`, with the signatures that it has over it.
+    pub(crate) fn signed_body(&self, size: TreeSize) -> Option<SignedBody> {
         let candidate = self.candidates.get(&size)?;
         Some(SignedBody {
             body: candidate.body.to_text(),
-            lines: candidate.lines.values().cloned().collect(),
+            signatures: candidate.signatures.values().cloned().collect(),
         })
     }
 
-    /// Sizes that peers speak of and `reached` covers, ascending.
+    /// The sizes up to `reached` for which peers' signatures are waiting, ascending.
     pub(crate) fn wanted_up_to(&self, reached: TreeSize) -> Vec<TreeSize> {
         self.waiting.range(..=reached).map(|(size, _)| *size).collect()
     }
@@ -232,7 +234,7 @@ impl Board {
     /// The first checkpoint of an epoch is its handover, and needs a quorum of the previous list too.
     fn complete(&mut self, size: TreeSize, list: &MemberList, is_handover: bool) -> Reaction {
         let candidate = &self.candidates[&size];
-        let lines = candidate.lines.values().cloned().collect();
+        let lines = candidate.signatures.values().cloned().collect();
         let mut checkpoint = Checkpoint { body: candidate.body.clone(), lines };
         if checkpoint.verify_once(list, &self.signatures).is_err() {
             return Reaction::Nothing;
@@ -312,20 +314,21 @@ mod tests {
     }
 
     #[test]
-    fn who_signs_when_q_have_signed_is_remembered_all_the_same_and_a_false_line_is_not() {
-        let promises = Promises::default();
-        let mut board = Board::new(membership(), TreeSize(0), promises.clone(), HeldSignatures::default());
+    fn a_signature_after_the_quorum_is_recorded_and_a_forged_one_is_not() {
+        let durable_states = DurableStates::default();
+        let mut board =
+            Board::new(membership(), TreeSize(0), durable_states.clone(), HeldSignatures::default());
         let body = body(8);
         board.form(body.clone());
-        let signed = |line| SignedBody { body: body.to_text(), lines: vec![line] };
-        board.take(&signed(key(1).sign(&body, 5)));
-        assert!(matches!(board.take(&signed(key(2).sign(&body, 5))), Reaction::Cosigned(_)));
+        let signed = |line| SignedBody { body: body.to_text(), signatures: vec![line] };
+        board.receive(&signed(key(1).sign(&body, 5)));
+        assert!(matches!(board.receive(&signed(key(2).sign(&body, 5))), Reaction::Cosigned(_)));
         let mut forged = key(3).sign(&body, 5);
         *forged.signature.last_mut().expect("it has bytes") ^= 1;
-        board.take(&signed(forged));
-        assert_eq!(promises.signed_size(NodeId(3)), TreeSize(0));
-        board.take(&signed(key(3).sign(&body, 5)));
-        let known: Vec<TreeSize> = (1..=3).map(|node| promises.signed_size(NodeId(node))).collect();
+        board.receive(&signed(forged));
+        assert_eq!(durable_states.signed_size(NodeId(3)), TreeSize(0));
+        board.receive(&signed(key(3).sign(&body, 5)));
+        let known: Vec<TreeSize> = (1..=3).map(|node| durable_states.signed_size(NodeId(node))).collect();
         assert_eq!(known, [TreeSize(8); 3]);
     }
 }

@@ -8,7 +8,7 @@ use muniment_core::roster::Roster;
 use muniment_core::tree::TreeAt;
 use muniment_core::verify::ReceiptVerifier;
 use muniment_core::{LeafIndex, Suite, Tree, v1};
-use muniment_ledger::world::entities::{AdmissionKey, Certificate};
+use muniment_ledger::state::entities::{AdmissionKey, Certificate};
 use muniment_store::ledger::View;
 
 use crate::alarm::AlarmCode;
@@ -72,7 +72,8 @@ pub(crate) fn assemble(
     })
 }
 
-/// What bound the key that signed an admission, if that is a client's: no trust file names such keys.
+/// The record that bound the key which signed an admission, if that is a client's key. No trust file lists
+/// such keys.
 fn binding(
     suite: Suite,
     view: &LedgerView,
@@ -84,10 +85,10 @@ fn binding(
     let statement = AdmissionStatement::decode(&admission.statement);
     let key = statement.map_err(|error| unreadable(error.to_string()))?.public_key;
     let certificate = |key: &AdmissionKey| Some((key.bureau, key.certificate?));
-    let Some(certificate) = view.world.get::<AdmissionKey>(&key).and_then(certificate) else {
+    let Some(certificate) = view.state.get::<AdmissionKey>(&key).and_then(certificate) else {
         return Ok(None);
     };
-    let bound = view.world.get::<Certificate>(&certificate).map(|certificate| certificate.leaf);
+    let bound = view.state.get::<Certificate>(&certificate).map(|certificate| certificate.leaf);
     let bound = bound.ok_or_else(|| unreadable("the certificate of its key is not known".to_owned()))?;
     let admission = admission_proof(suite, &view.files, bound)?;
     let admission = admission.ok_or_else(|| unreadable(format!("leaf {bound} has no admission")))?;

@@ -1,4 +1,5 @@
-//! Seals: forms the checkpoint of exactly the size that the log marks, stores the intent, signs, collects cosignatures.
+//! The seal worker. It forms the checkpoint at exactly the size that the log marks, stores the intent, signs,
+//! and collects cosignatures.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::alarm::AlarmCode;
 use crate::apply::published::Published;
-use crate::environment::{Environment, LifeClock};
+use crate::environment::{Environment, UptimeClock};
 use crate::gauges::Gauges;
 use crate::lifecycle::Lifecycle;
 use crate::log::log_queue::{LogQueue, Write};
@@ -22,13 +23,14 @@ use crate::peers::membership::Membership;
 use crate::peers::peer_messages::SignedBody;
 use crate::seal::board::{Board, Cosigned, Reaction};
 
-/// Forms, signs and collects, on a worker of its own: signing waits for the log, never apply for signing.
+/// Forms and signs checkpoints on a worker of its own. Signing waits for a log flush, and apply must never
+/// wait for signing.
 pub(crate) struct SealWorker<R: Environment> {
     pub(crate) tasks: mpsc::UnboundedReceiver<SealTask>,
     /// To every other member.
     pub(crate) gossip: mpsc::UnboundedSender<SignedBody>,
     pub(crate) environment: R,
-    pub(crate) clock: LifeClock<R>,
+    pub(crate) clock: UptimeClock<R>,
     pub(crate) membership: Arc<Membership>,
     pub(crate) notary: Arc<dyn Notary>,
     pub(crate) keys: NodeKeys,
@@ -39,20 +41,21 @@ pub(crate) struct SealWorker<R: Environment> {
     pub(crate) published: Published,
     pub(crate) gauges: Gauges,
     pub(crate) lifecycle: Lifecycle,
-    /// The largest size ever signed, with its time and body: from the log at start, kept up to date.
+    /// The largest size ever signed, with its time and body digest. It is read from the log at startup and
+    /// kept up to date.
     pub(crate) last_intent: Option<Intent>,
-    /// The newest mark that could not be signed when it came.
+    /// The newest mark that could not be signed when it arrived.
     pub(crate) postponed: Option<SealMark>,
     /// The newest mark that this node signed.
     pub(crate) signed: Option<SealMark>,
-    /// The last intent is from before this start and not yet held against the tree.
+    /// Whether the last intent is from before this start and has not been compared with the tree yet.
     pub(crate) intent_unproven: bool,
     /// Whether this node, when it started, may have signed more than its log says.
     pub(crate) may_lack_intents: bool,
 }
 
 impl<R: Environment> SealWorker<R> {
-    /// Works until the node is over.
+    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         while let Some(task) = self.lifecycle.next(&mut self.tasks).await {
             let mut newest_mark = None;
@@ -61,15 +64,15 @@ impl<R: Environment> SealWorker<R> {
                 match task {
                     // A node that is behind skips to the newest mark.
                     SealTask::Mark(mark) => newest_mark = Some(mark),
-                    SealTask::Lines(signed, answer) => self.take_and_answer(&signed, answer),
+                    SealTask::Signatures(signed, response) => self.receive_and_respond(&signed, response),
                     SealTask::Tick => {
                         newest_mark = newest_mark.or(self.postponed.take());
-                        self.send_again();
+                        self.resend();
                     }
-                    SealTask::SignedBefore(body, time_s) => self.remember(&body, time_s).await,
+                    SealTask::SignedBefore(body, time_s) => self.adopt_signature(&body, time_s).await,
                     SealTask::Reopened(checkpoints, done) => {
                         self.checkpoints = checkpoints;
-                        // An apply worker that is gone belongs to a node that is over.
+                        // Fails only if the node has stopped.
                         done.send(()).ok();
                     }
                 }
@@ -78,7 +81,7 @@ impl<R: Environment> SealWorker<R> {
             if let Some(mark) = newest_mark {
                 match self.seal(mark).await {
                     Ok(()) => {}
-                    // The view has noted it; the mark is looked at again when the files are repaired.
+                    // The view has recorded the damage. The mark is retried when the files are repaired.
                     Err(StorageError::Corrupt { .. }) => self.postponed = Some(mark),
                     Err(error) => {
                         self.lifecycle.fail(format!("cannot seal tree size {}: {error}", mark.size))
@@ -86,13 +89,13 @@ impl<R: Environment> SealWorker<R> {
                 }
             }
             if !self.is_damaged() {
-                self.look_at_waiting();
+                self.process_waiting();
             }
         }
     }
 
-    /// Takes over what this node signed before it lost its log, as if the log still had it.
-    async fn remember(&mut self, body: &CheckpointBody, time_s: u64) {
+    /// Adopts a signature that this node made before it lost its log, as if the log still had the intent.
+    async fn adopt_signature(&mut self, body: &CheckpointBody, time_s: u64) {
         let intent = Intent { size: body.size, time_s, body_digest: self.digest(body) };
         if self.last_intent.is_some_and(|last| last.size >= intent.size) {
             return;
@@ -106,11 +109,11 @@ impl<R: Environment> SealWorker<R> {
     }
 
     async fn seal(&mut self, mark: SealMark) -> Result<(), StorageError> {
-        // A lost log takes the intents with it, so this node may have signed a larger size than it knows. Whatever it signed was committed,
-        // and is applied again when its recovery ends.
+        // The intents are lost with the log, so this node may have signed a larger size than it knows. All
+        // that it signed was committed, and has been applied again by the end of its recovery.
         let may_be_behind = self.may_lack_intents && self.lifecycle.is_recovering();
         if !self.lifecycle.may_sign() || self.is_damaged() || may_be_behind {
-            // A newer mark takes its place.
+            // A newer mark replaces this one.
             self.postponed = Some(mark);
             return Ok(());
         }
@@ -122,7 +125,8 @@ impl<R: Environment> SealWorker<R> {
         let body = self.body(size)?;
         let digest = self.digest(&body);
         if !self.agrees_with_last_intent(size, digest)? {
-            // A mark behind which no leaf was added (retries, refusals) asks for what is signed: nothing waits for it.
+            // A mark that adds no leaf (after retries or refusals) is for a size already signed, so nothing
+            // waits for it.
             if self.cosigned.signed_size() >= size {
                 self.gauges.clear_unsigned();
             }
@@ -131,26 +135,26 @@ impl<R: Environment> SealWorker<R> {
         let clock_s = self.environment.now().0 / 1000;
         let time_s = self.last_intent.map_or(clock_s, |last| last.time_s.max(clock_s));
         let intent = Intent { size, time_s, body_digest: digest };
-        // On return the entries up to here and the intent survive a crash: whatever happens next, this node will never
-        // sign another body of this size or a smaller size.
+        // On return the entries up to here and the intent survive a crash. Whatever happens next, this node
+        // will never sign another body of this size or a smaller size.
         self.log.write(Write::Intent(intent)).await?;
         self.last_intent = Some(intent);
         let line = self.keys.cosigning.sign(&body, time_s);
-        let signed = SignedBody { body: body.to_text(), lines: vec![line] };
-        let said_before = self.board.form(body);
+        let signed = SignedBody { body: body.to_text(), signatures: vec![line] };
+        let earlier = self.board.form(body);
         self.cosigned.set_signed(size);
         self.signed = Some(mark);
         self.gauges.clear_unsigned();
-        self.take(&signed);
-        for lines in said_before {
-            self.take(&lines);
+        self.receive(&signed);
+        for signatures in earlier {
+            self.receive(&signatures);
         }
-        // A receiver that is gone belongs to a node that is over.
+        // Fails only if the node has stopped.
         drop(self.gossip.send(signed));
         Ok(())
     }
 
-    /// Whether this node signs a size: as a member of its epoch, or of the one that hands over to it.
+    /// Whether this node signs a size, as a member of that size's epoch or of the previous one.
     fn signs(&self, size: TreeSize) -> bool {
         let members = self.membership.now();
         let epoch = members.at(size).epoch;
@@ -162,7 +166,7 @@ impl<R: Environment> SealWorker<R> {
         self.notary.body(&self.membership.context_at(size), size, &self.published.view().files)
     }
 
-    /// Whether signing a body of `size` keeps every promise made before.
+    /// Whether signing a body of `size` is consistent with all that this node signed before.
     fn agrees_with_last_intent(&mut self, size: TreeSize, digest: Hash) -> Result<bool, StorageError> {
         let Some(last) = self.last_intent else { return Ok(true) };
         if size < last.size {
@@ -173,7 +177,7 @@ impl<R: Environment> SealWorker<R> {
                 digest
             } else {
                 let body = self.body(last.size);
-                // A tree that can't be read has proven nothing.
+                // If the tree cannot be read, the intent stays unproven.
                 self.intent_unproven = body.is_err();
                 self.digest(&body?)
             };
@@ -195,7 +199,7 @@ impl<R: Environment> SealWorker<R> {
         Ok(size > last.size || self.cosigned.signed_size() < size)
     }
 
-    /// Whether anything of the evidence files is damaged, known to the node or only to its readers.
+    /// Whether any evidence file is damaged, even if only a reader has noticed so far.
     fn is_damaged(&self) -> bool {
         self.lifecycle.is_damaged() || self.published.view().files.is_damaged()
     }
@@ -204,33 +208,34 @@ impl<R: Environment> SealWorker<R> {
         self.membership.suite().hash(&[body.to_text().as_bytes()])
     }
 
-    fn take_and_answer(&mut self, signed: &SignedBody, answer: Option<oneshot::Sender<SignedBody>>) {
-        // Nothing is formed from damaged files, nor written beside them: peers send it again.
+    fn receive_and_respond(&mut self, signed: &SignedBody, response: Option<oneshot::Sender<SignedBody>>) {
+        // Form nothing from damaged files, and write nothing beside them. Peers will resend their signatures.
         if !signed.body.is_empty() && !self.is_damaged() {
-            self.take(signed);
+            self.receive(signed);
         }
-        if let Some(answer) = answer {
-            // A peer that gave up has nobody to tell.
-            drop(answer.send(self.answer_to(signed)));
+        if let Some(response) = response {
+            // The peer may have stopped waiting.
+            drop(response.send(self.response_to(signed)));
         }
     }
 
-    /// The newest checkpoint if it is as new, else the lines held over the body in question.
-    fn answer_to(&self, signed: &SignedBody) -> SignedBody {
+    /// The newest checkpoint if it is at least as large as `signed`, and otherwise this node's signatures for
+    /// that size.
+    fn response_to(&self, signed: &SignedBody) -> SignedBody {
         let size = CheckpointBody::parse(&signed.body).map_or(TreeSize(0), |body| body.size);
         let newest = self.cosigned.latest().filter(|checkpoint| checkpoint.body.size >= size);
         let newest = newest.map(|checkpoint| SignedBody {
             body: checkpoint.body.to_text(),
-            lines: checkpoint.lines.clone(),
+            signatures: checkpoint.lines.clone(),
         });
-        let nothing = || SignedBody { body: String::new(), lines: Vec::new() };
-        newest.or_else(|| self.board.lines(size)).unwrap_or_else(nothing)
+        let nothing = || SignedBody { body: String::new(), signatures: Vec::new() };
+        newest.or_else(|| self.board.signed_body(size)).unwrap_or_else(nothing)
     }
 
-    fn take(&mut self, signed: &SignedBody) {
-        match self.board.take(signed) {
+    fn receive(&mut self, signed: &SignedBody) {
+        match self.board.receive(signed) {
             Reaction::Nothing | Reaction::Wanted(_) => {}
-            Reaction::Cosigned(checkpoint) => self.keep(checkpoint),
+            Reaction::Cosigned(checkpoint) => self.store(checkpoint),
             Reaction::Contradicted { size, by } => {
                 let bureaus: Vec<String> = by.iter().map(ToString::to_string).collect();
                 let text = format!("bureaus {} signed a different tree at size {size}", bureaus.join(", "));
@@ -244,9 +249,10 @@ impl<R: Environment> SealWorker<R> {
         }
     }
 
-    fn keep(&mut self, mut checkpoint: Checkpoint) {
+    fn store(&mut self, mut checkpoint: Checkpoint) {
         if let Some(key) = &self.keys.log {
-            // q cosignatures are verified: only now the log key vouches for the body to outside witnesses.
+            // Only now that q cosignatures are verified does the log key vouch for the body to outside
+            // witnesses.
             checkpoint.lines.push(key.sign(&checkpoint.body));
             checkpoint.sort_lines();
         }
@@ -262,17 +268,18 @@ impl<R: Environment> SealWorker<R> {
         self.cosigned.set(Arc::new(checkpoint));
     }
 
-    /// Forms the bodies of sizes that peers spoke of before this node had reached them, or that it skipped.
-    fn look_at_waiting(&mut self) {
+    /// Forms the bodies for which peers' signatures are waiting, because this node had not reached that size
+    /// or skipped it.
+    fn process_waiting(&mut self) {
         let view = self.published.view();
         for size in self.board.wanted_up_to(view.size) {
             match self.body(size) {
                 Ok(body) => {
-                    for said_before in self.board.form(body) {
-                        self.take(&said_before);
+                    for earlier in self.board.form(body) {
+                        self.receive(&earlier);
                     }
                 }
-                // Peers send what they have signed again when the files are repaired.
+                // Peers resend their signatures, so they are handled when the files are repaired.
                 Err(StorageError::Corrupt { .. }) => return,
                 Err(error) => {
                     self.lifecycle.fail(format!("cannot build checkpoint {size}: {error}"));
@@ -282,14 +289,14 @@ impl<R: Environment> SealWorker<R> {
         }
     }
 
-    /// While the newest leaves are not cosigned, peers are told and asked again: messages get lost, and a node that was
-    /// away learns here what it missed.
-    fn send_again(&mut self) {
+    /// Resends this node's signatures while the newest leaves are not cosigned. Messages get lost, and a node
+    /// that was away learns from the responses what it missed.
+    fn resend(&mut self) {
         if self.cosigned.size() >= self.published.view().size {
             return;
         }
-        let signed = self.board.lines(self.cosigned.signed_size());
-        let nothing = || SignedBody { body: String::new(), lines: Vec::new() };
+        let signed = self.board.signed_body(self.cosigned.signed_size());
+        let nothing = || SignedBody { body: String::new(), signatures: Vec::new() };
         drop(self.gossip.send(signed.unwrap_or_else(nothing)));
     }
 }

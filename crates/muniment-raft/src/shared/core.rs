@@ -1,4 +1,4 @@
-//! One node as its tasks see it: what they share, and what any of them may ask of it.
+//! One node as its tasks see it: their shared state, and the operations that all of them use.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -9,7 +9,7 @@ use tokio::sync::mpsc;
 
 use crate::apply::published::Published;
 use crate::apply::state_machine::RaftOf;
-use crate::environment::{Environment, LifeClock};
+use crate::environment::{Environment, UptimeClock};
 use crate::gauges::Gauges;
 use crate::lifecycle::{Lifecycle, NodeState};
 use crate::log::log_tail::LogTail;
@@ -17,10 +17,10 @@ use crate::log::snapshot::CurrentSnapshot;
 use crate::log::type_config::RaftLogId;
 use crate::messages::{ApplyCommand, SealTask, Waiting};
 use crate::options::{Limits, Timings};
-use crate::peers::contact::Contact;
+use crate::peers::durable_state::{DurableStates, RollbackCheck};
+use crate::peers::leader_contact::LeaderContact;
 use crate::peers::membership::Membership;
-use crate::peers::peer_clocks::{Moment, is_off};
-use crate::peers::promises::{Confirmation, Promises};
+use crate::peers::peer_clocks::{ClockReading, is_off};
 use crate::peers::transport::Transport;
 use crate::seal::board::Cosigned;
 use crate::shared::abstention::{Abstention, Abstentions};
@@ -28,16 +28,16 @@ use crate::shared::disk_space::DiskSpace;
 use crate::shared::evaluator::Answering;
 use crate::shared::files_worker::Files;
 use crate::shared::peer_health::PeerHealth;
-use crate::shared::points::Points;
 use crate::shared::router::Router;
+use crate::shared::snapshots::Snapshots;
 use crate::submission::Refusal;
 
-/// Between two looks at whether a quorum was heard.
-const AGAIN: Duration = Duration::from_millis(20);
-/// How far the last record's time may be ahead of a clock that is right: leaders' clocks differ by seconds.
-const LEDGER_AHEAD: Duration = Duration::from_secs(60);
+/// The interval between checks for whether a quorum of clocks has responded.
+const CLOCK_POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// How far the last record's time may be ahead of a correct clock. Leaders' clocks differ by seconds.
+const LEDGER_AHEAD_MAX: Duration = Duration::from_secs(60);
 
-/// One node, for all its parts.
+/// The state shared by all parts of one node.
 pub(crate) struct Core<R: Environment> {
     pub(crate) me: NodeId,
     pub(crate) membership: Arc<Membership>,
@@ -49,54 +49,57 @@ pub(crate) struct Core<R: Environment> {
     pub(crate) published: Published,
     pub(crate) cosigned: Cosigned,
     pub(crate) gauges: Gauges,
-    /// With the leader.
-    pub(crate) contact: Mutex<Contact>,
-    pub(crate) promises: Promises,
-    pub(crate) confirmation: Confirmation,
+    /// The arrival times of the leader's messages.
+    pub(crate) contact: Mutex<LeaderContact>,
+    pub(crate) durable_states: DurableStates,
+    pub(crate) rollback_check: RollbackCheck,
     pub(crate) environment: R,
-    pub(crate) clock: LifeClock<R>,
+    pub(crate) clock: UptimeClock<R>,
     pub(crate) timings: Timings,
     pub(crate) limits: Limits,
     pub(crate) tail: LogTail,
     pub(crate) current: CurrentSnapshot,
-    pub(crate) points: Points,
+    pub(crate) snapshots: Snapshots,
     pub(crate) files: Files,
     pub(crate) answering: Answering,
     pub(crate) space: DiskSpace,
     pub(crate) submissions: mpsc::UnboundedSender<Waiting>,
     pub(crate) apply: mpsc::UnboundedSender<ApplyCommand<R::Runtime>>,
     pub(crate) seals: mpsc::UnboundedSender<SealTask>,
-    /// The term of a leader whose entries this node refuses, because a majority has another tree than that leader. Who
-    /// leads in a later term is believed again until its entries show another tree, too: it may have been repaired.
+    /// The Raft term of a leader whose entries this node refuses, because a majority has a different tree.
+    /// The leader of a later Raft term is trusted until its entries show a different tree too, since it may
+    /// have been repaired.
     pub(crate) refused_term: Mutex<Option<RaftTerm>>,
     /// Why this node does not campaign, if it does not.
     pub(crate) abstentions: Abstentions,
-    /// Ends when every worker has: nothing of the node touches the disk any more.
+    /// Closes when every worker has stopped, after which the node no longer touches the disk.
     pub(crate) workers: tokio::sync::Mutex<mpsc::Receiver<()>>,
 }
 
 impl<R: Environment> Core<R> {
-    /// Whether the node takes part in Raft: a halted one keeps its data and answers reads only, and so does one that does
-    /// not know yet what it promised.
+    /// Whether the node takes part in Raft. One that has halted, or has not passed the rollback check, only
+    /// keeps its data and serves reads.
     pub(crate) fn votes(&self) -> bool {
         matches!(self.lifecycle.state(), NodeState::Running | NodeState::Recovering)
             && !self.lifecycle.is_unconfirmed()
     }
 
-    /// Whether another member whose log ends at `last` may have this node's vote. After a loss of the log only one that surely has what this node acknowledged
-    /// may. Of two members each has all that was ever committed.
+    /// Whether this node may vote for another member whose log ends at `last`. After a lost log, the
+    /// candidate must certainly have all that this node acknowledged. With two members, each has all that was
+    /// ever committed.
     pub(crate) fn may_vote_for(&self, last: Option<RaftLogId>) -> bool {
         self.may_lead(last)
-            || self.membership.now().other_voters().len() == 1 && self.confirmation.reaches_committed(last)
+            || self.membership.now().other_voters().len() == 1 && self.rollback_check.reaches_committed(last)
     }
 
-    /// Whether a log that ends at `last` surely has all that was ever committed, as far as this node may judge that.
+    /// Whether a log that ends at `last` certainly has all that was ever committed, as far as this node can
+    /// judge.
     pub(crate) fn may_lead(&self, last: Option<RaftLogId>) -> bool {
-        self.confirmation.reaches_committed(last)
-            && (!self.tail.lacks_entries() || self.confirmation.reaches_all(last, &self.membership.now()))
+        self.rollback_check.reaches_committed(last)
+            && (!self.tail.lacks_entries() || self.rollback_check.reaches_all(last, &self.membership.now()))
     }
 
-    /// Whether entries of the leader of this term are refused.
+    /// Whether entries from the leader of this Raft term are refused.
     pub(crate) fn refuses_term(&self, raft_term: u64) -> bool {
         *self.refused_term.lock().unwrap_or_else(PoisonError::into_inner) == Some(RaftTerm(raft_term))
     }
@@ -105,10 +108,11 @@ impl<R: Environment> Core<R> {
         *self.refused_term.lock().unwrap_or_else(PoisonError::into_inner) = Some(raft_term);
     }
 
-    /// Bytes of Raft log up to which a member that lacks them is back sooner by the log than by files. Checking files is quicker than judging
-    /// their records again, but a whole state has to be fetched and restored with them: that takes about as long as a log of its size.
+    /// The bytes of Raft log up to which a member catches up faster by the log than by a snapshot. Checking
+    /// files is faster than applying their records again. But a snapshot also needs a whole state to be
+    /// fetched and restored, which takes about as long as replaying a log of that size.
     pub(crate) fn quick_log_bytes(&self) -> u64 {
-        let dump_bytes = self.published.view().files.sync_point().dump.map_or(0, |dump| dump.bytes);
+        let dump_bytes = self.published.view().files.recovery_point().dump.map_or(0, |dump| dump.bytes);
         dump_bytes.max(self.limits.short_log_bytes)
     }
 
@@ -117,36 +121,38 @@ impl<R: Environment> Core<R> {
         drop(R::Runtime::spawn(self.lifecycle.clone().guard(name, work)));
     }
 
-    /// Now, on both of this node's clocks.
-    pub(crate) fn moment(&self) -> Moment {
-        Moment { time: self.environment.now(), life_ms: self.clock.now_ms() }
+    /// Reads this node's wall clock and its uptime.
+    pub(crate) fn read_clocks(&self) -> ClockReading {
+        ClockReading { time: self.environment.now(), uptime_ms: self.clock.now_ms() }
     }
 
-    /// The time that this node signs with. Nothing may be signed before a quorum of clocks was heard, for as long as this
-    /// waits, which is the time of a submission: what is dated ahead by a wrong clock is refused today, and counts when that
-    /// time comes. The ledger's time never goes back, so if most clocks were ahead once, it stands still until theirs has come to it, and what is signed
-    /// meanwhile has that time.
+    /// The time that this node signs with. Waits up to the submission timeout for a quorum of clocks, and
+    /// nothing may be signed before: an admission dated ahead by a wrong clock is refused today, but becomes
+    /// valid when that time comes.
+    ///
+    /// The ledger's time never goes back. If most clocks were once ahead, it stands still until they reach
+    /// it, and is returned here meanwhile.
     pub(crate) async fn time(&self) -> Result<UnixMillis, Refusal> {
-        let heard = async {
+        let quorum_time = async {
             loop {
-                if let Some(time) = self.peers.clocks.time(self.membership.voters(), self.moment()) {
+                if let Some(time) = self.peers.clocks.time(self.membership.voters(), self.read_clocks()) {
                     return time.max(self.ledger_time());
                 }
-                R::Runtime::sleep(AGAIN).await;
+                R::Runtime::sleep(CLOCK_POLL_INTERVAL).await;
             }
         };
         let waited = self.timings.submit;
-        R::Runtime::timeout(waited, heard).await.map_err(|_| Refusal::NoQuorum { waited })
+        R::Runtime::timeout(waited, quorum_time).await.map_err(|_| Refusal::NoQuorum { waited })
     }
 
     /// The time of the last entry that this node has applied.
     pub(crate) fn ledger_time(&self) -> UnixMillis {
-        self.published.view().world.head().accepted_at
+        self.published.view().state.head().accepted_at
     }
 
-    /// How far this node's clock is ahead of the members' median, as far as that can be said.
+    /// How far this node's clock is ahead of the members' median; `None` while too few respond.
     pub(crate) fn ahead_ms(&self) -> Option<i64> {
-        self.peers.clocks.ahead_ms(self.membership.voters(), self.moment())
+        self.peers.clocks.ahead_ms(self.membership.voters(), self.read_clocks())
     }
 
     /// How far this node's clock is ahead of the members' median, if it is too far for a leader.
@@ -154,13 +160,13 @@ impl<R: Environment> Core<R> {
         self.ahead_ms().filter(is_off)
     }
 
-    /// That the last record's time is far ahead of this node's clock, if it is so, and what follows.
+    /// A message if the last record's time is far ahead of this node's clock.
     pub(crate) fn ledger_ahead(&self) -> Option<String> {
-        let accepted_at = self.published.view().world.head().accepted_at;
-        // Nobody knows while too few answer.
+        let accepted_at = self.published.view().state.head().accepted_at;
+        // While too few members respond, it is unknown whether this node's clock is right.
         let is_right = self.ahead_ms().is_some_and(|ahead_ms| !is_off(&ahead_ms));
         let ahead = Duration::from_millis(accepted_at.0.saturating_sub(self.environment.now().0));
-        (ahead > LEDGER_AHEAD && is_right).then(|| {
+        (ahead > LEDGER_AHEAD_MAX && is_right).then(|| {
             format!(
                 "most members' clocks were ahead when the last record was accepted; new records get its \
                  timestamp, which is {} s in the future, until real time reaches it",
@@ -169,27 +175,28 @@ impl<R: Environment> Core<R> {
         })
     }
 
-    /// Asks the next peer to lead instead, if this node leads: one that carries the ledger, if there is any. A hint, carried out by Raft.
-    pub(crate) async fn hand_over(&self) {
+    /// If this node leads, offers leadership to the next peer, preferring healthy voters. It is only a hint
+    /// to Raft.
+    pub(crate) async fn transfer_leadership(&self) {
         if self.router.leader() != Some(self.me) || self.membership.peers().is_empty() {
             return;
         }
         let now = self.clock.now_ms();
-        let able: Vec<NodeId> = self
+        let healthy: Vec<NodeId> = self
             .membership
             .peers()
             .iter()
             .copied()
-            .filter(|peer| self.peers.carriers.carries(*peer, now))
+            .filter(|peer| self.peers.reports.is_healthy(*peer, now))
             .collect();
-        let asked = if able.is_empty() { self.membership.peers() } else { able };
-        let turn = self.abstentions.next_offer(asked.len());
+        let candidates = if healthy.is_empty() { self.membership.peers() } else { healthy };
+        let turn = self.abstentions.next_offer(candidates.len());
         // Fails only when Raft has stopped.
-        drop(self.raft.trigger().transfer_leader(asked[turn].0).await);
+        drop(self.raft.trigger().transfer_leader(candidates[turn].0).await);
     }
 
-    /// Says whether a reason holds. The node campaigns while none does.
-    pub(crate) fn abstain(&self, why: Abstention, holds: bool) {
-        self.abstentions.set(why, holds, |may| self.raft.runtime_config().elect(may));
+    /// Records whether a reason not to campaign applies. The node campaigns while none does.
+    pub(crate) fn abstain(&self, why: Abstention, applies: bool) {
+        self.abstentions.set(why, applies, |may| self.raft.runtime_config().elect(may));
     }
 }

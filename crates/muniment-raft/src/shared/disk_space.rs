@@ -33,15 +33,15 @@ impl DiskSpace {
         &self.data_dir
     }
 
-    /// Whether this node takes no entries for want of room.
-    pub(crate) fn stands_still(&self) -> bool {
-        stands_still(self.available_bytes(), self.reserve_bytes)
+    /// Whether this node accepts no entries for lack of disk space.
+    pub(crate) fn is_stalled(&self) -> bool {
+        is_stalled(self.available_bytes(), self.reserve_bytes)
     }
 
-    /// That this node's disk is at its reserve, and what to do.
+    /// A message with a remedy, if this node's disk is at its reserve.
     pub(crate) fn full(&self) -> Option<String> {
         let (available, reserve) = (self.available_bytes(), self.reserve_bytes);
-        let effect = if stands_still(available, reserve) {
+        let effect = if is_stalled(available, reserve) {
             "this member accepts no entries, so replication is stalled"
         } else {
             "writes are refused if a majority is in this state"
@@ -54,7 +54,7 @@ impl DiskSpace {
         })
     }
 
-    /// Bytes that this node may still write; 0 if the disk does not say. Raises the alarm when they go below the reserve.
+    /// The free bytes on the disk, or 0 if unknown. Raises an alarm when they fall below the reserve.
     pub(crate) fn available_bytes(&self) -> u64 {
         let available = self.disk.available_bytes(&self.data_dir).unwrap_or(0);
         let reserve = self.reserve_bytes;
@@ -74,7 +74,7 @@ impl DiskSpace {
     }
 }
 
-/// Whether there is so little room that no submission is let in any more, whoever committed it.
-pub(crate) const fn stands_still(available: u64, reserve: u64) -> bool {
+/// Whether there is so little space that no entry with a submission is accepted, even a committed one.
+pub(crate) const fn is_stalled(available: u64, reserve: u64) -> bool {
     available < reserve / 2
 }

@@ -1,4 +1,4 @@
-//! What a member needs to sign answers: its key, and someone who evaluates questions.
+//! The key and the evaluator that a member needs to sign the answers to queries.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,13 +11,14 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::apply::published::LedgerView;
 
-/// Questions of one peer that are evaluated at a time. An honest one asks four, and may have given up on some.
+/// The most questions of one peer that are evaluated at a time. An honest peer sends four, and may have
+/// abandoned some.
 const PER_PEER_MAX: usize = 8;
 
 /// All leaves that match, from the start of a range up to `until`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Matches {
-    /// Ascending.
+    /// The matching leaves, ascending.
     pub leaves: Vec<LeafIndex>,
     /// The end of the range, or an earlier leaf if the page is full or took too much work.
     pub until: LeafIndex,
@@ -25,8 +26,8 @@ pub struct Matches {
 
 /// Evaluates other members' questions on this node's own copy.
 pub trait Evaluator: Send + Sync {
-    /// The matches in a range that `view` has; `None` if any leaf that might match cannot be read. `permit` is held
-    /// until the work ends, even if the future is dropped.
+    /// The matches in a range that `view` has; `None` if any leaf that might match cannot be read. `permit`
+    /// is held until the work ends, even if the future is dropped.
     fn evaluate(
         &self,
         question: v1::Question,

@@ -1,6 +1,6 @@
-//! Long work on the node's files that is neither log nor apply: reading what peers ask for, writing what is fetched from them,
-//! checking and repairing evidence files, and keeping what other members promised. One worker does job after job, so that
-//! no task of the runtime waits for a disk.
+//! Runs the long file operations that belong to neither the log nor apply: reading ranges for peers, writing
+//! fetched files, checking and repairing evidence files, and storing the peers' durable state. One worker
+//! runs the jobs in order, so that no task of the runtime waits for a disk.
 
 use std::sync::Arc;
 
@@ -26,34 +26,34 @@ pub(crate) struct FilesWorker {
     lifecycle: Lifecycle,
 }
 
-/// The hand and its worker.
+/// Creates the handle and its worker.
 pub(crate) fn files(data_dir: &DataDir, lifecycle: Lifecycle) -> (Files, FilesWorker) {
     let (jobs, receiver) = mpsc::unbounded_channel();
     let disk = StoppableDisk { disk: data_dir.disk(), lifecycle: lifecycle.clone() };
-    let data_dir = data_dir.through(Arc::new(disk));
+    let data_dir = data_dir.with_disk(Arc::new(disk));
     (Files { jobs, lifecycle: lifecycle.clone() }, FilesWorker { jobs: receiver, data_dir, lifecycle })
 }
 
 impl Files {
-    /// Runs a job and answers what it answers; `None` if the node ends before.
+    /// Runs a job and returns its result; `None` if the node stops first.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
         job: impl FnOnce(&DataDir) -> T + Send + 'static,
     ) -> Option<T> {
         let (done, result) = oneshot::channel();
         let job: Job = Box::new(move |data_dir| {
-            // An asker that went away has nobody to tell.
+            // The caller may have stopped waiting.
             drop(done.send(job(data_dir)));
         });
         self.jobs.send(job).ok()?;
         let result = result.await.ok()?;
-        // A job of a node that is over met files that can't be read any more: that says nothing about the files.
-        (!self.lifecycle.is_over()).then_some(result)
+        // Once the node has stopped, all reads fail, so the job's result says nothing about the files.
+        (!self.lifecycle.has_stopped()).then_some(result)
     }
 }
 
 impl FilesWorker {
-    /// Works until the node is over.
+    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         while let Some(job) = self.lifecycle.next(&mut self.jobs).await {
             job(&self.data_dir);
@@ -72,7 +72,7 @@ mod tests {
 
     /// A check of all evidence files takes hours on a large ledger.
     #[tokio::test(flavor = "multi_thread")]
-    async fn a_job_that_would_read_for_ever_ends_with_the_node() {
+    async fn a_job_that_reads_endlessly_ends_when_the_node_stops() {
         let dir = tempfile::tempdir().expect("a temporary directory");
         let identity = Identity {
             ledger_id: LedgerId([9; 32]),
@@ -99,8 +99,8 @@ mod tests {
             begun.await.expect("it reads");
             lifecycle.stop();
         };
-        let (answer, ()) = futures::future::join(job, stop).await;
-        assert_eq!(answer, None, "what a job found of a node that is over says nothing");
+        let (result, ()) = futures::future::join(job, stop).await;
+        assert_eq!(result, None, "what a job found of a node that is over says nothing");
         worker.join().expect("it ends");
     }
 }

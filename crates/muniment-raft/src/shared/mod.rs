@@ -1,4 +1,4 @@
-//! What all tasks of a node share.
+//! The state that all tasks of a node share.
 
 pub(crate) mod abstention;
 pub(crate) mod core;
@@ -6,7 +6,7 @@ pub(crate) mod disk_space;
 pub(crate) mod evaluator;
 pub(crate) mod files_worker;
 pub(crate) mod peer_health;
-pub(crate) mod points;
 pub(crate) mod router;
+pub(crate) mod snapshots;
 pub(crate) mod state_check;
 pub(crate) mod stoppable_disk;

@@ -1,5 +1,5 @@
-//! The way to the leader, whoever leads. A part is proposed here, or forwarded unchanged and resent until its time is over; a
-//! read asks up to which entry it must see.
+//! Routes requests to the current leader. A part is proposed here, or forwarded unchanged and resent until it
+//! times out. A read requests its read index.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,12 +14,12 @@ use crate::environment::Environment;
 use crate::lifecycle::Lifecycle;
 use crate::messages::Proposal;
 use crate::options::Timings;
-use crate::peers::peer_messages::{Kind, decode_submit_answer, encode_submit};
+use crate::peers::peer_messages::{Kind, decode_submit_response, encode_submit};
 use crate::peers::transport::{Lane, Transport};
 use crate::submission::{PartResult, Refusal, SignedPart, SubmitError};
 
-/// Between two tries without a leader, or with one that can't be reached.
-const RETRY: Duration = Duration::from_millis(20);
+/// The pause between tries while there is no leader, or it cannot be reached.
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// Finds the leader for parts. Cheap to clone.
 pub(crate) struct Router<R: Environment> {
@@ -45,43 +45,43 @@ impl<R: Environment> Clone for Router<R> {
 }
 
 impl<R: Environment> Router<R> {
-    /// Who leads, as far as this node knows.
+    /// The leader, as far as this node knows.
     pub(crate) fn leader(&self) -> Option<NodeId> {
-        // Cloned at once: a watch that is held blocks openraft's core.
+        // Clone at once: a borrowed watch blocks openraft's core.
         let leader = self.raft.server_metrics().borrow_watched().current_leader;
         leader.map(NodeId)
     }
 
-    /// Delivers a part and waits for what becomes of it, until the time of submissions is over. The very same bytes go
-    /// to each leader in turn: its request ids make sure that it is written once.
+    /// Delivers a part and waits for its outcome, up to the submission timeout. The same bytes go to each
+    /// leader in turn, and the request IDs ensure that they are written once.
     pub(crate) async fn deliver(&self, part: SignedPart) -> PartResult {
         let waited = self.timings.submit;
         let mut unknown = false;
         let tries = async {
             loop {
-                // A try that is cut off by the time-out has an unknown outcome, too.
+                // A try that is cut off by the timeout has an unknown outcome too.
                 let before = std::mem::replace(&mut unknown, true);
-                let answer = self.deliver_once(&part).await;
+                let response = self.deliver_once(&part).await;
                 unknown = before;
-                match answer {
+                match response {
                     Err(SubmitError::NotWritten(Refusal::NotLeader { .. })) => {}
-                    // A leader that has halted lets another one lead.
+                    // A leader that has halted steps down, so retry.
                     Err(SubmitError::NotWritten(Refusal::NotRunning(_))) if self.lifecycle.is_running() => {}
-                    // A definite answer to this try says nothing about an earlier one.
+                    // Remember this, because a definite refusal of a later try says nothing about this one.
                     Err(SubmitError::OutcomeUnknown(_)) => unknown = true,
                     Err(SubmitError::NotWritten(refusal)) if unknown => {
                         return Err(SubmitError::OutcomeUnknown(refusal.to_string()));
                     }
-                    answer => return answer,
+                    response => return response,
                 }
                 if let Some(reason) = self.lifecycle.failure() {
                     return Err(SubmitError::OutcomeUnknown(reason));
                 }
-                R::Runtime::sleep(RETRY).await;
+                R::Runtime::sleep(RETRY_DELAY).await;
             }
         };
         match R::Runtime::timeout(waited, tries).await {
-            Ok(answer) => answer,
+            Ok(response) => response,
             Err(_) if unknown => {
                 let why = format!("no response within {} ms", waited.as_millis());
                 Err(SubmitError::OutcomeUnknown(why))
@@ -96,24 +96,24 @@ impl<R: Environment> Router<R> {
             Some(leader) if leader == self.me => self.propose(self.me, part.clone()).await,
             Some(leader) => {
                 let call = self.transport.call(leader, Lane::Bulk, encode_submit(part));
-                let answer = R::Runtime::timeout(self.timings.peer_call * 5, call).await;
+                let response = R::Runtime::timeout(self.timings.peer_call * 5, call).await;
                 let lost = |why: String| SubmitError::OutcomeUnknown(why);
-                let bytes = answer
+                let bytes = response
                     .map_err(|_| lost(format!("node {leader} did not respond in time")))?
                     .map_err(|error| lost(error.to_string()))?;
-                decode_submit_answer(&bytes).map_err(|error| lost(error.to_string()))?
+                decode_submit_response(&bytes).map_err(|error| lost(error.to_string()))?
             }
         }
     }
 
-    /// Hands a part to this node's proposer without waiting; `None` if the node is over.
+    /// Hands a part to this node's proposer without waiting; `None` if the node has stopped.
     pub(crate) fn hand_to_proposer(&self, part: SignedPart) -> Option<oneshot::Receiver<PartResult>> {
         let (done, result) = oneshot::channel();
         let proposal = Proposal { from: self.me, part, charged: None, done };
         self.proposals.send(proposal).is_ok().then_some(result)
     }
 
-    /// Proposes on this node, which answers NOT_LEADER if it does not lead.
+    /// Proposes on this node. The result is `NOT_LEADER` if it does not lead.
     pub(crate) async fn propose(&self, from: NodeId, part: SignedPart) -> PartResult {
         let (done, result) = oneshot::channel();
         let proposal = Proposal { from, part, charged: None, done };
@@ -123,15 +123,16 @@ impl<R: Environment> Router<R> {
         result.await.map_err(unknown)?
     }
 
-    /// The log index up to which a linearizable read must see; asked of the leader. `None`: no leader confirmed it.
+    /// Requests from the leader the log index up to which a linearizable read must see. `None` if no leader
+    /// confirmed it.
     pub(crate) async fn read_log_index(&self) -> Option<Option<LogIndex>> {
         match self.leader() {
             Some(leader) if leader == self.me => self.read_log_index_as_leader().await,
             Some(leader) => {
-                let question = Kind::ReadIndex.message();
-                let call = self.transport.call(leader, Lane::Urgent, question.into());
-                let answer = R::Runtime::timeout(self.timings.peer_call, call).await.ok()?.ok()?;
-                let index = u64::from_be_bytes(answer.as_ref().try_into().ok()?);
+                let request = Kind::ReadIndex.message();
+                let call = self.transport.call(leader, Lane::Urgent, request.into());
+                let response = R::Runtime::timeout(self.timings.peer_call, call).await.ok()?.ok()?;
+                let index = u64::from_be_bytes(response.as_ref().try_into().ok()?);
                 Some(Some(LogIndex(index)))
             }
             None => None,

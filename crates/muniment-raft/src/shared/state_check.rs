@@ -1,4 +1,5 @@
-//! The check of leaves that another member hands over: by themselves, and against a state that says whose keys are whose.
+//! Checks leaves received from another member: by themselves, and against a state that says which bureau owns
+//! each key.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -6,13 +7,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
 use muniment_core::leaf::OpenLeaf;
 use muniment_core::{BureauNumber, Hash, LeafIndex};
-use muniment_ledger::WorldView;
+use muniment_ledger::StateView;
 use muniment_store::Identity;
 use muniment_store::fsck::{CheckLeaf, check_leaves};
 
 /// Checks leaves against a state, which may be older than they are.
 pub(crate) struct StateCheck {
-    pub(crate) world: WorldView,
+    pub(crate) state: StateView,
     /// Grows as the check goes on.
     pub(crate) checked_leaves: Arc<AtomicU64>,
 }
@@ -29,6 +30,6 @@ impl CheckLeaf for StateCheck {
         submitter: BureauNumber,
         public_key: &[u8; PUBLIC_KEY_LENGTH],
     ) -> Result<(), String> {
-        self.world.insist_on_signer(leaf, submitter, public_key)
+        self.state.check_signer(leaf, submitter, public_key)
     }
 }

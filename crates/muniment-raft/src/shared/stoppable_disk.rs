@@ -1,8 +1,8 @@
-//! Reading that ends with the node.
+//! A disk whose reads fail once the node stops.
 //!
-//! A check of all evidence files takes hours on a large ledger, and a stop waits for every worker. A flag in each loop would have
-//! to be handed down through half of the store; instead the next read of a file fails once the node is over, which ends any
-//! check as a broken disk would. What is written is written to its end.
+//! A check of all evidence files takes hours on a large ledger, and a shutdown waits for every worker. A flag
+//! in each loop would have to be passed through half of the store. Instead the next read fails, which ends
+//! any check as a broken disk would. Writes are not interrupted.
 
 use std::io;
 use std::path::Path;
@@ -12,7 +12,7 @@ use muniment_store::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
 
 use crate::lifecycle::Lifecycle;
 
-/// A disk whose files can't be read any more when the node is over.
+/// A disk whose files cannot be read once the node has stopped.
 #[derive(Clone, Debug)]
 pub(crate) struct StoppableDisk {
     pub(crate) disk: Arc<dyn Disk>,
@@ -75,7 +75,7 @@ impl Disk for StoppableDisk {
 
 impl DiskFile for StoppableFile {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-        if self.lifecycle.is_over() {
+        if self.lifecycle.has_stopped() {
             return Err(io::Error::other("the node has stopped"));
         }
         self.file.read_at(buffer, offset)

@@ -1,4 +1,4 @@
-//! Signs what this node's own submitters hand in: one admission for all that waits, one at a time.
+//! Groups this bureau's waiting submissions and signs one admission for each group.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,11 +19,11 @@ use crate::messages::Waiting;
 use crate::shared::core::Core;
 use crate::submission::{PartResult, Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError, Wait};
 
-/// Admissions on their way at once, while each is full.
+/// The most admissions in flight. More than one is sent only if they are full.
 const IN_FLIGHT_MAX: usize = 8;
 /// Bytes of a part beside its records: type, length, counts, root, key, signature.
 const PART_OVERHEAD: usize = 256;
-/// Bytes of one submission's line in an admission, and of a record's blind and length.
+/// Bytes of one submission's row in an admission, and also of a record's blind and length.
 const SUBMISSION_OVERHEAD: usize = 20;
 
 impl Waiting {
@@ -36,7 +36,7 @@ impl Waiting {
     }
 }
 
-/// Signs and sends; one task a node.
+/// Signs and sends admissions. Each node has one such task.
 pub(crate) struct Admitter<R: Environment> {
     pub(crate) submissions: mpsc::UnboundedReceiver<Waiting>,
     pub(crate) core: Arc<Core<R>>,
@@ -44,14 +44,14 @@ pub(crate) struct Admitter<R: Environment> {
     pub(crate) queue: VecDeque<Waiting>,
 }
 
-/// What a submission takes in a part, in bytes.
+/// The bytes that a submission takes in a part.
 fn weight(submission: &Submission) -> usize {
     let records: usize =
         submission.records.iter().map(|record| SUBMISSION_OVERHEAD + record.bytes.len()).sum();
     SUBMISSION_OVERHEAD + records
 }
 
-/// Refuses what no entry could hold together.
+/// Refuses submissions that are empty, or do not fit into one entry together.
 pub(crate) fn check(submissions: &[Submission]) -> Result<(), Refusal> {
     let too_large = |what, found, limit| Err(Refusal::TooLarge { what, found, limit });
     if submissions.is_empty() || submissions.iter().any(|submission| submission.records.is_empty()) {
@@ -84,16 +84,16 @@ fn not_a_member() -> Refusal {
 }
 
 impl<R: Environment> Admitter<R> {
-    /// Works until the node is over.
+    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         let mut flights: FuturesUnordered<BoxFuture<'static, ()>> = FuturesUnordered::new();
         loop {
             while let Some(group) = self.next_group(flights.len()) {
                 flights.push(self.send(group));
             }
-            let mut over = std::pin::pin!(self.core.lifecycle.over().fuse());
+            let mut stopped = std::pin::pin!(self.core.lifecycle.stopped().fuse());
             futures::select_biased! {
-                () = over => return,
+                () = stopped => return,
                 () = flights.select_next_some() => {}
                 waiting = self.submissions.recv().fuse() => match waiting {
                     Some(waiting) => self.queue.push_back(waiting),
@@ -106,7 +106,8 @@ impl<R: Environment> Admitter<R> {
         }
     }
 
-    /// All that waits and fits one part, if one may go out now: the first always, another beside it only if full.
+    /// Takes all waiting submissions that fit into one part, if one may be sent now. While another part is in
+    /// flight, only a full one may.
     fn next_group(&mut self, in_flight: usize) -> Option<Vec<Waiting>> {
         let (mut count, mut bytes, mut records) = (0, BATCH_HEADER_LENGTH + PART_OVERHEAD, 0);
         for waiting in &self.queue {
@@ -130,13 +131,14 @@ impl<R: Environment> Admitter<R> {
                 Err(refusal) => Err(refusal.into()),
             };
             let result = match result {
-                // The signature is this node's: its clock is off, and not its submitters'.
+                // This node signed the admission, so an expired signature means that this node's clock is
+                // wrong.
                 Err(SubmitError::NotWritten(Refusal::Rejected(rejection)))
                     if rejection.reason == Reason::Expired =>
                 {
                     Err(Refusal::ClockUnsynced { ahead_ms: core.ahead_ms().unwrap_or_default() }.into())
                 }
-                // Its key retired while the admission was on its way.
+                // This node's key was retired while the admission was in flight.
                 Err(SubmitError::NotWritten(Refusal::Rejected(rejection)))
                     if rejection.reason == Reason::BadSignature =>
                 {
@@ -144,7 +146,7 @@ impl<R: Environment> Admitter<R> {
                 }
                 result => result,
             };
-            hand_out(group, &result);
+            send_outcomes(group, &result);
         })
     }
 }
@@ -173,16 +175,16 @@ fn sign<R: Environment>(core: &Core<R>, key: &SigningKey, now: UnixMillis, group
 }
 
 /// Gives each submission, or group, its own records' outcomes.
-fn hand_out(group: Vec<Waiting>, result: &PartResult) {
+fn send_outcomes(group: Vec<Waiting>, result: &PartResult) {
     let mut first = 0;
     for waiting in group {
         let end = first + waiting.records();
-        let answer = result.clone().map(|whole| SubmissionOutcome {
+        let outcome = result.clone().map(|whole| SubmissionOutcome {
             outcomes: whole.outcomes.get(first..end).unwrap_or_default().to_vec(),
             ..whole
         });
         first = end;
-        // A submitter that went away asks again with the same request id.
-        drop(waiting.done.send(answer));
+        // A submitter that has stopped waiting retries with the same request ID.
+        drop(waiting.done.send(outcome));
     }
 }

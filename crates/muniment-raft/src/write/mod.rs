@@ -1,7 +1,7 @@
-//! The way of a record into the log.
+//! The write path, from a submission to an entry in the log.
 
 pub(crate) mod admitter;
 pub(crate) mod charge;
-pub(crate) mod gate;
+pub(crate) mod flow_control;
 pub(crate) mod proposer;
 pub(crate) mod voters;

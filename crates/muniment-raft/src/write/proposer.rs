@@ -1,7 +1,7 @@
-//! Turns parts into Raft entries: natural batching, without a timer.
+//! Turns parts into Raft entries, batching them without a timer.
 //!
-//! All that waits goes out as one entry. A second entry goes out beside the first only if it is full, or if the quorum
-//! is far away.
+//! All waiting parts go into one entry. A second entry is sent while the first is in flight only if it is
+//! full, or if the quorum is far away.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use crate::apply::machine::prefix;
 use crate::apply::published::Published;
 use crate::apply::state_machine::RaftOf;
 use crate::bureau_rates::RateLimiter;
-use crate::environment::{Environment, LifeClock};
+use crate::environment::{Environment, UptimeClock};
 use crate::gauges::Gauges;
 use crate::lifecycle::Lifecycle;
 use crate::log::outcome::EntryOutcome;
@@ -39,41 +39,42 @@ use crate::write::charge::charge;
 
 /// Entries in flight while the quorum is far away.
 const IN_FLIGHT_MAX: usize = 8;
-/// From here on a quorum is far away, and waiting for each entry before the next would waste the line.
-const FAR: Duration = Duration::from_millis(10);
-/// While somebody waits for a checkpoint, the next seal begins when the last one is about to be cosigned: sooner, it would
-/// only take the members' time from that. It waits no longer than this for members that are far away.
-const ROUND_MAX: Duration = Duration::from_millis(30);
-/// Records that come together share a seal: the next one begins no sooner than after the time of so many entries, which
-/// grows with the members' load (`docs/internals/consensus.md`, "Seal pacing").
-const ENTRIES_A_SEAL: u32 = 5;
+/// Above this latency a quorum counts as far away, and waiting for each entry before the next would waste the
+/// link.
+const FAR_LATENCY: Duration = Duration::from_millis(10);
+/// While a submitter waits for a checkpoint, the next seal begins when the last one is about to be cosigned.
+/// An earlier one would only take the members' time from it. This caps that wait for distant members.
+const SEAL_ROUND_MAX: Duration = Duration::from_millis(30);
+/// Records that arrive together share a seal. The next seal waits at least this many entry latencies, which
+/// grow with the members' load (`docs/internals/consensus.md`, "Seal pacing").
+const ENTRIES_PER_SEAL: u32 = 5;
 
-/// An entry on its way.
+/// An entry in flight.
 struct Flight<Rt: AsyncRuntime> {
-    /// Who pays for each part, and who waits for it.
+    /// The payer and the waiting caller of each part.
     parts: Vec<(Option<Payer>, oneshot::Sender<PartResult>)>,
     mark: SealMark,
     proposed_at: Duration,
     result: Option<ClientWriteResult<TypeConfig<Rt>>>,
 }
 
-/// What the proposer waits for.
+/// An event that wakes the proposer.
 enum Event<Rt: AsyncRuntime> {
-    Landed(Flight<Rt>),
+    Completed(Flight<Rt>),
     Proposed(Option<Proposal>),
     Time,
 }
 
-/// Forms entries and proposes them; one task a node. On a follower everything is answered NOT_LEADER.
+/// Forms entries and proposes them. Each node has one such task. On a follower every part gets `NOT_LEADER`.
 pub(crate) struct Proposer<R: Environment> {
     proposals: mpsc::UnboundedReceiver<Proposal>,
     core: Arc<Core<R>>,
     raft: RaftOf<R>,
     environment: R,
-    clock: LifeClock<R>,
+    clock: UptimeClock<R>,
     me: NodeId,
     ledger_id: LedgerId,
-    /// What admissions are verified with.
+    /// The suite and origin with which admissions are verified.
     ledger: (Suite, String),
     published: Published,
     gauges: Gauges,
@@ -83,34 +84,35 @@ pub(crate) struct Proposer<R: Environment> {
     queue: PartQueue,
     pace: SealPace,
     rates: RateLimiter,
-    /// The same of what other bureaus' nodes bring.
-    carried_rates: RateLimiter,
+    /// Separate rate limits for parts that another bureau's node relays.
+    relayed_rates: RateLimiter,
 }
 
 /// Parts by the node that they came from, taken in turn.
 #[derive(Default)]
 pub(crate) struct PartQueue {
     parts: BTreeMap<NodeId, VecDeque<Proposal>>,
-    /// Whose turn is over.
+    /// The node whose part was taken last.
     last: NodeId,
     bytes: usize,
     records: usize,
 }
 
-/// When the next entry is marked for signing.
+/// Decides when the next entry is marked for signing.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct SealPace {
-    /// When the last marked entry was proposed, in the node's life.
+    /// The node's uptime when the last marked entry was proposed.
     last_mark: Duration,
-    /// When the last derived point was marked, in the node's life, and how many leaves the newest one had then.
-    last_point: Option<(Duration, TreeSize)>,
-    /// No empty entry before this moment: the last one was refused, and asking again at once would spin.
+    /// The node's uptime at the last snapshot mark, and the size of the newest certified snapshot then.
+    last_snapshot: Option<(Duration, TreeSize)>,
+    /// No empty entry is proposed before this time. The last one was refused, and retrying at once would
+    /// spin.
     quiet_until: Duration,
-    /// Somebody waits for COSIGNED in an entry that was not marked.
+    /// Whether a submitter waits for `COSIGNED` in an entry that was not marked.
     cosigned_waits: bool,
-    /// What an entry took from proposal to apply, smoothed.
+    /// The smoothed time from an entry's proposal until it is applied.
     latency: Duration,
-    /// The newest entry with records had more than one.
+    /// Whether the newest entry with records had more than one.
     is_shared: bool,
 }
 
@@ -125,7 +127,7 @@ impl PartQueue {
         self.parts.is_empty()
     }
 
-    /// Whether what waits fills an entry.
+    /// Whether the waiting parts fill an entry.
     fn fills_an_entry(&self) -> bool {
         self.bytes >= BATCH_BYTES_MAX / 2 || self.records >= BATCH_RECORDS_MAX
     }
@@ -168,8 +170,8 @@ impl SealPace {
     /// How long after the last mark the next one is due.
     fn interval(&self, timings: &Timings, waits_for_cosigned: bool, last_round: Duration) -> Duration {
         if waits_for_cosigned || self.cosigned_waits {
-            let entries = if self.is_shared { self.latency * ENTRIES_A_SEAL } else { Duration::ZERO };
-            let round = last_round.max(entries).min(ROUND_MAX);
+            let entries = if self.is_shared { self.latency * ENTRIES_PER_SEAL } else { Duration::ZERO };
+            let round = last_round.max(entries).min(SEAL_ROUND_MAX);
             return timings.seal_interval_min.max(round).min(timings.seal_interval);
         }
         timings.seal_interval
@@ -203,11 +205,11 @@ impl<R: Environment> Proposer<R> {
             queue: PartQueue::default(),
             pace: SealPace::default(),
             rates: RateLimiter::new(core.limits.bureau_rates),
-            carried_rates: RateLimiter::new(core.limits.bureau_rates),
+            relayed_rates: RateLimiter::new(core.limits.bureau_rates),
         }
     }
 
-    /// Works until the node is over.
+    /// Runs until the node stops.
     pub(crate) async fn run(mut self) {
         let mut flights = FuturesUnordered::new();
         loop {
@@ -216,40 +218,40 @@ impl<R: Environment> Proposer<R> {
                 flights.push(flight);
             }
             let event = {
-                let mut over = std::pin::pin!(self.lifecycle.over().fuse());
+                let mut stopped = std::pin::pin!(self.lifecycle.stopped().fuse());
                 let mut timer = self.until_seal_is_due(flights.is_empty()).fuse();
                 let mut proposal = std::pin::pin!(self.proposals.recv().fuse());
                 futures::select_biased! {
-                    () = over => return,
-                    flight = flights.select_next_some() => Event::Landed(flight),
+                    () = stopped => return,
+                    flight = flights.select_next_some() => Event::Completed(flight),
                     proposal = proposal => Event::Proposed(proposal),
                     () = timer => Event::Time,
                 }
             };
             match event {
-                Event::Landed(flight) => self.land(flight),
-                Event::Proposed(Some(proposal)) => self.take_in(proposal),
+                Event::Completed(flight) => self.complete(flight),
+                Event::Proposed(Some(proposal)) => self.enqueue(proposal),
                 Event::Proposed(None) => return,
                 Event::Time => {}
             }
             while let Ok(proposal) = self.proposals.try_recv() {
-                self.take_in(proposal);
+                self.enqueue(proposal);
             }
         }
     }
 
-    /// Queues a part; while this node leads, refuses it whole if its bureau has more proposed than it may. Nothing of it has
-    /// reached Raft then, and what was queued before keeps its order.
-    fn take_in(&mut self, mut proposal: Proposal) {
+    /// Queues a part. A leader refuses the whole part if its bureau is over a rate limit. Nothing of it has
+    /// then reached Raft, and parts queued earlier keep their order.
+    fn enqueue(&mut self, mut proposal: Proposal) {
         if self.raft.is_leader() {
             let (view, part) = (self.published.view(), &proposal.part);
             let ledger = (self.ledger.0, self.ledger.1.as_str());
-            let charge = charge(&view.world, ledger, self.me, proposal.from, part);
+            let charge = charge(&view.state, ledger, self.me, proposal.from, part);
             if let Some((payer, records)) = charge {
                 let (bytes, now) = (part.bytes.len(), self.clock.elapsed());
                 let admitted = self.rates_of(payer).admit(payer.bureau, records, bytes, now);
                 if let Err(over) = admitted {
-                    // A submitter that went away asks again with the same request id.
+                    // A submitter that has stopped waiting retries with the same request ID.
                     drop(proposal.done.send(Err(Refusal::RateLimited(over).into())));
                     return;
                 }
@@ -260,68 +262,73 @@ impl<R: Environment> Proposer<R> {
     }
 
     fn rates_of(&mut self, payer: Payer) -> &mut RateLimiter {
-        if payer.is_carried { &mut self.carried_rates } else { &mut self.rates }
+        if payer.is_relayed { &mut self.relayed_rates } else { &mut self.rates }
     }
 
-    /// What a payer had in flight has its outcome.
+    /// Stops counting a part as in flight for its payer.
     fn done(&mut self, charged: Option<Payer>) {
         if let Some(payer) = charged {
             self.rates_of(payer).done(payer.bureau);
         }
     }
 
-    /// The parts of the next entry, if one may go out now; none of them for an empty marked entry.
+    /// The parts of the next entry, if one may be sent now. The list is empty for an entry that only carries
+    /// a mark.
     fn next_entry(&mut self, in_flight: usize) -> Option<Vec<Proposal>> {
-        let may_overlap = self.queue.fills_an_entry() || self.pace.latency > FAR;
+        let may_overlap = self.queue.fills_an_entry() || self.pace.latency > FAR_LATENCY;
         let room = in_flight == 0 || (in_flight < IN_FLIGHT_MAX && may_overlap);
         if !self.queue.is_empty() && room {
             return Some(self.queue.take());
         }
         let sealed_too_late = || self.tree_is_unsealed() && self.seal_wait().is_zero();
-        let point_too_late = || self.point_is_due() && self.clock.elapsed() >= self.pace.quiet_until;
-        let seal_alone = in_flight == 0 && (sealed_too_late() || point_too_late());
+        let snapshot_too_late = || self.snapshot_is_due() && self.clock.elapsed() >= self.pace.quiet_until;
+        let seal_alone = in_flight == 0 && (sealed_too_late() || snapshot_too_late());
         seal_alone.then(Vec::new)
     }
 
-    /// Whether this node leads and its newest leaves stand behind the last mark.
+    /// Whether this node leads and has leaves after the last seal mark.
     fn tree_is_unsealed(&self) -> bool {
         let view = self.published.view();
         view.size > view.sealed_size && self.may_mark()
     }
 
-    /// Whether this node may propose an entry for a mark alone. Also an empty entry moves the ledger's time, for all that follow.
+    /// Whether this node may propose an entry for a mark alone. Even an empty entry advances the ledger's
+    /// time for all later ones, so the clock must be right.
     fn may_mark(&self) -> bool {
         self.raft.is_leader() && self.lifecycle.is_running() && self.core.unsynced_ms().is_none()
     }
 
-    /// Whether members should derive values at the end of the next entry.
-    fn point_is_due(&self) -> bool {
-        // Members derive when they apply the entry. Who may not sign then says nothing, and q must.
+    /// Whether the members should make a snapshot at the end of the next entry.
+    fn snapshot_is_due(&self) -> bool {
+        // Members compute the digest when they apply the entry. One that may not sign then sends nothing, and
+        // q must sign.
         if !self.may_mark() || !self.core.lifecycle.may_sign() {
             return false;
         }
         let view = self.published.view();
-        let derived_size = view.world.head().derived_size;
+        let derived_size = view.state.head().derived_size;
         let leaves = view.size.0.saturating_sub(derived_size.0);
-        let bytes = self.gauges.since_point_bytes();
-        let is_wanted = self.gauges.is_point_wanted()
+        let bytes = self.gauges.since_snapshot_bytes();
+        let is_wanted = self.gauges.is_snapshot_wanted()
             || leaves >= self.limits.derived_leaves
             || bytes >= self.limits.derived_bytes
-            || self.point_helps_member(bytes);
+            || self.snapshot_helps_member(bytes);
         let now = self.clock.elapsed();
-        let over =
+        let has_ended =
             |(last, size)| derived_size > size || now.saturating_sub(last) >= self.timings.derive_again;
-        // Another one before the last one's leaf would take its place, and none would ever be offered.
-        is_wanted && self.pace.last_point.is_none_or(over)
+        // A new snapshot before the last one's derived leaf would replace it, and none would ever be offered.
+        is_wanted && self.pace.last_snapshot.is_none_or(has_ended)
     }
 
-    /// Whether a member is away that would get so many record bytes sooner by files than by the log, which brings all that follows the newest point.
-    fn point_helps_member(&self, bytes: u64) -> bool {
-        // A member keeps one point that waits for its leaf. Those that lag need time to offer it before the next one takes its place.
-        let is_recent = |(last, _)| self.clock.elapsed().saturating_sub(last) < self.timings.sync_point;
+    /// Whether a member is away that would catch up faster with a new snapshot. `bytes` are the record bytes
+    /// since the newest one, which it would otherwise get from the log.
+    fn snapshot_helps_member(&self, bytes: u64) -> bool {
+        // A member keeps only one snapshot that waits for its leaf. Lagging members need time to offer it
+        // before the next replaces it.
+        let is_recent = |(last, _)| self.clock.elapsed().saturating_sub(last) < self.timings.recovery_point;
         bytes >= self.limits.short_log_bytes
-            && !self.pace.last_point.is_some_and(is_recent)
-            && self.core.peers.misses_member()
+            && !self.pace.last_snapshot.is_some_and(is_recent)
+            && self.core.peers.has_absent_member()
             && bytes >= self.core.quick_log_bytes()
     }
 
@@ -330,10 +337,11 @@ impl<R: Environment> Proposer<R> {
         (self.pace.last_mark + interval).max(self.pace.quiet_until).saturating_sub(self.clock.elapsed())
     }
 
-    /// The end of a burst is sealed by an empty entry when its time has come.
+    /// Completes when an empty entry is due to seal the end of a burst.
     fn until_seal_is_due(&self, idle: bool) -> BoxFuture<'static, ()> {
         if !idle || !self.tree_is_unsealed() {
-            // Looked at again after the next event; a new leader has the blank entry of its term as one.
+            // This is checked again after the next event. For a new leader, the blank entry of its Raft term
+            // is one.
             let again = R::Runtime::sleep(self.timings.seal_interval);
             return Box::pin(again);
         }
@@ -344,10 +352,10 @@ impl<R: Environment> Proposer<R> {
         let now = self.clock.elapsed();
         let view = self.published.view();
         let proposed_at = self.environment.now();
-        let asked = proposals.len();
-        let proposals = self.timely(proposals, proposed_at.max(view.world.head().accepted_at));
-        if proposals.is_empty() && asked > 0 {
-            // Who asks too late gets no entry for it.
+        let count = proposals.len();
+        let proposals = self.timely(proposals, proposed_at.max(view.state.head().accepted_at));
+        if proposals.is_empty() && count > 0 {
+            // All parts were refused as untimely, so no entry is proposed.
             let flight = Flight { parts: Vec::new(), mark: SealMark::None, proposed_at: now, result: None };
             return Box::pin(std::future::ready(flight));
         }
@@ -358,13 +366,13 @@ impl<R: Environment> Proposer<R> {
         }
         let interval = self.pace.interval(&self.timings, waits, self.gauges.seal_round());
         let sealed = proposals.is_empty() || now.saturating_sub(self.pace.last_mark) >= interval;
-        let mark = match (self.point_is_due(), sealed) {
+        let mark = match (self.snapshot_is_due(), sealed) {
             (true, _) => SealMark::Derive,
             (false, true) => SealMark::Seal,
             (false, false) => SealMark::None,
         };
         let header = BatchHeader {
-            rules: view.world.head().rules,
+            rules: view.state.head().rules,
             ledger_id: self.ledger_id,
             proposed_at,
             seal: mark,
@@ -374,8 +382,8 @@ impl<R: Environment> Proposer<R> {
         let bytes: Vec<&Bytes> = proposals.iter().map(|proposal| &proposal.part.bytes).collect();
         let data = EntryData(encode_batch(&header, &bytes).into());
         if mark == SealMark::Derive {
-            self.pace.last_point = Some((now, self.published.view().world.head().derived_size));
-            self.gauges.point_marked();
+            self.pace.last_snapshot = Some((now, self.published.view().state.head().derived_size));
+            self.gauges.snapshot_marked();
         }
         if mark != SealMark::None {
             self.pace.last_mark = now;
@@ -393,7 +401,8 @@ impl<R: Environment> Proposer<R> {
         })
     }
 
-    /// Refuses admissions that were signed too long before or after an entry's time: every member would drop them whole.
+    /// Refuses admissions that were signed too long before or after an entry's time: every member would drop
+    /// them whole.
     fn timely(&mut self, proposals: Vec<Proposal>, accepted_at: UnixMillis) -> Vec<Proposal> {
         let signed_at = |proposal: &Proposal| Part::signed_at(&proposal.part.bytes);
         let is_timely = |proposal: &Proposal| {
@@ -403,13 +412,13 @@ impl<R: Environment> Proposer<R> {
         for proposal in late {
             self.done(proposal.charged);
             let rejection = untimely(signed_at(&proposal).unwrap_or_default(), accepted_at);
-            // A submitter that went away asks again with the same request id.
+            // A submitter that has stopped waiting retries with the same request ID.
             drop(proposal.done.send(Err(Refusal::Rejected(rejection).into())));
         }
         timely
     }
 
-    fn land(&mut self, flight: Flight<R::Runtime>) {
+    fn complete(&mut self, flight: Flight<R::Runtime>) {
         let result = match flight.result {
             Some(Ok(response)) => {
                 self.pace.note_latency(self.clock.elapsed().saturating_sub(flight.proposed_at));
@@ -422,27 +431,27 @@ impl<R: Environment> Proposer<R> {
             None => Err(SubmitError::OutcomeUnknown("Raft stopped before it responded".to_owned())),
         };
         if flight.mark == SealMark::Derive && result.is_err() {
-            self.pace.last_point = None;
-            self.gauges.want_point();
+            self.pace.last_snapshot = None;
+            self.gauges.want_snapshot();
         }
         if flight.mark != SealMark::None && result.is_err() {
-            // The mark did not reach the log, as far as this node knows: the next entry carries it.
+            // As far as this node knows, the mark did not reach the log, so the next entry carries it.
             self.pace.last_mark = Duration::ZERO;
             self.pace.quiet_until = self.clock.elapsed() + self.timings.heartbeat / 4;
         }
         for (part, (charged, done)) in flight.parts.into_iter().enumerate() {
             self.done(charged);
-            let answer = match &result {
+            let response = match &result {
                 Ok(outcome) => part_result(outcome, part),
                 Err(error) => Err(error.clone()),
             };
-            // A submitter that went away asks again with the same request id.
-            drop(done.send(answer));
+            // A submitter that has stopped waiting retries with the same request ID.
+            drop(done.send(response));
         }
     }
 }
 
-/// What one part of an applied entry came to.
+/// The result of one part of an applied entry.
 fn part_result(outcome: &Arc<EntryOutcome>, part: usize) -> PartResult {
     let outcomes = match outcome.parts.get(part) {
         Some(PartOutcome::Admission(admission)) => match &admission.dropped {
@@ -463,7 +472,7 @@ fn part_result(outcome: &Arc<EntryOutcome>, part: usize) -> PartResult {
     })
 }
 
-/// Definite failures apart from unknown outcomes.
+/// Classifies an error of openraft as a definite failure or an unknown outcome.
 fn refusal<Rt: AsyncRuntime>(error: ClientWriteError<TypeConfig<Rt>>) -> SubmitError {
     match error {
         // Rejected before its entry was appended.
@@ -485,25 +494,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seal_waits_for_the_last_one_s_round_only_while_somebody_waits_and_not_for_ever() {
+    fn while_a_submitter_waits_the_seal_interval_follows_the_last_round_up_to_a_cap() {
         let timings = Timings::lan();
         let (least, most) = (timings.seal_interval_min, timings.seal_interval);
         let millis = Duration::from_millis;
-        // Whether this entry, or one before it that was not marked, has somebody waiting; the last round; the interval.
+        // Columns: whether a submitter waits in this entry; whether one waits in an earlier unmarked entry;
+        // the last round; the expected interval.
         let rows = [
             (false, false, millis(12), most),
             (true, false, millis(1), least),
             (true, false, millis(12), millis(12)),
             (false, true, millis(12), millis(12)),
-            (true, true, millis(900), ROUND_MAX),
+            (true, true, millis(900), SEAL_ROUND_MAX),
         ];
         for (row, (now, before, last_round, expected)) in rows.into_iter().enumerate() {
             let pace = SealPace { cosigned_waits: before, ..SealPace::default() };
             assert_eq!(pace.interval(&timings, now, last_round), expected, "row {row}");
         }
-        // An entry's time; whether its records came together; the interval after a round of 6 ms.
+        // Columns: the entry latency; whether the entry had several records; the expected interval after a
+        // round of 6 ms.
         let rows =
-            [(4, false, millis(6)), (4, true, millis(20)), (1, true, millis(6)), (100, true, ROUND_MAX)];
+            [(4, false, millis(6)), (4, true, millis(20)), (1, true, millis(6)), (100, true, SEAL_ROUND_MAX)];
         for (latency, is_shared, expected) in rows {
             let pace = SealPace { latency: millis(latency), is_shared, ..SealPace::default() };
             assert_eq!(pace.interval(&timings, true, millis(6)), expected, "{latency} ms, {is_shared}");

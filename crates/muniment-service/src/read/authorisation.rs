@@ -2,12 +2,12 @@
 
 use muniment_core::{LeafIndex, Reason, UnixMillis, v1 as records};
 use muniment_ledger::may_read_authorisation;
-use muniment_ledger::world::entities::{Authorisation, AuthorisationVersion, Suspension};
-use muniment_ledger::world::period::Period;
+use muniment_ledger::state::entities::{Authorisation, AuthorisationVersion, Suspension};
+use muniment_ledger::state::period::Period;
 use muniment_proto::v1;
 
-use crate::gate::Call;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
 /// The state of the authorisation that was granted at a leaf.
@@ -15,13 +15,13 @@ pub(crate) async fn get_authorisation(
     service: &Service,
     call: &Call,
     request: v1::GetAuthorisationRequest,
-) -> Answer<v1::GetAuthorisationResponse> {
+) -> ApiResult<v1::GetAuthorisationResponse> {
     let leaf = LeafIndex(request.leaf_index);
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
-    let authorisation = view.world.get::<Authorisation>(&leaf);
+    let authorisation = view.state.get::<Authorisation>(&leaf);
     let authorisation = authorisation
         .ok_or_else(|| Refused::not_found(format!("leaf {leaf} is not an authorisation grant")))?;
-    if !may_read_authorisation(authorisation, call.caller.bureau, &view.world) {
+    if !may_read_authorisation(authorisation, call.caller.bureau, &view.state) {
         return Err(not_a_party());
     }
     // Versions are only ever appended, so a position stays valid between calls.
@@ -41,7 +41,7 @@ pub(crate) async fn get_authorisation(
     Ok(v1::GetAuthorisationResponse { header, authorisation: Some(state), next_version })
 }
 
-/// The caller may not know what an authorisation allows.
+/// The error for a caller that may not read an authorisation.
 pub(crate) fn not_a_party() -> Refused {
     let message = "the caller's bureau is not a party to the authorisation, an auditor or a supervisor";
     Refused::new(Reason::NotPermitted, message)

@@ -1,21 +1,22 @@
 //! `GetBureau`: a bureau as the rules see it.
 
 use muniment_core::BureauNumber;
-use muniment_ledger::world::entities::Bureau;
+use muniment_ledger::state::entities::Bureau;
 use muniment_proto::v1;
 
-use crate::gate::Call;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
-/// What the decisions that took effect have made of a bureau. Records alone don't tell: most are proposals.
+/// A bureau's state after all decisions that took effect. Its records alone do not show this, because most
+/// are proposals.
 pub(crate) async fn get_bureau(
     service: &Service,
     call: &Call,
     request: v1::GetBureauRequest,
-) -> Answer<v1::GetBureauResponse> {
+) -> ApiResult<v1::GetBureauResponse> {
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
-    let bureau = view.world.get::<Bureau>(&BureauNumber(request.number));
+    let bureau = view.state.get::<Bureau>(&BureauNumber(request.number));
     let bureau =
         bureau.ok_or_else(|| Refused::not_found(format!("there is no bureau {}", request.number)))?;
     Ok(v1::GetBureauResponse {

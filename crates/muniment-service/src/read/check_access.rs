@@ -1,22 +1,22 @@
-//! `CheckAccess`: the rules before the fact.
+//! `CheckAccess`: evaluates the rules for an access before it happens.
 
 use muniment_core::record::{self, SCHEMA_VERSION};
 use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, v1 as records};
 use muniment_ledger::may_read_authorisation;
-use muniment_ledger::world::entities::Authorisation;
+use muniment_ledger::state::entities::Authorisation;
 use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
 use muniment_proto::v1::check_access_request::Access;
 
-use crate::gate::Call;
 use crate::read::authorisation::not_a_party;
-use crate::refused::Answer;
+use crate::refused::ApiResult;
+use crate::request_validator::Call;
 use crate::service::Service;
 
-/// Stands for an exchange id that the caller does not know yet.
+/// The placeholder for an exchange ID that the caller does not know yet.
 const UNKNOWN_EXCHANGE: &str = "-";
-/// Stands for an actor that the caller does not name.
+/// The placeholder for an actor that the caller does not name.
 const UNKNOWN_ACTOR: &str = "system:unnamed";
 
 /// The flags that an access would get if the caller's bureau recorded it now.
@@ -24,10 +24,10 @@ pub(crate) async fn check_access(
     service: &Service,
     call: &Call,
     request: v1::CheckAccessRequest,
-) -> Answer<v1::CheckAccessResponse> {
+) -> ApiResult<v1::CheckAccessResponse> {
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     // The ledger's time stands still while nothing is recorded.
-    let now = view.world.head().accepted_at.max(Service::now());
+    let now = view.state.head().accepted_at.max(Service::now());
     let mut body = match request.access.ok_or_else(|| FieldError::missing("access"))? {
         Access::AccessExecuted(body) => Body::AccessExecuted(body),
         Access::DataDelivered(body) => Body::DataDelivered(body),
@@ -58,23 +58,23 @@ pub(crate) async fn check_access(
         ..records::Record::default()
     };
     record::check(&record, None).map_err(FieldError::from)?;
-    record::check_rules(&record, view.world.head().rules).map_err(FieldError::from)?;
+    record::check_rules(&record, view.state.head().rules).map_err(FieldError::from)?;
     let cited = match &body {
         Body::AccessExecuted(body) => body.authorisation,
         Body::DataDelivered(body) => body.authorisation,
         Body::LicenceUsed(body) => body.authorisation,
         _ => None,
     };
-    // The flags would tell anybody what it allows to whom, question by question.
-    let known = cited.and_then(|leaf| view.world.get::<Authorisation>(&LeafIndex(leaf.index)));
-    if known.is_some_and(|known| !may_read_authorisation(known, call.caller.bureau, &view.world)) {
+    // Otherwise anyone could learn the authorisation's terms from the flags of repeated checks.
+    let known = cited.and_then(|leaf| view.state.get::<Authorisation>(&LeafIndex(leaf.index)));
+    if known.is_some_and(|known| !may_read_authorisation(known, call.caller.bureau, &view.state)) {
         return Err(not_a_party());
     }
-    let verdict = muniment_ledger::check_access(&view.world, &record, &body, call.caller.bureau, now)?;
+    let verdict = muniment_ledger::check_access(&view.state, &record, &body, call.caller.bureau, now)?;
     Ok(v1::CheckAccessResponse {
         header: Some(service.header_at(view.size)),
         verdict: Some(verdict.into()),
-        rules: u32::from(view.world.head().rules.0),
+        rules: u32::from(view.state.head().rules.0),
         judged_at_ms,
     })
 }

@@ -10,12 +10,12 @@ use muniment_proto::v1;
 use muniment_raft::LedgerView;
 use tracing::instrument;
 
-use crate::gate::Call;
 use crate::read::blocking;
 use crate::read::leaf_reader::LeafReader;
-use crate::read::lookup::Query;
 use crate::read::proofs::prove_error;
-use crate::refused::{Answer, Refused};
+use crate::read::secondary_index::IndexKey;
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
 /// Reads a record.
@@ -24,14 +24,14 @@ pub(crate) async fn get_record(
     service: &Arc<Service>,
     call: &Call,
     request: v1::GetRecordRequest,
-) -> Answer<v1::GetRecordResponse> {
+) -> ApiResult<v1::GetRecordResponse> {
     let name = RecordName::try_from(request.name)?;
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let leaf = find(service, call, &view, name).await?;
     tracing::Span::current().record("leaf", leaf.0);
-    let (own, lookups, caller) = (Arc::clone(&view), service.lookups.clone(), call.caller.bureau);
+    let (own_view, index, caller) = (Arc::clone(&view), service.index.clone(), call.caller.bureau);
     let record = blocking(move || {
-        let reader = LeafReader { view: &own, lookups: &lookups, caller, decode: request.decode };
+        let reader = LeafReader { view: &own_view, index: &index, caller, decode: request.decode };
         reader.stored(leaf, &reader.stub(leaf)?)
     })
     .await?;
@@ -40,20 +40,25 @@ pub(crate) async fn get_record(
     Ok(v1::GetRecordResponse { header, record: Some(record), proof: proof.map(Into::into) })
 }
 
-async fn find(service: &Service, call: &Call, view: &Arc<LedgerView>, name: RecordName) -> Answer<LeafIndex> {
-    let (query, what) = match name {
+async fn find(
+    service: &Service,
+    call: &Call,
+    view: &Arc<LedgerView>,
+    name: RecordName,
+) -> ApiResult<LeafIndex> {
+    let (key, what) = match name {
         RecordName::Leaf(leaf) => return Ok(leaf),
-        RecordName::Digest(digest) => (Query::Digest(digest), "record with that digest"),
+        RecordName::Digest(digest) => (IndexKey::Digest(digest), "record with that digest"),
         RecordName::Submission { submitter, request_id, position } => {
-            (Query::Submission { submitter, request_id, position }, "such record of that submission")
+            (IndexKey::Submission { submitter, request_id, position }, "such record of that submission")
         }
     };
-    let found = service.lookups.find(query, view, call.deadline).await?;
+    let found = service.index.find(key, view, call.deadline).await?;
     found.ok_or_else(|| Refused::not_found(format!("there is no {what} in a ledger of {} leaves", view.size)))
 }
 
 /// The leaf's path under the newest cosigned checkpoint; none while no such checkpoint covers it.
-fn proof(service: &Service, view: &LedgerView, leaf: LeafIndex) -> Answer<Option<InclusionProof>> {
+fn proof(service: &Service, view: &LedgerView, leaf: LeafIndex) -> ApiResult<Option<InclusionProof>> {
     let Some(checkpoint) = service.node.cosigned().filter(|checkpoint| checkpoint.body.size.0 > leaf.0)
     else {
         return Ok(None);

@@ -1,4 +1,4 @@
-//! One leaf as its caller may see it.
+//! Reads and verifies leaves, and withholds the bodies that the caller may not read.
 
 use std::ops::Range;
 
@@ -10,22 +10,23 @@ use muniment_proto::v1;
 use muniment_raft::LedgerView;
 use prost::Message as _;
 
-use super::lookup::Lookups;
-use crate::refused::{Answer, Refused};
+use super::secondary_index::SecondaryIndex;
+use crate::refused::{ApiResult, Refused};
 
-/// A correction can correct a correction. Read rights pass along this many, which bounds the cost of one read.
+/// A correction can correct a correction. Read rights pass along this many, which bounds the cost of one
+/// read.
 const CORRECTIONS_FOLLOWED_MAX: usize = 4;
 
 /// Reads leaves out of one view for one caller.
 pub(crate) struct LeafReader<'a> {
     pub(crate) view: &'a LedgerView,
-    pub(crate) lookups: &'a Lookups,
+    pub(crate) index: &'a SecondaryIndex,
     pub(crate) caller: BureauNumber,
     /// Whether records are sent decoded, too.
     pub(crate) decode: bool,
 }
 
-/// A leaf's body, held against its stub.
+/// A leaf's body, verified against its stub.
 struct Body {
     blind: Blind,
     bytes: Vec<u8>,
@@ -36,12 +37,12 @@ struct Body {
 
 impl<'a> LeafReader<'a> {
     /// A reader for the node's own searches, which serve no bodies.
-    pub(crate) const fn of_node(view: &'a LedgerView, lookups: &'a Lookups) -> Self {
-        Self { view, lookups, caller: BureauNumber(0), decode: false }
+    pub(crate) const fn of_node(view: &'a LedgerView, index: &'a SecondaryIndex) -> Self {
+        Self { view, index, caller: BureauNumber(0), decode: false }
     }
 
-    /// Refuses a leaf that the view does not have.
-    pub(crate) fn insist_on(&self, leaf: LeafIndex) -> Answer<()> {
+    /// Returns NOT_FOUND for a leaf beyond the view.
+    pub(crate) fn ensure_exists(&self, leaf: LeafIndex) -> ApiResult<()> {
         let size = self.view.size;
         if leaf.0 >= size.0 {
             return Err(Refused::not_found(format!("there is no leaf {leaf} in a ledger of {size} leaves")));
@@ -49,15 +50,15 @@ impl<'a> LeafReader<'a> {
         Ok(())
     }
 
-    /// A leaf's stub, held against the tree.
-    pub(crate) fn stub(&self, leaf: LeafIndex) -> Answer<Stub> {
-        self.insist_on(leaf)?;
+    /// A leaf's stub, verified against the tree.
+    pub(crate) fn stub(&self, leaf: LeafIndex) -> ApiResult<Stub> {
+        self.ensure_exists(leaf)?;
         let bytes = self.view.files.stub(leaf)?;
         Stub::decode(&bytes).map_err(|error| unreadable(leaf, &error.to_string()))
     }
 
     /// The leaf, with its body if the caller may read it.
-    pub(crate) fn stored(&self, leaf: LeafIndex, stub: &Stub) -> Answer<v1::StoredRecord> {
+    pub(crate) fn stored(&self, leaf: LeafIndex, stub: &Stub) -> ApiResult<v1::StoredRecord> {
         let body = self.body(leaf, stub)?;
         let stored = v1::StoredRecord::of_stub(leaf, stub);
         if !self.may_read(leaf, body.record.as_ref())? {
@@ -69,7 +70,7 @@ impl<'a> LeafReader<'a> {
     }
 
     /// The leaf as a query returns it, with its body if the caller may read it.
-    pub(crate) fn answer_record(&self, leaf: LeafIndex) -> Answer<records::AnswerRecord> {
+    pub(crate) fn answer_record(&self, leaf: LeafIndex) -> ApiResult<records::AnswerRecord> {
         use records::answer_record::Content;
 
         let stub = self.stub(leaf)?;
@@ -84,8 +85,9 @@ impl<'a> LeafReader<'a> {
         Ok(records::AnswerRecord { leaf_index: leaf.0, stub: stub.encode().to_vec(), content: Some(content) })
     }
 
-    /// The first leaf of a range that was accepted at or after a time: by bisection, since times never decrease.
-    pub(crate) fn first_accepted(&self, leaves: Range<LeafIndex>, time: UnixMillis) -> Answer<LeafIndex> {
+    /// The first leaf of a range that was accepted at or after `time`. Binary search works because these
+    /// times never decrease.
+    pub(crate) fn first_accepted(&self, leaves: Range<LeafIndex>, time: UnixMillis) -> ApiResult<LeafIndex> {
         let (mut low, mut high) = (leaves.start.0, leaves.end.0);
         while time.0 > 0 && low < high {
             let middle = low + (high - low) / 2;
@@ -94,19 +96,19 @@ impl<'a> LeafReader<'a> {
         Ok(LeafIndex(low))
     }
 
-    /// Whether the caller may read a leaf's body. What the ledger writes itself, no record, concerns everybody.
-    /// It blocks.
-    pub(crate) fn may_read(&self, leaf: LeafIndex, record: Option<&records::Record>) -> Answer<bool> {
+    /// Whether the caller may read a leaf's body. Leaves that the ledger writes itself have no record, and
+    /// everyone may read them. Blocks.
+    pub(crate) fn may_read(&self, leaf: LeafIndex, record: Option<&records::Record>) -> ApiResult<bool> {
         record.map_or(Ok(true), |record| self.may_read_within(CORRECTIONS_FOLLOWED_MAX, leaf, record))
     }
 
     /// Follows at most `steps` corrections to their targets.
-    fn may_read_within(&self, steps: usize, leaf: LeafIndex, record: &records::Record) -> Answer<bool> {
-        match may_read(record, leaf, self.caller, &self.view.world) {
+    fn may_read_within(&self, steps: usize, leaf: LeafIndex, record: &records::Record) -> ApiResult<bool> {
+        match may_read(record, leaf, self.caller, &self.view.state) {
             MayRead::Yes => Ok(true),
             MayRead::No => Ok(false),
             MayRead::IfIssuedBefore(used) => {
-                self.lookups.licence_issues().precede(self.lookups, self.view, leaf, used)
+                self.index.licence_issues().issued_before(self.index, self.view, leaf, used)
             }
             MayRead::IfMayReadTarget(target) => {
                 let stub = self.stub(target)?;
@@ -124,7 +126,7 @@ impl<'a> LeafReader<'a> {
         &self,
         leaf: LeafIndex,
         stub: &Stub,
-    ) -> Answer<(Blind, Vec<u8>, Option<records::Record>)> {
+    ) -> ApiResult<(Blind, Vec<u8>, Option<records::Record>)> {
         let (blind, bytes) = self.view.files.record(leaf)?;
         let kind = Kind::from_number(stub.kind);
         let kind = kind.ok_or_else(|| unreadable(leaf, "its kind is unknown to this build"))?;
@@ -137,10 +139,11 @@ impl<'a> LeafReader<'a> {
         Ok((blind, bytes, record))
     }
 
-    /// Nothing is served that does not lead to the leaf's hash.
-    fn body(&self, leaf: LeafIndex, stub: &Stub) -> Answer<Body> {
+    /// Reads a leaf's body and verifies it against its stub, so that everything served matches the leaf's
+    /// hash.
+    fn body(&self, leaf: LeafIndex, stub: &Stub) -> ApiResult<Body> {
         let (blind, bytes, record) = self.decoded(leaf, stub)?;
-        let suite = self.view.world.suite();
+        let suite = self.view.state.suite();
         let terms_digest = leaf_terms_digest(suite, stub, &blind, record.as_ref());
         let terms_digest = terms_digest.map_err(|error| unreadable(leaf, &error.to_string()))?;
         let record_digest = record_digest(suite, &blind, &bytes);

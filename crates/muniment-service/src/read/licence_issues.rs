@@ -9,45 +9,46 @@ use muniment_raft::LedgerView;
 
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
-use super::lookup::Lookups;
 use super::search::search;
-use crate::refused::Answer;
+use super::secondary_index::SecondaryIndex;
+use crate::refused::ApiResult;
 
-/// The issues below some leaf. They are read when a caller first needs them, each once in the life of the process.
+/// A cache of the licence issues below some leaf. Each is read once per process, when a caller first needs
+/// it.
 #[derive(Default)]
-pub(crate) struct LicenceIssues(Mutex<Known>);
+pub(crate) struct LicenceIssues(Mutex<IssueCache>);
 
 #[derive(Default)]
-struct Known {
+struct IssueCache {
     size: u64,
     leaves: HashMap<Hash, LeafIndex>,
 }
 
 impl LicenceIssues {
     /// Whether the licence that the record at `leaf` uses was issued before it. It blocks.
-    pub(crate) fn precede(
+    pub(crate) fn issued_before(
         &self,
-        lookups: &Lookups,
+        index: &SecondaryIndex,
         view: &LedgerView,
         leaf: LeafIndex,
         used: &v1::LicenceUsed,
-    ) -> Answer<bool> {
+    ) -> ApiResult<bool> {
         let key = key(&used.issuer, &used.licence);
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        while !known.leaves.contains_key(&key) && known.size < leaf.0 {
-            known.extend(lookups, view, leaf)?;
+        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        while !cache.leaves.contains_key(&key) && cache.size < leaf.0 {
+            cache.extend(index, view, leaf)?;
         }
-        Ok(known.leaves.get(&key).is_some_and(|issued| *issued < leaf))
+        Ok(cache.leaves.get(&key).is_some_and(|issued| *issued < leaf))
     }
 }
 
-impl Known {
+impl IssueCache {
     /// Reads one more page of the issues below `until`.
-    fn extend(&mut self, lookups: &Lookups, view: &LedgerView, until: LeafIndex) -> Answer<()> {
+    fn extend(&mut self, index: &SecondaryIndex, view: &LedgerView, until: LeafIndex) -> ApiResult<()> {
         let issues = v1::Question { kinds: vec![Kind::LicenceIssued.number().into()], ..Default::default() };
         let limits = ScanLimits { records: usize::MAX, bytes: usize::MAX };
-        let found = search(lookups, view, &issues, LeafIndex(self.size)..until, limits)?;
-        let reader = LeafReader::of_node(view, lookups);
+        let found = search(index, view, &issues, LeafIndex(self.size)..until, limits)?;
+        let reader = LeafReader::of_node(view, index);
         for leaf in found.leaves {
             let (_, _, record) = reader.decoded(leaf, &reader.stub(leaf)?)?;
             if let Some(Body::LicenceIssued(issued)) = record.and_then(|record| record.body) {

@@ -1,4 +1,4 @@
-//! `ListRecords`: a scan by what the stubs say, page by page, at one pinned size.
+//! `ListRecords`: scans leaves by the fields of their stubs, page by page, at one pinned tree size.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,65 +11,65 @@ use muniment_raft::LedgerView;
 use prost::Message as _;
 use tracing::instrument;
 
-use crate::gate::Call;
 use crate::read::blocking;
 use crate::read::leaf_reader::LeafReader;
-use crate::read::lookup::Lookups;
 use crate::read::proofs::page_proof;
-use crate::refused::Answer;
+use crate::read::secondary_index::SecondaryIndex;
+use crate::refused::ApiResult;
+use crate::request_validator::Call;
 use crate::service::Service;
 
-/// Leaves that one page looks at, at most.
-const LOOKED_AT_MAX: u64 = 65_536;
+/// The most leaves that one page scans.
+const SCANNED_LEAVES_MAX: u64 = 65_536;
 /// Bytes of records in one page, at most, unless its first record alone has more.
 const PAGE_BYTES_MAX: usize = 1024 * 1024;
 
-/// How long a page waits until all of its records can be proven.
-const SEAL_WAIT: Duration = Duration::from_secs(1);
+/// How long a page waits for a cosigned checkpoint that covers its records.
+const COSIGN_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What a scan answers.
+/// The result of a scan.
 pub(crate) struct Scanned {
-    /// The leaves that the filter let through, ascending.
+    /// The leaves that match the filter, ascending.
     pub(crate) records: Vec<v1::StoredRecord>,
-    /// The first leaf that was not looked at.
+    /// The first leaf that was not scanned.
     pub(crate) next: LeafIndex,
 }
 
-/// How much a scan may answer.
+/// Limits on the result of a scan.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ScanLimits {
     pub(crate) records: usize,
     pub(crate) bytes: usize,
 }
 
-/// What a scan looks for.
+/// The parameters of a scan.
 #[derive(Clone)]
 pub(crate) struct Scan {
-    pub(crate) lookups: Lookups,
+    pub(crate) index: SecondaryIndex,
     pub(crate) caller: BureauNumber,
     pub(crate) filter: RecordFilter,
     pub(crate) decode: bool,
 }
 
-/// Answers a page.
+/// Returns one page.
 #[instrument(name = "record.list", skip_all, fields(bureau = call.caller.bureau.0))]
 pub(crate) async fn list_records(
     service: &Arc<Service>,
     call: &Call,
     request: v1::ListRecordsRequest,
-) -> Answer<v1::ListRecordsResponse> {
+) -> ApiResult<v1::ListRecordsResponse> {
     let filter = RecordFilter::try_from(request.filter.clone())?;
     let records = page_size(request.page_size)?;
     let token = PageToken::of(&request)?;
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let pinned = token.map_or(view.size, |token| token.pinned);
     if pinned > view.size {
-        return Err(service.beyond("the page token's tree size", pinned.0, view.size));
+        return Err(service.beyond_tree("the page token's tree size", pinned.0, view.size));
     }
     let range = identifiers::leaf_range(request.from_leaf, request.until_leaf, pinned)?;
     let from = token.map_or(range.start, |token| token.next.clamp(range.start, range.end));
     let scan =
-        Scan { lookups: service.lookups.clone(), caller: call.caller.bureau, filter, decode: request.decode };
+        Scan { index: service.index.clone(), caller: call.caller.bureau, filter, decode: request.decode };
     let until = range.end;
     let size = view.size;
     let limits = ScanLimits { records, bytes: PAGE_BYTES_MAX };
@@ -79,8 +79,9 @@ pub(crate) async fn list_records(
         if has_more { PageToken { pinned, next: page.next }.encode(&request) } else { String::new() };
     if let Some(last) = page.records.last() {
         let covering = TreeSize::after(LeafIndex(last.leaf_index));
-        // Without it the page is answered all the same: a ledger can be read while too few bureaus sign.
-        service.is_cosigned(covering, call.deadline.within(SEAL_WAIT)).await;
+        // Return the page even without a checkpoint, so that the ledger stays readable while too few bureaus
+        // sign.
+        service.wait_cosigned(covering, call.deadline.within(COSIGN_TIMEOUT)).await;
     }
     let proof = match service.node.cosigned() {
         Some(checkpoint) => page_proof(service, &page.records, &checkpoint).await?,
@@ -102,15 +103,15 @@ impl Scan {
         view: Arc<LedgerView>,
         leaves: Range<LeafIndex>,
         limits: ScanLimits,
-    ) -> Answer<Scanned> {
+    ) -> ApiResult<Scanned> {
         blocking(move || self.run(&view, leaves, limits)).await
     }
 
-    /// Looks at leaves in order until a limit is reached, and answers those that the filter lets through.
-    fn run(&self, view: &LedgerView, leaves: Range<LeafIndex>, limits: ScanLimits) -> Answer<Scanned> {
-        let reader = LeafReader { view, lookups: &self.lookups, caller: self.caller, decode: self.decode };
+    /// Scans leaves in order until a limit is reached, and returns those that match the filter.
+    fn run(&self, view: &LedgerView, leaves: Range<LeafIndex>, limits: ScanLimits) -> ApiResult<Scanned> {
+        let reader = LeafReader { view, index: &self.index, caller: self.caller, decode: self.decode };
         let from = reader.first_accepted(leaves.clone(), self.filter.accepted_at.start)?;
-        let end = LeafIndex(leaves.end.0.min(from.0.saturating_add(LOOKED_AT_MAX)));
+        let end = LeafIndex(leaves.end.0.min(from.0.saturating_add(SCANNED_LEAVES_MAX)));
         let (mut records, mut bytes) = (Vec::new(), 0);
         let mut next = from;
         while next < end && records.len() < limits.records {

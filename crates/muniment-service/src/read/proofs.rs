@@ -15,10 +15,10 @@ use muniment_store::StorageError;
 use tracing::instrument;
 
 use crate::deadline::Deadline;
-use crate::gate::Call;
 use crate::read::blocking;
 use crate::read::leaf_reader::LeafReader;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
 /// The receipt of a leaf, once it is cosigned.
@@ -27,17 +27,17 @@ pub(crate) async fn get_receipt(
     service: &Arc<Service>,
     call: &Call,
     request: v1::GetReceiptRequest,
-) -> Answer<v1::GetReceiptResponse> {
+) -> ApiResult<v1::GetReceiptResponse> {
     let leaf = LeafIndex(request.leaf_index);
-    let view = covering(service, leaf, call.deadline).await?;
-    LeafReader::of_node(&view, &service.lookups).insist_on(leaf)?;
-    if !service.is_cosigned(TreeSize::after(leaf), call.deadline).await {
+    let view = view_covering(service, leaf, call.deadline).await?;
+    LeafReader::of_node(&view, &service.index).ensure_exists(leaf)?;
+    if !service.wait_cosigned(TreeSize::after(leaf), call.deadline).await {
         return Err(not_cosigned(TreeSize::after(leaf)));
     }
-    let ProvenReceipt { mut receipt, mut text, record } = make(service, leaf).await?;
-    let (own, lookups, caller) = (Arc::clone(&view), service.lookups.clone(), call.caller.bureau);
+    let ProvenReceipt { mut receipt, mut text, record } = make_receipt(service, leaf).await?;
+    let (own_view, index, caller) = (Arc::clone(&view), service.index.clone(), call.caller.bureau);
     let may_read = blocking(move || {
-        LeafReader { view: &own, lookups: &lookups, caller, decode: false }.may_read(leaf, record.as_ref())
+        LeafReader { view: &own_view, index: &index, caller, decode: false }.may_read(leaf, record.as_ref())
     })
     .await?;
     if !may_read {
@@ -55,11 +55,11 @@ pub(crate) async fn get_receipt(
     })
 }
 
-/// Makes the receipt of a leaf whose checkpoint is there.
-pub(crate) async fn make(service: &Service, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
-    let begun = Instant::now();
+/// Builds the receipt of a leaf that a cosigned checkpoint covers.
+pub(crate) async fn make_receipt(service: &Service, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
+    let started = Instant::now();
     let receipt = service.node.receipt(leaf).await;
-    service.metrics.made_receipt(begun.elapsed());
+    service.metrics.observe_receipt(started.elapsed());
     receipt
 }
 
@@ -69,12 +69,12 @@ pub(crate) async fn get_inclusion_proof(
     service: &Arc<Service>,
     call: &Call,
     request: v1::GetInclusionProofRequest,
-) -> Answer<v1::GetInclusionProofResponse> {
+) -> ApiResult<v1::GetInclusionProofResponse> {
     let v1::GetInclusionProofRequest { leaf_index, tree_size } = request;
     if tree_size != 0 && leaf_index >= tree_size {
         return Err(FieldError::invalid("leaf_index", "is not below tree_size").into());
     }
-    let (view, size) = sized(service, tree_size, call.deadline).await?;
+    let (view, size) = view_at_size(service, tree_size, call.deadline).await?;
     let leaf = LeafIndex(leaf_index);
     if leaf.0 >= size.0 {
         return Err(Refused::not_found(format!("leaf {leaf} is not below the cosigned size {size}")));
@@ -88,13 +88,13 @@ pub(crate) async fn get_inclusion_proof(
     Ok(v1::GetInclusionProofResponse { header, proof: Some(proof.into()) })
 }
 
-/// That a tree begins with a smaller one.
+/// Proves that one tree is a prefix of a larger one.
 #[instrument(name = "proof.consistency", skip_all, fields(from = request.from_size, to = request.to_size))]
 pub(crate) async fn get_consistency_proof(
     service: &Arc<Service>,
     call: &Call,
     request: v1::GetConsistencyProofRequest,
-) -> Answer<v1::GetConsistencyProofResponse> {
+) -> ApiResult<v1::GetConsistencyProofResponse> {
     let v1::GetConsistencyProofRequest { from_size, to_size } = request;
     if from_size == 0 {
         return Err(FieldError::missing("from_size").into());
@@ -102,7 +102,7 @@ pub(crate) async fn get_consistency_proof(
     if to_size != 0 && from_size > to_size {
         return Err(FieldError::invalid("from_size", "is above to_size").into());
     }
-    let (view, to) = sized(service, to_size, call.deadline).await?;
+    let (view, to) = view_at_size(service, to_size, call.deadline).await?;
     let from = TreeSize(from_size);
     if from > to {
         return Err(Refused::not_found(format!(
@@ -115,16 +115,16 @@ pub(crate) async fn get_consistency_proof(
     Ok(ConsistencyProof { from, to, path }.into_response(header))
 }
 
-/// The newest cosigned checkpoint, of some size at least.
+/// The newest cosigned checkpoint, with at least `min_size` leaves.
 pub(crate) async fn get_checkpoint(
     service: &Arc<Service>,
     call: &Call,
     request: v1::GetCheckpointRequest,
-) -> Answer<v1::GetCheckpointResponse> {
-    // A node that recovers has not yet seen what it signed before.
+) -> ApiResult<v1::GetCheckpointResponse> {
+    // Fail while the node is recovering: it has not yet loaded the checkpoints that it signed before.
     service.node.view()?;
     let size = TreeSize(request.min_size);
-    if size.0 > 0 && !service.is_cosigned(size, call.deadline).await {
+    if size.0 > 0 && !service.wait_cosigned(size, call.deadline).await {
         return Err(not_cosigned(size));
     }
     let checkpoint = service.node.cosigned();
@@ -136,12 +136,12 @@ pub(crate) async fn get_checkpoint(
     })
 }
 
-/// What proves that leaves, ascending, are in the tree of a checkpoint: of those that it covers. None if it covers none.
+/// The multiproof for those of the ascending `records` that a checkpoint covers. `None` if it covers none.
 pub(crate) async fn page_proof(
     service: &Service,
     records: &[v1::StoredRecord],
     checkpoint: &Arc<Checkpoint>,
-) -> Answer<Option<v1::PageProof>> {
+) -> ApiResult<Option<v1::PageProof>> {
     let size = checkpoint.body.size;
     let leaves = records.iter().map(|record| LeafIndex(record.leaf_index));
     let leaves: Vec<LeafIndex> = leaves.take_while(|leaf| leaf.0 < size.0).collect();
@@ -149,15 +149,16 @@ pub(crate) async fn page_proof(
         return Ok(None);
     }
     let (view, tree) = (service.node.view()?, TreeAt { suite: service.suite(), tree: Tree::Ledger, size });
-    // Leaves far apart need a thousand reads and more.
+    // Widely spread leaves need a thousand reads or more.
     let hashes = tokio::task::spawn_blocking(move || tree.multiproof(&view.files, &leaves)).await;
     let hashes = hashes.map_err(|error| Refused::internal(format!("the proof failed: {error}")))?;
     let hashes = hashes.map_err(prove_error)?;
     Ok(Some(PageProof { checkpoint: Checkpoint::clone(checkpoint), hashes }.into()))
 }
 
-/// A view that has a leaf. What is there is there for ever, so this node's own copy will do if it has come that far.
-async fn covering(service: &Service, leaf: LeafIndex, deadline: Deadline) -> Answer<Arc<LedgerView>> {
+/// A view that includes `leaf`, if it exists. Leaves never change, so the local view is enough if it has the
+/// leaf.
+async fn view_covering(service: &Service, leaf: LeafIndex, deadline: Deadline) -> ApiResult<Arc<LedgerView>> {
     let view = service.node.view()?;
     if view.size.0 > leaf.0 {
         return Ok(view);
@@ -165,25 +166,25 @@ async fn covering(service: &Service, leaf: LeafIndex, deadline: Deadline) -> Ans
     service.view(Freshness::Linearizable, deadline).await
 }
 
-/// A view that has come to the size asked for, and that size; 0 = the newest cosigned.
-pub(super) async fn sized(
+/// A view with at least the requested size, and that size. 0 means the newest cosigned size.
+pub(super) async fn view_at_size(
     service: &Service,
-    asked: u64,
+    requested: u64,
     deadline: Deadline,
-) -> Answer<(Arc<LedgerView>, TreeSize)> {
+) -> ApiResult<(Arc<LedgerView>, TreeSize)> {
     let view = service.node.view()?;
-    if asked == 0 {
+    if requested == 0 {
         let checkpoint = service.node.cosigned();
         let checkpoint = checkpoint.ok_or_else(|| Refused::not_found("no checkpoint is cosigned yet"))?;
         return Ok((view, checkpoint.body.size));
     }
-    let size = TreeSize(asked);
+    let size = TreeSize(requested);
     if size <= view.size {
         return Ok((view, size));
     }
     let view = service.view(Freshness::Linearizable, deadline).await?;
     if size > view.size {
-        return Err(service.beyond("tree size", asked, view.size));
+        return Err(service.beyond_tree("tree size", requested, view.size));
     }
     Ok((view, size))
 }
@@ -196,7 +197,7 @@ pub(super) fn not_cosigned(size: TreeSize) -> Refused {
     Refused::new(Reason::NoQuorum, message)
 }
 
-/// A proof that this node's files do not yield.
+/// Converts the error for a proof that cannot be built from this node's files.
 pub(crate) fn prove_error(error: ProveError<StorageError>) -> Refused {
     match error {
         ProveError::Read(error) => error.into(),

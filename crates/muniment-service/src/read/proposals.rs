@@ -1,23 +1,23 @@
-//! `ListProposals`: what members' bureaus decide about the ledger itself.
+//! `ListProposals`: the member bureaus' proposals about the ledger itself.
 
-use muniment_ledger::world::entities::{Approval, Proposal};
-use muniment_ledger::world::object::Proposals;
+use muniment_ledger::state::entities::{Approval, Proposal};
+use muniment_ledger::state::object::Proposals;
 use muniment_proto::v1;
 
-use crate::gate::Call;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
-/// The proposals that the state has, old words left out as apply leaves them out.
+/// The proposals in the state, without the expired approvals that apply would also ignore.
 pub(crate) async fn list_proposals(
     service: &Service,
     call: &Call,
     request: v1::ListProposalsRequest,
-) -> Answer<v1::ListProposalsResponse> {
+) -> ApiResult<v1::ListProposalsResponse> {
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
-    let now = view.world.head().accepted_at.max(Service::now());
-    let known = view.world.get::<Proposals>(&()).cloned().unwrap_or_else(Proposals::none);
-    let needed = u32::try_from(view.world.members().majority())
+    let now = view.state.head().accepted_at.max(Service::now());
+    let known = view.state.get::<Proposals>(&()).cloned().unwrap_or_else(Proposals::none);
+    let needed = u32::try_from(view.state.members().majority())
         .map_err(|_| Refused::internal("more members than numbers"))?;
     Ok(v1::ListProposalsResponse {
         header: Some(service.header_at(view.size)),

@@ -18,10 +18,10 @@ use tracing::instrument;
 use super::blocking;
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
-use super::proofs::{not_cosigned, prove_error, sized};
+use super::proofs::{not_cosigned, prove_error, view_at_size};
 use super::search::search;
-use crate::gate::Call;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
 
 /// Queries that one node works on at a time.
@@ -33,11 +33,11 @@ pub(crate) async fn query(
     service: &Arc<Service>,
     call: &Call,
     request: v1::QueryRequest,
-) -> Answer<v1::QueryResponse> {
+) -> ApiResult<v1::QueryResponse> {
     let (question, suite) = (checked_question(service, &request)?, service.suite());
     let (view, size, checkpoint) = pin(service, call, &request).await?;
     let is_open = request.by_days && question.is_by_days();
-    let may_ask = if is_open { MayAsk::Yes } else { may_ask(&question, call.caller.bureau, &view.world) };
+    let may_ask = if is_open { MayAsk::Yes } else { may_ask(&question, call.caller.bureau, &view.state) };
     if may_ask == MayAsk::No {
         let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
                        provider, consumer or submitter, or to authorisations that it is a party to";
@@ -49,23 +49,23 @@ pub(crate) async fn query(
     }
     let permit = timeout_at(call.deadline.soft, Arc::clone(&service.queries).acquire_owned()).await;
     let busy = |_| Refused::new(Reason::Overloaded, "this node is busy with other queries");
-    // Shared with the threads, which go on if the caller gives up.
+    // The blocking tasks share the permit, because they keep running if the caller gives up.
     let permit = Arc::new(permit.map_err(busy)?);
     let records = match request.page_size as usize {
         0 => PAGE_RECORDS_MAX,
-        asked => asked.min(PAGE_RECORDS_MAX),
+        requested => requested.min(PAGE_RECORDS_MAX),
     };
     let tree = TreeAt { suite, tree: Tree::Ledger, size };
-    let (lookups, own, held) = (service.lookups.clone(), Arc::clone(&view), Arc::clone(&permit));
-    let (asked, caller) = (question.clone(), call.caller.bureau);
+    let (index, own_view, task_permit) = (service.index.clone(), Arc::clone(&view), Arc::clone(&permit));
+    let (requested, caller) = (question.clone(), call.caller.bureau);
     let (root, mut matches) = blocking(move || {
-        let (_held, limits) = (held, ScanLimits { records, bytes: RECORDS_BYTES_MAX });
-        let root = tree.root(&own.files).map_err(prove_error)?;
-        let matches = search(&lookups, &own, &asked, from..size.next_leaf(), limits)?;
+        let (_permit, limits) = (task_permit, ScanLimits { records, bytes: RECORDS_BYTES_MAX });
+        let root = tree.root(&own_view.files).map_err(prove_error)?;
+        let matches = search(&index, &own_view, &requested, from..size.next_leaf(), limits)?;
         if may_ask == MayAsk::IfNotCitedEarly {
             // With the leaf at which the page ends, since that may be the next match.
-            let reader = LeafReader { view: &own, lookups: &lookups, caller, decode: false };
-            refuse_early_citations(&reader, &asked, from..LeafIndex(matches.until.0 + 1))?;
+            let reader = LeafReader { view: &own_view, index: &index, caller, decode: false };
+            refuse_early_citations(&reader, &requested, from..LeafIndex(matches.until.0 + 1))?;
         }
         Ok((root, matches))
     })
@@ -78,11 +78,11 @@ pub(crate) async fn query(
         page.signatures = sign(service, call, (&question, &empty), &mut matches).await?;
     }
     page.statement = empty.with_matches(suite, matches.until, &matches.leaves).encode();
-    let (header, lookups) = (Some(service.header_at(view.size)), service.lookups.clone());
+    let (header, index) = (Some(service.header_at(view.size)), service.index.clone());
     let page = blocking(move || {
-        let (_held, reader) = (permit, LeafReader { view: &view, lookups: &lookups, caller, decode: false });
+        let (_permit, reader) = (permit, LeafReader { view: &view, index: &index, caller, decode: false });
         page.records =
-            matches.leaves.iter().map(|leaf| reader.answer_record(*leaf)).collect::<Answer<_>>()?;
+            matches.leaves.iter().map(|leaf| reader.answer_record(*leaf)).collect::<ApiResult<_>>()?;
         if !matches.leaves.is_empty() {
             let hashes = tree.multiproof(&view.files, &matches.leaves).map_err(prove_error)?;
             page.hashes = hashes.iter().map(|hash| hash.0.to_vec()).collect();
@@ -98,21 +98,22 @@ pub(crate) async fn query(
     })
 }
 
-/// Refuses a page with a record that cites one of the question's authorisations before the grant, and that the caller
-/// may not read. Conditions on its body play no part, or the refusal would reveal whether it meets them. It blocks.
+/// Refuses a page with a record that cites one of the question's authorisations before the grant, and that
+/// the caller may not read. Conditions on its body play no part, or the refusal would reveal whether it meets
+/// them. It blocks.
 fn refuse_early_citations(
     reader: &LeafReader<'_>,
-    asked: &evidence::Question,
+    question: &evidence::Question,
     page: Range<LeafIndex>,
-) -> Answer<()> {
-    let evidence::Question { flags_any, kinds, submitters, accepted, .. } = asked.clone();
+) -> ApiResult<()> {
+    let evidence::Question { flags_any, kinds, submitters, accepted, .. } = question.clone();
     let mut citing = evidence::Question { flags_any, kinds, submitters, accepted, ..Default::default() };
     let limits = ScanLimits { records: PAGE_RECORDS_MAX, bytes: usize::MAX };
-    for &grant in &asked.authorisations {
+    for &grant in &question.authorisations {
         citing.authorisations = vec![grant];
         let mut range = page.start..page.end.min(LeafIndex(grant));
         while range.start < range.end {
-            let found = search(reader.lookups, reader.view, &citing, range.clone(), limits)?;
+            let found = search(reader.index, reader.view, &citing, range.clone(), limits)?;
             for leaf in found.leaves {
                 if !reader.may_read(leaf, reader.decoded(leaf, &reader.stub(leaf)?)?.2.as_ref())? {
                     let message = format!(
@@ -144,29 +145,29 @@ async fn pin(
     service: &Service,
     call: &Call,
     request: &v1::QueryRequest,
-) -> Answer<(Arc<LedgerView>, TreeSize, Option<Arc<Checkpoint>>)> {
+) -> ApiResult<(Arc<LedgerView>, TreeSize, Option<Arc<Checkpoint>>)> {
     let mut checkpoint = None;
     if request.tree_size == 0 {
         let size = service.view(request.stale_ok.into(), call.deadline).await?.size;
-        if request.stale_ok.is_none() && size.0 > 0 && !service.is_cosigned(size, call.deadline).await {
+        if request.stale_ok.is_none() && size.0 > 0 && !service.wait_cosigned(size, call.deadline).await {
             return Err(not_cosigned(size));
         }
         let latest = service.node.cosigned().filter(|latest| latest.body.size.0 > 0);
         checkpoint =
             Some(latest.ok_or_else(|| Refused::not_found("the ledger has no cosigned records yet"))?);
     }
-    let asked = checkpoint.as_ref().map_or(request.tree_size, |checkpoint| checkpoint.body.size.0);
-    let (view, size) = sized(service, asked, call.deadline).await?;
+    let requested = checkpoint.as_ref().map_or(request.tree_size, |checkpoint| checkpoint.body.size.0);
+    let (view, size) = view_at_size(service, requested, call.deadline).await?;
     Ok((view, size, checkpoint))
 }
 
-/// Has a quorum sign the page, which is cut to where a quorum gets.
+/// Collects a quorum's signatures on the page. Shortens the page if a quorum can sign only a prefix of it.
 async fn sign(
     service: &Service,
     call: &Call,
     (question, empty): (&evidence::Question, &Statement),
     matches: &mut Matches,
-) -> Answer<Vec<evidence::AnswerSignature>> {
+) -> ApiResult<Vec<evidence::AnswerSignature>> {
     loop {
         let statement = empty.with_matches(service.suite(), matches.until, &matches.leaves);
         match service.node.member()?.sign_answer(question, &statement, call.deadline.left()).await {
@@ -178,7 +179,7 @@ async fn sign(
             Err(error) => {
                 let remedy =
                     "Members of release 0.1.0 do not sign answers. An unproven query needs no signatures";
-                return Err(Refused::new(Reason::NoQuorum, error.to_string()).saying(remedy));
+                return Err(Refused::new(Reason::NoQuorum, error.to_string()).with_sentence(remedy));
             }
         }
     }

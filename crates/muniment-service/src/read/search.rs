@@ -1,5 +1,5 @@
-//! Evaluates a question on this node's own copy. The index only proposes candidates; each is checked against its
-//! record.
+//! Evaluates a question on this node's own copy. The index only proposes candidates; each is checked against
+//! its record.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -14,32 +14,32 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
-use super::lookup::{Lookups, Sought};
-use crate::refused::Answer;
+use super::secondary_index::{SecondaryIndex, TermFilter};
+use crate::refused::ApiResult;
 
 /// Reading one block's index counts as examining this many leaves.
 const BLOCK_WORK: u64 = 32;
 
 /// The matches from the start of a range, until the page is full or has taken enough work. It blocks.
 pub(crate) fn search(
-    lookups: &Lookups,
+    index: &SecondaryIndex,
     view: &LedgerView,
     question: &v1::Question,
     range: Range<LeafIndex>,
     limits: ScanLimits,
-) -> Answer<Matches> {
-    let reader = LeafReader::of_node(view, lookups);
+) -> ApiResult<Matches> {
+    let reader = LeafReader::of_node(view, index);
     let v1::Period { from_ms, to_ms } = question.accepted.unwrap_or_default();
     let start = reader.first_accepted(range.clone(), UnixMillis(from_ms))?;
     let end =
         if to_ms == 0 { range.end } else { reader.first_accepted(start..range.end, UnixMillis(to_ms))? };
-    let (sought, mut leaves) = (Sought::of(question), Vec::new());
+    let (filter, mut leaves) = (TermFilter::of(question), Vec::new());
     let (mut next, mut work, mut bytes) = (start.0, 0, 0);
     while next < end.0 {
         if work >= SCAN_LEAVES_MAX {
             return Ok(Matches { leaves, until: LeafIndex(next) });
         }
-        let candidates = lookups.candidates(&view.files, &sought, next..end.0);
+        let candidates = index.candidates(&view.files, &filter, next..end.0);
         for leaf in candidates.leaves.into_iter().map(LeafIndex) {
             if work >= SCAN_LEAVES_MAX || leaves.len() >= limits.records || bytes >= limits.bytes {
                 return Ok(Matches { leaves, until: leaf });
@@ -59,7 +59,7 @@ pub(crate) fn search(
     Ok(Matches { leaves, until: range.end })
 }
 
-impl Evaluator for Lookups {
+impl Evaluator for SecondaryIndex {
     fn evaluate(
         &self,
         question: v1::Question,
@@ -67,12 +67,12 @@ impl Evaluator for Lookups {
         range: Range<LeafIndex>,
         permit: OwnedSemaphorePermit,
     ) -> BoxFuture<'static, Option<Matches>> {
-        // The asking member chose the range. One more than a page shows that it has left out a match.
-        let (lookups, limits) =
-            (self.clone(), ScanLimits { records: PAGE_RECORDS_MAX + 1, bytes: usize::MAX });
+        // The requesting member chose the range. One match more than a page holds is enough to show that it
+        // omitted one.
+        let (index, limits) = (self.clone(), ScanLimits { records: PAGE_RECORDS_MAX + 1, bytes: usize::MAX });
         let searched = tokio::task::spawn_blocking(move || {
             let _permit = permit;
-            search(&lookups, &view, &question, range, limits)
+            search(&index, &view, &question, range, limits)
         });
         searched.map(|searched| searched.ok()?.ok()).boxed()
     }

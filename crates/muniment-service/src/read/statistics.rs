@@ -3,19 +3,19 @@
 use muniment_core::Flag;
 use muniment_proto::v1;
 
-use crate::gate::Call;
-use crate::read::lookup::{Counts, DAY_MS};
-use crate::refused::Answer;
+use crate::read::secondary_index::{Counts, DAY_MS};
+use crate::refused::ApiResult;
+use crate::request_validator::Call;
 use crate::service::Service;
 
-/// Counts of a tree that has all that the read must see.
+/// The counts for a tree that includes everything that the read must see.
 pub(crate) async fn get_statistics(
     service: &Service,
     call: &Call,
     request: v1::GetStatisticsRequest,
-) -> Answer<v1::GetStatisticsResponse> {
+) -> ApiResult<v1::GetStatisticsResponse> {
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
-    let (size, counts) = service.lookups.counts(view.size, call.deadline).await?;
+    let (size, counts) = service.index.counts(view.size, call.deadline).await?;
     let Counts { kinds, flags, submitters, flagged, days } = counts;
     let by_kind = kinds.into_iter().map(|(kind, count)| v1::KindCount { kind: i32::from(kind), count });
     let by_flag = Flag::ALL.iter().filter_map(|flag| {

@@ -1,5 +1,5 @@
-//! `WatchRecords`: sealed leaves in order, and those to come. Each message is read from the files when the one before has
-//! been taken, so that a watch never holds more than two of them, however slow its reader.
+//! `WatchRecords`: streams cosigned leaves in order, including future ones. Each message is read from the
+//! files only after the previous one is queued, so a watch holds at most two, however slow its reader.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,64 +13,66 @@ use tokio::time::{Instant, sleep_until};
 use tonic::Status;
 use tracing::instrument;
 
-use crate::gate::Call;
-use crate::outbox::{Outbox, Said, outbox};
-use crate::pulse::Sealed;
-use crate::rate_limit::Place;
+use crate::outbox::{Outbox, SendOutcome, outbox};
+use crate::rate_limit::StreamSlot;
 use crate::read::list_records::{Scan, ScanLimits};
 use crate::read::proofs::page_proof;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
+use crate::request_validator::Call;
 use crate::service::Service;
+use crate::status_cache::CosignedView;
 
 /// Bytes of records in one message, at most, unless its first record alone has more.
 const MESSAGE_BYTES_MAX: usize = 256 * 1024;
 /// Records of one message, at most.
 const MESSAGE_RECORDS_MAX: usize = 2_048;
 /// How long a new watch waits for the node's newest checkpoint.
-const CATCH_UP: Duration = Duration::from_millis(200);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// One watch.
 struct Watch {
     service: Arc<Service>,
     scan: Scan,
     next: LeafIndex,
-    _place: Place,
+    _slot: StreamSlot,
 }
 
-/// Begins a watch.
+/// Starts a watch.
 #[instrument(name = "record.watch", skip_all, fields(bureau = call.caller.bureau.0, from = request.from_leaf))]
 pub(crate) async fn watch_records(
     service: &Arc<Service>,
     call: &Call,
     request: v1::WatchRecordsRequest,
-) -> Answer<BoxStream<'static, Result<v1::WatchRecordsResponse, Status>>> {
+) -> ApiResult<BoxStream<'static, Result<v1::WatchRecordsResponse, Status>>> {
     let filter = RecordFilter::try_from(request.filter)?;
     let bureau = call.caller.bureau;
-    let place = service.watches.enter(bureau).inspect_err(|_| service.metrics.rate_limited(bureau))?;
+    let slot = service.watches.acquire(bureau).inspect_err(|_| service.metrics.rate_limited(bureau))?;
     let next = LeafIndex(request.from_leaf);
-    // What lies below this node's own size is there; only beyond it a leader must be asked before it counts as evidence.
+    // Leaves in the local view exist. A leaf beyond it is evidence of a rollback only after a linearizable
+    // read confirms that it is missing.
     let view = service.node.view()?;
     if next.0 > view.size.0 {
         let view = service.view(Freshness::Linearizable, call.deadline).await?;
         if next.0 > view.size.0 {
-            return Err(service.beyond("leaf", next.0, view.size));
+            return Err(service.beyond_tree("leaf", next.0, view.size));
         }
     }
-    catch_up_with_seals(service).await;
-    let scan = Scan { lookups: service.lookups.clone(), caller: bureau, filter, decode: request.decode };
+    catch_up_with_checkpoints(service).await;
+    let scan = Scan { index: service.index.clone(), caller: bureau, filter, decode: request.decode };
     let (outbox, stream) = outbox(1);
-    let watch = Watch { service: Arc::clone(service), scan, next, _place: place };
+    let watch = Watch { service: Arc::clone(service), scan, next, _slot: slot };
     tokio::spawn(watch.run(outbox));
     Ok(stream)
 }
 
-/// Watches learn of a checkpoint a moment after the node. A new one must not report less than a write has just returned.
-async fn catch_up_with_seals(service: &Service) {
+/// Waits until the newest checkpoint is published to watches, which happens just after the node has it. A new
+/// watch must not report a smaller size than a write has just returned.
+async fn catch_up_with_checkpoints(service: &Service) {
     let size = service.node.cosigned().map_or(0, |checkpoint| checkpoint.body.size.0);
-    let mut sealed = service.sealed.clone();
+    let mut sealed = service.cosigned_view.clone();
     let reached = sealed.wait_for(|sealed| sealed.as_ref().map_or(0, |it| it.checkpoint.body.size.0) >= size);
-    // A node that is still applying its log begins with what it has.
-    tokio::time::timeout(CATCH_UP, reached).await.ok();
+    // A node that is still applying its log starts with what it has.
+    tokio::time::timeout(CATCH_UP_TIMEOUT, reached).await.ok();
 }
 
 impl Watch {
@@ -81,9 +83,9 @@ impl Watch {
         outbox.finish(refused);
     }
 
-    /// Delivers until the watch ends; why it ends, unless its reader has gone.
+    /// Sends records until the watch ends. Returns the reason, or `None` if the reader disconnected.
     async fn deliver(&mut self, outbox: &Outbox<v1::WatchRecordsResponse>) -> Option<Refused> {
-        let (mut sealed, mut stopping) = (self.service.sealed.clone(), self.service.stopping.clone());
+        let (mut sealed, mut stopping) = (self.service.cosigned_view.clone(), self.service.stopping.clone());
         let mut progress_at = Instant::now();
         loop {
             let is_due = progress_at <= Instant::now();
@@ -91,11 +93,12 @@ impl Watch {
                 progress_at = Instant::now() + self.service.limits.watch_progress;
             }
             let (newest, cut_off) = (sealed.borrow_and_update().clone(), self.cut_off());
-            // Progress would claim that nothing has happened.
+            // A node that is cut off sends no progress message, which would wrongly claim that there are no
+            // new records.
             let progress = is_due && cut_off.is_none();
             let delivered = match newest {
                 Some(newest) => self.deliver_up_to(&newest, progress, outbox).await,
-                None if progress => self.say_nothing_is_sealed(outbox).await,
+                None if progress => self.send_empty_progress(outbox).await,
                 None => Ok(true),
             };
             match delivered {
@@ -107,69 +110,70 @@ impl Watch {
             tokio::select! {
                 changed = sealed.changed() => {
                     if changed.is_err() {
-                        return Some(Service::stopped());
+                        return Some(Service::stopping_error());
                     }
                 }
                 () = sleep_until(progress_at) => {}
-                () = outbox.gone() => return None,
-                _ = stopping.wait_for(|stopping| *stopping) => return Some(Service::stopped()),
+                () = outbox.closed() => return None,
+                _ = stopping.wait_for(|stopping| *stopping) => return Some(Service::stopping_error()),
             }
         }
     }
 
-    /// Why this node would not learn of new records. The reason sends clients to another member.
+    /// The error to end the watch with, if this node cannot learn of new records. Its reason sends clients to
+    /// another member.
     fn cut_off(&self) -> Option<Refused> {
-        let lost = self.service.pulse.beat().cut_off()?;
+        let lost = self.service.status_cache.latest().cut_off()?;
         let message = format!("{lost}; resume the watch at another member");
         Some(Refused::new(Reason::MemberNotCaughtUp, message).with(metadata::NEXT_LEAF, self.next))
     }
 
-    async fn say_nothing_is_sealed(&self, outbox: &Outbox<v1::WatchRecordsResponse>) -> Answer<bool> {
+    async fn send_empty_progress(&self, outbox: &Outbox<v1::WatchRecordsResponse>) -> ApiResult<bool> {
         let header = Some(self.service.header_at(self.service.node.view()?.size));
         self.send(v1::WatchRecordsResponse { header, next_leaf: self.next.0, ..Default::default() }, outbox)
             .await
     }
 
-    /// Delivers what is sealed; false when the reader has gone. A progress message if nothing else was said and `progress`
-    /// asks for one.
+    /// Sends the leaves up to a checkpoint, or a progress message if there are none and `progress` is set.
+    /// Returns false if the reader disconnected.
     async fn deliver_up_to(
         &mut self,
-        sealed: &Sealed,
+        sealed: &CosignedView,
         progress: bool,
         outbox: &Outbox<v1::WatchRecordsResponse>,
-    ) -> Answer<bool> {
+    ) -> ApiResult<bool> {
         let until = sealed.checkpoint.body.size.next_leaf();
-        let mut is_silent = true;
+        let mut sent_nothing = true;
         while self.next < until {
             if self.service.is_stopping() {
-                return Err(Service::stopped());
+                return Err(Service::stopping_error());
             }
             let limits = ScanLimits { records: MESSAGE_RECORDS_MAX, bytes: MESSAGE_BYTES_MAX };
             let scan = self.scan.clone().in_background(Arc::clone(&sealed.view), self.next..until, limits);
             let scanned = scan.await?;
             self.next = scanned.next;
-            // What a filter passes over is said once, at the end.
+            // Leaves that the filter skips need no message until the end of the range.
             if scanned.records.is_empty() && self.next < until {
                 continue;
             }
-            if !self.say(sealed, scanned.records, outbox).await? {
+            if !self.send_records(sealed, scanned.records, outbox).await? {
                 return Ok(false);
             }
-            is_silent = false;
+            sent_nothing = false;
         }
-        if is_silent && progress {
-            return self.say(sealed, Vec::new(), outbox).await;
+        if sent_nothing && progress {
+            return self.send_records(sealed, Vec::new(), outbox).await;
         }
         Ok(true)
     }
 
-    /// Hands a message to the reader; false when it has gone.
-    async fn say(
+    /// Sends records with their proof. Returns false if the reader disconnected.
+    async fn send_records(
         &self,
-        sealed: &Sealed,
+        sealed: &CosignedView,
         records: Vec<v1::StoredRecord>,
         outbox: &Outbox<v1::WatchRecordsResponse>,
-    ) -> Answer<bool> {
+    ) -> ApiResult<bool> {
         let message = v1::WatchRecordsResponse {
             header: Some(self.service.header_at(sealed.view.size)),
             proof: page_proof(&self.service, &records, &sealed.checkpoint).await?,
@@ -184,11 +188,11 @@ impl Watch {
         &self,
         message: v1::WatchRecordsResponse,
         outbox: &Outbox<v1::WatchRecordsResponse>,
-    ) -> Answer<bool> {
-        match outbox.say(message, self.service.limits.slow_reader).await {
-            Said::Taken => Ok(true),
-            Said::Gone => Ok(false),
-            Said::TooSlow => {
+    ) -> ApiResult<bool> {
+        match outbox.send(message, self.service.limits.slow_reader).await {
+            SendOutcome::Queued => Ok(true),
+            SendOutcome::Closed => Ok(false),
+            SendOutcome::TooSlow => {
                 self.service.metrics.slow_readers.inc();
                 let message =
                     "the watch was not read in time; resume at the next_leaf of the last message received";

@@ -1,4 +1,4 @@
-//! The reader of a call: what comes, checked, in order.
+//! The reader of a submit stream. It validates incoming messages and passes them on in order.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,15 +11,16 @@ use muniment_proto::v1;
 use tokio::sync::{mpsc, watch};
 use tonic::Streaming;
 
-use super::{Item, Step, Unanswered, at};
+use super::{Item, Step, Window, at};
 use crate::admit;
 use crate::caller::Caller;
-use crate::gate;
 use crate::refused::Refused;
+use crate::request_validator;
 use crate::service::Service;
 
-/// How long a message over its bureau's rate waits between two tries. The bureau's other calls wait as well, and each try
-/// costs the node more than the wait costs the call: the bureau may write later what it did not write meanwhile.
+/// The shortest wait between attempts for a message over its bureau's rate. The bureau's other calls wait
+/// too, and an attempt costs the node more than the wait costs the call: the bureau can use the unspent rate
+/// later.
 const RATE_WAIT_MIN: Duration = Duration::from_millis(250);
 const RATE_WAIT_MAX: Duration = Duration::from_secs(1);
 
@@ -27,8 +28,8 @@ const RATE_WAIT_MAX: Duration = Duration::from_secs(1);
 pub(super) struct Reader {
     pub(super) service: Arc<Service>,
     pub(super) caller: Caller,
-    pub(super) unanswered: Unanswered,
-    /// What the call waits for: set by its first message.
+    pub(super) window: Window,
+    /// The level that the call waits for. Its first message sets this.
     pub(super) wait_for: watch::Sender<Level>,
     pub(super) steps: mpsc::UnboundedSender<Step>,
     /// The position that must come next; none before the first message.
@@ -36,7 +37,7 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    /// Reads until the client has sent all, something is wrong, or nobody takes it any more.
+    /// Reads until the client finishes, a message is refused, or the writer stops.
     pub(super) async fn run(mut self, mut incoming: Streaming<v1::SubmitStreamRequest>) {
         let mut stopping = self.service.stopping.clone();
         loop {
@@ -44,27 +45,28 @@ impl Reader {
                 message = incoming.message() => message,
                 () = self.steps.closed() => return,
                 _ = stopping.wait_for(|stopping| *stopping) => {
-                    self.hand_on(Step::End(Service::stopped()));
+                    self.send(Step::End(Service::stopping_error()));
                     return;
                 }
             };
             let refused = match message {
                 Ok(Some(message)) => self.message(message).await.err(),
                 Ok(None) => return,
-                // A reader that is cut off is no error of the call's: its client has gone.
-                Err(status) => Some(match gate::explain(&status) {
+                // Any other transport error means that the client has disconnected, so there is nobody to
+                // report it to.
+                Err(status) => Some(match request_validator::explain(&status) {
                     Some(report) => at(self.next.unwrap_or(0), report),
                     None => return,
                 }),
             };
             if let Some(refused) = refused {
-                self.hand_on(Step::End(refused));
+                self.send(Step::End(refused));
                 return;
             }
         }
     }
 
-    /// Checks a message and hands on its items up to the first that is malformed.
+    /// Validates a message and passes its items to the writer, up to the first malformed one.
     ///
     /// # Errors
     /// Why the call ends, and at which position.
@@ -77,7 +79,7 @@ impl Reader {
             return Err(at(position, FieldError::invalid("position", detail)));
         }
         self.check_wait_for(message.wait_for).map_err(|error| at(position, error))?;
-        self.pay(&message).await.map_err(|refused| at(position, refused))?;
+        self.wait_for_rate(&message).await.map_err(|refused| at(position, refused))?;
         if message.admission.is_empty() {
             self.unsigned(position, message).await
         } else {
@@ -85,16 +87,16 @@ impl Reader {
         }
     }
 
-    /// Waits until the bureau's rate lets a message pass. Nothing of it was decoded yet: else a bureau that opens one call after
-    /// another would have the node decode far more than it may write.
+    /// Waits until the bureau's rate allows a message. This comes before decoding its records: otherwise a
+    /// bureau that opens call after call could make the node decode far more than it may write.
     ///
     /// # Errors
-    /// RATE_LIMITED, when the call or the node ends first.
-    async fn pay(&self, message: &v1::SubmitStreamRequest) -> Result<(), Refused> {
+    /// RATE_LIMITED if the call ends or the node stops first.
+    async fn wait_for_rate(&self, message: &v1::SubmitStreamRequest) -> Result<(), Refused> {
         let (service, bureau) = (&self.service, self.caller.bureau);
         let records = message.items.iter().filter_map(|item| item.record.as_ref());
         let bytes = records.map(|record| record.record.len()).sum();
-        while let Err(refused) = service.rates.pay(bureau, message.items.len(), bytes) {
+        while let Err(refused) = service.rates.charge(bureau, message.items.len(), bytes) {
             service.metrics.rate_limited(bureau);
             if service.is_stopping() || self.steps.is_closed() {
                 return Err(refused);
@@ -115,14 +117,14 @@ impl Reader {
         Ok(())
     }
 
-    /// A message that the node signs for: its items stand or fall one by one.
+    /// Handles a message that the node signs for. Its items are accepted individually.
     async fn unsigned(&mut self, position: u64, message: v1::SubmitStreamRequest) -> Result<(), Refused> {
         if self.caller.bureau != self.service.bureau {
             let message = "this node signs for clients of its own bureau only: sign each message's admission";
             return Err(at(position, ErrorReport::new(Reason::AttributionRequired, message)));
         }
         let count = message.items.len();
-        // Bounds of the message as a whole; items are looked at below.
+        // Check the limits on the whole message first. Items are checked below.
         if count == 0 || count > muniment_core::limits::BATCH_RECORDS_MAX {
             StreamMessage::try_from(message).map_err(|error| at(position, error))?;
             return Err(at(position, FieldError::invalid("items", "are too few or too many")));
@@ -146,13 +148,13 @@ impl Reader {
         }
         self.next = Some(position + items.len() as u64);
         if !items.is_empty() {
-            self.unanswered.take(&items).await;
-            self.hand_on(Step::Items(items));
+            self.window.acquire(&items).await;
+            self.send(Step::Items(items));
         }
         refused.map_or(Ok(()), Err)
     }
 
-    /// A message that its submitter signed for: all of it, or nothing.
+    /// Handles a message that its submitter signed. It is accepted entirely or not at all.
     async fn signed(&mut self, position: u64, message: v1::SubmitStreamRequest) -> Result<(), Refused> {
         let message = StreamMessage::try_from(message).map_err(|error| at(position, error))?;
         let Some(admission) = message.admission else {
@@ -163,8 +165,8 @@ impl Reader {
             items.push(self.checked(position + index, index, item)?);
         }
         self.next = Some(position + items.len() as u64);
-        self.unanswered.take(&items).await;
-        self.hand_on(Step::Signed(items, admission));
+        self.window.acquire(&items).await;
+        self.send(Step::Signed(items, admission));
         Ok(())
     }
 
@@ -185,8 +187,8 @@ impl Reader {
         Ok(Item { position, request_id, record, goes_alone: goes_alone(&decoded) })
     }
 
-    /// A writer that has gone has said why.
-    fn hand_on(&self, step: Step) {
+    /// Passes a step to the writer. A writer that has stopped has already reported why.
+    fn send(&self, step: Step) {
         drop(self.steps.send(step));
     }
 }

@@ -1,4 +1,5 @@
-//! The writer of a call: one group under way at a time, tried again until its outcome is known.
+//! The writer of a submit stream. It has one group in flight at a time, and retries it until its outcome is
+//! known.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -16,11 +17,11 @@ use super::{Item, Step, Written, at};
 use crate::admit::{self, Candidates};
 use crate::caller::Caller;
 use crate::deadline::Deadline;
-use crate::refused::{Answer, Refused};
+use crate::refused::{ApiResult, Refused};
 use crate::service::Service;
 
-/// Between two tries, at least.
-const PAUSE: Duration = Duration::from_millis(50);
+/// The minimum time between attempts.
+const RETRY_DELAY_MIN: Duration = Duration::from_millis(50);
 
 /// Writes one call.
 pub(super) struct Writer {
@@ -31,29 +32,29 @@ pub(super) struct Writer {
     pub(super) written: mpsc::UnboundedSender<Written>,
 }
 
-/// Items that go together.
+/// Items that are submitted together.
 struct Group {
     items: Vec<Item>,
     admission: Option<Admission>,
 }
 
-/// What was read and is not yet under way.
+/// Items that were read and not yet submitted.
 #[derive(Default)]
 struct Waiting {
     unsigned: VecDeque<Item>,
-    /// What comes after `unsigned`.
+    /// The step that follows `unsigned`.
     then: Option<Step>,
 }
 
 impl Waiting {
-    fn take(&mut self, step: Step) {
+    fn push(&mut self, step: Step) {
         match step {
             Step::Items(items) => self.unsigned.extend(items),
             step @ (Step::Signed(..) | Step::End(_)) => self.then = Some(step),
         }
     }
 
-    /// The items in front that may go together. A single item always fits.
+    /// Removes the leading items that can be submitted together. A single item always fits.
     fn next_group(&mut self) -> Vec<Item> {
         let (mut count, mut bytes) = (0, 0);
         for item in &self.unsigned {
@@ -72,14 +73,14 @@ impl Waiting {
 }
 
 impl Writer {
-    /// Writes until all is written, an item is not appended, or nobody waits for results.
+    /// Runs until everything is written, an item is not appended, or the responder stops.
     pub(super) async fn run(mut self) {
         let mut waiting = Waiting::default();
         loop {
             let group = match self.next(&mut waiting).await {
                 Some(Ok(group)) => group,
                 Some(Err(refused)) => {
-                    self.hand_on(Written::End(refused));
+                    self.send(Written::End(refused));
                     return;
                 }
                 None => return,
@@ -90,12 +91,12 @@ impl Writer {
         }
     }
 
-    /// The next group; why the call ends; none when all is written.
+    /// The next group, or the error that ends the call. `None` when everything is written.
     async fn next(&mut self, waiting: &mut Waiting) -> Option<Result<Group, Refused>> {
         loop {
             while waiting.then.is_none() {
                 match self.steps.try_recv() {
-                    Ok(step) => waiting.take(step),
+                    Ok(step) => waiting.push(step),
                     Err(_) => break,
                 }
             }
@@ -110,21 +111,22 @@ impl Writer {
                 Some(Step::End(refused)) => return Some(Err(refused)),
                 Some(Step::Items(items)) => waiting.unsigned.extend(items),
                 None => tokio::select! {
-                    step = self.steps.recv() => waiting.take(step?),
+                    step = self.steps.recv() => waiting.push(step?),
                     () = self.written.closed() => return None,
                 },
             }
         }
     }
 
-    /// Writes a group and hands on its outcomes, up to the first item that is not appended; false if the call ends.
+    /// Writes a group and passes on its outcomes, up to the first item that is not appended. Returns false if
+    /// the call ends.
     async fn write(&mut self, group: Group) -> bool {
         let Group { mut items, admission } = group;
         let first = items.first().map_or(0, |item| item.position);
         let mut outcome = match self.deliver(&items, admission).await {
             Ok(outcome) => outcome,
             Err(refused) => {
-                self.hand_on(Written::End(at(first, refused)));
+                self.send(Written::End(at(first, refused)));
                 return false;
             }
         };
@@ -140,14 +142,15 @@ impl Writer {
             items.truncate(*index);
             outcome.outcomes.truncate(*index);
         }
-        self.hand_on(Written::Group { items, outcome });
+        self.send(Written::Group { items, outcome });
         let Some((_, refused)) = end else { return !self.written.is_closed() };
-        self.hand_on(Written::End(refused));
+        self.send(Written::End(refused));
         false
     }
 
-    /// Tries until the outcome is known. The same bytes under the same ids are the same write: they are appended once.
-    async fn deliver(&self, items: &[Item], admission: Option<Admission>) -> Answer<SubmissionOutcome> {
+    /// Retries until the outcome is known. Retries are safe: the same bytes under the same IDs are appended
+    /// only once.
+    async fn deliver(&self, items: &[Item], admission: Option<Admission>) -> ApiResult<SubmissionOutcome> {
         let service = &self.service;
         let budget = Deadline::after(service.limits.call);
         let mut is_unknown = false;
@@ -165,8 +168,8 @@ impl Writer {
                     refused
                 }
             };
-            let pauses = match refused.reason() {
-                // By its own choice the bureau may wait as long as its client does.
+            let retries = match refused.reason() {
+                // These have no time limit: the stream waits for as long as its client chooses to.
                 Reason::RateLimited | Reason::Overloaded => true,
                 Reason::NotLeader | Reason::NoQuorum => !budget.left().is_zero(),
                 Reason::OutcomeUnknown => {
@@ -175,11 +178,11 @@ impl Writer {
                 }
                 _ => false,
             };
-            if !pauses || service.is_stopping() || self.written.is_closed() {
-                // A definite answer to this try says nothing about an earlier one.
+            if !retries || service.is_stopping() || self.written.is_closed() {
+                // A definite refusal of this attempt says nothing about an earlier one.
                 return Err(if is_unknown { unknown(&refused) } else { refused });
             }
-            tokio::time::sleep(refused.retry_after().unwrap_or_default().max(PAUSE)).await;
+            tokio::time::sleep(refused.retry_after().unwrap_or_default().max(RETRY_DELAY_MIN)).await;
         }
     }
 
@@ -188,8 +191,8 @@ impl Writer {
         Candidates { submissions: submissions.collect(), admission, wait_for: *self.wait_for.borrow() }
     }
 
-    /// An answerer that has gone has no use for it.
-    fn hand_on(&self, written: Written) {
+    /// Passes a result to the responder. It is dropped if the responder has stopped.
+    fn send(&self, written: Written) {
         drop(self.written.send(written));
     }
 }

@@ -1,4 +1,4 @@
-//! Who gets in, and what for.
+//! Who may connect, and which methods each role may call.
 
 use muniment_core::LedgerId;
 use muniment_core::v1::MemberRemoved;
@@ -15,7 +15,7 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
 use crate::cluster::Cluster;
-use crate::made_up::{access, batch, of, reason, submit};
+use crate::synthetic::{access, batch, of, reason, submit};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn clients_use_the_ledger_and_administrators_the_cluster_too() {
@@ -37,7 +37,7 @@ async fn clients_use_the_ledger_and_administrators_the_cluster_too() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nodes_strangers_and_forged_names_do_not_get_in() {
+async fn foreign_nodes_unknown_domains_and_forged_names_cannot_connect() {
     let cluster = Cluster::start().await;
     let checks = [
         ("a node", cluster.authorities[0].issue(Role::Node, "9")),
@@ -50,8 +50,8 @@ async fn nodes_strangers_and_forged_names_do_not_get_in() {
     for (who, credentials) in checks {
         // In TLS 1.3 the client's certificate is refused after the client's side of the handshake is done.
         let Ok(channel) = cluster.channel(credentials, 1).await else { continue };
-        let answer = HealthClient::new(channel).check(HealthCheckRequest::default()).await;
-        assert!(answer.is_err(), "{who}: not even health");
+        let response = HealthClient::new(channel).check(HealthCheckRequest::default()).await;
+        assert!(response.is_err(), "{who}: not even health");
     }
     let credentials = cluster.authorities[1].issue(Role::Client, "gateway");
     let channel = cluster.channel(credentials, 1).await.expect("it connects");
@@ -70,7 +70,7 @@ async fn nodes_strangers_and_forged_names_do_not_get_in() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_a_member_s_own_replicas_fetch_its_feed_and_call_in_another_s_name() {
+async fn only_own_replicas_may_fetch_the_feed_and_forward_calls() {
     let cluster = Cluster::start().await;
     let connect = async |bureau: usize, role, name| {
         cluster.channel(cluster.authorities[bureau - 1].issue(role, name), 1).await

@@ -1,4 +1,4 @@
-//! One CA a bureau, and the certificates that it issues.
+//! One test CA per bureau, and the certificates that it issues.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -42,18 +42,18 @@ impl Authority {
         self.der.clone()
     }
 
-    /// Issues a certificate for a bearer of this bureau.
+    /// Issues a certificate in this bureau's trust domain.
     pub(crate) fn issue(&self, role: Role, name: &str) -> Arc<Credentials> {
         self.issue_for(&self.trust_domain, role, name)
     }
 
-    /// Issues a certificate, whatever it says.
+    /// Issues a certificate for any trust domain.
     pub(crate) fn issue_for(&self, trust_domain: &str, role: Role, name: &str) -> Arc<Credentials> {
         self.sign(CertificateParams::default(), trust_domain, role, name)
     }
 
     /// Issues a certificate that expires in some seconds.
-    pub(crate) fn issue_brief(&self, role: Role, name: &str, seconds: u64) -> Arc<Credentials> {
+    pub(crate) fn issue_short_lived(&self, role: Role, name: &str, seconds: u64) -> Arc<Credentials> {
         let mut params = CertificateParams::default();
         let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970");
         params.not_after = date_time_ymd(1970, 1, 1) + Duration::from_secs(now.as_secs() + seconds);

@@ -15,7 +15,7 @@ use muniment_core::cosignature::CosigningKey;
 use muniment_core::founding::{Founder, Founding};
 use muniment_core::keys::SigningKey;
 use muniment_core::{BureauNumber, LedgerId, NodeId, Suite, UnixMillis};
-use muniment_peer::Introductions;
+use muniment_peer::PeerProbe;
 use muniment_peer::tls::{AcceptOptions, ClosedCounts, Credentials, Role, SpiffeId, Trust, client_config};
 use muniment_proto::admin::v1::cluster_service_client::ClusterServiceClient;
 use muniment_proto::v1::ledger_service_client::LedgerServiceClient;
@@ -46,7 +46,7 @@ pub(crate) struct Member {
     pub(crate) server: RunningServer,
 }
 
-/// Three members; the directory goes with them.
+/// Three members in a temporary directory, which is deleted on drop.
 pub(crate) struct Cluster {
     pub(crate) root: TempDir,
     pub(crate) founding: Founding,
@@ -89,7 +89,7 @@ impl Cluster {
         Self::with_all(limits, accept, RateLimits::default()).await
     }
 
-    /// Members whose leader holds each bureau to these rates.
+    /// Starts members whose leader limits each bureau to these rates.
     pub(crate) async fn with_leader_rates(rates: RateLimits) -> Self {
         Self::with_all(ServiceLimits::default(), AcceptOptions::default(), rates).await
     }
@@ -131,12 +131,12 @@ impl Cluster {
             cluster.start_member(number).await;
         }
         cluster.node(1).initialize().await.expect("the ledger begins");
-        cluster.running().await;
+        cluster.wait_running().await;
         cluster
     }
 
     /// Waits until every member runs and knows a leader.
-    pub(crate) async fn running(&self) {
+    pub(crate) async fn wait_running(&self) {
         for member in self.members.values() {
             member.node.wait_running().await.expect("it recovers");
             member.node.read_index().await.expect("a majority is there");
@@ -169,7 +169,7 @@ impl Cluster {
                 ..Limits::default()
             },
         };
-        let node = Node::start_here(options).await.expect("the node starts");
+        let node = Node::start_on_system(options).await.expect("the node starts");
         self.network.attach(NodeId(number), node.service());
         let authority = &self.authorities[small as usize - 1];
         let credentials = authority.issue(Role::Node, &format!("{number}"));
@@ -187,8 +187,8 @@ impl Cluster {
                 accept: self.accept.clone(),
             },
             peer: Some(ObservedPort { closed: ClosedCounts::default(), credentials }),
-            introductions: Introductions::default(),
-            start_check: Arc::new(|| Ok(Introductions::default())),
+            introductions: PeerProbe::default(),
+            start_check: Arc::new(|| Ok(PeerProbe::default())),
             public_address: any,
             internal_address: any,
         })
@@ -227,16 +227,17 @@ impl Cluster {
         (1..=3).find(|number| *number != leader.0).expect("three members")
     }
 
-    /// A plain HTTP/1.1 request to the internal port of member 1: status code and whole answer.
+    /// Sends a plain HTTP/1.1 request to member 1's internal port. Returns the status code and the whole
+    /// response.
     pub(crate) async fn get(&self, path: &str) -> (u16, String) {
         let address = self.members[&1].server.internal_address;
         let mut stream = TcpStream::connect(address).await.expect("it listens");
         let request = format!("GET {path} HTTP/1.1\r\nhost: node\r\nconnection: close\r\n\r\n");
         stream.write_all(request.as_bytes()).await.expect("sent");
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.expect("answered");
-        let code = answer.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status line");
-        (code, answer)
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.expect("answered");
+        let code = response.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status line");
+        (code, response)
     }
 
     /// A client of a bureau, connected to a member.
@@ -257,7 +258,7 @@ impl Cluster {
         ClusterServiceClient::new(self.channel(credentials, member).await.expect("it connects"))
     }
 
-    /// A connection under a certificate.
+    /// A gRPC channel that presents the given certificate.
     pub(crate) async fn channel(
         &self,
         credentials: Arc<Credentials>,
@@ -268,7 +269,7 @@ impl Cluster {
         Endpoint::from_static("http://node.example").connect_with_connector(connect).await
     }
 
-    /// A connection under a certificate, below HTTP.
+    /// A bare TLS connection that presents the given certificate.
     pub(crate) async fn dial(&self, credentials: Arc<Credentials>, member: u64) -> TlsStream<TcpStream> {
         self.connector(&credentials, member)().await.expect("it connects")
     }

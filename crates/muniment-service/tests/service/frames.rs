@@ -1,4 +1,4 @@
-//! HTTP/2 by hand (RFC 9113), for clients that no library would be.
+//! Hand-written HTTP/2 frames (RFC 9113), to misbehave in ways that no client library would.
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -6,7 +6,7 @@ use tokio_rustls::client::TlsStream;
 
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 /// `ENHANCE_YOUR_CALM` (RFC 9113 7).
-pub(crate) const CALM: u32 = 11;
+pub(crate) const ENHANCE_YOUR_CALM: u32 = 11;
 
 /// Types of frames (RFC 9113 6).
 pub(crate) const HEADERS: u8 = 1;
@@ -31,13 +31,13 @@ impl Frame {
         Self { kind, stream, payload: payload.to_vec() }
     }
 
-    /// The head of a call of `SubmitStream`, whose body is still to come.
+    /// The HEADERS frame of a `SubmitStream` call, without its body.
     pub(crate) fn call(stream: u32) -> Self {
         let mut block = vec![0x83, 0x87];
         let literals =
             [(0x44, "/muniment.v1.LedgerService/SubmitStream"), (0x41, "node"), (0x5f, "application/grpc")];
         for (name, value) in literals {
-            // A literal whose name is indexed (RFC 7541 6.2.1), not in Huffman's code.
+            // A literal whose name is indexed (RFC 7541 6.2.1), without Huffman coding.
             block.push(name);
             block.push(u8::try_from(value.len()).expect("short"));
             block.extend_from_slice(value.as_bytes());
@@ -62,11 +62,11 @@ impl Frame {
     }
 }
 
-/// A connection that says what it likes.
-pub(crate) struct Raw(TlsStream<TcpStream>);
+/// A connection that can send arbitrary frames.
+pub(crate) struct RawConnection(TlsStream<TcpStream>);
 
-impl Raw {
-    /// Says the preface and settings, and takes the other side's.
+impl RawConnection {
+    /// Sends the preface and settings, and acknowledges the server's settings in advance.
     pub(crate) async fn begin(mut stream: TlsStream<TcpStream>) -> Self {
         let settings = Frame::new(SETTINGS, 0, &[]);
         let hello = [PREFACE, &settings.bytes(), &settings.bytes_with(ACK)].concat();
@@ -78,7 +78,7 @@ impl Raw {
     /// Sends frames in one go.
     pub(crate) async fn send(&mut self, frames: &[Frame]) {
         let bytes: Vec<u8> = frames.iter().flat_map(Frame::bytes).collect();
-        // The other side may have had enough, and says why.
+        // The server may have closed the connection. Its GOAWAY then says why.
         drop(self.0.write_all(&bytes).await);
         drop(self.0.flush().await);
     }

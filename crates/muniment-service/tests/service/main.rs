@@ -1,13 +1,13 @@
-//! The public edge of three real nodes: real files, real TLS sockets on loopback, an in-memory network between the nodes.
+//! Tests the public interface of three real nodes, with real files and TLS sockets on loopback. The network
+//! between the nodes is in memory.
 
 mod access;
 mod authorities;
 mod cluster;
 mod connections;
-mod edges;
 mod frames;
+mod limits_and_probes;
 mod lookups;
-mod made_up;
 #[cfg(test)]
 mod queries;
 mod rates;
@@ -17,3 +17,4 @@ mod rights;
 mod scans;
 mod streams;
 mod submits;
+mod synthetic;

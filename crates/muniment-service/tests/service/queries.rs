@@ -1,4 +1,4 @@
-//! Queries: the index agrees with a scan, whatever becomes of it, and a bureau can ask only for what it may read.
+//! Queries: the index agrees with a scan even after damage, and a bureau can ask only for what it may read.
 
 use muniment_core::answer::AnswerVerifier;
 use muniment_core::trust::TrustFile;
@@ -10,7 +10,7 @@ use muniment_service::ServiceLimits;
 use tonic::Status;
 
 use crate::cluster::{Cluster, Ledger, now};
-use crate::made_up::{access, batch, reason};
+use crate::synthetic::{access, batch, reason};
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -123,7 +123,7 @@ async fn wait_indexed(cluster: &Cluster) {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_index_agrees_with_a_scan_also_after_rows_are_changed_lost_or_never_written() {
     let mut cluster =
-        Cluster::with(ServiceLimits { lookup_block_leaves: 32, ..ServiceLimits::default() }).await;
+        Cluster::with(ServiceLimits { index_block_leaves: 32, ..ServiceLimits::default() }).await;
     let base_ms = now().0 - 13 * HOUR_MS;
     let all = fill(&cluster, base_ms).await;
     wait_indexed(&cluster).await;
@@ -148,7 +148,7 @@ async fn the_index_agrees_with_a_scan_also_after_rows_are_changed_lost_or_never_
         db.flush().unwrap();
         drop((terms, db));
         cluster.start_member(1).await;
-        cluster.running().await;
+        cluster.wait_running().await;
         assert_agrees_with_scan(&cluster, base_ms, &all, damage).await;
         wait_indexed(&cluster).await;
         assert!(!cluster.data_dir(1).join("lookup.aside").exists(), "the other lookups stay");
@@ -200,9 +200,9 @@ async fn a_bureau_asks_only_for_what_it_may_read_and_only_a_quorum_proves_an_ans
 }
 
 /// Finds nothing, a few leaves at a time.
-struct Blind;
+struct FindsNothing;
 
-impl muniment_raft::Evaluator for Blind {
+impl muniment_raft::Evaluator for FindsNothing {
     fn evaluate(
         &self,
         _: Question,
@@ -221,8 +221,10 @@ async fn pages_shrink_to_what_slow_members_reach_and_differing_matches_are_not_s
     let mut client = cluster.client(1, 1).await;
     let records: Vec<_> = (0..5).map(|_| access(&cluster.ledger_id(), 1)).collect();
     client.submit_batch(batch(&records)).await.unwrap();
-    let blind: std::sync::Arc<dyn muniment_raft::Evaluator> = std::sync::Arc::new(Blind);
-    [2, 3].iter().for_each(|member| cluster.node(*member).set_evaluator(std::sync::Arc::downgrade(&blind)));
+    let evaluator: std::sync::Arc<dyn muniment_raft::Evaluator> = std::sync::Arc::new(FindsNothing);
+    [2, 3]
+        .iter()
+        .for_each(|member| cluster.node(*member).set_evaluator(std::sync::Arc::downgrade(&evaluator)));
     let none = || request(Question { kinds: vec![50], ..Question::default() });
     assert_eq!(client.query(none()).await.unwrap().into_inner().next_leaf, 2);
     assert_eq!(ask(&cluster, &mut client, none()).await.unwrap(), (vec![], 0));

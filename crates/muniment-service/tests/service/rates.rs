@@ -1,4 +1,4 @@
-//! Rates that the leader holds each bureau to, whichever node let its records pass.
+//! Per-bureau limits, including the rates that the leader enforces whichever node accepted the records.
 
 use std::time::{Duration, Instant};
 
@@ -12,9 +12,9 @@ use muniment_raft::{RateLimits, SignedPart, SubmitError, Wait};
 use muniment_service::ServiceLimits;
 
 use crate::cluster::{Cluster, admission_key, now};
-use crate::made_up::{access, batch, refusal, request_id, submit};
+use crate::synthetic::{access, batch, refusal, request_id, submit};
 
-/// Bureaus of nodes that don't lead, which are those of the nodes' numbers.
+/// The two bureaus whose nodes do not lead. Each bureau has its node's number.
 fn followers(cluster: &Cluster) -> [u32; 2] {
     let leader = cluster.node(1).status().leader.expect("there is a leader").0;
     let others: Vec<u32> = (1..=3).filter(|number| u64::from(*number) != leader).collect();
@@ -22,7 +22,7 @@ fn followers(cluster: &Cluster) -> [u32; 2] {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_followers_forward_is_held_back_at_the_leader_by_bureau_and_refused_whole() {
+async fn the_leader_limits_forwarded_writes_per_bureau_and_refuses_whole_batches() {
     let rates = RateLimits { records_per_second: 100, ..RateLimits::default() };
     let cluster = Cluster::with_leader_rates(rates).await;
     let ledger_id = cluster.ledger_id();
@@ -46,7 +46,7 @@ async fn what_followers_forward_is_held_back_at_the_leader_by_bureau_and_refused
     let size = cluster.node(1).read_index().await.expect("a majority").size.0;
     assert_eq!(size, 501, "nothing of what was refused was written");
 
-    // The very same is taken when its time has come, once.
+    // The same batch is accepted after the retry delay, and written once.
     let since = Instant::now();
     while client.submit_batch(later.clone()).await.is_err() {
         assert!(since.elapsed() < wait + Duration::from_secs(10), "it is never let pass");
@@ -59,7 +59,7 @@ async fn what_followers_forward_is_held_back_at_the_leader_by_bureau_and_refused
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bureau_has_so_many_watches_at_a_node_and_gets_another_when_one_ends() {
+async fn watches_are_limited_per_bureau_and_a_closed_one_frees_its_slot() {
     let cluster =
         Cluster::with(ServiceLimits { watches_per_bureau_max: 2, ..ServiceLimits::default() }).await;
     let mut client = cluster.client(1, 1).await;
@@ -74,7 +74,7 @@ async fn a_bureau_has_so_many_watches_at_a_node_and_gets_another_when_one_ends()
     let (_, metrics) = cluster.get("/metrics").await;
     assert!(metrics.contains("muniment_rate_limited_total{bureau=\"1\"} 1"), "{metrics}");
 
-    // Neither another bureau nor another node is concerned.
+    // The limit affects neither another bureau nor another node.
     cluster.client(2, 1).await.watch_records(watch()).await.expect("another bureau");
     cluster.client(1, 2).await.watch_records(watch()).await.expect("another node");
     drop(first);
@@ -87,13 +87,13 @@ async fn a_bureau_has_so_many_watches_at_a_node_and_gets_another_when_one_ends()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bureau_has_so_many_submit_streams_at_a_node() {
+async fn submit_streams_are_limited_per_bureau() {
     let limits = ServiceLimits { submit_streams_per_bureau_max: 1, ..ServiceLimits::default() };
     let cluster = Cluster::with(limits).await;
     let mut client = cluster.client(1, 1).await;
     let nothing = || futures::stream::pending::<v1::SubmitStreamRequest>();
     let (first, messages) = futures::channel::mpsc::unbounded();
-    let _answers = client.submit_stream(messages).await.expect("the first");
+    let _responses = client.submit_stream(messages).await.expect("the first");
     let (name, report) = refusal(client.submit_stream(nothing()).await);
     assert_eq!((name.as_str(), report.number("limit")), ("RATE_LIMITED", Some(1)), "{report:?}");
     cluster.client(2, 2).await.submit_stream(nothing()).await.expect("another bureau and node");
@@ -105,26 +105,26 @@ async fn a_bureau_has_so_many_submit_streams_at_a_node() {
     cluster.stop().await;
 }
 
-/// Records that wait for answers take memory: all streams of all bureaus share one budget of it.
+/// Unacknowledged records take memory, so all streams of all bureaus share one budget.
 #[tokio::test(flavor = "multi_thread")]
-async fn submit_streams_share_their_room_and_give_it_back() {
+async fn submit_streams_share_a_byte_budget_and_release_it() {
     let limits = ServiceLimits { submit_streams_bytes_max: 2_000, ..ServiceLimits::default() };
     let cluster = Cluster::with(limits).await;
     let ledger_id = cluster.ledger_id();
     let mut client = cluster.client(1, 1).await;
     for _ in 0..3 {
-        // More than the budget in all, so that it is written only if what was answered comes free.
+        // The total exceeds the budget, so it is written only if acknowledged records release their share.
         let message = |position| {
             let v1::SubmitRequest { request_id, record, .. } = submit(&access(&ledger_id, 1));
             let items = vec![v1::StreamItem { request_id, record }];
             v1::SubmitStreamRequest { position, items, ..Default::default() }
         };
         let messages: Vec<_> = (0..20).map(message).collect();
-        let mut answers =
+        let mut responses =
             client.submit_stream(futures::stream::iter(messages)).await.expect("it begins").into_inner();
         let mut answered = 0;
-        while let Some(answer) = answers.message().await.expect("each is written") {
-            answered += answer.results.len();
+        while let Some(response) = responses.message().await.expect("each is written") {
+            answered += response.results.len();
         }
         assert_eq!(answered, 20);
     }
@@ -132,7 +132,7 @@ async fn submit_streams_share_their_room_and_give_it_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bureau_s_reads_have_a_rate() {
+async fn reads_are_rate_limited_per_bureau() {
     let cluster = Cluster::with(ServiceLimits { reads_per_second: 5, ..ServiceLimits::default() }).await;
     let mut client = cluster.client(1, 1).await;
     let statistics = v1::GetStatisticsRequest::default;
@@ -164,7 +164,7 @@ fn part_of(cluster: &Cluster, bureau: u32, key: &SigningKey) -> SignedPart {
     let origin = &cluster.founding.origin;
     let mut admission = Admission::sign(Suite::Blake3, origin, key, now(), submissions, digests);
     admission.public_key = admission_key(bureau).public_key().to_bytes();
-    // What a carrier says of the number of records counts for nothing.
+    // The record count that the forwarding member claims is ignored.
     SignedPart {
         bytes: encode_admission_part(&admission, &records).into(),
         records: 1,
@@ -172,17 +172,17 @@ fn part_of(cluster: &Cluster, bureau: u32, key: &SigningKey) -> SignedPart {
     }
 }
 
-/// Every member sees the others' admissions, and can show them again while their signatures count.
+/// Every member sees the others' admissions, and can replay them until their signatures expire.
 #[tokio::test(flavor = "multi_thread")]
-async fn what_another_member_brings_in_a_bureau_s_name_takes_nothing_from_its_own_node() {
+async fn replaying_a_bureau_s_admission_does_not_use_up_the_rate_of_its_own_node() {
     let rates = RateLimits { records_per_second: 100, ..RateLimits::default() };
     let cluster = Cluster::with_leader_rates(rates).await;
-    let [carrier, signer] = followers(&cluster);
+    let [forwarder, signer] = followers(&cluster);
     let part = part_of(&cluster, signer, &admission_key(signer));
-    cluster.node(carrier.into()).submit(part.clone()).await.expect("it is signed by whom it names");
-    let again = cluster.node(carrier.into()).submit(part).await.expect_err("over the rate");
+    cluster.node(forwarder.into()).submit(part.clone()).await.expect("it is signed by whom it names");
+    let again = cluster.node(forwarder.into()).submit(part).await.expect_err("over the rate");
     assert_eq!(again.reason(), Reason::RateLimited);
-    for bureau in [signer, carrier] {
+    for bureau in [signer, forwarder] {
         let mut own = cluster.client(bureau, bureau.into()).await;
         own.submit(submit(&access(&cluster.ledger_id(), bureau))).await.expect("its rate is untouched");
     }
@@ -196,9 +196,9 @@ async fn a_member_can_t_use_up_another_bureau_s_rate_with_admissions_in_its_name
     let ledger_id = cluster.ledger_id();
     let [forger, victim] = followers(&cluster);
     let part = part_of(&cluster, victim, &admission_key(forger));
-    let answer = cluster.node(forger.into()).submit(part).await.expect_err("it is forged");
-    assert!(matches!(answer, SubmitError::NotWritten(_)), "{answer}");
-    assert_eq!(answer.reason(), Reason::BadSignature);
+    let response = cluster.node(forger.into()).submit(part).await.expect_err("it is forged");
+    assert!(matches!(response, SubmitError::NotWritten(_)), "{response}");
+    assert_eq!(response.reason(), Reason::BadSignature);
     let mut theirs = cluster.client(victim, victim.into()).await;
     theirs.submit(submit(&access(&ledger_id, victim))).await.expect("it did not pay for the forgery");
     let mut own = cluster.client(forger, forger.into()).await;

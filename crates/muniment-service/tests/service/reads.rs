@@ -11,17 +11,17 @@ use muniment_proto::v1;
 use muniment_proto::v1::get_record_request::Name;
 
 use crate::cluster::{Cluster, Ledger};
-use crate::made_up::{access, batch, reason, refusal, submit};
+use crate::synthetic::{access, batch, reason, refusal, submit};
 
 fn by(name: Name) -> v1::GetRecordRequest {
     v1::GetRecordRequest { name: Some(name), decode: true, prove: true, stale_ok: None }
 }
 
-/// Writes a record and answers its request and leaf.
+/// Writes a record and returns its request and leaf.
 async fn written(client: &mut Ledger, record: &records::Record) -> (v1::SubmitRequest, u64) {
     let request = v1::SubmitRequest { wait_for: v1::Level::Cosigned.into(), ..submit(record) };
-    let answer = client.submit(request.clone()).await.expect("it is written").into_inner();
-    (request, answer.submitted.and_then(|submitted| submitted.leaf_index).expect("a leaf"))
+    let response = client.submit(request.clone()).await.expect("it is written").into_inner();
+    (request, response.submitted.and_then(|submitted| submitted.leaf_index).expect("a leaf"))
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -42,14 +42,14 @@ async fn a_record_is_found_by_leaf_digest_and_submission_on_every_member() {
         for name in
             [Name::LeafIndex(leaf), Name::RecordDigest(Bytes::copy_from_slice(&digest.0)), submission(0)]
         {
-            let answer = reader.get_record(by(name.clone())).await;
-            let answer = answer.unwrap_or_else(|error| panic!("{name:?}: {error}")).into_inner();
-            let found = answer.record.expect("it is there");
+            let response = reader.get_record(by(name.clone())).await;
+            let response = response.unwrap_or_else(|error| panic!("{name:?}: {error}")).into_inner();
+            let found = response.record.expect("it is there");
             assert_eq!((found.leaf_index, found.withheld), (leaf, false));
             assert_eq!(found.content, Some(record.clone()));
             let decoded = found.record.expect("asked for");
             assert_eq!(muniment_core::canonical::encode(&decoded), record.record.to_vec());
-            if let Some(proof) = answer.proof {
+            if let Some(proof) = response.proof {
                 let proof = InclusionProof::try_from(proof).expect("a proof");
                 assert_eq!(proof.leaf, LeafIndex(leaf));
             }
@@ -84,11 +84,11 @@ async fn others_get_the_same_leaf_and_a_receipt_that_verifies_without_the_body()
     body.consumer = "bureau:bozhou".to_owned();
     let (_, leaf) = written(&mut client, &named).await;
     let trust = cluster.node(2).trust_file();
-    // Submitter, party, stranger: all at a member that is not their own.
+    // The submitter, a party and an unrelated bureau all read at member 2.
     for (bureau, may_read) in [(1, true), (2, true), (3, false)] {
         let mut reader = cluster.client(bureau, 2).await;
-        let answer = reader.get_record(by(Name::LeafIndex(leaf))).await.expect("a leaf").into_inner();
-        let found = answer.record.expect("it is there");
+        let response = reader.get_record(by(Name::LeafIndex(leaf))).await.expect("a leaf").into_inner();
+        let found = response.record.expect("it is there");
         assert_eq!(found.withheld, !may_read, "bureau {bureau}");
         assert_eq!(found.content.is_some() && found.record.is_some(), may_read, "bureau {bureau}");
         assert_eq!(found.record_digest.len(), if may_read { 0 } else { 32 });
@@ -107,7 +107,7 @@ async fn others_get_the_same_leaf_and_a_receipt_that_verifies_without_the_body()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn proofs_hold_against_the_cosigned_checkpoint_and_bad_sizes_are_named() {
+async fn proofs_verify_against_the_cosigned_checkpoint_and_bad_sizes_are_refused() {
     let cluster = Cluster::start().await;
     let ledger_id = cluster.ledger_id();
     let mut client = cluster.client(1, 1).await;
@@ -117,26 +117,26 @@ async fn proofs_hold_against_the_cosigned_checkpoint_and_bad_sizes_are_named() {
     let request = v1::SubmitBatchRequest { wait_for: v1::Level::Cosigned.into(), ..batch(&records) };
     client.submit_batch(request).await.expect("it is written");
     let mut reader = cluster.client(3, 2).await;
-    let answer = reader.get_checkpoint(v1::GetCheckpointRequest { min_size: 20 }).await;
-    let answer = answer.expect("it is cosigned").into_inner();
-    let checkpoint = muniment_core::checkpoint::Checkpoint::parse(&answer.checkpoint).expect("a note");
-    assert_eq!((answer.size, checkpoint.body.size), (20, TreeSize(20)));
+    let response = reader.get_checkpoint(v1::GetCheckpointRequest { min_size: 20 }).await;
+    let response = response.expect("it is cosigned").into_inner();
+    let checkpoint = muniment_core::checkpoint::Checkpoint::parse(&response.checkpoint).expect("a note");
+    assert_eq!((response.size, checkpoint.body.size), (20, TreeSize(20)));
     checkpoint.verify(&cluster.founding.members()).expect("q signed");
 
     let inclusion = |leaf_index, tree_size| v1::GetInclusionProofRequest { leaf_index, tree_size };
     for (leaf, size) in [(0, 0), (7, 20), (19, 20)] {
-        let answer =
+        let response =
             reader.get_inclusion_proof(inclusion(leaf, size)).await.expect("it is there").into_inner();
-        let proof = InclusionProof::try_from(answer.proof.expect("a proof")).expect("well formed");
+        let proof = InclusionProof::try_from(response.proof.expect("a proof")).expect("well formed");
         let tree = TreeAt { suite: Suite::Blake3, tree: Tree::Ledger, size: proof.size };
         tree.verify_inclusion(proof.leaf, proof.leaf_hash, &proof.path, checkpoint.body.root)
             .expect("it holds");
     }
     let consistency = |from_size, to_size| v1::GetConsistencyProofRequest { from_size, to_size };
-    let answer = reader.get_consistency_proof(consistency(20, 0)).await.expect("itself").into_inner();
-    assert!(ConsistencyProof::try_from(&answer).expect("well formed").path.is_empty());
-    let answer = reader.get_consistency_proof(consistency(7, 20)).await.expect("it is there").into_inner();
-    let proof = ConsistencyProof::try_from(&answer).expect("well formed");
+    let response = reader.get_consistency_proof(consistency(20, 0)).await.expect("itself").into_inner();
+    assert!(ConsistencyProof::try_from(&response).expect("well formed").path.is_empty());
+    let response = reader.get_consistency_proof(consistency(7, 20)).await.expect("it is there").into_inner();
+    let proof = ConsistencyProof::try_from(&response).expect("well formed");
     assert_eq!((proof.from, proof.to), (TreeSize(7), TreeSize(20)));
     let small = cluster.node(1).view().expect("it runs");
     let root: Hash = TreeAt { suite: Suite::Blake3, tree: Tree::Ledger, size: proof.from }

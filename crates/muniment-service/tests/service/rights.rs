@@ -1,4 +1,4 @@
-//! A bureau cannot record its way into reading another bureau's records.
+//! A bureau cannot gain read access to another bureau's records by submitting records of its own.
 
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self as records, Question, Record, Visibility};
@@ -8,8 +8,8 @@ use muniment_proto::v1::get_record_request::Name;
 use muniment_service::ServiceLimits;
 
 use crate::cluster::{Cluster, Ledger};
-use crate::made_up::{access, of, reason, submit};
 use crate::queries::{ask, request};
+use crate::synthetic::{access, of, reason, submit};
 
 const BOZHOU: u32 = 2;
 const WUHU: u32 = 3;
@@ -20,7 +20,7 @@ async fn write(cluster: &Cluster, record: &Record) -> u64 {
     client.submit(request).await.unwrap().into_inner().submitted.unwrap().leaf_index.unwrap()
 }
 
-/// Bozhou's leaves whose bodies a client gets. Every way to read must agree.
+/// The leaves of Bozhou whose bodies a client can read. Checks that all read methods agree.
 async fn readable(client: &mut Ledger) -> Vec<u64> {
     let filter = Some(v1::RecordFilter { submitter: Some(BOZHOU), ..Default::default() });
     let listed = client.list_records(v1::ListRecordsRequest { filter, ..Default::default() }).await;
@@ -44,7 +44,7 @@ async fn readable(client: &mut Ledger) -> Vec<u64> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn issuing_a_licence_opens_only_its_later_uses_that_are_not_confidential() {
-    let mut cluster = Cluster::with(ServiceLimits { lookup_block_leaves: 2, ..Default::default() }).await;
+    let mut cluster = Cluster::with(ServiceLimits { index_block_leaves: 2, ..Default::default() }).await;
     let (id, issuer, licence) = (cluster.ledger_id(), "org:justice".to_owned(), "licence:1".to_owned());
     let used = records::LicenceUsed {
         licence: licence.clone(),
@@ -73,7 +73,7 @@ async fn issuing_a_licence_opens_only_its_later_uses_that_are_not_confidential()
     assert_eq!(readable(&mut cluster.client(WUHU, 3).await).await, [later]);
     cluster.stop_member(3).await;
     cluster.start_member(3).await;
-    cluster.running().await;
+    cluster.wait_running().await;
     assert_eq!(readable(&mut cluster.client(WUHU, 3).await).await, [later], "after a restart");
     cluster.stop().await;
 }
@@ -108,11 +108,12 @@ async fn a_grant_at_a_leaf_that_a_record_cited_earlier_neither_opens_nor_probes_
     let mut client = cluster.client(WUHU, 3).await;
     assert_eq!(readable(&mut client).await, later);
 
-    // Verifiers reject an answer with a withheld match, so none is given. The refusal does not depend on its body.
+    // Verifiers reject an answer with a withheld match, so none is given. The refusal does not depend on its
+    // body.
     let by_grant = Question { authorisations: vec![2], ..Default::default() };
     for data_sets in [vec![], vec![data_set], vec!["catalogue:307009001/15".to_owned()]] {
-        let asked = request(Question { data_sets, ..by_grant.clone() });
-        assert_eq!(reason(ask(&cluster, &mut client, asked).await), "NOT_PERMITTED");
+        let query = request(Question { data_sets, ..by_grant.clone() });
+        assert_eq!(reason(ask(&cluster, &mut client, query).await), "NOT_PERMITTED");
     }
     let granted = cluster.node(3).view().unwrap().files.stub(LeafIndex(2)).unwrap();
     let accepted = Some(records::Period { from_ms: Stub::decode(&granted).unwrap().accepted_at.0, to_ms: 0 });

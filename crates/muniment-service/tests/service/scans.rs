@@ -1,4 +1,4 @@
-//! Listing, watching, counting, and what the rules say before the fact.
+//! Listing, watching, statistics and access checks.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use muniment_proto::v1;
 use tonic::Code;
 
 use crate::cluster::{Cluster, Ledger};
-use crate::made_up::{COMPANY, access, batch, impossible, of, reason, refusal, submit};
+use crate::synthetic::{COMPANY, access, batch, impossible, of, reason, refusal, submit};
 
 async fn write(client: &mut Ledger, records: &[records::Record]) {
     let request = v1::SubmitBatchRequest { wait_for: v1::Level::Cosigned.into(), ..batch(records) };
@@ -31,7 +31,7 @@ async fn pages(cluster: &Cluster, request: v1::ListRecordsRequest) -> Vec<v1::St
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pages_go_on_at_any_member_and_stay_at_the_size_of_the_first() {
+async fn paging_continues_at_any_member_with_the_first_page_s_size() {
     let cluster = Cluster::start().await;
     let ledger_id = cluster.ledger_id();
     let mut client = cluster.client(1, 1).await;
@@ -94,7 +94,7 @@ async fn a_watch_delivers_every_sealed_leaf_once_and_resumes_at_another_member()
         seen.extend(message.records.iter().map(|record| record.leaf_index));
     }
     assert_eq!(seen, [1, 2, 3]);
-    // A server that stops says so, and the watch goes on with another.
+    // A stopping server ends the watch with an error, and the watch resumes at another member.
     let stopping = tokio::spawn(async move {
         cluster.stop_member(1).await;
         cluster
@@ -136,7 +136,7 @@ async fn a_watch_that_is_not_read_is_cut_off_and_holds_little() {
     }
     let request = v1::WatchRecordsRequest::default();
     let mut messages = client.watch_records(request).await.expect("it begins").into_inner();
-    // HTTP/2's windows and one message on the server are all that goes out unread.
+    // Only HTTP/2's windows and one message on the server are buffered for a client that does not read.
     let cut_off = tokio::time::Instant::now() + Duration::from_secs(2);
     tokio::time::sleep_until(cut_off).await;
     let (mut next, mut bytes) = (0, 0);
@@ -181,7 +181,7 @@ async fn counts_add_up_to_the_tree() {
     cluster.stop().await;
 }
 
-fn granted(ledger_id: &muniment_core::LedgerId) -> [records::Record; 2] {
+fn grant_records(ledger_id: &muniment_core::LedgerId) -> [records::Record; 2] {
     let entry = records::CataloguePublished {
         data_set: "catalogue:307009001/15".to_owned(),
         provider: "bureau:hefei".to_owned(),
@@ -202,13 +202,13 @@ fn granted(ledger_id: &muniment_core::LedgerId) -> [records::Record; 2] {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_rules_say_before_an_access_what_they_say_after_it() {
+async fn check_access_predicts_the_flags_of_the_recorded_access() {
     let cluster = Cluster::start().await;
     let ledger_id = cluster.ledger_id();
     let mut client = cluster.client(1, 1).await;
-    for record in granted(&ledger_id) {
-        let answer = client.submit(submit(&record)).await;
-        answer.unwrap_or_else(|error| panic!("{record:?}: {error:?}"));
+    for record in grant_records(&ledger_id) {
+        let result = client.submit(submit(&record)).await;
+        result.unwrap_or_else(|error| panic!("{record:?}: {error:?}"));
     }
     let access_by = |consumer: &str, authorisation: Option<u64>| records::AccessExecuted {
         side: records::Side::Consumer.into(),
@@ -242,17 +242,17 @@ async fn the_rules_say_before_an_access_what_they_say_after_it() {
     }
     assert_eq!(reason(consumer.check_access(v1::CheckAccessRequest::default()).await), "INVALID_REQUEST");
 
-    let ask = |leaf_index| v1::GetAuthorisationRequest { leaf_index, ..Default::default() };
-    let state = consumer.get_authorisation(ask(1)).await.expect("a party").into_inner();
+    let get = |leaf_index| v1::GetAuthorisationRequest { leaf_index, ..Default::default() };
+    let state = consumer.get_authorisation(get(1)).await.expect("a party").into_inner();
     let state = state.authorisation.expect("it is there");
     assert_eq!((state.grantee.as_str(), state.versions.len()), ("bureau:bozhou", 1));
-    let beyond = v1::GetAuthorisationRequest { page_size: 1, first_version: 1, ..ask(1) };
+    let beyond = v1::GetAuthorisationRequest { page_size: 1, first_version: 1, ..get(1) };
     let beyond = consumer.get_authorisation(beyond).await.expect("a party").into_inner();
     assert!(beyond.authorisation.is_some_and(|state| state.versions.is_empty()) && beyond.next_version == 0);
-    assert_eq!(reason(consumer.get_authorisation(ask(0)).await), "NOT_FOUND");
+    assert_eq!(reason(consumer.get_authorisation(get(0)).await), "NOT_FOUND");
     let mut stranger = cluster.client(3, 3).await;
-    assert_eq!(reason(stranger.get_authorisation(ask(1)).await), "NOT_PERMITTED");
-    // Else question by question anybody would learn what it allows, and to whom.
+    assert_eq!(reason(stranger.get_authorisation(get(1)).await), "NOT_PERMITTED");
+    // Otherwise anyone could learn the authorisation's terms from repeated checks.
     for consumer in ["bureau:bozhou", "bureau:wuhu"] {
         let access = v1::check_access_request::Access::AccessExecuted(access_by(consumer, Some(1)));
         let guess = v1::CheckAccessRequest { access: Some(access), ..v1::CheckAccessRequest::default() };

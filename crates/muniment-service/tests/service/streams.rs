@@ -1,4 +1,4 @@
-//! Records one after another.
+//! `SubmitStream`.
 
 use muniment_core::Flag;
 use muniment_proto::v1;
@@ -6,7 +6,7 @@ use muniment_proto::v1::submit_result::Result as OneResult;
 use tonic::{Code, Status};
 
 use crate::cluster::{Cluster, Ledger};
-use crate::made_up::{access, impossible, in_stream, new_record, refusal, request_id};
+use crate::synthetic::{access, impossible, in_stream, new_record, refusal, request_id};
 
 fn item(record: &muniment_core::v1::Record) -> v1::StreamItem {
     v1::StreamItem { request_id: request_id(), record: Some(new_record(record)) }
@@ -16,19 +16,19 @@ fn message(position: u64, items: Vec<v1::StreamItem>) -> v1::SubmitStreamRequest
     v1::SubmitStreamRequest { position, items, ..v1::SubmitStreamRequest::default() }
 }
 
-/// Sends messages and answers all results with their positions, and how the call ended.
+/// Sends messages, and returns all results with their positions and the call's final status.
 async fn call(
     client: &mut Ledger,
     messages: Vec<v1::SubmitStreamRequest>,
 ) -> (Vec<(u64, OneResult)>, Result<(), Status>) {
-    let answers = client.submit_stream(futures::stream::iter(messages)).await.expect("it begins");
-    let mut answers = answers.into_inner();
+    let responses = client.submit_stream(futures::stream::iter(messages)).await.expect("it begins");
+    let mut responses = responses.into_inner();
     let mut results = Vec::new();
     loop {
-        match answers.message().await {
-            Ok(Some(answer)) => {
-                assert!(answer.header.is_some());
-                let numbered = (answer.position..).zip(answer.results);
+        match responses.message().await {
+            Ok(Some(response)) => {
+                assert!(response.header.is_some());
+                let numbered = (response.position..).zip(response.results);
                 results.extend(
                     numbered.map(|(position, one)| (position, one.result.expect("one or the other"))),
                 );
@@ -40,7 +40,7 @@ async fn call(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn results_come_in_order_and_a_resumed_stream_has_no_gap_and_no_double() {
+async fn results_come_in_order_and_a_resumed_stream_has_no_gaps_or_duplicates() {
     let cluster = Cluster::start().await;
     let ledger_id = cluster.ledger_id();
     let member = cluster.follower();
@@ -125,20 +125,20 @@ async fn a_change_of_leader_only_pauses_a_stream() {
     let receiver = futures::stream::unfold(receiver, |mut receiver| async move {
         receiver.recv().await.map(|message| (message, receiver))
     });
-    let answers = client.submit_stream(receiver).await.expect("it begins");
-    let mut answers = answers.into_inner();
+    let responses = client.submit_stream(receiver).await.expect("it begins");
+    let mut responses = responses.into_inner();
     let next = |sequence| message(sequence, vec![item(&in_stream(&ledger_id, bureau, "outbox", sequence))]);
     sender.send(next(0)).await.expect("it is read");
-    answers.message().await.expect("it goes on").expect("a result");
-    let heir = (1..=3).find(|number| *number != leader && *number != member).expect("three members");
-    cluster.node(leader).transfer_leader(muniment_core::NodeId(heir)).await.expect("it hands over");
+    responses.message().await.expect("it goes on").expect("a result");
+    let new_leader = (1..=3).find(|number| *number != leader && *number != member).expect("three members");
+    cluster.node(leader).transfer_leader(muniment_core::NodeId(new_leader)).await.expect("it hands over");
     for sequence in 1..20 {
         sender.send(next(sequence)).await.expect("it is read");
     }
     drop(sender);
     let mut results = 1;
-    while let Some(answer) = answers.message().await.expect("it only pauses") {
-        for result in answer.results {
+    while let Some(response) = responses.message().await.expect("it only pauses") {
+        for result in response.results {
             let Some(OneResult::Submitted(submitted)) = result.result else { panic!("{result:?}") };
             let flags = submitted.verdict.expect("judged").bits;
             assert_eq!(flags & (1 << Flag::S01.bit()), 0, "no gap by our own doing");

@@ -1,4 +1,4 @@
-//! Writing one record and several: what is taken, what is refused, and what a retry answers.
+//! `Submit` and `SubmitBatch`: accepted records, refused records and retries.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use muniment_proto::v1::submit_result::Result as OneResult;
 use tonic::{Code, Request};
 
 use crate::cluster::{Cluster, admission_key, now};
-use crate::made_up::{
+use crate::synthetic::{
     access, batch, code, impossible, new_record, of, reason, refusal, request_id, request_id_at, submit,
 };
 
@@ -27,13 +27,13 @@ async fn a_record_is_acknowledged_or_receipted_and_a_retry_anywhere_is_the_same_
     let ledger_id = cluster.ledger_id();
     let mut client = cluster.client(1, 1).await;
     let committed = submit(&access(&ledger_id, 1));
-    let answer = client.submit(committed.clone()).await.expect("it is written").into_inner();
-    let header = answer.header.expect("every answer has one");
+    let response = client.submit(committed.clone()).await.expect("it is written").into_inner();
+    let header = response.header.expect("every answer has one");
     assert_eq!(header.ledger_id, Bytes::copy_from_slice(&ledger_id.0));
     assert_eq!((header.node_id, header.tree_size > 0), (1, true));
     let leader = header.leader.expect("it leads somewhere");
     assert_eq!(leader.client_address, format!("node-{}.example:7443", leader.node_id));
-    let first = answer.submitted.expect("it is there");
+    let first = response.submitted.expect("it is there");
     assert_eq!(first.level, i32::from(v1::Level::Committed));
     assert!(!first.duplicate && first.compared && first.receipt.is_empty() && first.leaf_index.is_some());
     assert_eq!(first.verdict.clone().expect("it was judged").flags, [i32::from(v1::Flag::A01)]);
@@ -46,8 +46,8 @@ async fn a_record_is_acknowledged_or_receipted_and_a_retry_anywhere_is_the_same_
 
     let cosigned =
         v1::SubmitRequest { wait_for: v1::Level::Cosigned.into(), ..submit(&access(&ledger_id, 1)) };
-    let answer = client.submit(cosigned).await.expect("it is written").into_inner();
-    let second = answer.submitted.expect("it is there");
+    let response = client.submit(cosigned).await.expect("it is written").into_inner();
+    let second = response.submitted.expect("it is there");
     assert_eq!(second.level, i32::from(v1::Level::Cosigned));
     let trust = cluster.node(2).trust_file();
     assert_eq!(verify(&second.receipt, &trust).outcome, Outcome::Verified);
@@ -60,7 +60,7 @@ async fn a_record_is_acknowledged_or_receipted_and_a_retry_anywhere_is_the_same_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_wrong_with_a_record_is_refused_by_its_name_and_nothing_is_written() {
+async fn each_invalid_record_gets_its_own_reason_and_nothing_is_written() {
     let cluster = Cluster::start().await;
     let ledger_id = cluster.ledger_id();
     let mut client = cluster.client(1, 1).await;
@@ -146,8 +146,10 @@ async fn a_request_id_is_used_once_and_within_its_time() {
     let (name, report) = refusal(client.submit(at(UnixMillis(now().0 - 600_000))).await);
     assert_eq!(name, "EXPIRED");
     assert!(report.number("client_time_ms") < report.number("ledger_time_ms"), "{report:?}");
-    for said in ["s behind the ledger's", &report.metadata["ledger_time_ms"], "None of it is in the ledger"] {
-        assert!(report.message.contains(said), "{said}: {report:?}");
+    for expected in
+        ["s behind the ledger's", &report.metadata["ledger_time_ms"], "None of it is in the ledger"]
+    {
+        assert!(report.message.contains(expected), "{expected}: {report:?}");
     }
     let old = request_id_at(UnixMillis(now().0 - 600_000));
     let late = v1::SubmitRequest { request_id: old.clone(), ..second.clone() };
@@ -172,9 +174,9 @@ async fn a_batch_keeps_its_order_and_a_refused_decision_leaves_the_others_in_pla
     }
     let records = [access(&ledger_id, bureau), impossible(&ledger_id, bureau), access(&ledger_id, bureau)];
     let request = v1::SubmitBatchRequest { wait_for: v1::Level::Cosigned.into(), ..batch(&records) };
-    let answer = client.submit_batch(request.clone()).await.expect("it is carried out").into_inner();
+    let response = client.submit_batch(request.clone()).await.expect("it is carried out").into_inner();
     let results: Vec<OneResult> =
-        answer.results.into_iter().map(|result| result.result.expect("one or the other")).collect();
+        response.results.into_iter().map(|result| result.result.expect("one or the other")).collect();
     let [OneResult::Submitted(a), OneResult::Error(error), OneResult::Submitted(b)] = &results[..] else {
         panic!("{results:?}")
     };
@@ -222,8 +224,8 @@ async fn clients_of_another_bureau_bring_their_own_signature() {
     let origin = cluster.founding.origin.clone();
     let request = submit(&access(&ledger_id, 2));
     let signed = v1::SubmitRequest { admission: sign(&request, 2, &origin), ..request.clone() };
-    let answer = client.submit(signed.clone()).await.expect("the bureau's own key").into_inner();
-    assert_eq!(answer.submitted.expect("it is there").leaf_index, Some(0));
+    let response = client.submit(signed.clone()).await.expect("the bureau's own key").into_inner();
+    assert_eq!(response.submitted.expect("it is there").leaf_index, Some(0));
     let again = client.submit(signed).await.expect("it is known").into_inner();
     assert!(again.submitted.expect("it is there").duplicate);
 
@@ -245,7 +247,8 @@ async fn clients_of_another_bureau_bring_their_own_signature() {
     cluster.stop().await;
 }
 
-/// A service that signs for itself is bound to its bureau by record. Its receipts verify for whoever has the trust file only.
+/// A record binds a self-signing service's key to its bureau. The service's receipts verify with only the
+/// trust file.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_record_that_a_client_signed_has_a_receipt() {
     let cluster = Cluster::start().await;
@@ -287,8 +290,8 @@ async fn a_record_that_a_client_signed_has_a_receipt() {
         assert_eq!(report.number("client_time_ms"), Some(signed_at));
         assert!(report.number("ledger_time_ms").is_some_and(|time| time.abs_diff(now().0) < 60_000));
     }
-    let answer = client.submit(signed(now())).await.expect("it is taken").into_inner();
-    let verified = verify(&answer.submitted.expect("it is there").receipt, &cluster.node(1).trust_file());
+    let response = client.submit(signed(now())).await.expect("it is taken").into_inner();
+    let verified = verify(&response.submitted.expect("it is there").receipt, &cluster.node(1).trust_file());
     assert_eq!(verified.failure, None);
     let proven = verified.proven.expect("verified");
     assert_eq!((proven.index, proven.key_bound_at), (LeafIndex(1), Some(LeafIndex(0))));
@@ -306,20 +309,21 @@ async fn a_deadline_never_turns_a_written_record_into_an_error() {
         request
     };
     assert_eq!(code(client.submit(within("nonsense")).await), Code::InvalidArgument);
-    // Whoever notices first that there is no time at all, the client's library or the server: nothing is written.
+    // Either the client library or the server may notice the zero timeout first. Nothing is written in either
+    // case.
     let none = code(client.submit(within("0n")).await);
     assert!([Code::InvalidArgument, Code::Cancelled, Code::DeadlineExceeded].contains(&none), "{none:?}");
     assert_eq!(cluster.node(1).read_index().await.expect("a majority").size.0, 0, "nothing was written");
-    // With two members down nothing is cosigned, and nothing is committed: the outcome is unknown, and in time.
+    // With two members down nothing is cosigned or committed. The call must report that before its deadline.
     client.submit(submit(&access(&ledger_id, 1))).await.expect("a majority is there");
     cluster.stop_member(2).await;
     cluster.stop_member(3).await;
     let mut request = Request::new(submit(&access(&ledger_id, 1)));
     request.set_timeout(Duration::from_secs(1));
-    let began = std::time::Instant::now();
+    let started = std::time::Instant::now();
     let name = reason(client.submit(request).await);
     assert!(["OUTCOME_UNKNOWN", "NO_QUORUM"].contains(&name.as_str()), "{name}");
-    assert!(began.elapsed() < Duration::from_secs(1), "before the deadline");
+    assert!(started.elapsed() < Duration::from_secs(1), "before the deadline");
     cluster.stop().await;
 }
 
@@ -331,14 +335,14 @@ async fn encoding_fills_in_what_is_absent_and_what_it_gives_can_be_submitted() {
     let full = access(&ledger_id, 1);
     let bare = records::Record { schema_version: 0, ledger_id: Vec::new(), submitter: 0, ..full.clone() };
     let encode = |record| v1::EncodeRecordRequest { record, blind: Bytes::new() };
-    let answer = client.encode_record(encode(Some(bare))).await.expect("it encodes").into_inner();
-    let record = answer.record.clone().expect("it is there");
+    let response = client.encode_record(encode(Some(bare))).await.expect("it encodes").into_inner();
+    let record = response.record.clone().expect("it is there");
     assert_eq!(record.record, Bytes::from(muniment_core::record::encode(&full).expect("valid")));
     let blind = Blind(record.blind.as_ref().try_into().expect("16 bytes"));
     let digest = record_digest(Suite::Blake3, &blind, &record.record);
-    assert_eq!(answer.record_digest, Bytes::copy_from_slice(&digest.0));
+    assert_eq!(response.record_digest, Bytes::copy_from_slice(&digest.0));
     let request = v1::SubmitRequest {
-        request_id: answer.request_id,
+        request_id: response.request_id,
         record: Some(record),
         ..v1::SubmitRequest::default()
     };

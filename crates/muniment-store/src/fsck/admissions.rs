@@ -1,8 +1,8 @@
-//! Admissions: each holds, and its root covers its records.
+//! Checks that each admission is valid and that its root covers its records.
 
 use muniment_core::admission::{Admission, GroupRoots, KeptAdmission};
-use muniment_core::derived::DerivedStatement;
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
+use muniment_core::state_digest::SnapshotStatement;
 use muniment_core::{BureauNumber, Hash, LeafIndex, Suite};
 
 use super::frames::{Frames, Item};
@@ -10,43 +10,43 @@ use super::leaf_check::LeafCheck;
 use super::report::Report;
 use crate::error::StorageError;
 use crate::frame::{FRAME_HEADER, FrameKind};
-use crate::ledger::cursor::Place;
+use crate::ledger::cursor::FrameLocation;
 
-/// Where a leaf should lie, as far as it can be told.
+/// The position that a leaf should have among the admissions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Seat {
-    /// In this admission, at this position.
+pub(super) enum Slot {
+    /// The admission's segment and offset, and the position in it.
     At((u32, u32), u32),
-    /// In an admission that is damaged, which has been reported.
+    /// The admission is damaged, which has been reported.
     Unknown,
-    /// In none: there is no admission left.
+    /// The leaf is in no admission.
     None,
 }
 
-/// Deals the admissions' positions out to the leaves, in order.
+/// Assigns the admissions' positions to the leaves, in order.
 pub(super) struct Admissions<'a> {
     pub(super) frames: Frames<'a>,
     suite: Suite,
     origin: &'a str,
-    open: Option<Open>,
+    open: Option<OpenAdmission>,
 }
 
 /// The admission whose leaves are being read.
-struct Open {
-    place: Place,
+struct OpenAdmission {
+    location: FrameLocation,
     /// `None` if its frame is damaged.
     covered: Option<Covered>,
 }
 
 /// The records of an admission.
 struct Covered {
-    /// Root that was signed, and the kept roots of its groups; `None` for a derived statement.
+    /// The signed root and the stored group roots; `None` for a snapshot statement.
     roots: Option<(Hash, GroupRoots)>,
     /// Record digests by position, as far as known.
     digests: Vec<Option<Hash>>,
-    /// Who signed it, until that is found to be wrong; none for a derived statement.
+    /// The signer's key; `None` for a snapshot statement, or once the key was reported as wrong.
     signer: Option<[u8; PUBLIC_KEY_LENGTH]>,
-    /// The bureau for which the signer was last found to sign.
+    /// The bureau for which the signer was checked last.
     signs_for: Option<BureauNumber>,
     /// Positions that leaves may still take, ascending.
     free: std::vec::IntoIter<u32>,
@@ -57,67 +57,67 @@ impl<'a> Admissions<'a> {
         Self { frames, suite, origin, open: None }
     }
 
-    /// The seat of the next leaf. `named` is what its address row says, if that can be read.
-    pub(super) fn seat(
+    /// Returns the next leaf's slot. `stated` is the admission in its address row, if that is readable.
+    pub(super) fn next_slot(
         &mut self,
-        named: Option<(u32, u32)>,
+        stated: Option<(u32, u32)>,
         report: &mut Report,
-    ) -> Result<Seat, StorageError> {
+    ) -> Result<Slot, StorageError> {
         loop {
             if let Some(open) = &mut self.open {
-                let place = (open.place.segment, open.place.offset);
+                let location = (open.location.segment, open.location.offset);
                 match &mut open.covered {
                     Some(covered) => {
                         if let Some(position) = covered.free.next() {
-                            return Ok(Seat::At(place, position));
+                            return Ok(Slot::At(location, position));
                         }
                     }
-                    None if named.is_none() || named == Some(place) => return Ok(Seat::Unknown),
+                    None if stated.is_none() || stated == Some(location) => return Ok(Slot::Unknown),
                     None => {}
                 }
             }
             if !self.advance(report)? {
-                return Ok(Seat::None);
+                return Ok(Slot::None);
             }
         }
     }
 
-    /// Notes the digest of the record in a seat; `None` if the record could not be read.
-    pub(super) fn fill(&mut self, seat: Seat, digest: Option<Hash>) {
+    /// Records the digest of the record in a slot; `None` if the record is unreadable.
+    pub(super) fn fill(&mut self, slot: Slot, digest: Option<Hash>) {
         let covered = self.open.as_mut().and_then(|open| open.covered.as_mut());
-        let (Some(covered), Seat::At(_, position)) = (covered, seat) else { return };
-        if let Some(seated) = covered.digests.get_mut(position as usize) {
-            *seated = digest;
+        let (Some(covered), Slot::At(_, position)) = (covered, slot) else { return };
+        if let Some(slot_digest) = covered.digests.get_mut(position as usize) {
+            *slot_digest = digest;
         }
     }
 
-    /// The open admission must be signed for the submitter of the leaf that was last given a seat there.
-    pub(super) fn insist_on_signer(
+    /// Checks that the open admission's signer may sign for the submitter of the leaf that got the last slot.
+    pub(super) fn check_signer(
         &mut self,
         leaf_check: LeafCheck<'_>,
         leaf: LeafIndex,
         submitter: BureauNumber,
         report: &mut Report,
     ) {
-        let Some(Open { place, covered: Some(covered) }) = &mut self.open else { return };
+        let Some(OpenAdmission { location, covered: Some(covered) }) = &mut self.open else { return };
         let Some(signer) = &covered.signer else { return };
         if covered.signs_for.replace(submitter) != Some(submitter)
             && let Err(what) = leaf_check.signer(leaf, submitter, signer)
         {
             covered.signer = None;
-            let place = *place;
-            self.report(place, what, report);
+            let location = *location;
+            self.report(location, what, report);
         }
     }
 
-    /// After the last leaf: what is left must be admissions without leaves.
+    /// Checks, after the last leaf, that the remaining admissions have no leaves.
     pub(super) fn finish(&mut self, report: &mut Report) -> Result<(), StorageError> {
         while self.advance(report)? {}
         Ok(())
     }
 
-    /// After the last leaf of the open admission.
-    pub(super) fn end(&mut self, report: &mut Report) {
+    /// Closes the open admission, after its last leaf.
+    pub(super) fn close_current(&mut self, report: &mut Report) {
         if let Some(open) = self.open.take() {
             self.close(open, report);
         }
@@ -125,47 +125,47 @@ impl<'a> Admissions<'a> {
 
     /// Closes the open admission and opens the next.
     fn advance(&mut self, report: &mut Report) -> Result<bool, StorageError> {
-        self.end(report);
+        self.close_current(report);
         let Some(item) = self.frames.next(report)? else {
             return Ok(false);
         };
         report.counts.admissions += 1;
-        let place = item.place;
+        let location = item.location;
         let covered = match self.read(&item) {
             Ok(covered) => covered,
             Err(what) => {
-                self.report(place, what, report);
+                self.report(location, what, report);
                 None
             }
         };
-        self.open = Some(Open { place, covered });
+        self.open = Some(OpenAdmission { location, covered });
         Ok(true)
     }
 
-    fn close(&self, open: Open, report: &mut Report) {
+    fn close(&self, open: OpenAdmission, report: &mut Report) {
         let Some(mut covered) = open.covered else { return };
         if covered.free.next().is_some() {
             self.report(
-                open.place,
+                open.location,
                 "some of its records are neither leaves nor marked as not appended".to_owned(),
                 report,
             );
             return;
         }
-        // Where a record could not be read, the root can't be told.
+        // The root cannot be computed if a record was unreadable.
         let digests: Option<Vec<Hash>> = covered.digests.into_iter().collect();
         let Some(((root, groups), digests)) = covered.roots.zip(digests) else { return };
         let found = GroupRoots::over(self.suite, digests);
         if found.root(self.suite) != root {
-            self.report(open.place, "the signed root does not cover its records".to_owned(), report);
+            self.report(open.location, "the signed root does not cover its records".to_owned(), report);
         } else if found != groups {
-            self.report(open.place, "the roots of its groups do not match its records".to_owned(), report);
+            self.report(open.location, "the roots of its groups do not match its records".to_owned(), report);
         }
     }
 
-    fn report(&self, place: Place, what: String, report: &mut Report) {
-        let length = FRAME_HEADER as u64 + u64::from(place.length);
-        report.find(self.frames.name(place.segment), u64::from(place.offset), length, what);
+    fn report(&self, location: FrameLocation, what: String, report: &mut Report) {
+        let length = FRAME_HEADER as u64 + u64::from(location.length);
+        report.find(self.frames.name(location.segment), u64::from(location.offset), length, what);
     }
 
     /// Reads and verifies an admission; `None` if its frame is damaged.
@@ -180,7 +180,7 @@ impl<'a> Admissions<'a> {
             KeptAdmission::Admission { admission, absent, groups } => {
                 self.admission(&admission, absent, groups)
             }
-            KeptAdmission::Derived(statement) => self.derived(&statement),
+            KeptAdmission::Derived(statement) => self.snapshot_statement(&statement),
         };
         covered.map(Some)
     }
@@ -203,9 +203,9 @@ impl<'a> Admissions<'a> {
         Ok(Covered { roots, digests, signer, signs_for: None, free: free.into_iter() })
     }
 
-    fn derived(&self, statement: &DerivedStatement) -> Result<Covered, String> {
+    fn snapshot_statement(&self, statement: &SnapshotStatement) -> Result<Covered, String> {
         for signature in &statement.signatures {
-            let verified = statement.derived.verify(self.origin, signature);
+            let verified = statement.state_digest.verify(self.origin, signature);
             verified.map_err(|error| error.to_string())?;
         }
         let free = vec![0].into_iter();

@@ -1,4 +1,4 @@
-//! The check of a data directory, or of a ledger directory in it, as a whole.
+//! Checks a whole data directory or ledger directory.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -13,33 +13,33 @@ use super::leaves::{Leaves, lengths};
 use super::report::Report;
 use crate::data_dir::OpenError;
 use crate::disk::Disk;
+use crate::duplicated::{RESTORED_FROM_COPY, copy_of, describe_damage, has_damaged_copy};
 use crate::error::{At, StorageError};
 use crate::frame::FrameKind;
 use crate::identity::{IDENTITY_FILE, Identity, IdentityError};
 use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::cursor::Sequence;
 use crate::ledger::damage::Finding;
-use crate::ledger::derived_point::{DERIVED_FILE, DERIVING_FILE};
-use crate::ledger::{Tier, check_dump, counting, dump_names, dumps, list, log_index_of, read_dump};
-use crate::log_end::{insist_on_log_end, insist_on_log_start};
+use crate::ledger::snapshots::{DERIVED_FILE, DERIVING_FILE};
+use crate::ledger::{Tier, check_dump, dump_names, dumps, list, live_segments, log_index_of, read_dump};
+use crate::log_end::{check_log_end, check_log_start};
 use crate::replace::exists;
 use crate::side_files::SideFile;
-use crate::twice::{COPY_INSTEAD, copy_of, fault_of, has_damaged_copy};
 
-/// What a node makes below its data directory when it first starts, and when it first promises something.
-const WRITTEN: [&str; 4] = ["ledger", "raft", "VOTE", "PROMISES"];
-/// What is said of a file that is not there.
+/// The entries that a node creates in its data directory at its first start, or with its first durable state.
+const NODE_ENTRIES: [&str; 4] = ["ledger", "raft", "VOTE", "PROMISES"];
+/// The finding for a missing file.
 const MISSING: &str = "it is missing";
 
 /// Checks a node's data directory. It must not be in use.
 ///
 /// # Errors
-/// [`OpenError`] if the check can't be made: the directory is in use, of another format, or the disk fails. Damage is
-/// no error but a [`Finding`].
+/// [`OpenError`] if the directory is in use or has another format, or if the disk fails. Damage is reported
+/// as a [`Finding`], not as an error.
 pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) -> Result<Report, OpenError> {
     let entries = disk.list(data_dir).at("list", data_dir)?;
-    let was_written = entries.iter().any(|entry| WRITTEN.contains(&&*entry.name));
-    // Before a lock is made there.
+    let was_written = entries.iter().any(|entry| NODE_ENTRIES.contains(&&*entry.name));
+    // Check this first, so that no lock file is created in an unrelated directory.
     if !was_written && !entries.iter().any(|entry| entry.name.starts_with(IDENTITY_FILE)) {
         return Err(OpenError::NoDataDir { path: data_dir.to_owned() });
     }
@@ -70,8 +70,8 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
         return Ok(report);
     }
     let log = crate::raft_log::check(disk, &raft_dir).and_then(|log| {
-        insist_on_log_start(&**disk, &ledger_dir, log.purged)?;
-        insist_on_log_end(&**disk, &ledger_dir, &log)?;
+        check_log_start(&**disk, &ledger_dir, log.purged)?;
+        check_log_end(&**disk, &ledger_dir, &log)?;
         Ok(log.frames)
     });
     match log {
@@ -85,24 +85,24 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
     Ok(report)
 }
 
-/// Each header and row of a missing file is found wrong, too, which tells nothing more.
+/// Drops the redundant findings about the headers and rows of a missing file.
 pub(crate) fn drop_findings_in_missing_files(report: &mut Report) {
     let missing = report.findings.iter().filter(|found| found.what == MISSING);
     let missing: BTreeSet<String> = missing.map(|found| found.file.clone()).collect();
     report.findings.retain(|found| found.what == MISSING || !missing.contains(&found.file));
 }
 
-/// Checks the copies of the files that lie there twice, and those of them that only Raft reads.
+/// Checks the side files, and the copies of all duplicated files.
 fn check_small_files(disk: &dyn Disk, data_dir: &Path, report: &mut Report) -> Result<(), StorageError> {
-    let mut twice = vec![IDENTITY_FILE];
+    let mut duplicated = vec![IDENTITY_FILE];
     for name in SideFile::ALL.map(SideFile::name) {
-        match fault_of(disk, &data_dir.join(name))? {
+        match describe_damage(disk, &data_dir.join(name))? {
             Some(what) => report.find(name, 0, 0, what),
-            None => twice.push(name),
+            None => duplicated.push(name),
         }
     }
     let in_ledger = [CURRENT_FILE, DERIVED_FILE, DERIVING_FILE].map(|name| format!("ledger/{name}"));
-    for name in in_ledger.iter().map(String::as_str).chain(twice) {
+    for name in in_ledger.iter().map(String::as_str).chain(duplicated) {
         let path = data_dir.join(name);
         if has_damaged_copy(disk, &path)? {
             let copy = copy_of(&path);
@@ -113,7 +113,7 @@ fn check_small_files(disk: &dyn Disk, data_dir: &Path, report: &mut Report) -> R
     Ok(())
 }
 
-/// Reads whose directory it is; from the copy if the file is damaged or lost. `None` if neither holds.
+/// Reads the identity, or its copy if it is damaged or missing. `None` if neither is valid.
 fn load_identity(
     disk: &dyn Disk,
     data_dir: &Path,
@@ -126,12 +126,12 @@ fn load_identity(
         Err(error) => return Err(error.into()),
     };
     let copy = Identity::load(disk, data_dir).ok().flatten();
-    let instead = if copy.is_some() { COPY_INSTEAD } else { "" };
+    let instead = if copy.is_some() { RESTORED_FROM_COPY } else { "" };
     report.find(IDENTITY_FILE, offset, 0, format!("{what}{instead}"));
     Ok(copy)
 }
 
-/// Checks a ledger directory; findings name files below it.
+/// Checks a ledger directory. Paths in findings are relative to it.
 pub(crate) fn check_ledger(
     disk: &dyn Disk,
     dir: &Path,
@@ -148,10 +148,10 @@ pub(crate) fn check_ledger(
     check_current(disk, dir, identity, &current, leaf_check, &mut report)?;
     for name in [DERIVED_FILE, DERIVING_FILE] {
         if let Some(point) = load_point(disk, dir, identity, name, &mut report)? {
-            check_derived_point(disk, dir, identity, (name, &point), &current, &mut report)?;
+            check_snapshot(disk, dir, identity, (name, &point), &current, &mut report)?;
         }
     }
-    // A start may go by any of the others. One without a place in the log was never whole.
+    // A start may fall back to any other dump. A name without a log index is that of an unfinished dump.
     for name in dump_names(disk, dir)?.into_iter().filter(|name| log_index_of(name).is_some()) {
         let file = format!("world/{name}");
         let is_known = report.findings.iter().any(|found| found.file == file);
@@ -166,7 +166,8 @@ pub(crate) fn check_ledger(
     Ok(report)
 }
 
-/// Reads `CURRENT` or another file of its form; its copy if it is damaged or lost. `None` if there is none that holds.
+/// Reads a file in the format of `CURRENT`, or its copy if it is damaged or missing. `None` if neither is
+/// valid.
 fn load_point(
     disk: &dyn Disk,
     dir: &Path,
@@ -184,10 +185,10 @@ fn load_point(
     };
     match Current::load_from(disk, &copy_of(&path)) {
         Ok(Some(copy)) if copy.ledger_id == identity.ledger_id => {
-            report.find(name, offset, 0, format!("{what}{COPY_INSTEAD}"));
+            report.find(name, offset, 0, format!("{what}{RESTORED_FROM_COPY}"));
             return Ok(Some(copy));
         }
-        // There are none of them yet.
+        // Neither the file nor its copy exists yet.
         Ok(None) if !exists(disk, &path)? => {}
         Ok(_) | Err(StorageError::Corrupt { .. }) => report.find(name, offset, 0, what),
         Err(error) => return Err(error),
@@ -195,8 +196,8 @@ fn load_point(
     Ok(None)
 }
 
-/// Checks a derived point: that the evidence files reach as far as it says, and its world dump.
-fn check_derived_point(
+/// Checks a snapshot's state dump, and that the evidence files are at least as long as the snapshot says.
+fn check_snapshot(
     disk: &dyn Disk,
     dir: &Path,
     identity: &Identity,
@@ -210,22 +211,22 @@ fn check_derived_point(
         let what = format!("{file} has {} bytes in the recovery point, {length} here", reached(file));
         report.find(name, 0, 0, what);
     }
-    check_world(disk, dir, identity, point, report)
+    check_state_dump(disk, dir, identity, point, report)
 }
 
-/// Checks the world dump that a point names.
-fn check_world(
+/// Checks the state dump of a recovery point.
+fn check_state_dump(
     disk: &dyn Disk,
     dir: &Path,
     identity: &Identity,
     point: &Current,
     report: &mut Report,
 ) -> Result<(), StorageError> {
-    let Some(about) = &point.point.dump else { return Ok(()) };
-    let file = format!("world/{}", about.file_name());
-    match check_dump(disk, dir, identity.ledger_id, about) {
+    let Some(dump) = &point.point.dump else { return Ok(()) };
+    let file = format!("world/{}", dump.file_name());
+    match check_dump(disk, dir, identity.ledger_id, dump) {
         Ok(_) => {}
-        Err(StorageError::Corrupt { offset, what, .. }) => report.find(file, offset, about.bytes, what),
+        Err(StorageError::Corrupt { offset, what, .. }) => report.find(file, offset, dump.bytes, what),
         Err(StorageError::Io { error, .. }) if error.kind() == io::ErrorKind::NotFound => {
             report.find(file, 0, 0, MISSING);
         }
@@ -234,8 +235,8 @@ fn check_world(
     Ok(())
 }
 
-/// Checks what a sync point has beyond another one of this node's, which is believed: `fsck`, for a part of a ledger. World dump and
-/// checkpoints are not looked at.
+/// Checks the evidence that `current` has beyond `base`, a trusted recovery point of this node. The state
+/// dump and the checkpoints are not checked.
 pub(crate) fn check_beyond(
     disk: &dyn Disk,
     dir: &Path,
@@ -248,7 +249,7 @@ pub(crate) fn check_beyond(
     Leaves::new(disk, dir, identity, (base, current), leaf_check)?.check(report)
 }
 
-/// Checks a ledger directory against a sync point.
+/// Checks a ledger directory against a recovery point.
 pub(crate) fn check_current(
     disk: &dyn Disk,
     dir: &Path,
@@ -266,18 +267,19 @@ pub(crate) fn check_current(
             report.counts.checkpoints += u64::from(!is_pin);
         }
     }
-    check_world(disk, dir, identity, current, report)
+    check_state_dump(disk, dir, identity, current, report)
 }
 
-/// Hands every synced checkpoint note with its size to `each`, of one size the newest last. Damaged ones are left out.
-pub(crate) fn notes_of(
+/// Calls `each` for every flushed checkpoint note, skipping damaged ones. Of notes of one size, the newest is
+/// last.
+pub(crate) fn for_each_note(
     disk: &dyn Disk,
     dir: &Path,
     current: &Current,
     mut each: impl FnMut(TreeSize, Vec<u8>),
 ) -> Result<(), StorageError> {
     let mut report = Report::default();
-    for sequence in [Tier::ForEver, Tier::Minutes, Tier::Made].map(Sequence::Checkpoints) {
+    for sequence in [Tier::Forever, Tier::Minutes, Tier::Recent].map(Sequence::Checkpoints) {
         let mut notes = Frames::new(disk, dir, sequence, lengths(current, sequence));
         while let Some(item) = notes.next(&mut report)? {
             if let Some((FrameKind::Checkpoint, payload)) = item.content
@@ -290,7 +292,8 @@ pub(crate) fn notes_of(
     Ok(())
 }
 
-/// Files must be as long as the sync point says, and as its size needs. Longer is not yet synced: no damage.
+/// Checks that the files are as long as the recovery point and its tree size require. Extra bytes are
+/// unflushed data, not damage.
 fn check_lengths(
     disk: &dyn Disk,
     dir: &Path,
@@ -314,15 +317,15 @@ fn check_lengths(
             report.notes.push(format!("{file}: {} bytes beyond the recovery point", length - synced));
         }
     }
-    let counting = counting(&found, &current.lengths);
+    let live = live_segments(&found, &current.lengths);
     for (file, length) in &found {
         if !current.lengths.contains_key(file) {
-            let is_over = !file.is_common() && !counting.contains(file);
-            let why = if is_over { "no longer" } else { "not yet" };
+            let is_obsolete = !file.is_common() && !live.contains(file);
+            let why = if is_obsolete { "no longer" } else { "not yet" };
             report.notes.push(format!("{file}: {length} bytes, {why} in a recovery point"));
         }
     }
-    if let Some((bytes, width)) = current.other_rows() {
+    if let Some((bytes, width)) = current.row_length_mismatch() {
         let size = current.point.size;
         report.find(CURRENT_FILE, 0, 0, format!("{bytes} bytes of {width} for {size} leaves"));
     }

@@ -1,8 +1,8 @@
-//! The check of what a peer's copies of damaged files change, which takes no longer in a large ledger than in a small one.
+//! Checks only what a peer's copies of damaged files change, so the time does not grow with the ledger.
 //!
-//! Bytes that a copy has in common with this node's own file stay as they are. Tree hashes that it changes must lead to the
-//! root of this node's sync point, together with the stored hashes beside them. Anything else belongs to leaves: these are
-//! checked as in the check of all files, and their stubs must lead to that root.
+//! Bytes that are equal in the copy and the local file stay as they are. Changed tree hashes, with their
+//! stored siblings, must lead to the root of this node's recovery point. Any other change belongs to some
+//! leaves. These are checked as in a full check, and their stubs must lead to that root.
 
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
@@ -11,22 +11,22 @@ use std::path::Path;
 use muniment_core::tree::Frontier;
 use muniment_core::{Hash, LeafIndex, RetentionClass, Stub, Tree, TreeSize};
 
+use super::file_check::FileCheck;
 use super::frames::Frames;
 use super::leaf_check::LeafCheck;
 use super::leaves::{Leaves, lengths};
 use super::report::Report;
 use super::rows::Rows;
-use super::single::Single;
 use crate::disk::Disk;
 use crate::error::StorageError;
 use crate::frame::FRAME_HEADER;
 use crate::identity::Identity;
 use crate::ledger::address::{ADDRESS_LENGTH, Address};
-use crate::ledger::current::{Current, SyncPoint};
-use crate::ledger::cursor::{Cursor, Cursors, FramePlace, Sequence};
+use crate::ledger::current::{Current, RecoveryPoint};
+use crate::ledger::cursor::{Cursor, Cursors, FramePosition, Sequence};
 use crate::ledger::{LedgerFile, ROWS_PER_FILE};
 
-/// Leaves that are checked together, at most: more are for the check of all files.
+/// The most leaves that are checked together. More require a full check.
 const LEAVES_MAX: u64 = 4 * ROWS_PER_FILE;
 
 /// A ledger directory as it would be with the copies in place.
@@ -38,7 +38,7 @@ pub(crate) struct CopyCheck<'a> {
     pub(crate) leaf_check: LeafCheck<'a>,
 }
 
-/// The file that `file` is held against at `offset`: if they do not agree, either may hold the wrong bytes.
+/// The file that `file` is compared with at `offset`. If they disagree, either may be the damaged one.
 pub(crate) fn counterpart(file: LedgerFile, offset: u64) -> Option<LedgerFile> {
     match file {
         LedgerFile::Stubs(number) => Some(LedgerFile::Tree(0, number)),
@@ -55,15 +55,15 @@ pub(crate) fn counterpart(file: LedgerFile, offset: u64) -> Option<LedgerFile> {
 }
 
 impl CopyCheck<'_> {
-    /// Holds a whole file against those that lie beside it, as the scrub does.
-    pub(crate) fn beside(&self, file: LedgerFile, report: &mut Report) -> Result<(), StorageError> {
+    /// Checks a whole file against its related files, as the scrub does.
+    pub(crate) fn check_file(&self, file: LedgerFile, report: &mut Report) -> Result<(), StorageError> {
         let Self { disk, dir, current, .. } = *self;
         let length = current.lengths.get(&file).copied().unwrap_or(0);
-        Single { disk, dir, suite: self.identity.suite, current }.check(file, length, report)
+        FileCheck { disk, dir, suite: self.identity.suite, current }.check(file, length, report)
     }
 
     /// Checks what a file's copy changes between two offsets.
-    pub(crate) fn changed(
+    pub(crate) fn check_changes(
         &self,
         file: LedgerFile,
         bytes: Range<u64>,
@@ -78,9 +78,11 @@ impl CopyCheck<'_> {
             LedgerFile::Stubs(number) => self.leaves(rows(number, Stub::LENGTH), report),
             LedgerFile::Addresses(number) => self.leaves(rows(number, ADDRESS_LENGTH), report),
             LedgerFile::Records(class, segment) => {
-                self.frames(Sequence::Records(class), segment, bytes, report)
+                self.check_frames(Sequence::Records(class), segment, bytes, report)
             }
-            LedgerFile::Admissions(segment) => self.frames(Sequence::Admissions, segment, bytes, report),
+            LedgerFile::Admissions(segment) => {
+                self.check_frames(Sequence::Admissions, segment, bytes, report)
+            }
             LedgerFile::Checkpoints(..) => {
                 report.find(file.relative(), bytes.start, 0, "no peer has this file");
                 Ok(())
@@ -88,21 +90,22 @@ impl CopyCheck<'_> {
         }
     }
 
-    /// Hashes of a level must lead to the root.
+    /// Checks that some hashes of a level lead to the root.
     fn hashes(&self, level: u8, rows: Range<u64>, report: &mut Report) -> Result<(), StorageError> {
         let first = rows.start;
         let mut stored = self.rows::<32>(rows.clone(), move |number| LedgerFile::Tree(level, number));
         let hashes: Result<Vec<Hash>, _> = rows.map(|_| stored.next().map(Hash)).collect();
         if !self.leads_to_root(level, first, hashes?)? {
-            let (file, offset) = stored.place(first);
+            let (file, offset) = stored.locate(first);
             report.find(file.relative(), offset, 32, "the hashes do not match the root");
         }
         Ok(())
     }
 
-    /// Whether hashes of a level, from position `first` on, and the stored ones beside them lead to the sync point's root.
+    /// Whether a level's hashes from position `first` on, with their stored siblings, lead to the recovery
+    /// point's root.
     fn leads_to_root(&self, level: u8, first: u64, hashes: Vec<Hash>) -> Result<bool, StorageError> {
-        let (suite, SyncPoint { size, root, .. }) = (self.identity.suite, &self.current.point);
+        let (suite, RecoveryPoint { size, root, .. }) = (self.identity.suite, &self.current.point);
         let (mut level, mut first, mut row) = (level, first, hashes);
         let mut peaks = BTreeMap::new();
         while !row.is_empty() {
@@ -115,7 +118,7 @@ impl CopyCheck<'_> {
                 if end < size.0 >> level {
                     row.push(self.hash(level, end)?);
                 } else {
-                    // Without a sibling: one of the subtrees that the root is made of.
+                    // The hash has no sibling, so it is a peak: one of the subtrees that form the root.
                     peaks.extend(row.pop().map(|hash| (level, hash)));
                 }
             }
@@ -140,15 +143,15 @@ impl CopyCheck<'_> {
         Rows::starting_at(self.disk, self.dir, rows.start, rows.end, file)
     }
 
-    /// Checks the leaves whose frames in a segment have a byte among `bytes`, and those in between.
-    fn frames(
+    /// Checks the leaves whose frames in a segment overlap `bytes`, and the leaves between them.
+    fn check_frames(
         &self,
         sequence: Sequence,
         segment: u32,
         bytes: Range<u64>,
         report: &mut Report,
     ) -> Result<(), StorageError> {
-        // Else it is the segment's header, of which every byte is known.
+        // If no frame changed, the change is in the segment's header, whose bytes are all predictable.
         let Some((first, last)) = self.changed_frames(sequence, segment, bytes, report)? else {
             return Ok(());
         };
@@ -162,8 +165,8 @@ impl CopyCheck<'_> {
         }
     }
 
-    /// Offsets of the first and the last frame of a segment that have a byte among `bytes`. All its frames must follow each
-    /// other up to the next segment, or up to where the sync point says that the sequence ends.
+    /// Returns the offsets of the first and last frames of a segment that overlap `bytes`. Checks that its
+    /// frames are contiguous up to the next segment, or up to the sequence's end in the recovery point.
     fn changed_frames(
         &self,
         sequence: Sequence,
@@ -174,9 +177,9 @@ impl CopyCheck<'_> {
         // The next segment's header says how many frames there are before it.
         let mut frames = self.segments(sequence, segment..=segment + 1);
         let mut changed = None;
-        while let Some(item) = frames.next(report)?.filter(|item| item.place.segment == segment) {
-            let offset = item.place.offset;
-            let end = u64::from(offset) + FRAME_HEADER as u64 + u64::from(item.place.length);
+        while let Some(item) = frames.next(report)?.filter(|item| item.location.segment == segment) {
+            let offset = item.location.offset;
+            let end = u64::from(offset) + FRAME_HEADER as u64 + u64::from(item.location.length);
             if u64::from(offset) < bytes.end && bytes.start < end {
                 changed = Some((changed.map_or(offset, |(first, _)| first), offset));
             }
@@ -189,30 +192,32 @@ impl CopyCheck<'_> {
         Ok(changed)
     }
 
-    /// From the first leaf that has frame `first` to the last that has frame `last`; `None` if no leaf has one of them.
+    /// The range from the first leaf of frame `first` to the last leaf of frame `last`; `None` if either has
+    /// no leaf.
     fn leaves_of(
         &self,
         sequence: Sequence,
-        first: FramePlace,
-        last: FramePlace,
+        first: FramePosition,
+        last: FramePosition,
     ) -> Result<Option<Range<u64>>, StorageError> {
-        let end = self.behind(sequence, |frame| frame <= last)?;
-        let start = self.first_named(sequence, self.behind(sequence, |frame| frame < first)?..end)?;
+        let end = self.partition_point(sequence, |frame| frame <= last)?;
+        let start =
+            self.first_with_frame(sequence, self.partition_point(sequence, |frame| frame < first)?..end)?;
         let Some((start, _)) = start.filter(|(_, frame)| *frame == first) else { return Ok(None) };
-        let ends_with = self.first_named(sequence, end - 1..end)?;
+        let ends_with = self.first_with_frame(sequence, end - 1..end)?;
         Ok(ends_with.filter(|(_, frame)| *frame == last).map(|_| start..end))
     }
 
-    /// Behind the last leaf whose frame `is_before`: frames lie in the order of their leaves.
-    fn behind(
+    /// The index after the last leaf whose frame satisfies `is_before`. Frames are stored in leaf order.
+    fn partition_point(
         &self,
         sequence: Sequence,
-        is_before: impl Fn(FramePlace) -> bool,
+        is_before: impl Fn(FramePosition) -> bool,
     ) -> Result<u64, StorageError> {
         let (mut low, mut high) = (0, self.current.point.size.0);
         while low < high {
             let middle = low + (high - low) / 2;
-            match self.first_named(sequence, middle..high)? {
+            match self.first_with_frame(sequence, middle..high)? {
                 Some((index, frame)) if is_before(frame) => low = index + 1,
                 _ => high = middle,
             }
@@ -220,12 +225,12 @@ impl CopyCheck<'_> {
         Ok(low)
     }
 
-    /// The first of these leaves that has a frame in a sequence of segments, and where that lies.
-    fn first_named(
+    /// The first of these leaves that has a frame in `sequence`, and that frame's position.
+    fn first_with_frame(
         &self,
         sequence: Sequence,
         leaves: Range<u64>,
-    ) -> Result<Option<(u64, FramePlace)>, StorageError> {
+    ) -> Result<Option<(u64, FramePosition)>, StorageError> {
         let mut rows = self.rows(leaves.clone(), LedgerFile::Addresses);
         for index in leaves {
             let address = Address::decode(LeafIndex(index), &rows.next()?);
@@ -237,16 +242,16 @@ impl CopyCheck<'_> {
     }
 
     fn segments(&self, sequence: Sequence, segments: RangeInclusive<u32>) -> Frames<'_> {
-        let mut named = lengths(self.current, sequence);
-        named.retain(|number, _| number <= segments.end());
-        Frames::of_segment(self.disk, self.dir, sequence, named, *segments.start())
+        let mut segment_lengths = lengths(self.current, sequence);
+        segment_lengths.retain(|number, _| number <= segments.end());
+        Frames::of_segment(self.disk, self.dir, sequence, segment_lengths, *segments.start())
     }
 
-    /// Checks leaves as the check of all files does, and that their stubs lead to the root.
+    /// Checks leaves as a full check does, and that their stubs lead to the root.
     fn leaves(&self, leaves: Range<u64>, report: &mut Report) -> Result<(), StorageError> {
         let leaves = self.with_neighbours(leaves)?;
         let mut stubs = self.rows::<{ Stub::LENGTH }>(leaves.clone(), LedgerFile::Stubs);
-        let (file, offset) = stubs.place(leaves.start);
+        let (file, offset) = stubs.locate(leaves.start);
         if leaves.end - leaves.start > LEAVES_MAX {
             report.find(file.relative(), offset, 0, "more leaves than are checked together");
             return Ok(());
@@ -257,38 +262,40 @@ impl CopyCheck<'_> {
             report.find(file.relative(), offset, 0, "the stubs do not match the root");
             return Ok(());
         }
-        let base = self.point(leaves.start, self.cursors(leaves.clone(), report)?)?;
-        let end = self.point(leaves.end, self.current.cursors)?;
+        let base = self.point_at(leaves.start, self.cursors(leaves.clone(), report)?)?;
+        let end = self.point_at(leaves.end, self.current.cursors)?;
         let mut checked = Leaves::new(self.disk, self.dir, self.identity, (&base, &end), self.leaf_check)?;
         if end.point.size == self.current.point.size {
             checked.check(report)
         } else {
-            checked.check_some(report)
+            checked.check_range(report)
         }
     }
 
-    /// Leaves, and on both sides the next ones that lie in an admission, with all of that admission: those say which
-    /// admissions come in between.
+    /// Extends a range on both sides through the nearest admission. The outer leaves determine which
+    /// admissions lie between them.
     fn with_neighbours(&self, leaves: Range<u64>) -> Result<Range<u64>, StorageError> {
-        let before = self.through_admission((0..leaves.start).rev())?;
-        let behind = self.through_admission(leaves.end..self.current.point.size.0)?;
-        Ok(leaves.start - before..leaves.end + behind)
+        let before = self.count_in_admission((0..leaves.start).rev())?;
+        let after = self.count_in_admission(leaves.end..self.current.point.size.0)?;
+        Ok(leaves.start - before..leaves.end + after)
     }
 
     /// How many of these leaves come before a second admission begins.
-    fn through_admission(&self, leaves: impl Iterator<Item = u64>) -> Result<u64, StorageError> {
+    fn count_in_admission(&self, leaves: impl Iterator<Item = u64>) -> Result<u64, StorageError> {
         let (mut admission, mut count) = (None, 0);
         for index in leaves {
-            let named = self.first_named(Sequence::Admissions, index..index + 1)?.map(|(_, frame)| frame);
-            if admission.is_some() && named.is_some() && admission != named {
+            let frame_at =
+                self.first_with_frame(Sequence::Admissions, index..index + 1)?.map(|(_, frame)| frame);
+            if admission.is_some() && frame_at.is_some() && admission != frame_at {
                 break;
             }
-            (admission, count) = (admission.or(named), count + 1);
+            (admission, count) = (admission.or(frame_at), count + 1);
         }
         Ok(count)
     }
 
-    /// Where each sequence of segments has the first frame that one of these leaves names; its end if none does.
+    /// For each segment sequence, the cursor at the first frame of these leaves, or at its end if they have
+    /// none.
     fn cursors(&self, leaves: Range<u64>, report: &mut Report) -> Result<Cursors, StorageError> {
         if leaves.start == 0 {
             return Ok(Cursors::default());
@@ -296,27 +303,27 @@ impl CopyCheck<'_> {
         let mut cursors = self.current.cursors;
         for class in RetentionClass::ALL {
             let sequence = Sequence::Records(class);
-            if let Some((_, frame)) = self.first_named(sequence, leaves.clone())? {
+            if let Some((_, frame)) = self.first_with_frame(sequence, leaves.clone())? {
                 *cursors.records(class) = self.cursor(sequence, frame, report)?;
             }
         }
-        if let Some((_, frame)) = self.first_named(Sequence::Admissions, leaves)? {
+        if let Some((_, frame)) = self.first_with_frame(Sequence::Admissions, leaves)? {
             cursors.admissions = self.cursor(Sequence::Admissions, frame, report)?;
         }
         Ok(cursors)
     }
 
-    /// What the writer's cursor was before it wrote a frame.
+    /// The writer's cursor as it was just before it wrote a frame.
     fn cursor(
         &self,
         sequence: Sequence,
-        (segment, offset): FramePlace,
+        (segment, offset): FramePosition,
         report: &mut Report,
     ) -> Result<Cursor, StorageError> {
         let (mut frames, mut cursor) =
             (self.segments(sequence, segment..=segment), Cursor { segment, ..Cursor::default() });
         while let Some(item) = frames.next(report)? {
-            if item.place.offset == offset {
+            if item.location.offset == offset {
                 return Ok(Cursor { sequence: item.sequence, ..cursor });
             }
             cursor = frames.cursor();
@@ -325,12 +332,12 @@ impl CopyCheck<'_> {
         Ok(cursor)
     }
 
-    /// This node's files as they were at a size, as far as a check of the leaves from there on looks at it.
-    fn point(&self, size: u64, cursors: Cursors) -> Result<Current, StorageError> {
+    /// A recovery point for this node's files at `size`, with the fields that a check of later leaves uses.
+    fn point_at(&self, size: u64, cursors: Cursors) -> Result<Current, StorageError> {
         let size = TreeSize(size);
         let peak = |level, index| self.hash(level, index);
         let root = Frontier::open(self.identity.suite, Tree::Ledger, size, peak)?.root();
-        let point = SyncPoint { size, root, ..self.current.point.clone() };
+        let point = RecoveryPoint { size, root, ..self.current.point.clone() };
         Ok(Current { point, cursors, ..self.current.clone() })
     }
 }

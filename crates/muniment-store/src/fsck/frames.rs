@@ -1,4 +1,4 @@
-//! Segment sequences of the ledger, read in order and past damage.
+//! Reads the ledger's segment sequences in order, continuing past damage.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -7,7 +7,7 @@ use super::report::Report;
 use crate::disk::Disk;
 use crate::error::StorageError;
 use crate::frame::{Chain, FRAME_HEADER, FrameHeader, FrameKind, frame_crc};
-use crate::ledger::cursor::{Cursor, Place, Sequence};
+use crate::ledger::cursor::{Cursor, FrameLocation, Sequence};
 use crate::replace::{exists, read_up_to};
 use crate::segment::{SEGMENT_BYTES, SEGMENT_HEADER};
 
@@ -15,31 +15,31 @@ use crate::segment::{SEGMENT_BYTES, SEGMENT_HEADER};
 #[derive(Debug)]
 pub(super) struct Item {
     pub(super) sequence: u64,
-    pub(super) place: Place,
+    pub(super) location: FrameLocation,
     /// Kind and payload; `None` if the frame is damaged, which has been reported.
     pub(super) content: Option<(FrameKind, Vec<u8>)>,
 }
 
-/// Walks a segment sequence. Damage is reported once, where it is; the walk goes on behind it if it can.
+/// Walks a segment sequence. Each damaged frame is reported once, and the walk resumes after it if possible.
 pub(super) struct Frames<'a> {
     disk: &'a dyn Disk,
     dir: &'a Path,
     sequence: Sequence,
-    /// Synced bytes of each segment, by number.
+    /// The flushed length of each segment, by number.
     lengths: BTreeMap<u32, u64>,
     /// Segment being read, or to be read next.
     segment: u32,
-    /// Its synced bytes.
+    /// That segment's flushed bytes.
     bytes: Vec<u8>,
     at: usize,
     chain: Chain,
-    /// Whether the segment was begun.
+    /// Whether `segment` has been loaded.
     open: bool,
-    /// Where the sequence is read from, until the first segment is begun.
+    /// The position to start from, until the first segment is loaded.
     start: Option<Cursor>,
-    /// What else the CRC chain may go on from: the checksum that a damaged frame should have had.
+    /// An alternative CRC to continue the chain from: the one that a damaged frame should have had.
     other_previous: Option<u32>,
-    /// Whether frames were lost at the end of the segment before: their number is not known.
+    /// Whether an unknown number of frames was lost at the end of the previous segment.
     lost: bool,
 }
 
@@ -68,7 +68,7 @@ impl<'a> Frames<'a> {
         }
     }
 
-    /// From a place on that the writer's cursor named.
+    /// Starts at a position of the writer's cursor.
     pub(super) fn starting_at(
         disk: &'a dyn Disk,
         dir: &'a Path,
@@ -81,7 +81,7 @@ impl<'a> Frames<'a> {
         Self { segment, chain, start, lost: false, ..Self::new(disk, dir, sequence, lengths) }
     }
 
-    /// From one segment on: its own header says which frame it begins with.
+    /// Starts at a segment, whose header gives the number of its first frame.
     pub(super) fn of_segment(
         disk: &'a dyn Disk,
         dir: &'a Path,
@@ -92,7 +92,7 @@ impl<'a> Frames<'a> {
         Self { segment, lost: true, ..Self::new(disk, dir, sequence, lengths) }
     }
 
-    /// Name of the segment of a place.
+    /// The relative path of a segment.
     pub(super) fn name(&self, segment: u32) -> String {
         self.sequence.file(segment).relative()
     }
@@ -111,15 +111,15 @@ impl<'a> Frames<'a> {
         }
     }
 
-    /// Where the next frame lies, behind one that [`Frames::next`] answered.
+    /// The position after the frame that [`Frames::next`] returned last.
     pub(super) fn cursor(&self) -> Cursor {
         let offset = u32::try_from(self.at).unwrap_or(u32::MAX);
         let Chain { sequence, previous, .. } = self.chain;
         Cursor { segment: self.segment, offset, previous, sequence }
     }
 
-    /// Where the sequence ends, once [`Frames::next`] has answered `None` and nothing was damaged: what the writer's
-    /// cursor must say.
+    /// The end of the sequence, which the writer's cursor must equal. Valid once [`Frames::next`] has
+    /// returned `None` without finding damage.
     pub(super) fn end(&self) -> Cursor {
         if let Some(start) = self.start {
             return start;
@@ -141,7 +141,8 @@ impl<'a> Frames<'a> {
             return Ok(false);
         };
         let length = *length;
-        // Of checkpoints frames and segments may have been given up: each segment's header says which frame it begins with.
+        // Checkpoint frames and segments may have been dropped, so take the first frame's number from the
+        // header.
         self.lost |= matches!(self.sequence, Sequence::Checkpoints(_));
         self.segment = *segment;
         let file = self.sequence.file(self.segment);
@@ -150,12 +151,12 @@ impl<'a> Frames<'a> {
             if exists(self.disk, &path)? { read_up_to(self.disk, &path, length)? } else { Vec::new() };
         self.open = true;
         if let Some(start) = self.start.take().filter(|start| start.offset > 0) {
-            // In the middle of the segment: its header is behind us.
+            // The start is inside the segment, after its header.
             self.at = usize::try_from(start.offset).unwrap_or(usize::MAX).min(self.bytes.len());
             return Ok(true);
         }
         if std::mem::take(&mut self.lost) {
-            self.chain.sequence = self.named_first_sequence().unwrap_or(self.chain.sequence);
+            self.chain.sequence = self.stated_first_sequence().unwrap_or(self.chain.sequence);
         }
         let header = self.sequence.header(self.segment, self.chain.sequence);
         self.chain = header.chain();
@@ -168,62 +169,63 @@ impl<'a> Frames<'a> {
         Ok(true)
     }
 
-    /// The first sequence that the segment's own header names, if that header holds.
-    fn named_first_sequence(&self) -> Option<u64> {
+    /// The first sequence number in the segment's header, if that header is valid.
+    fn stated_first_sequence(&self) -> Option<u64> {
         let bytes = self.bytes.get(..SEGMENT_HEADER)?;
-        let named = u64::from_be_bytes(*bytes[20..].first_chunk()?);
-        (self.sequence.header(self.segment, named).encode() == bytes).then_some(named)
+        let stated = u64::from_be_bytes(*bytes[20..].first_chunk()?);
+        (self.sequence.header(self.segment, stated).encode() == bytes).then_some(stated)
     }
 
     fn frame(&mut self, report: &mut Report) -> Item {
         let (sequence, offset) = (self.chain.sequence, self.at);
-        if let Some((end, chain, item)) = self.whole(offset, sequence, self.chain.previous) {
+        if let Some((end, chain, item)) = self.valid_frame(offset, sequence, self.chain.previous) {
             self.step(end, chain);
             return item;
         }
-        // The frame before may have been damaged in its checksum alone.
+        // Perhaps only the previous frame's checksum field was damaged.
         if let Some(previous) = self.other_previous.take()
-            && let Some((end, chain, item)) = self.whole(offset, sequence, previous)
+            && let Some((end, chain, item)) = self.valid_frame(offset, sequence, previous)
         {
             self.step(end, chain);
             return item;
         }
-        self.damaged(report)
+        self.skip_damaged(report)
     }
 
     fn step(&mut self, end: usize, chain: Chain) {
         (self.at, self.chain, self.other_previous) = (end, chain, None);
     }
 
-    /// Reports the frame at hand and finds the one behind it.
-    fn damaged(&mut self, report: &mut Report) -> Item {
+    /// Reports the current frame as damaged and finds the next one.
+    fn skip_damaged(&mut self, report: &mut Report) -> Item {
         let (sequence, offset) = (self.chain.sequence, self.at);
         let seed = self.chain.seed();
         let candidates = self.previous_candidates(offset, seed);
-        let behind = (offset + FRAME_HEADER..self.bytes.len()).find_map(|at| {
-            let found = |previous: &u32| self.whole(at, sequence + 1, *previous).map(|_| (at, *previous));
+        let next = (offset + FRAME_HEADER..self.bytes.len()).find_map(|at| {
+            let found =
+                |previous: &u32| self.valid_frame(at, sequence + 1, *previous).map(|_| (at, *previous));
             candidates.iter().find_map(found)
         });
-        self.lost = behind.is_none();
-        let end = behind.map_or(self.bytes.len(), |(at, _)| at);
-        // Without a next frame nobody knows how far it goes.
-        let length = behind.map_or(0, |_| (end - offset) as u64);
+        self.lost = next.is_none();
+        let end = next.map_or(self.bytes.len(), |(at, _)| at);
+        // Without a next frame, the extent of the damage is unknown.
+        let length = next.map_or(0, |_| (end - offset) as u64);
         let name = self.name(self.segment);
         report.find(name, offset as u64, length, format!("frame {sequence} fails its checksum"));
         self.chain.sequence += 1;
-        self.chain.previous = behind.map_or(0, |(_, previous)| previous);
+        self.chain.previous = next.map_or(0, |(_, previous)| previous);
         let narrow = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
-        let place = Place {
+        let location = FrameLocation {
             segment: self.segment,
             offset: narrow(offset),
             length: narrow((end - offset).saturating_sub(FRAME_HEADER)),
             seed,
         };
         self.at = end;
-        Item { sequence, place, content: None }
+        Item { sequence, location, content: None }
     }
 
-    /// What the frame behind a damaged one may be chained to: the checksum as it stands, or as it should stand.
+    /// The CRCs that the frame after a damaged one may be chained to: the stored one and the recomputed one.
     fn previous_candidates(&self, offset: usize, seed: u32) -> Vec<u32> {
         let Some(header) = self.header(offset) else {
             return Vec::new();
@@ -240,8 +242,8 @@ impl<'a> Frames<'a> {
         self.bytes.get(at..)?.first_chunk().map(FrameHeader::read)
     }
 
-    /// The frame at `at` if it is whole: its end, the chain behind it, itself.
-    fn whole(&self, at: usize, sequence: u64, previous: u32) -> Option<(usize, Chain, Item)> {
+    /// If the frame at `at` is valid, returns its end, the chain after it, and the frame.
+    fn valid_frame(&self, at: usize, sequence: u64, previous: u32) -> Option<(usize, Chain, Item)> {
         let header = self.header(at).filter(|header| header.sequence == sequence)?;
         let end = at.checked_add(usize::try_from(header.frame_length()).ok()?)?;
         let frame = self.bytes.get(at..end)?;
@@ -250,10 +252,14 @@ impl<'a> Frames<'a> {
         if frame_crc(seed, frame) != header.crc {
             return None;
         }
-        let place =
-            Place { segment: self.segment, offset: u32::try_from(at).ok()?, length: header.length, seed };
+        let location = FrameLocation {
+            segment: self.segment,
+            offset: u32::try_from(at).ok()?,
+            length: header.length,
+            seed,
+        };
         let content = FrameKind::from_number(header.kind).map(|kind| (kind, frame[FRAME_HEADER..].to_vec()));
-        let behind = Chain { sequence: sequence + 1, previous: header.crc, ..self.chain };
-        Some((end, behind, Item { sequence, place, content }))
+        let next_chain = Chain { sequence: sequence + 1, previous: header.crc, ..self.chain };
+        Some((end, next_chain, Item { sequence, location, content }))
     }
 }

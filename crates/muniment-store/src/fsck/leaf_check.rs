@@ -1,4 +1,4 @@
-//! What the check of files can't tell by itself: whether a record is the one that its stub names, and whose keys are whose.
+//! The checks that need more than the files: whether a record matches its stub, and which bureau owns a key.
 
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
 use muniment_core::leaf::{OpenLeaf, check_each};
@@ -6,18 +6,19 @@ use muniment_core::{BureauNumber, Hash, LeafIndex};
 
 use crate::identity::Identity;
 
-/// What the check of files asks of those who understand records and know the state.
+/// The checks that `fsck` delegates to code that understands records and knows the state.
 pub trait CheckLeaf: Sync {
-    /// Of each leaf its record's digest, or what does not agree between stub, blind and record: [`check_leaves`], but for tests with
-    /// made-up records. Asked from many threads at once.
+    /// Returns each leaf's record digest, or the mismatch between its stub, blind and record. This is
+    /// [`check_leaves`], except in tests with synthetic records. Many threads call it at once.
     fn records(&self, identity: &Identity, leaves: &[OpenLeaf<'_>]) -> Vec<Result<Hash, String>>;
 
-    /// Whether a key may have signed the admission of a bureau's leaf. The tree proves records, not who signed for them: a member that
-    /// hands over files could put another signature there. Who has no state can't tell. Of leaves that follow each other in
-    /// one admission and have one submitter only the first is asked about.
+    /// Checks that a key may sign the admission of a bureau's leaf. The tree proves the records but not their
+    /// signer, so a member that serves files could substitute another signature. An implementation without
+    /// the state cannot check this. Of consecutive leaves with the same admission and submitter, only the
+    /// first is checked.
     ///
     /// # Errors
-    /// Whose key it is.
+    /// A message that says whose key it is.
     fn signer(
         &self,
         leaf: LeafIndex,
@@ -29,7 +30,7 @@ pub trait CheckLeaf: Sync {
     }
 }
 
-/// By what leaves are checked.
+/// A reference to the leaf checks to use.
 pub type LeafCheck<'a> = &'a dyn CheckLeaf;
 
 impl<F> CheckLeaf for F
@@ -41,8 +42,8 @@ where
     }
 }
 
-/// Holds records against their stubs: canonical form, kind, submitter, times, terms, content digest. Answers each record's digest, or what
-/// does not agree.
+/// Checks records against their stubs: canonical form, kind, submitter, times, index terms and content
+/// digest. Returns each record's digest, or the mismatch.
 #[must_use]
 pub fn check_leaves(identity: &Identity, leaves: &[OpenLeaf<'_>]) -> Vec<Result<Hash, String>> {
     let checked = check_each(identity.suite, &identity.ledger_id, leaves, drop).into_iter();

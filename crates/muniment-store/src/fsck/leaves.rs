@@ -1,15 +1,15 @@
-//! Leaf by leaf: stub, leaf hash, record, address and admission belong together.
+//! Checks that each leaf's stub, leaf hash, record, address and admission agree.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use muniment_core::digest::record_digest;
-use muniment_core::leaf::{OpenLeaf, TOGETHER};
+use muniment_core::leaf::{CHUNK_LEAVES, OpenLeaf};
 use muniment_core::{Blind, Hash, LeafIndex, RetentionClass, Stub};
 use rayon::iter::ParallelIterator as _;
 use rayon::slice::ParallelSlice as _;
 
-use super::admissions::{Admissions, Seat};
+use super::admissions::{Admissions, Slot};
 use super::frames::{Frames, Item};
 use super::leaf_check::LeafCheck;
 use super::report::Report;
@@ -24,10 +24,11 @@ use crate::ledger::address::{ADDRESS_LENGTH, Address};
 use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::cursor::{Cursor, Cursors, Sequence};
 
-/// Memory for the leaves that are read before their records are held against their stubs: they are still in a processor's cache then.
+/// The memory for leaves that are read ahead, small enough that they are still in the CPU cache when their
+/// records are checked.
 const AHEAD_BYTES: usize = 2 << 20;
 
-/// Checks the leaves of a ledger directory, all of them or those behind a sync point.
+/// Checks the leaves of a ledger directory: all of them, or those after a recovery point.
 pub(super) struct Leaves<'a> {
     identity: &'a Identity,
     leaf_check: LeafCheck<'a>,
@@ -43,30 +44,30 @@ pub(super) struct Leaves<'a> {
     admissions: Admissions<'a>,
 }
 
-/// What lies in the files for a leaf, as far as it can be read.
-struct Found {
+/// The stored data of a leaf, as far as it is readable.
+struct StoredLeaf {
     index: LeafIndex,
     stub_bytes: [u8; Stub::LENGTH],
-    /// None if it is damaged.
+    /// `None` if it is damaged.
     stub: Option<Stub>,
-    /// What the address row says; none if it is damaged.
-    named: Option<Address>,
+    /// The address row; `None` if it is damaged.
+    stated: Option<Address>,
     class: Option<RetentionClass>,
     item: Option<Item>,
 }
 
-/// What a record was found to be.
+/// The result of checking a record against its stub.
 #[derive(Default)]
-struct Judged {
+struct RecordResult {
     digest: Option<Hash>,
-    /// Why it is not the one that belongs there.
-    wrong: Option<String>,
+    /// Why the record does not belong to the leaf.
+    mismatch: Option<String>,
 }
 
 /// The records of one class.
 struct Records<'a> {
     frames: Frames<'a>,
-    /// Read ahead of the leaf at hand, when frames before it were lost.
+    /// A frame that belongs to a later leaf, read early because frames before it were lost.
     ahead: Option<Item>,
     /// Leaves of the class so far.
     count: u64,
@@ -82,7 +83,7 @@ impl<'a> Leaves<'a> {
     ) -> Result<Self, StorageError> {
         let suite = identity.suite;
         let (first, size) = (base.point.size.0, current.point.size.0);
-        // A sync point lies between two entries: no admission begins before it and ends behind it.
+        // A recovery point lies between two entries, so no admission spans it.
         let frames = |sequence: Sequence, start: Cursor| {
             Frames::starting_at(disk, dir, sequence, lengths(current, sequence), start)
         };
@@ -109,176 +110,187 @@ impl<'a> Leaves<'a> {
     }
 
     pub(super) fn check(&mut self, report: &mut Report) -> Result<(), StorageError> {
-        self.each(report)?;
+        self.check_each(report)?;
         self.admissions.finish(report)?;
         for records in &mut self.records {
             records.finish(report)?;
         }
         self.tree.finish(CURRENT_FILE, report);
-        self.ends(report);
+        self.check_ends(report);
         Ok(())
     }
 
-    /// Checks the leaves where others lie behind them, none of which is in an admission of theirs.
-    pub(super) fn check_some(&mut self, report: &mut Report) -> Result<(), StorageError> {
-        self.each(report)?;
-        self.admissions.end(report);
+    /// Checks leaves that are not the ledger's last. No later leaf may share an admission with them.
+    pub(super) fn check_range(&mut self, report: &mut Report) -> Result<(), StorageError> {
+        self.check_each(report)?;
+        self.admissions.close_current(report);
         Ok(())
     }
 
-    /// Files are read in order, and what they say is held against each other. Records are held against their stubs on all processors
-    /// meanwhile: that takes most of the time.
-    fn each(&mut self, report: &mut Report) -> Result<(), StorageError> {
+    /// Reads the files in order and cross-checks them. Meanwhile all CPUs check records against their stubs,
+    /// which takes most of the time.
+    fn check_each(&mut self, report: &mut Report) -> Result<(), StorageError> {
         let (identity, leaf_check) = (self.identity, self.leaf_check);
-        let (mut before, mut leaves) = ((Vec::new(), Vec::new()), self.read_some(report)?);
+        let (mut before, mut leaves) = ((Vec::new(), Vec::new()), self.read_chunk(report)?);
         while !leaves.is_empty() {
-            let judge =
-                || leaves.par_chunks(TOGETHER).map(|some| judge(some, identity, leaf_check)).collect();
-            let (judged, following) = rayon::join(judge, || {
-                self.settle_all(&before, report)?;
-                self.read_some(report)
+            let check_records = || {
+                leaves
+                    .par_chunks(CHUNK_LEAVES)
+                    .map(|some| check_records(some, identity, leaf_check))
+                    .collect()
+            };
+            let (results, following) = rayon::join(check_records, || {
+                self.cross_check_all(&before, report)?;
+                self.read_chunk(report)
             });
-            before = (leaves, judged);
+            before = (leaves, results);
             leaves = following?;
         }
-        self.settle_all(&before, report)
+        self.cross_check_all(&before, report)
     }
 
-    fn settle_all(
+    fn cross_check_all(
         &mut self,
-        (leaves, judged): &(Vec<Found>, Vec<Vec<Judged>>),
+        (leaves, results): &(Vec<StoredLeaf>, Vec<Vec<RecordResult>>),
         report: &mut Report,
     ) -> Result<(), StorageError> {
         report.counts.leaves += leaves.len() as u64;
-        let judged = judged.iter().flatten();
-        leaves.iter().zip(judged).try_for_each(|(found, judged)| self.settle(found, judged, report))
+        let results = results.iter().flatten();
+        leaves.iter().zip(results).try_for_each(|(found, results)| self.cross_check(found, results, report))
     }
 
-    /// Reads the next leaves, and checks their places in the tree; none at the end.
-    fn read_some(&mut self, report: &mut Report) -> Result<Vec<Found>, StorageError> {
+    /// Reads the next leaves and checks their hashes in the tree. Returns no leaves at the end.
+    fn read_chunk(&mut self, report: &mut Report) -> Result<Vec<StoredLeaf>, StorageError> {
         let left = usize::try_from(self.size.saturating_sub(self.next)).unwrap_or(usize::MAX);
-        let (mut leaves, mut bytes) = (Vec::with_capacity(left.min(AHEAD_BYTES / size_of::<Found>())), 0);
+        let (mut leaves, mut bytes) =
+            (Vec::with_capacity(left.min(AHEAD_BYTES / size_of::<StoredLeaf>())), 0);
         while self.next < self.size && bytes < AHEAD_BYTES {
-            let stubs = (self.next..self.size).take(TOGETHER).map(|_| self.stubs.next());
+            let stubs = (self.next..self.size).take(CHUNK_LEAVES).map(|_| self.stubs.next());
             let stubs = stubs.collect::<Result<Vec<_>, _>>()?;
-            let states = self.tree.leaves(&stubs, |index| self.stubs.place(index), report)?;
+            let states = self.tree.leaves(&stubs, |index| self.stubs.locate(index), report)?;
             for (stub, state) in stubs.into_iter().zip(states) {
                 let found = self.read(stub, state, report)?;
-                bytes +=
-                    size_of::<Found>() + found.item.as_ref().map_or(0, |item| item.place.length as usize);
+                bytes += size_of::<StoredLeaf>()
+                    + found.item.as_ref().map_or(0, |item| item.location.length as usize);
                 leaves.push(found);
             }
         }
         Ok(leaves)
     }
 
-    /// A writer goes on where the sync point says that the sequences end: it must be where their frames do.
-    fn ends(&self, report: &mut Report) {
+    /// Checks that each sequence's frames end where the recovery point says, because a writer continues
+    /// there.
+    fn check_ends(&self, report: &mut Report) {
         if !report.findings.is_empty() {
-            // Behind damage the end is a guess.
+            // After damage the end is uncertain.
             return;
         }
         let records = self.records.iter().map(|records| records.frames.end());
-        let named = self.cursors.records.iter().chain([&self.cursors.admissions]);
+        let stated = self.cursors.records.iter().chain([&self.cursors.admissions]);
         let found = records.chain([self.admissions.frames.end()]);
-        if let Some(position) = found.zip(named).position(|(found, named)| found != *named) {
+        if let Some(position) = found.zip(stated).position(|(found, stated)| found != *stated) {
             let what = format!("the recorded end of segment sequence {position} does not match its frames");
             report.find(CURRENT_FILE, 0, 0, what);
         }
     }
 
-    /// Reads what else lies in the files for the next leaf.
+    /// Reads the next leaf's address row and record.
     fn read(
         &mut self,
         stub_bytes: [u8; Stub::LENGTH],
         state: StubState,
         report: &mut Report,
-    ) -> Result<Found, StorageError> {
+    ) -> Result<StoredLeaf, StorageError> {
         let (index, row) = (LeafIndex(self.next), self.addresses.next()?);
         self.next += 1;
         let stub = match Stub::decode(&stub_bytes) {
             _ if state == StubState::Damaged => None,
             Ok(stub) => Some(stub),
             Err(error) => {
-                let (file, offset) = self.stubs.place(index.0);
+                let (file, offset) = self.stubs.locate(index.0);
                 report.find(file.relative(), offset, Stub::LENGTH as u64, error.to_string());
                 None
             }
         };
-        let named = Address::decode(index, &row);
-        let class = stub.map(|stub| stub.class).or(named.map(|address| address.class));
+        let stated = Address::decode(index, &row);
+        let class = stub.map(|stub| stub.class).or(stated.map(|address| address.class));
         let item = match class {
             Some(class) => self.records[usize::from(class.number())].next(report)?,
             None => None,
         };
-        Ok(Found { index, stub_bytes, stub, named, class, item })
+        Ok(StoredLeaf { index, stub_bytes, stub, stated, class, item })
     }
 
-    /// Holds a leaf's record, admission and address against each other.
-    fn settle(&mut self, found: &Found, judged: &Judged, report: &mut Report) -> Result<(), StorageError> {
-        if let (Some(what), Some(item)) = (&judged.wrong, &found.item) {
+    /// Compares a leaf's record, admission and address with each other.
+    fn cross_check(
+        &mut self,
+        found: &StoredLeaf,
+        result: &RecordResult,
+        report: &mut Report,
+    ) -> Result<(), StorageError> {
+        if let (Some(what), Some(item)) = (&result.mismatch, &found.item) {
             let class = found.class.unwrap_or(RetentionClass::Permanent);
-            let file = LedgerFile::Records(class, item.place.segment).relative();
-            let length = FRAME_HEADER as u64 + u64::from(item.place.length);
-            report.find(file, u64::from(item.place.offset), length, what.as_str());
+            let file = LedgerFile::Records(class, item.location.segment).relative();
+            let length = FRAME_HEADER as u64 + u64::from(item.location.length);
+            report.find(file, u64::from(item.location.offset), length, what.as_str());
         }
-        let seat = self.seat(found.stub.as_ref(), found.named.as_ref(), report)?;
-        self.admissions.fill(seat, judged.digest);
+        let slot = self.slot(found.stub.as_ref(), found.stated.as_ref(), report)?;
+        self.admissions.fill(slot, result.digest);
         if let Some(stub) = &found.stub {
-            self.admissions.insist_on_signer(self.leaf_check, found.index, stub.submitter, report);
+            self.admissions.check_signer(self.leaf_check, found.index, stub.submitter, report);
         }
-        self.address(found, judged.digest, seat, report);
+        self.check_address(found, result.digest, slot, report);
         Ok(())
     }
 
-    /// The leaf's seat among the admissions. Only the ledger's own leaves may have none.
-    fn seat(
+    /// The leaf's slot among the admissions. Only leaves that the ledger itself created may have none.
+    fn slot(
         &mut self,
         stub: Option<&Stub>,
-        named: Option<&Address>,
+        stated: Option<&Address>,
         report: &mut Report,
-    ) -> Result<Seat, StorageError> {
+    ) -> Result<Slot, StorageError> {
         let own = stub.is_some_and(|stub| stub.submitter.0 == 0);
-        if own && named.is_some_and(|address| address.admission.is_none()) {
-            return Ok(Seat::None);
+        if own && stated.is_some_and(|address| address.admission.is_none()) {
+            return Ok(Slot::None);
         }
-        self.admissions.seat(named.and_then(|address| address.admission), report)
+        self.admissions.next_slot(stated.and_then(|address| address.admission), report)
     }
 
-    /// Checks an address row against where things were found to lie.
-    fn address(&self, found: &Found, digest: Option<Hash>, seat: Seat, report: &mut Report) {
+    /// Checks an address row against the actual locations of the record and the admission.
+    fn check_address(&self, found: &StoredLeaf, digest: Option<Hash>, slot: Slot, report: &mut Report) {
         let mut wrong = |what: &str| {
-            let (file, offset) = self.addresses.place(found.index.0);
+            let (file, offset) = self.addresses.locate(found.index.0);
             report.find(file.relative(), offset, ADDRESS_LENGTH as u64, what);
         };
-        let Some(named) = &found.named else {
+        let Some(stated) = &found.stated else {
             return wrong("the row fails its checksum");
         };
-        // A damaged frame's length can't be told for sure: its checksum decided already.
+        // A damaged frame's length is uncertain, and its checksum failure is already reported.
         let sound = found.item.as_ref().filter(|item| item.content.is_some());
-        if found.class.is_some_and(|class| class != named.class)
-            || sound.is_some_and(|item| item.place != named.record)
+        if found.class.is_some_and(|class| class != stated.class)
+            || sound.is_some_and(|item| item.location != stated.record)
         {
             return wrong("the row does not point to the record");
         }
-        if digest.is_some_and(|digest| digest != named.record_digest) {
+        if digest.is_some_and(|digest| digest != stated.record_digest) {
             return wrong("the row's digest does not match the record");
         }
-        match seat {
-            Seat::Unknown => {}
-            Seat::At(place, position) => {
-                if named.admission != Some(place) || u32::from(named.position) != position {
+        match slot {
+            Slot::Unknown => {}
+            Slot::At(location, position) => {
+                if stated.admission != Some(location) || u32::from(stated.position) != position {
                     wrong("the row's admission or position does not match the leaf");
                 }
             }
-            Seat::None if named.admission.is_none() => {}
-            Seat::None => wrong("the leaf belongs to no admission"),
+            Slot::None if stated.admission.is_none() => {}
+            Slot::None => wrong("the leaf belongs to no admission"),
         }
     }
 }
 
-impl Found {
-    /// The blind and the record in its frame, if that holds and is a record's.
+impl StoredLeaf {
+    /// The blind and the record, if the frame is a valid record frame.
     fn record(&self) -> Option<(Blind, &[u8])> {
         let (kind, payload) = self.item.as_ref()?.content.as_ref()?;
         let (blind, record) = payload.split_first_chunk().filter(|_| *kind == FrameKind::Record)?;
@@ -286,30 +298,33 @@ impl Found {
     }
 }
 
-/// Holds records against their stubs.
-fn judge(leaves: &[Found], identity: &Identity, leaf_check: LeafCheck<'_>) -> Vec<Judged> {
-    let records: Vec<_> = leaves.iter().map(Found::record).collect();
+/// Checks records against their stubs.
+fn check_records(leaves: &[StoredLeaf], identity: &Identity, leaf_check: LeafCheck<'_>) -> Vec<RecordResult> {
+    let records: Vec<_> = leaves.iter().map(StoredLeaf::record).collect();
     let whole = leaves.iter().zip(&records).filter_map(|(found, record)| {
         let (blind, record) = record.as_ref().filter(|_| found.stub.is_some())?;
         Some(OpenLeaf { stub: &found.stub_bytes, blind, record })
     });
     let mut checked = leaf_check.records(identity, &whole.collect::<Vec<_>>()).into_iter();
-    let judged = leaves.iter().zip(&records).map(|(found, record)| {
+    let results = leaves.iter().zip(&records).map(|(found, record)| {
         let Some((blind, record)) = record else {
-            let holds = found.item.as_ref().is_some_and(|item| item.content.is_some());
-            return Judged { digest: None, wrong: holds.then(|| "there is no record here".to_owned()) };
+            let is_valid = found.item.as_ref().is_some_and(|item| item.content.is_some());
+            return RecordResult {
+                digest: None,
+                mismatch: is_valid.then(|| "there is no record here".to_owned()),
+            };
         };
         let digest = || Some(record_digest(identity.suite, blind, record));
         match found.stub.map(|_| checked.next().expect("each leaf that is asked about is answered")) {
-            None => Judged { digest: digest(), wrong: None },
-            Some(Ok(digest)) => Judged { digest: Some(digest), wrong: None },
+            None => RecordResult { digest: digest(), mismatch: None },
+            Some(Ok(digest)) => RecordResult { digest: Some(digest), mismatch: None },
             Some(Err(what)) => {
                 let wrong = format!("the record does not match its stub: {what}");
-                Judged { digest: digest(), wrong: Some(wrong) }
+                RecordResult { digest: digest(), mismatch: Some(wrong) }
             }
         }
     });
-    judged.collect()
+    results.collect()
 }
 
 impl Records<'_> {
@@ -330,7 +345,7 @@ impl Records<'_> {
         }
     }
 
-    /// After the last leaf: no record may be left.
+    /// Reports any record that remains after the last leaf.
     fn finish(&mut self, report: &mut Report) -> Result<(), StorageError> {
         loop {
             let item = match self.ahead.take() {
@@ -340,22 +355,22 @@ impl Records<'_> {
                     None => return Ok(()),
                 },
             };
-            let length = FRAME_HEADER as u64 + u64::from(item.place.length);
-            let name = self.frames.name(item.place.segment);
-            report.find(name, u64::from(item.place.offset), length, "no leaf belongs to this record");
+            let length = FRAME_HEADER as u64 + u64::from(item.location.length);
+            let name = self.frames.name(item.location.segment);
+            report.find(name, u64::from(item.location.offset), length, "no leaf belongs to this record");
         }
     }
 }
 
-/// Synced bytes of each segment of a sequence, by number. Only checkpoints may have lost their front.
+/// The flushed length of each segment of a sequence, by number. Only checkpoint segments may start above 0.
 pub(super) fn lengths(current: &Current, sequence: Sequence) -> BTreeMap<u32, u64> {
-    let named: &BTreeMap<LedgerFile, u64> = &current.lengths;
-    let first = named.keys().find_map(|file| match (file, sequence) {
+    let files: &BTreeMap<LedgerFile, u64> = &current.lengths;
+    let first = files.keys().find_map(|file| match (file, sequence) {
         (LedgerFile::Checkpoints(tier, number), Sequence::Checkpoints(of)) => {
             (*tier == of).then_some(*number)
         }
         _ => None,
     });
     let numbers = first.unwrap_or(0)..;
-    numbers.map_while(|number| Some((number, *named.get(&sequence.file(number))?))).collect()
+    numbers.map_while(|number| Some((number, *files.get(&sequence.file(number))?))).collect()
 }

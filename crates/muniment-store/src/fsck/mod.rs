@@ -1,24 +1,24 @@
-//! The check of a data directory: every byte that is evidence is held against another.
+//! Checks a data directory, verifying every byte of evidence against other data. Changes nothing.
 //!
-//! Records against their stubs, stubs against leaf hashes, hashes against their children, the root against the sync
-//! point, addresses against where things lie, admissions against their signature and the records they cover, every
-//! frame against its checksum. Reads only; changes nothing.
+//! Records are checked against their stubs, stubs against leaf hashes, hashes against their children, and the
+//! root against the recovery point. Address rows are checked against the frames' locations, admissions
+//! against their signatures and records, and every frame against its checksum.
 
 mod admissions;
 mod check;
 mod copies;
+mod file_check;
 mod frames;
 mod leaf_check;
 mod leaves;
 mod report;
 mod rows;
-mod single;
 mod tree;
 
 pub use crate::ledger::damage::Finding;
 pub use check::fsck;
-pub(crate) use check::{check_beyond, check_ledger, drop_findings_in_missing_files, notes_of};
+pub(crate) use check::{check_beyond, check_ledger, drop_findings_in_missing_files, for_each_note};
 pub(crate) use copies::{CopyCheck, counterpart};
+pub use file_check::{check_file, newest_files, synced_files};
 pub use leaf_check::{CheckLeaf, LeafCheck, check_leaves};
 pub use report::{Counts, Report};
-pub use single::{check_file, newest_files, synced_files};

@@ -2,14 +2,14 @@
 
 use crate::ledger::damage::Finding;
 
-/// What there was to check.
+/// The numbers of items that were checked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Leaves.
     pub leaves: u64,
-    /// Admissions and derived statements.
+    /// Admissions and snapshot statements.
     pub admissions: u64,
-    /// Tree nodes, leaf hashes among them.
+    /// Tree nodes, including leaf hashes.
     pub nodes: u64,
     /// Checkpoint notes.
     pub checkpoints: u64,
@@ -20,16 +20,16 @@ pub struct Counts {
 /// The outcome of a check.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// Damage, in the order it was met.
+    /// Damage, in the order found.
     pub findings: Vec<Finding>,
-    /// What is worth knowing but no damage: bytes and files beyond the sync point.
+    /// Observations that are not damage: bytes and files beyond the recovery point.
     pub notes: Vec<String>,
     /// What was checked.
     pub counts: Counts,
 }
 
-/// Findings among which one may be that goes on: there are no more checks of a row.
-const NEAR: usize = 16;
+/// How many recent findings a new one may be merged with. No row has more checks than this.
+const MERGE_WINDOW: usize = 16;
 
 impl Report {
     /// Whether nothing is damaged.
@@ -46,14 +46,14 @@ impl Report {
         what: impl Into<String>,
     ) {
         let found = Finding { file: file.into(), offset, length, what: what.into() };
-        // Where a whole file is gone, each of its rows is found, by several checks in turn: they are one place.
-        let is_before = |before: &&mut Finding| {
+        // If a whole file is missing, several checks report each row in turn. Merge adjacent findings.
+        let is_adjacent = |before: &&mut Finding| {
             before.length > 0
                 && length > 0
                 && before.offset + before.length == offset
                 && (&before.file, &before.what) == (&found.file, &found.what)
         };
-        match self.findings.iter_mut().rev().take(NEAR).find(is_before) {
+        match self.findings.iter_mut().rev().take(MERGE_WINDOW).find(is_adjacent) {
             Some(before) => before.length += length,
             None => self.findings.push(found),
         }

@@ -1,20 +1,20 @@
-//! Files of fixed rows, read in order.
+//! Reads files of fixed-width rows in order.
 
 use std::path::Path;
 
 use crate::disk::{Disk, FileHandle};
 use crate::error::{At, StorageError};
-use crate::ledger::{LedgerFile, ROWS_PER_FILE, row_place};
+use crate::ledger::{LedgerFile, ROWS_PER_FILE, locate_row};
 
 /// Rows read at a time.
 const ROWS_AHEAD: u64 = 2_048;
 
-/// Reads rows of `N` bytes one after the other, through as many files as they fill.
+/// Reads consecutive rows of `N` bytes, across file boundaries.
 pub(super) struct Rows<'a, const N: usize> {
     disk: &'a dyn Disk,
     dir: &'a Path,
     file: Box<dyn Fn(u32) -> LedgerFile + Send + Sync + 'a>,
-    /// Rows that there are.
+    /// The total number of rows.
     count: u64,
     next: u64,
     open: Option<(u32, FileHandle)>,
@@ -34,7 +34,7 @@ impl<'a, const N: usize> Rows<'a, N> {
         Self { disk, dir, file, count, next: 0, open: None, buffer: Vec::new(), buffer_at: 0 }
     }
 
-    /// Rows from `first` on, of `count` that there are.
+    /// Starts at row `first` of `count` rows.
     pub(super) fn starting_at(
         disk: &'a dyn Disk,
         dir: &'a Path,
@@ -45,12 +45,12 @@ impl<'a, const N: usize> Rows<'a, N> {
         Self { next: first, ..Self::new(disk, dir, count, file) }
     }
 
-    /// The next row; all zeros if its file ends before it, which the check of lengths has reported.
+    /// The next row; all zero if its file is too short, which the length check has reported.
     pub(super) fn next(&mut self) -> Result<[u8; N], StorageError> {
         let row = self.next;
         self.next += 1;
-        let held = self.buffer_at + (self.buffer.len() / N) as u64;
-        if row < self.buffer_at || row >= held {
+        let buffer_end = self.buffer_at + (self.buffer.len() / N) as u64;
+        if row < self.buffer_at || row >= buffer_end {
             self.fill(row)?;
         }
         let start = usize::try_from(row - self.buffer_at).unwrap_or(usize::MAX).saturating_mul(N);
@@ -58,7 +58,7 @@ impl<'a, const N: usize> Rows<'a, N> {
         Ok(bytes.and_then(|bytes| bytes.first_chunk()).copied().unwrap_or([0; N]))
     }
 
-    /// A row out of order.
+    /// Reads any row without moving the position.
     pub(super) fn at(&self, row: u64) -> Result<[u8; N], StorageError> {
         let mut one = Rows::<N>::new(self.disk, self.dir, row + 1, &self.file);
         one.next = row;
@@ -66,13 +66,13 @@ impl<'a, const N: usize> Rows<'a, N> {
     }
 
     /// File and offset of a row.
-    pub(super) fn place(&self, row: u64) -> (LedgerFile, u64) {
-        let (number, offset) = row_place(row, N as u64);
+    pub(super) fn locate(&self, row: u64) -> (LedgerFile, u64) {
+        let (number, offset) = locate_row(row, N as u64);
         ((self.file)(number), offset)
     }
 
     fn fill(&mut self, row: u64) -> Result<(), StorageError> {
-        let (number, offset) = row_place(row, N as u64);
+        let (number, offset) = locate_row(row, N as u64);
         let path = (self.file)(number).path(self.dir);
         if self.open.as_ref().is_none_or(|(open, _)| *open != number) {
             self.buffer.clear();
@@ -88,8 +88,8 @@ impl<'a, const N: usize> Rows<'a, N> {
         let Some((_, file)) = &self.open else { return Ok(()) };
         let in_file = ROWS_PER_FILE - row % ROWS_PER_FILE;
         let rows = ROWS_AHEAD.min(in_file).min(self.count.saturating_sub(row).max(1));
-        let there = file.len().at("measure", &path)?.saturating_sub(offset);
-        let bytes = (rows * N as u64).min(there);
+        let remaining = file.len().at("measure", &path)?.saturating_sub(offset);
+        let bytes = (rows * N as u64).min(remaining);
         self.buffer.resize(usize::try_from(bytes).unwrap_or(0), 0);
         self.buffer_at = row;
         file.read_at(&mut self.buffer, offset).at("read", &path)

@@ -1,4 +1,4 @@
-//! The tree: every stored hash recomputed from the stubs.
+//! Checks every stored tree hash by recomputing it from the stubs.
 
 use std::path::Path;
 
@@ -9,19 +9,19 @@ use super::report::Report;
 use super::rows::Rows;
 use crate::disk::Disk;
 use crate::error::StorageError;
-use crate::ledger::{LedgerFile, SyncPoint};
+use crate::ledger::{LedgerFile, RecoveryPoint};
 
 /// Recomputes the tree leaf by leaf and compares it with the level files.
 pub(super) struct TreeCheck<'a> {
     suite: Suite,
     size: u64,
-    /// Root that `CURRENT` names.
+    /// The root recorded in `CURRENT`.
     root: Hash,
     frontier: Frontier,
     levels: Vec<Rows<'a, 32>>,
 }
 
-/// Which of stub and leaf hash is to be believed.
+/// Whether a stub can be trusted after comparison with its leaf hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum StubState {
     /// Stub and leaf hash agree, or the leaf hash alone is damaged.
@@ -31,16 +31,16 @@ pub(super) enum StubState {
 }
 
 impl<'a> TreeCheck<'a> {
-    /// From the leaves of `base` on, which is believed, up to those of `point`.
+    /// Prepares to check the leaves from the trusted `base` up to `point`.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if the hashes that are there do not lead to the root of `base`.
+    /// [`StorageError::Corrupt`] if the stored hashes do not lead to the root of `base`.
     pub(super) fn new(
         disk: &'a dyn Disk,
         dir: &'a Path,
         suite: Suite,
-        base: &SyncPoint,
-        point: &SyncPoint,
+        base: &RecoveryPoint,
+        point: &RecoveryPoint,
     ) -> Result<Self, StorageError> {
         let size = point.size.0;
         let levels = (0..64_u8).take_while(|level| size >> level > 0);
@@ -59,11 +59,12 @@ impl<'a> TreeCheck<'a> {
         Ok(Self { suite, size, root: point.root, frontier, levels })
     }
 
-    /// Takes in the next leaves and reports what does not agree, in the tree's files or in those of the stubs, whose places `place` tells.
+    /// Adds the next leaves and reports mismatches in the tree files or stub files. `locate` gives a stub's
+    /// file and offset.
     pub(super) fn leaves(
         &mut self,
         stubs: &[[u8; 64]],
-        place: impl Fn(u64) -> (LedgerFile, u64),
+        locate: impl Fn(u64) -> (LedgerFile, u64),
         report: &mut Report,
     ) -> Result<Vec<StubState>, StorageError> {
         let mut hashes = self.suite.leaves(Tree::Ledger, stubs);
@@ -72,7 +73,7 @@ impl<'a> TreeCheck<'a> {
             let (computed, stored) = (hashes[position], Hash(self.levels[0].next()?));
             if computed != stored {
                 (hashes[position], states[position]) =
-                    self.settle(&hashes[..position], computed, stored, place(index), report)?;
+                    self.resolve_mismatch(&hashes[..position], computed, stored, locate(index), report)?;
             }
         }
         let mut compared = Ok(());
@@ -85,7 +86,7 @@ impl<'a> TreeCheck<'a> {
         compared.map(|()| states)
     }
 
-    /// The root must be the one of the sync point.
+    /// Checks the computed root against the recovery point's.
     pub(super) fn finish(&self, current_name: &str, report: &mut Report) {
         let root = self.frontier.root();
         if root != self.root && report.is_sound() {
@@ -94,9 +95,9 @@ impl<'a> TreeCheck<'a> {
         }
     }
 
-    /// Stub and leaf hash differ: the parent's hash, or the root for a leaf without sibling, says which is damaged. `before`
-    /// are the leaves between the frontier and this one.
-    fn settle(
+    /// Decides whether the stub or the leaf hash is damaged when they differ. The parent's hash decides, or
+    /// the root if the leaf has no sibling. `before` has the leaves between the frontier and this one.
+    fn resolve_mismatch(
         &self,
         before: &[Hash],
         computed: Hash,
@@ -104,9 +105,9 @@ impl<'a> TreeCheck<'a> {
         (stub_file, stub_offset): (LedgerFile, u64),
         report: &mut Report,
     ) -> Result<(Hash, StubState), StorageError> {
-        let stub_is_right = self.leads_on(before, computed)?;
-        let stored_is_right = self.leads_on(before, stored)?;
-        let (file, offset) = self.levels[0].place(self.frontier.size().0 + before.len() as u64);
+        let stub_is_right = self.matches_parent(before, computed)?;
+        let stored_is_right = self.matches_parent(before, stored)?;
+        let (file, offset) = self.levels[0].locate(self.frontier.size().0 + before.len() as u64);
         if !stored_is_right {
             report.find(file.relative(), offset, 32, "the leaf hash does not match its stub");
         }
@@ -116,8 +117,8 @@ impl<'a> TreeCheck<'a> {
         Ok(if stored_is_right { (stored, StubState::Damaged) } else { (computed, StubState::Sound) })
     }
 
-    /// Whether a leaf hash leads to what is stored above it.
-    fn leads_on(&self, before: &[Hash], hash: Hash) -> Result<bool, StorageError> {
+    /// Whether a leaf hash leads to the stored parent, or to the root if it has no sibling.
+    fn matches_parent(&self, before: &[Hash], hash: Hash) -> Result<bool, StorageError> {
         let index = self.frontier.size().0 + before.len() as u64;
         let sibling = index ^ 1;
         if sibling >= self.size {
@@ -132,7 +133,7 @@ impl<'a> TreeCheck<'a> {
     }
 }
 
-/// Holds inner nodes, from row `first` on, against the next ones that are stored.
+/// Compares inner nodes, from row `first` on, with the next stored ones.
 fn compare(
     stored: &mut Rows<'_, 32>,
     first: u64,
@@ -141,7 +142,7 @@ fn compare(
 ) -> Result<(), StorageError> {
     for (row, node) in (first..).zip(nodes) {
         if stored.next()? != node.0 {
-            let (file, offset) = stored.place(row);
+            let (file, offset) = stored.locate(row);
             report.find(file.relative(), offset, 32, "the hash does not match its two children");
         }
     }

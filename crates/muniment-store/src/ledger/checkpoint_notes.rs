@@ -1,19 +1,19 @@
-//! What a node knows of its checkpoint notes, and how they are thinned while a sync point is made.
+//! The in-memory index of checkpoint notes, and their thinning during a recovery point.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use muniment_core::TreeSize;
 
-use super::checkpoint_segments::{Kept, Segments};
-use super::cursor::Place;
+use super::checkpoint_segments::{CheckpointFrame, Segments};
+use super::cursor::FrameLocation;
 use super::file::LedgerFile;
 use super::files::Files;
-use super::thinning::{CheckpointAges, Stated, Tier};
+use super::thinning::{CheckpointAges, SignedAt, Tier};
 use crate::error::StorageError;
 use crate::frame::{FRAME_HEADER, FrameHeader, frame_crc};
 
-/// What is known of the notes: where each lies, and what is to be kept for how long.
+/// The location of each note, and the rules for how long it is kept.
 #[derive(Debug)]
 pub(super) struct CheckpointNotes {
     pub(super) ages: CheckpointAges,
@@ -21,34 +21,34 @@ pub(super) struct CheckpointNotes {
     pub(super) notes: BTreeMap<TreeSize, Note>,
     /// By [`Tier`].
     tiers: [Segments; 3],
-    /// What the note made last states: the time that ages are counted from.
+    /// The signature time of the note added last. Ages are measured from it.
     now_s: Option<u64>,
-    /// First and last of the sizes whose covering notes are kept for ever; no two overlap.
+    /// Disjoint, inclusive ranges of sizes whose covering notes are kept forever.
     pins: BTreeMap<TreeSize, TreeSize>,
-    /// Firsts of the pins that are not written yet.
+    /// The first sizes of the pins that are not written yet.
     unwritten: BTreeSet<TreeSize>,
 }
 
-/// Where a note lies, and when its tree was signed.
+/// Where a note is stored, and when it was signed.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Note {
     tier: Tier,
-    place: Place,
-    stated: Option<Stated>,
+    location: FrameLocation,
+    signed_at: Option<SignedAt>,
 }
 
-/// What thinning leaves.
+/// The result of thinning.
 #[derive(Debug)]
 pub(super) struct Thinned {
-    /// Bytes of every checkpoint segment that stays.
+    /// The length of every remaining checkpoint segment.
     pub(super) lengths: BTreeMap<LedgerFile, u64>,
-    /// Segments to remove, once a sync point without them is durable.
+    /// Segments to remove once a recovery point without them is durable.
     pub(super) dropped: Vec<LedgerFile>,
 }
 
 impl Note {
     pub(super) fn read(&self, files: &Files) -> Result<Vec<u8>, StorageError> {
-        let Place { segment, offset, length, seed } = self.place;
+        let FrameLocation { segment, offset, length, seed } = self.location;
         let (file, offset) = (LedgerFile::Checkpoints(self.tier, segment), u64::from(offset));
         let damaged =
             || StorageError::corrupt(&files.path(file), offset, "the checkpoint's frame fails its checksum");
@@ -65,7 +65,7 @@ impl Note {
 impl Default for CheckpointNotes {
     fn default() -> Self {
         Self {
-            ages: CheckpointAges::DESIGN,
+            ages: CheckpointAges::DEFAULT,
             notes: BTreeMap::new(),
             tiers: Tier::ALL.map(Segments::new),
             now_s: None,
@@ -76,39 +76,43 @@ impl Default for CheckpointNotes {
 }
 
 impl CheckpointNotes {
-    /// Reads what there is, of the segments that count.
+    /// Reads the live segments.
     pub(super) fn open(
         files: &Files,
-        counting: &BTreeSet<LedgerFile>,
-        named: &BTreeMap<LedgerFile, u64>,
-        derived: &[TreeSize],
+        live: &BTreeSet<LedgerFile>,
+        synced: &BTreeMap<LedgerFile, u64>,
+        snapshots: &[TreeSize],
     ) -> Result<Self, StorageError> {
         let mut state = Self::default();
-        // What was made last comes last: it is the newest of its size.
-        for tier in [Tier::ForEver, Tier::Minutes, Tier::Made] {
+        // Read the most recent tier last, so that the newest note of each size wins.
+        for tier in [Tier::Forever, Tier::Minutes, Tier::Recent] {
             let (mut notes, mut pins) = (Vec::new(), Vec::new());
-            let mut each = |kept: Kept<'_>, place: Place| match kept {
-                Kept::Note { size, stated, .. } => notes.push((size, Note { tier, place, stated })),
-                Kept::Pin { first, last } => pins.push((first, last)),
+            let mut each = |frame: CheckpointFrame<'_>, location: FrameLocation| match frame {
+                CheckpointFrame::Note { size, signed_at, .. } => {
+                    notes.push((size, Note { tier, location, signed_at }))
+                }
+                CheckpointFrame::Pin { first, last } => pins.push((first, last)),
             };
-            state.tiers[tier as usize] = Segments::open(tier, files, counting, named, &mut each)?;
+            state.tiers[tier as usize] = Segments::open(tier, files, live, synced, &mut each)?;
             state.pins.extend(pins);
-            if let Some((_, Note { stated, .. })) = notes.last() {
-                state.now_s = stated.map(|stated| stated.time_s).or(state.now_s);
+            if let Some((_, Note { signed_at, .. })) = notes.last() {
+                state.now_s = signed_at.map(|signed_at| signed_at.time_s).or(state.now_s);
             }
             state.notes.extend(notes);
         }
-        // A directory that was never thinned: which of its notes are those of derived points is not known any more.
+        // A directory that was never thinned has no record of which notes belong to snapshots, so pin them
+        // all.
         let newest = state.notes.last_key_value().map_or(TreeSize(0), |(size, _)| *size);
         if state.pins.is_empty() {
             state.pin(TreeSize(0), newest);
         }
-        // Taken over from a peer, perhaps: then no sync point of this node has pinned it.
-        derived.iter().for_each(|size| state.pin(*size, *size));
+        // A snapshot installed from a peer was not pinned by any local recovery point.
+        snapshots.iter().for_each(|size| state.pin(*size, *size));
         Ok(state)
     }
 
-    /// Keeps for ever whichever note covers a size from `first` to `last`: the smallest that is as large.
+    /// Keeps forever the covering note of each size from `first` to `last`: the smallest note of at least
+    /// that size.
     fn pin(&mut self, first: TreeSize, last: TreeSize) {
         let before = self.pins.range(..=first).next_back();
         if before.is_none_or(|(_, covered)| *covered < first) {
@@ -117,24 +121,32 @@ impl CheckpointNotes {
         }
     }
 
-    /// Thins while a sync point is made: what is to stay of segments that are old is written once more, where it is kept
-    /// for longer. The old segments stay on disk until the sync point that no longer names them is durable: a crash leaves
-    /// the old set or the new one.
-    pub(super) fn thin(&mut self, files: &Files, derived: Option<TreeSize>) -> Result<Thinned, StorageError> {
-        if let Some(size) = derived {
+    /// Thins as part of a recovery point, by copying the survivors of expired segments to a longer-lived
+    /// tier. The old segments stay on disk until the recovery point without them is durable, so a crash
+    /// leaves the old set or the new one.
+    pub(super) fn thin(
+        &mut self,
+        files: &Files,
+        snapshot: Option<TreeSize>,
+    ) -> Result<Thinned, StorageError> {
+        if let Some(size) = snapshot {
             self.pin(size, size);
         }
         for first in std::mem::take(&mut self.unwritten) {
             let last = self.pins.get(&first).copied().unwrap_or(first);
-            self.tiers[Tier::ForEver as usize].push(files, u64::MAX, &Kept::Pin { first, last })?;
+            self.tiers[Tier::Forever as usize].push(
+                files,
+                u64::MAX,
+                &CheckpointFrame::Pin { first, last },
+            )?;
         }
         let mut dropped = Vec::new();
-        for tier in [Tier::Made, Tier::Minutes] {
+        for tier in [Tier::Recent, Tier::Minutes] {
             let (Some(age_s), Some(now_s)) = (self.ages.age_s(tier), self.now_s) else { continue };
-            for number in self.tiers[tier as usize].due(age_s, now_s) {
-                match self.carry(files, tier, number) {
+            for number in self.tiers[tier as usize].expired(age_s, now_s) {
+                match self.promote(files, tier, number) {
                     Ok(()) => dropped.extend(self.tiers[tier as usize].drop_front()),
-                    // What can't be read is not thrown away: the segment stays, and a check of the files names it.
+                    // Keep a segment with an unreadable note. A file check will report it.
                     Err(StorageError::Corrupt { .. }) => break,
                     Err(error) => return Err(error),
                 }
@@ -144,43 +156,48 @@ impl CheckpointNotes {
         Ok(Thinned { lengths, dropped })
     }
 
-    /// Writes what is to stay of a segment to where it is kept for longer, and forgets the rest.
-    fn carry(&mut self, files: &Files, tier: Tier, number: u32) -> Result<(), StorageError> {
-        let lies_here = |note: &Note| note.tier == tier && note.place.segment == number;
-        let here = self.notes.iter().filter(|(_, note)| lies_here(note));
+    /// Copies a segment's surviving notes to their longer-lived tiers, and drops the rest from the index.
+    fn promote(&mut self, files: &Files, tier: Tier, number: u32) -> Result<(), StorageError> {
+        let is_in_segment = |note: &Note| note.tier == tier && note.location.segment == number;
+        let here = self.notes.iter().filter(|(_, note)| is_in_segment(note));
         let here: Vec<(TreeSize, Note, Tier)> =
             here.map(|(size, note)| (*size, *note, self.tier_of(*size, note))).collect();
-        let (staying, going): (Vec<_>, Vec<_>) = here.into_iter().partition(|(_, _, to)| *to > tier);
-        // All is read before anything is written: a note that can't be read leaves things as they are.
-        let staying: Result<Vec<_>, StorageError> =
-            staying.into_iter().map(|(size, note, to)| Ok((size, note.read(files)?, to))).collect();
-        for (size, note, to) in staying? {
-            self.keep(files, to, &Kept::note(size, &note))?;
+        let (survivors, expired): (Vec<_>, Vec<_>) = here.into_iter().partition(|(_, _, to)| *to > tier);
+        // Read everything before writing, so that an unreadable note changes nothing.
+        let survivors: Result<Vec<_>, StorageError> =
+            survivors.into_iter().map(|(size, note, to)| Ok((size, note.read(files)?, to))).collect();
+        for (size, note, to) in survivors? {
+            self.append(files, to, &CheckpointFrame::note(size, &note))?;
         }
-        for (size, _, _) in going {
+        for (size, _, _) in expired {
             self.notes.remove(&size);
         }
         Ok(())
     }
 
-    /// The tier that a note belongs to: its neighbours by size decide, and the sizes that are pinned.
+    /// The tier that a note belongs to, according to its neighbours by size and the pins.
     fn tier_of(&self, size: TreeSize, note: &Note) -> Tier {
         let before = self.notes.range(..size).next_back();
         let after = self.notes.range((Bound::Excluded(size), Bound::Unbounded)).next();
         let pin = self.pins.range(..=size).next_back();
         if pin.is_some_and(|(_, last)| before.is_none_or(|(before, _)| before < last)) {
-            return Tier::ForEver;
+            return Tier::Forever;
         }
-        let stated = |found: Option<(&TreeSize, &Note)>| found.and_then(|(_, note)| note.stated);
-        self.ages.tier(stated(before), note.stated, stated(after))
+        let signed_at = |found: Option<(&TreeSize, &Note)>| found.and_then(|(_, note)| note.signed_at);
+        self.ages.tier(signed_at(before), note.signed_at, signed_at(after))
     }
 
-    pub(super) fn keep(&mut self, files: &Files, tier: Tier, kept: &Kept<'_>) -> Result<(), StorageError> {
-        let place = self.tiers[tier as usize].push(files, self.ages.span_s(tier), kept)?;
-        if let Kept::Note { size, stated, .. } = *kept {
-            self.notes.insert(size, Note { tier, place, stated });
-            if tier == Tier::Made {
-                self.now_s = stated.map(|stated| stated.time_s).or(self.now_s);
+    pub(super) fn append(
+        &mut self,
+        files: &Files,
+        tier: Tier,
+        frame: &CheckpointFrame<'_>,
+    ) -> Result<(), StorageError> {
+        let location = self.tiers[tier as usize].push(files, self.ages.span_s(tier), frame)?;
+        if let CheckpointFrame::Note { size, signed_at, .. } = *frame {
+            self.notes.insert(size, Note { tier, location, signed_at });
+            if tier == Tier::Recent {
+                self.now_s = signed_at.map(|signed_at| signed_at.time_s).or(self.now_s);
             }
         }
         Ok(())

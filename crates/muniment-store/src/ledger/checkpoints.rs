@@ -1,21 +1,21 @@
-//! Checkpoint notes, made and received: append-only at the end, thinned at the front, different on each node.
+//! The store of checkpoint notes. It is append-only, old notes are thinned, and it differs on each node.
 
 use std::sync::Arc;
 
 use muniment_core::TreeSize;
 
 use super::checkpoint_notes::Note;
-use super::checkpoint_segments::Kept;
+use super::checkpoint_segments::CheckpointFrame;
 use super::lock::lock;
 use super::shared::Shared;
 use super::thinning::{CheckpointAges, Tier};
 use crate::error::StorageError;
 
-/// Keeps checkpoint notes by size. Cheap to clone; several tasks may append. A note is durable at the next sync point:
-/// what is lost before can be asked for again.
+/// Stores checkpoint notes by tree size. Cheap to clone, and several tasks may append. A note becomes durable
+/// at the next recovery point; one that is lost before that can be requested again.
 ///
-/// Sync points thin them ([`CheckpointAges`]). The newest note always stays, and of what goes the next larger one that
-/// stays is of the same minute or hour: every leaf that was covered stays covered.
+/// Recovery points thin the notes ([`CheckpointAges`]). The newest always stays. Each removed note is
+/// followed by a larger one of the same minute or hour, so every covered leaf stays covered.
 #[derive(Clone, Debug)]
 pub struct Checkpoints {
     shared: Arc<Shared>,
@@ -26,30 +26,30 @@ impl Checkpoints {
         Self { shared }
     }
 
-    /// Has notes kept for other times than [`CheckpointAges::DESIGN`] from now on.
+    /// Replaces the retention times, which start as [`CheckpointAges::DEFAULT`].
     pub fn set_ages(&self, ages: CheckpointAges) {
         lock(&self.shared.checkpoints).ages = ages;
     }
 
-    /// Keeps a note of a tree of `size`; it becomes the newest of its size.
+    /// Stores a note for a tree of `size`. It becomes the newest of that size.
     ///
     /// # Errors
-    /// What the disk answers, for ever.
+    /// If disk I/O fails. The failure is permanent.
     pub fn append(&self, size: TreeSize, note: &[u8]) -> Result<(), StorageError> {
         let files = &self.shared.files;
         files.health.check()?;
         if u32::try_from(8 + note.len()).is_err() {
             return Err(StorageError::refused("a checkpoint note of 4 GiB"));
         }
-        let kept = Kept::note(size, note);
+        let frame = CheckpointFrame::note(size, note);
         let mut state = lock(&self.shared.checkpoints);
-        state.keep(files, Tier::Made, &kept).map_err(|error| files.health.fail(error))
+        state.append(files, Tier::Recent, &frame).map_err(|error| files.health.fail(error))
     }
 
     /// The newest note of the largest size.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if its frame fails its checksum; else what the disk answers.
+    /// [`StorageError::Corrupt`] if its frame fails its checksum, or a disk error.
     pub fn latest(&self) -> Result<Option<(TreeSize, Vec<u8>)>, StorageError> {
         let state = lock(&self.shared.checkpoints);
         self.read(state.notes.last_key_value())
@@ -64,13 +64,13 @@ impl Checkpoints {
         self.read(state.notes.range(size..).next())
     }
 
-    /// Sizes of which there is a note, ascending.
+    /// The sizes that have a note, ascending.
     #[must_use]
     pub fn sizes(&self) -> Vec<TreeSize> {
         lock(&self.shared.checkpoints).notes.keys().copied().collect()
     }
 
-    /// Reads a note under the lock: thinning may not take it away meanwhile.
+    /// Reads a note. The caller holds the lock, so that thinning cannot remove it meanwhile.
     fn read(&self, found: Option<(&TreeSize, &Note)>) -> Result<Option<(TreeSize, Vec<u8>)>, StorageError> {
         found.map(|(size, note)| Ok((*size, note.read(&self.shared.files)?))).transpose()
     }

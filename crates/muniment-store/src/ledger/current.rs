@@ -1,4 +1,4 @@
-//! `CURRENT`: the sync point on disk (`docs/internals/node-format.md`, "CURRENT").
+//! `CURRENT`: the stored recovery point (`docs/internals/node-format.md`, "CURRENT").
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -11,54 +11,54 @@ use super::cursor::Cursors;
 use super::entry_position::{EntryPosition, read_position, write_position};
 use super::file::LedgerFile;
 use super::lengths;
-use super::world_dump::WorldDumpRef;
+use super::state_dump::StateDumpRef;
 use crate::disk::Disk;
+use crate::duplicated::replace_both;
 use crate::error::StorageError;
 use crate::identity::Identity;
 use crate::replace::{exists, read_file};
 use crate::segment::FORMAT_VERSION;
-use crate::twice::replace_both;
 
 /// First bytes of the file.
 const MAGIC: &[u8; 8] = b"MUNICURR";
 
-/// Name of the file below `ledger/`.
+/// The file's name in `ledger/`.
 pub(crate) const CURRENT_FILE: &str = "CURRENT";
 
 /// A durable state of the evidence files.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SyncPoint {
+pub struct RecoveryPoint {
     /// The last entry applied; `None` before the first.
     pub position: Option<EntryPosition>,
-    /// As it was given with the sync point.
+    /// The Raft layer's opaque data, as given when the recovery point was prepared.
     pub membership: Vec<u8>,
-    /// Leaves.
+    /// The number of leaves.
     pub size: TreeSize,
     /// Root at that size.
     pub root: Hash,
     /// Bytes of the record segments: the same on every node.
     pub record_bytes: u64,
-    /// The newest world dump; replay starts behind it.
-    pub dump: Option<WorldDumpRef>,
-    /// Of a derived point whose leaf is in the ledger: that leaf.
+    /// The newest state dump. Replay starts after it.
+    pub dump: Option<StateDumpRef>,
+    /// The derived leaf that certifies this point, if it is a certified snapshot.
     pub leaf: Option<LeafIndex>,
 }
 
-/// All that `CURRENT` says.
+/// The content of `CURRENT`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Current {
     pub(crate) ledger_id: LedgerId,
-    pub(crate) point: SyncPoint,
-    /// Ends of the segment sequences at the point.
+    pub(crate) point: RecoveryPoint,
+    /// The ends of the segment sequences at the recovery point.
     pub(crate) cursors: Cursors,
-    /// Length of every evidence file at the point.
+    /// The length of every file at the recovery point.
     pub(crate) lengths: BTreeMap<LedgerFile, u64>,
 }
 
 impl Current {
-    /// Of a ledger without leaves.
+    /// The recovery point of an empty ledger.
     pub(crate) fn empty(identity: &Identity) -> Self {
-        let point = SyncPoint {
+        let point = RecoveryPoint {
             position: None,
             membership: Vec::new(),
             size: TreeSize(0),
@@ -71,14 +71,14 @@ impl Current {
         Self { ledger_id, point, cursors, lengths: BTreeMap::new() }
     }
 
-    /// Without the files that each node has for itself.
+    /// Removes the files that are local to each node.
     pub(crate) fn common(mut self) -> Self {
         self.lengths.retain(|file, _| file.is_common());
         self
     }
 
-    /// Bytes of the stub or address files and the bytes that each leaf's row takes, where these don't belong together.
-    pub(crate) fn other_rows(&self) -> Option<(u64, u64)> {
+    /// If the stub or address files' total length does not match the tree size, returns it and the row width.
+    pub(crate) fn row_length_mismatch(&self) -> Option<(u64, u64)> {
         let widths = [
             (LedgerFile::Stubs as fn(u32) -> LedgerFile, Stub::LENGTH as u64),
             (LedgerFile::Addresses, ADDRESS_LENGTH as u64),
@@ -95,7 +95,7 @@ impl Current {
         Self::load_from(disk, &ledger_dir.join(CURRENT_FILE))
     }
 
-    /// Reads a file of this form; `None` if there is none.
+    /// Reads a file in the format of `CURRENT`; `None` if it does not exist.
     pub(crate) fn load_from(disk: &dyn Disk, path: &Path) -> Result<Option<Self>, StorageError> {
         if !exists(disk, path)? {
             return Ok(None);
@@ -103,7 +103,7 @@ impl Current {
         Self::decode(path, &read_file(disk, path)?).map(Some)
     }
 
-    /// Puts `CURRENT` in place. Durable on return; a crash before leaves the last one or this one.
+    /// Replaces `CURRENT`. Durable on return; an earlier crash leaves the old file or the new one.
     pub(crate) fn store(&self, disk: &dyn Disk, ledger_dir: &Path) -> Result<(), StorageError> {
         self.store_as(disk, &ledger_dir.join(CURRENT_FILE))
     }
@@ -117,7 +117,7 @@ impl Current {
         let mut bytes = MAGIC.to_vec();
         bytes.extend_from_slice(&FORMAT_VERSION.to_be_bytes());
         bytes.extend_from_slice(&self.ledger_id.0);
-        let SyncPoint { position, membership, size, root, record_bytes: _, dump, leaf } = &self.point;
+        let RecoveryPoint { position, membership, size, root, record_bytes: _, dump, leaf } = &self.point;
         bytes.push(u8::from(position.is_some()));
         write_position(&mut bytes, position.unwrap_or_default());
         write_block(&mut bytes, membership);
@@ -164,7 +164,7 @@ impl Current {
         let root = Hash(reader.array()?);
         let dump = match reader.u8()? {
             0 => None,
-            _ => Some(WorldDumpRef {
+            _ => Some(StateDumpRef {
                 size: TreeSize(reader.u64()?),
                 position: read_position(&mut reader)?,
                 bytes: reader.u64()?,
@@ -178,12 +178,12 @@ impl Current {
         reader.end()?;
         let position = has_position.then_some(position);
         let record_bytes = record_bytes(&lengths);
-        let point = SyncPoint { position, membership, size, root, record_bytes, dump, leaf };
+        let point = RecoveryPoint { position, membership, size, root, record_bytes, dump, leaf };
         Ok(Some(Self { ledger_id, point, cursors, lengths }))
     }
 }
 
-/// Bytes of the record segments among files.
+/// The total length of the record segments in `lengths`.
 pub(super) fn record_bytes(lengths: &BTreeMap<LedgerFile, u64>) -> u64 {
     lengths.iter().filter(|(file, _)| matches!(file, LedgerFile::Records(..))).map(|(_, bytes)| bytes).sum()
 }

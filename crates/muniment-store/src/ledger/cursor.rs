@@ -9,23 +9,23 @@ use super::thinning::Tier;
 use crate::frame::{Chain, FrameKind};
 use crate::segment::{SEGMENT_BYTES, SEGMENT_HEADER, SegmentHeader, SegmentKind};
 
-/// The end of one segment sequence. Ledger segments are never recycled and are closed by the first frame that passes
-/// 64 MiB: where each frame lies depends on the frames alone, so that equal ledgers have equal files.
+/// The end of one segment sequence. Ledger segments are never recycled, and the first frame that passes 64
+/// MiB closes them. A frame's position thus depends only on the frames, so equal ledgers have equal files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Cursor {
     /// Number of the segment.
     pub(crate) segment: u32,
-    /// Offset of the next frame; 0 if the segment is not begun.
+    /// Offset of the next frame; 0 if the segment is not started.
     pub(crate) offset: u32,
-    /// CRC of the last frame; 0 if the segment is not begun.
+    /// CRC of the last frame; 0 if the segment is not started.
     pub(crate) previous: u32,
-    /// Sequence of the next frame.
+    /// Sequence number of the next frame.
     pub(crate) sequence: u64,
 }
 
-/// Where a frame was put.
+/// A frame's segment, offset, payload length and CRC seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct FrameLocation {
     pub(crate) segment: u32,
     pub(crate) offset: u32,
     pub(crate) length: u32,
@@ -33,7 +33,7 @@ pub(crate) struct Place {
 }
 
 /// Segment and offset of a frame.
-pub(crate) type FramePlace = (u32, u32);
+pub(crate) type FramePosition = (u32, u32);
 
 /// A segment sequence of the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ impl Cursor {
     /// Bytes of the encoding.
     const LENGTH: usize = 4 + 4 + 4 + 8;
 
-    /// Adds a frame to what is to be written.
+    /// Adds a frame to `extents` and advances the cursor.
     pub(crate) fn push(
         &mut self,
         sequence: Sequence,
@@ -75,7 +75,7 @@ impl Cursor {
         kind: FrameKind,
         length: u32,
         payload: impl FnOnce(&mut Vec<u8>),
-    ) -> Place {
+    ) -> FrameLocation {
         if self.offset == 0 {
             let header = sequence.header(self.segment, self.sequence);
             self.previous = header.chain().previous;
@@ -93,7 +93,7 @@ impl Cursor {
         if u64::from(self.offset) >= SEGMENT_BYTES {
             (self.segment, self.offset, self.previous) = (segment + 1, 0, 0);
         }
-        Place { segment, offset, length, seed }
+        FrameLocation { segment, offset, length, seed }
     }
 
     /// The chain before the next frame.

@@ -1,4 +1,4 @@
-//! Places of the evidence files that are known to be damaged: nothing of them is read until they are repaired.
+//! The ranges of the evidence files that are known to be damaged. They are not read until they are repaired.
 
 use std::fmt;
 use std::path::Path;
@@ -9,25 +9,25 @@ use super::file::LedgerFile;
 use super::lock::lock;
 use crate::error::StorageError;
 
-/// Damage: these bytes are not what was written.
+/// A damaged range of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// Path below the checked directory.
     pub file: String,
-    /// Offset of the damaged frame or row, or of the first of several beside each other, in bytes.
+    /// The byte offset of the damaged frame or row, or of the first of several adjacent ones.
     pub offset: u64,
-    /// Bytes of these; 0 if the rest of the file can't be read from here.
+    /// The length of the range; 0 if the rest of the file is unreadable.
     pub length: u64,
     /// What is wrong.
     pub what: String,
 }
 
-/// What is known of damage in one ledger directory, since it was opened.
+/// The damage found in one ledger directory since it was opened.
 #[derive(Debug, Default)]
 pub(crate) struct Damage {
-    /// Whether there is any: reads of sound files look no further.
+    /// Whether `findings` is non-empty, so that reads of undamaged ledgers skip the lock.
     known: AtomicBool,
-    /// Locked only while they are read or one is added.
+    /// Locked only to read the list or add to it.
     findings: Mutex<Vec<Finding>>,
 }
 
@@ -40,7 +40,7 @@ impl Damage {
         lock(&self.findings).clone()
     }
 
-    pub(crate) fn note(&self, finding: Finding) {
+    pub(crate) fn add(&self, finding: Finding) {
         let mut findings = lock(&self.findings);
         let is_known = |known: &Finding| (&known.file, known.offset) == (&finding.file, finding.offset);
         if !findings.iter().any(is_known) {
@@ -49,8 +49,8 @@ impl Damage {
         self.known.store(true, Ordering::SeqCst);
     }
 
-    /// Insists that no byte of a range is known to be damaged.
-    pub(crate) fn insist_on_sound(
+    /// Fails if a range overlaps known damage.
+    pub(crate) fn check_undamaged(
         &self,
         ledger_dir: &Path,
         name: &str,
@@ -60,7 +60,7 @@ impl Damage {
         if !self.is_known() {
             return Ok(());
         }
-        match lock(&self.findings).iter().find(|finding| finding.meets(name, offset, length)) {
+        match lock(&self.findings).iter().find(|finding| finding.overlaps(name, offset, length)) {
             None => Ok(()),
             Some(found) => {
                 Err(StorageError::corrupt(&ledger_dir.join(name), found.offset, found.what.as_str()))
@@ -76,29 +76,29 @@ impl fmt::Display for Finding {
 }
 
 impl Finding {
-    /// Whether it has a byte among `length` at `offset` of a file. Of a finding without length nothing from its offset on
-    /// can be read.
+    /// Whether the finding overlaps `length` bytes at `offset` of a file. A finding of length 0 extends to
+    /// the file's end.
     #[must_use]
-    pub fn meets(&self, file: &str, offset: u64, length: u64) -> bool {
+    pub fn overlaps(&self, file: &str, offset: u64, length: u64) -> bool {
         let end = offset.saturating_add(length);
         let own_end = if self.length == 0 { u64::MAX } else { self.offset.saturating_add(self.length) };
         self.file == file && self.offset < end && offset < own_end
     }
 
-    /// Whether it is of a file that all nodes hold alike: a peer has it, too.
+    /// Whether the file is identical on all nodes, so that a peer has a copy.
     #[must_use]
-    pub fn is_of_common_file(&self) -> bool {
+    pub fn is_in_common_file(&self) -> bool {
         LedgerFile::parse(&self.file).is_some_and(LedgerFile::is_common)
     }
 
-    /// What a read of the files in `ledger_dir` met: one byte of it, since how far it reaches is not known yet. `None` if
-    /// the failure says nothing about what the files hold.
+    /// Converts an error from reading `ledger_dir` to a finding of one byte, since the extent is not known
+    /// yet. `None` if the error does not indicate damage.
     #[must_use]
-    pub fn of_failure(ledger_dir: &Path, error: &StorageError) -> Option<Self> {
+    pub fn from_error(ledger_dir: &Path, error: &StorageError) -> Option<Self> {
         let (path, offset, what) = match error {
             StorageError::Corrupt { path, offset, what } => (path, *offset, what.clone()),
-            StorageError::Io { path, error: refusal, .. } if error.is_of_content() => {
-                (path, 0, refusal.to_string())
+            StorageError::Io { path, error: io_error, .. } if error.is_damage() => {
+                (path, 0, io_error.to_string())
             }
             StorageError::Io { .. } | StorageError::Full { .. } | StorageError::Refused { .. } => {
                 return None;

@@ -1,14 +1,14 @@
-//! Which Raft entry something follows, in memory and on disk.
+//! The position of a Raft entry, and its encoding.
 
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_core::{LogIndex, RaftTerm};
 
-/// Which Raft entry something follows.
+/// The Raft entry that was applied last to reach some state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct EntryPosition {
     /// Its log index.
     pub log_index: LogIndex,
-    /// Its term.
+    /// Its Raft term.
     pub raft_term: RaftTerm,
 }
 

@@ -1,8 +1,8 @@
-//! What one batch adds to each file: gathered, then written with one call per file.
+//! Buffers what one batch adds to each file, so that each file needs one write.
 
 use super::file::{LedgerFile, ROWS_PER_FILE};
 
-/// Bytes that belong at one place of one file.
+/// Bytes to write at one offset of one file.
 #[derive(Debug)]
 pub(crate) struct Extent {
     pub(crate) file: LedgerFile,
@@ -14,18 +14,18 @@ pub(crate) struct Extent {
 #[derive(Debug, Default)]
 pub(crate) struct Extents {
     pub(crate) list: Vec<Extent>,
-    /// Position of the extent that was added to last: what is gathered file by file finds it again at once.
+    /// The index of the extent used last, so that consecutive additions to one file need no search.
     last: usize,
-    /// Buffers of the batch before, the first extent's last: batches are much alike, and new memory for each costs more than what
-    /// is written into it.
+    /// The previous batch's buffers, in reverse order. Batches are similar, and allocating new buffers costs
+    /// more than filling them.
     spare: Vec<Vec<u8>>,
 }
 
 impl Extents {
-    /// The buffer whose end is `offset` of `file`. Additions to one file come in order without a hole.
+    /// Returns the buffer that ends at `offset` of `file`. Additions to one file must be contiguous.
     pub(crate) fn at(&mut self, file: LedgerFile, offset: u64) -> &mut Vec<u8> {
         if self.list.get(self.last).is_none_or(|extent| extent.file != file) {
-            // A batch touches few files: one per tree level and some ten more.
+            // A batch touches few files: one per tree level and about ten more.
             let known = self.list.iter().position(|extent| extent.file == file);
             self.last = known.unwrap_or_else(|| {
                 let bytes = self.spare.pop().unwrap_or_default();
@@ -38,13 +38,13 @@ impl Extents {
         &mut extent.bytes
     }
 
-    /// Adds a row of a file of fixed rows.
+    /// Adds a row to a file of fixed-width rows.
     pub(crate) fn push_row(&mut self, file: impl FnOnce(u32) -> LedgerFile, row: u64, bytes: &[u8]) {
-        let (number, offset) = row_place(row, bytes.len() as u64);
+        let (number, offset) = locate_row(row, bytes.len() as u64);
         self.at(file(number), offset).extend_from_slice(bytes);
     }
 
-    /// Adds rows of one width, `first` and those behind it.
+    /// Adds consecutive rows, starting at `first`.
     pub(crate) fn push_rows<const WIDTH: usize>(
         &mut self,
         file: impl Fn(u32) -> LedgerFile,
@@ -67,9 +67,9 @@ impl Extents {
     }
 }
 
-/// Number of the file and offset in it of a row.
-pub(crate) fn row_place(row: u64, width: u64) -> (u32, u64) {
-    // 2^52 rows: beyond any ledger, and an index that was read from a proof is bounded before.
+/// The file number and byte offset of a row.
+pub(crate) fn locate_row(row: u64, width: u64) -> (u32, u64) {
+    // This saturates at 2^52 rows, beyond any ledger. An index from a proof has been bounds-checked already.
     let number = u32::try_from(row / ROWS_PER_FILE).unwrap_or(u32::MAX);
     (number, row % ROWS_PER_FILE * width)
 }
@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rows_go_on_in_the_next_file_after_2_to_the_20() {
+    fn rows_continue_in_the_next_file_after_2_to_the_20() {
         let mut extents = Extents::default();
         for row in ROWS_PER_FILE - 2..ROWS_PER_FILE + 1 {
             extents.push_row(LedgerFile::Stubs, row, &[1; 64]);

@@ -10,14 +10,14 @@ use super::thinning::Tier;
 /// Rows of one stub, address or tree file.
 pub const ROWS_PER_FILE: u64 = 1 << 20;
 
-/// One of the files below `ledger/`. `CURRENT` and the world dumps differ by node and are not among them.
+/// One of the files in `ledger/`, except `CURRENT` and the state dumps, which differ by node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LedgerFile {
     /// Segment of one retention class's records.
     Records(RetentionClass, u32),
     /// Segment of the admissions.
     Admissions(u32),
-    /// Where the records and admissions of 2^20 leaves lie.
+    /// Address rows of 2^20 leaves.
     Addresses(u32),
     /// Stubs of 2^20 leaves.
     Stubs(u32),
@@ -40,7 +40,7 @@ impl LedgerFile {
         ledger_dir.join(self.relative())
     }
 
-    /// The file of a path below `ledger/`.
+    /// Parses a path relative to `ledger/`.
     #[must_use]
     pub fn parse(relative: &str) -> Option<Self> {
         let (dir, number) = relative.rsplit_once('/')?;
@@ -49,7 +49,7 @@ impl LedgerFile {
             "admissions" => Self::Admissions(number),
             "addresses" => Self::Addresses(number),
             "stubs" => Self::Stubs(number),
-            "checkpoints" => Self::Checkpoints(Tier::Made, number),
+            "checkpoints" => Self::Checkpoints(Tier::Recent, number),
             _ => match dir.split_once('/')? {
                 ("checkpoints", _) => {
                     let tier = Tier::ALL.into_iter().find(|tier| tier.directory() == dir)?;
@@ -63,11 +63,11 @@ impl LedgerFile {
                 _ => return None,
             },
         };
-        // One name per file: no second spelling of a number.
+        // Accept only the canonical spelling of a number, so that each file has one name.
         (file.relative() == relative).then_some(file)
     }
 
-    /// The file so many numbers earlier in the same sequence.
+    /// The file `count` numbers earlier in the same sequence.
     pub(super) fn before(mut self, count: u32) -> Option<Self> {
         let (Self::Records(_, number)
         | Self::Admissions(number)
@@ -112,16 +112,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_name_is_read_back_and_no_other_spelling_is() {
+    fn names_round_trip_and_other_spellings_are_rejected() {
         let files = [
             LedgerFile::Records(RetentionClass::SixMonths, 7),
             LedgerFile::Admissions(0),
             LedgerFile::Addresses(10_000),
             LedgerFile::Stubs(3),
             LedgerFile::Tree(20, 1),
-            LedgerFile::Checkpoints(Tier::Made, 2),
+            LedgerFile::Checkpoints(Tier::Recent, 2),
             LedgerFile::Checkpoints(Tier::Minutes, 0),
-            LedgerFile::Checkpoints(Tier::ForEver, 11),
+            LedgerFile::Checkpoints(Tier::Forever, 11),
         ];
         for file in files {
             assert_eq!(LedgerFile::parse(&file.relative()), Some(file));

@@ -1,4 +1,4 @@
-//! Open handles of the evidence files, and which of them still have to be synced.
+//! The open handles of the evidence files, and which files still need a flush.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
@@ -10,7 +10,7 @@ use super::lock::lock;
 use crate::disk::{Disk, FileHandle};
 use crate::error::{At, Health, StorageError};
 
-/// Handles kept open; when there are more, all are let go and opened again as needed.
+/// The most cached handles. At this limit all are dropped, and reopened as needed.
 const HANDLES_MAX: usize = 512;
 
 /// The files of one ledger directory, shared by writer, views and jobs.
@@ -19,11 +19,11 @@ pub(crate) struct Files {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) dir: PathBuf,
     pub(crate) health: Health,
-    /// What is not read until it is repaired.
+    /// The ranges that must not be read until they are repaired.
     pub(crate) damage: Damage,
     handles: Mutex<HashMap<LedgerFile, FileHandle>>,
     dirty: Mutex<Dirty>,
-    /// Held while dirty files are being synced: who comes second must not believe them clean yet.
+    /// Held while dirty files are flushed, so that a second caller does not treat them as clean too early.
     syncing: Mutex<()>,
 }
 
@@ -55,8 +55,8 @@ impl Files {
         if let Some(handle) = lock(&self.handles).get(&file) {
             return Ok(Arc::clone(handle));
         }
-        let handle = self.disk.open(&self.path(file)).map_err(|error| self.failed("open", file, error))?;
-        self.remember(file, &handle);
+        let handle = self.disk.open(&self.path(file)).map_err(|error| self.io_error("open", file, error))?;
+        self.cache_handle(file, &handle);
         Ok(handle)
     }
 
@@ -69,39 +69,40 @@ impl Files {
         }
         let handle = self.disk.create(&path).at("create", &path)?;
         lock(&self.dirty).dirs.insert(dir);
-        self.remember(file, &handle);
+        self.cache_handle(file, &handle);
         Ok(handle)
     }
 
-    /// Writes at the end of a file; one that starts at 0 is made.
+    /// Writes at the end of a file. Offset 0 creates the file.
     pub(crate) fn append(&self, file: LedgerFile, offset: u64, bytes: &[u8]) -> Result<(), StorageError> {
         let handle = if offset == 0 { self.create(file)? } else { self.open(file)? };
-        handle.write_at(bytes, offset).map_err(|error| self.failed("write", file, error))?;
-        // Dirty only now: a job that syncs in between would call clean what it has not seen.
+        handle.write_at(bytes, offset).map_err(|error| self.io_error("write", file, error))?;
+        // Mark the file dirty only after the write. Otherwise a concurrent flush could mark it clean without
+        // these bytes.
         lock(&self.dirty).files.insert(file);
         Ok(())
     }
 
     pub(crate) fn read(&self, file: LedgerFile, offset: u64, buffer: &mut [u8]) -> Result<(), StorageError> {
         if self.damage.is_known() {
-            self.damage.insist_on_sound(&self.dir, &file.relative(), offset, buffer.len() as u64)?;
+            self.damage.check_undamaged(&self.dir, &file.relative(), offset, buffer.len() as u64)?;
         }
         let handle = self.open(file)?;
         handle.read_at(buffer, offset).map_err(|error| match error.kind() {
             std::io::ErrorKind::UnexpectedEof => {
                 StorageError::corrupt(&self.path(file), offset, "the file ends before this row or frame")
             }
-            _ => self.failed("read", file, error),
+            _ => self.io_error("read", file, error),
         })
     }
 
-    /// A path is put together only for an error: reads and writes are many.
-    fn failed(&self, action: &'static str, file: LedgerFile, error: std::io::Error) -> StorageError {
+    /// Builds the path only on error, because reads and writes are frequent.
+    fn io_error(&self, action: &'static str, file: LedgerFile, error: std::io::Error) -> StorageError {
         StorageError::io(action, &self.path(file), error)
     }
 
-    /// Syncs every dirty file and directory. On return all that was written before the call is durable; a crash
-    /// before leaves any part of it, which the next open cuts back to `CURRENT`.
+    /// Flushes every dirty file and directory. On return, everything written before the call is durable. An
+    /// earlier crash may keep any part of it, which the next open truncates to `CURRENT`.
     pub(crate) fn sync(&self) -> Result<(), StorageError> {
         let _guard = lock(&self.syncing);
         self.health.check()?;
@@ -112,7 +113,7 @@ impl Files {
 
     fn sync_all(&self, dirty: &Dirty) -> Result<(), StorageError> {
         for file in &dirty.files {
-            self.open(*file)?.sync_data().map_err(|error| self.failed("flush", *file, error))?;
+            self.open(*file)?.sync_data().map_err(|error| self.io_error("flush", *file, error))?;
         }
         for dir in &dirty.dirs {
             self.disk.sync_dir(dir).at("flush directory", dir)?;
@@ -120,7 +121,7 @@ impl Files {
         Ok(())
     }
 
-    /// Removes a file that nothing names any more. Not synced.
+    /// Removes a file that is no longer referenced. The directory is not flushed.
     pub(crate) fn remove(&self, file: LedgerFile) -> Result<(), StorageError> {
         lock(&self.handles).remove(&file);
         lock(&self.dirty).files.remove(&file);
@@ -128,17 +129,17 @@ impl Files {
         self.disk.remove_file(&path).at("remove", &path)
     }
 
-    /// Remembers what a read says about the files, if it says anything.
-    pub(crate) fn noting<T>(&self, result: Result<T, StorageError>) -> Result<T, StorageError> {
+    /// Records the damage that a read's error indicates, if any, and passes the result on.
+    pub(crate) fn track_damage<T>(&self, result: Result<T, StorageError>) -> Result<T, StorageError> {
         if let Err(error) = &result
-            && let Some(finding) = Finding::of_failure(&self.dir, error)
+            && let Some(finding) = Finding::from_error(&self.dir, error)
         {
-            self.damage.note(finding);
+            self.damage.add(finding);
         }
         result
     }
 
-    fn remember(&self, file: LedgerFile, handle: &FileHandle) {
+    fn cache_handle(&self, file: LedgerFile, handle: &FileHandle) {
         let mut handles = lock(&self.handles);
         if handles.len() >= HANDLES_MAX {
             handles.clear();
@@ -147,11 +148,11 @@ impl Files {
     }
 }
 
-/// Every evidence file in a ledger directory, with its length. Other names are left alone.
+/// Every evidence file in a ledger directory, with its length. Other names are ignored.
 pub(crate) fn list(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<LedgerFile, u64>, StorageError> {
     let mut found = BTreeMap::new();
     let mut pending: Vec<String> = directories();
-    // Tiers of checkpoints are found below their directory, like levels of the tree.
+    // Checkpoint tiers are found by descending from their parent directory, like tree levels.
     pending.retain(|name| !matches!(name.as_str(), "world" | "records") && !name.starts_with("checkpoints/"));
     while let Some(name) = pending.pop() {
         let path = dir.join(&name);
@@ -167,8 +168,8 @@ pub(crate) fn list(disk: &dyn Disk, dir: &Path) -> Result<BTreeMap<LedgerFile, u
                 let path = file.path(dir);
                 let length = disk.open(&path).and_then(|file| file.len()).at("measure", &path);
                 let length = match length {
-                    // A link that leads nowhere, or what the file system has lost.
-                    Err(error) if error.is_of_content() => 0,
+                    // A dangling link, or a file that the file system has lost.
+                    Err(error) if error.is_damage() => 0,
                     length => length?,
                 };
                 found.insert(file, length);

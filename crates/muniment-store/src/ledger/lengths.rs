@@ -1,9 +1,10 @@
-//! The lengths of all evidence files, as `CURRENT` and a peer's offer hold them.
+//! The encoding of all evidence files' lengths, in `CURRENT` and in a snapshot's manifest.
 //!
-//! A name and a length for each file would be megabytes at 10^9 leaves: written with each sync point, and in the end more than a message
-//! between members may have. So only the last file of each sequence is named, with the count of the closed ones before it. A closed file
-//! of rows has a length that everybody knows. A closed segment ends with the frame that passed 64 MiB: its length takes four bytes, and
-//! by these a start sees that it was cut.
+//! A name and a length per file would take megabytes at 10^9 leaves. They would be written at each recovery
+//! point, and would eventually exceed the size limit of peer messages. So only the last file of each sequence
+//! is listed, with the count of the closed files before it. A closed file of rows has a fixed length. A
+//! closed segment ends with the frame that passed 64 MiB, so its length is stored, in four bytes. A start
+//! uses it to detect truncation.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +14,11 @@ use muniment_core::{Hash, Stub};
 use super::address::ADDRESS_LENGTH;
 use super::file::{LedgerFile, ROWS_PER_FILE};
 
-/// Closed files of rows that are believed, at most: those of 2^38 leaves. Who claims them spends no bytes, and who reads it spends memory.
+/// The most closed files of rows that a decoder accepts: those of 2^38 leaves. Claiming more costs the sender
+/// no bytes, but costs the reader memory.
 const ROW_FILES_MAX: u64 = 1 << 20;
 
-/// A file, and those right before it in its sequence.
+/// A file and the consecutive files before it in its sequence.
 struct Run {
     last: LedgerFile,
     length: u64,
@@ -24,8 +26,9 @@ struct Run {
 }
 
 impl Run {
-    /// Takes a file in if it is the next one, and the last one's length is one that a closed file may have.
-    fn goes_on(&mut self, file: LedgerFile, length: u64) -> bool {
+    /// Adds a file if it is the next in the sequence and the current last file has a valid length for a
+    /// closed file.
+    fn try_extend(&mut self, file: LedgerFile, length: u64) -> bool {
         let follows =
             file.before(1) == Some(self.last) && full_bytes(file).is_none_or(|full| full == self.length);
         let Some(closed) = u32::try_from(self.length).ok().filter(|_| follows) else { return false };
@@ -49,7 +52,7 @@ fn full_bytes(file: LedgerFile) -> Option<u64> {
 pub(super) fn write(bytes: &mut Vec<u8>, lengths: &BTreeMap<LedgerFile, u64>) {
     let mut runs: Vec<Run> = Vec::new();
     for (&file, &length) in lengths {
-        if !runs.last_mut().is_some_and(|run| run.goes_on(file, length)) {
+        if !runs.last_mut().is_some_and(|run| run.try_extend(file, length)) {
             runs.push(Run { last: file, length, closed: Vec::new() });
         }
     }
@@ -67,7 +70,7 @@ pub(super) fn write(bytes: &mut Vec<u8>, lengths: &BTreeMap<LedgerFile, u64>) {
     }
 }
 
-/// `None` if it speaks of files that no ledger has.
+/// Returns `None` if the list has files that no ledger can have.
 pub(super) fn read(reader: &mut Reader<'_>) -> Result<Option<BTreeMap<LedgerFile, u64>>, ShapeError> {
     let (mut lengths, mut row_files) = (BTreeMap::new(), 0);
     for _ in 0..reader.u32()? {
@@ -95,7 +98,7 @@ mod tests {
     use crate::ledger::thinning::Tier;
     use crate::segment::SEGMENT_BYTES;
 
-    fn written_and_read_back(lengths: &BTreeMap<LedgerFile, u64>) -> Vec<u8> {
+    fn round_trip(lengths: &BTreeMap<LedgerFile, u64>) -> Vec<u8> {
         let mut bytes = Vec::new();
         write(&mut bytes, lengths);
         let mut reader = Reader::new(&bytes);
@@ -105,30 +108,31 @@ mod tests {
     }
 
     #[test]
-    fn of_ten_billion_leaves_only_the_open_files_are_named() {
+    fn only_the_open_files_are_listed_for_ten_billion_leaves() {
         let rows =
             |number| [LedgerFile::Stubs(number), LedgerFile::Addresses(number), LedgerFile::Tree(0, number)];
         let rows = (0..10_000).flat_map(rows).map(|file| (file, full_bytes(file).unwrap()));
         let segment = |number| {
             (LedgerFile::Records(RetentionClass::Permanent, number), SEGMENT_BYTES + u64::from(number))
         };
-        let bytes = written_and_read_back(&rows.chain((0..80_000).map(segment)).collect());
+        let bytes = round_trip(&rows.chain((0..80_000).map(segment)).collect());
         assert_eq!(bytes[..4], 4_u32.to_be_bytes());
         assert!(bytes.len() < 4 * 80_000 + 200, "{}", bytes.len());
     }
 
     #[test]
     fn gaps_and_lengths_that_no_closed_file_has_are_kept() {
-        let notes = [3, 4, 7].map(|number| (LedgerFile::Checkpoints(Tier::Made, number), u64::from(number)));
+        let notes =
+            [3, 4, 7].map(|number| (LedgerFile::Checkpoints(Tier::Recent, number), u64::from(number)));
         let short = [0, 1].map(|number| (LedgerFile::Stubs(number), 64));
         let long = [0, 1].map(|number| (LedgerFile::Admissions(number), u64::MAX));
-        written_and_read_back(&notes.into_iter().chain(short).chain(long).collect());
+        round_trip(&notes.into_iter().chain(short).chain(long).collect());
     }
 
     #[test]
     fn more_closed_files_than_there_can_be_are_refused() {
         for (number, closed) in [(3, 4), (u32::MAX, u32::MAX)] {
-            let mut bytes = written_and_read_back(&[(LedgerFile::Stubs(number), 64)].into());
+            let mut bytes = round_trip(&[(LedgerFile::Stubs(number), 64)].into());
             *bytes.last_chunk_mut().unwrap() = closed.to_be_bytes();
             assert_eq!(read(&mut Reader::new(&bytes)).unwrap(), None);
         }

@@ -1,4 +1,4 @@
-//! Opening the evidence files: cut back to the sync point, ready to replay.
+//! Opens the evidence files, truncated to the recovery point and ready for replay.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -7,22 +7,22 @@ use std::sync::Arc;
 use muniment_core::tree::Frontier;
 use muniment_core::{Tree, TreeSize};
 
-use super::checkpoint_segments::counting;
+use super::checkpoint_segments::live_segments;
 use super::checkpoints::Checkpoints;
-use super::current::{Current, SyncPoint, record_bytes};
+use super::current::{Current, RecoveryPoint, record_bytes};
 use super::cursor::Cursors;
 use super::damage::Finding;
-use super::derived_point::DerivedPoints;
 use super::extents::Extents;
 use super::file::{LedgerFile, directories};
 use super::files::list;
 use super::open_notes::open_notes;
 use super::shared::Shared;
+use super::snapshots::Snapshots;
+use super::state_dump::{DumpedState, check_dump, older_dump};
 use super::thinning::Tier;
 use super::view::View;
-use super::world_dump::{DumpedWorld, check_dump, older_dump};
 use super::writer::Writer;
-use crate::damaged::make_way;
+use crate::damaged::move_aside_non_directory;
 use crate::disk::Disk;
 use crate::error::{At, StorageError};
 use crate::identity::Identity;
@@ -30,47 +30,47 @@ use crate::identity::Identity;
 /// Opened evidence files.
 #[derive(Debug)]
 pub struct OpenLedger {
-    /// Stands at the world dump's size, or at 0 without one.
+    /// The writer, positioned at the state dump's size, or at 0 without a dump.
     pub writer: Writer,
-    /// Sees the sync point.
+    /// A view of the ledger at the recovery point.
     pub view: View,
     /// Checkpoint notes.
     pub checkpoints: Checkpoints,
-    /// The state to start from: apply the entries behind its position. Without one, apply from the first.
-    pub world: Option<DumpedWorld>,
+    /// The state to start from: apply the entries after its position. If `None`, apply from the first entry.
+    pub state: Option<DumpedState>,
 }
 
-/// Opens the evidence files in `dir` (`<data>/ledger`), or starts them. What lies beyond the sync point is cut: the
-/// Raft log brings it again.
+/// Opens or creates the evidence files in `dir` (`<data>/ledger`). Data beyond the recovery point is
+/// truncated, and replay of the Raft log writes it again.
 ///
 /// # Errors
-/// [`StorageError::Corrupt`] if `CURRENT` is damaged, or a file that all members have is shorter than it says; else what the disk answers. Of
-/// other damage [`View::mended`] tells.
+/// [`StorageError::Corrupt`] if `CURRENT` is damaged or an evidence file is shorter than it says, or a disk
+/// error. [`View::repairs`] reports other damage.
 pub fn open(disk: Arc<dyn Disk>, dir: &Path, identity: &Identity) -> Result<OpenLedger, StorageError> {
-    let mut mended = Vec::new();
-    make_directories(&*disk, dir, &mut mended)?;
+    let mut repairs = Vec::new();
+    make_directories(&*disk, dir, &mut repairs)?;
     let mut current = match Current::load(&*disk, dir)? {
         Some(current) => current,
-        None => begin(&*disk, dir, identity)?,
+        None => create_current(&*disk, dir, identity)?,
     };
     if current.ledger_id != identity.ledger_id {
         let what = format!("it belongs to ledger {}, not {}", current.ledger_id, identity.ledger_id);
         return Err(StorageError::corrupt(&dir.join(super::current::CURRENT_FILE), 10, what));
     }
-    // Nothing that is not durable may be built upon: `CURRENT` may be in the page cache alone.
+    // `CURRENT` may be only in the page cache, and must be durable before anything relies on it.
     disk.sync_dir(dir).at("flush directory", dir)?;
-    let derived_points = DerivedPoints::load(&*disk, dir)?;
-    let (files, notes) = open_notes(&disk, dir, &mut current, &derived_points.sizes(), &mut mended)?;
-    cut_back(&*disk, dir, &current)?;
-    let dump = whole_dump(&*disk, dir, &current, &mut mended)?;
-    current.point.dump = dump.as_ref().map(|(_, dumped)| dumped.about);
-    let size = current.point.dump.map_or(TreeSize(0), |about| about.size);
-    let (cursors, world) = dump.unzip();
+    let snapshots = Snapshots::load(&*disk, dir)?;
+    let (files, notes) = open_notes(&disk, dir, &mut current, &snapshots.sizes(), &mut repairs)?;
+    truncate_files(&*disk, dir, &current)?;
+    let dump = load_valid_dump(&*disk, dir, &current, &mut repairs)?;
+    current.point.dump = dump.as_ref().map(|(_, dumped)| dumped.reference);
+    let size = current.point.dump.map_or(TreeSize(0), |reference| reference.size);
+    let (cursors, state) = dump.unzip();
     let cursors = cursors.unwrap_or_default();
     let point = current.point.clone();
-    let shared = Shared::new(files, identity.ledger_id, point, derived_points, (notes, mended));
+    let shared = Shared::new(files, identity.ledger_id, point, snapshots, (notes, repairs));
     let shared = Arc::new(shared);
-    // What nothing names goes with the next sync point: a start that fails leaves all as it was.
+    // Unreferenced dumps are removed only at the next recovery point, so that a failed start leaves them all.
     shared.find_older_dump()?;
     let checkpoints = Checkpoints::new(Arc::clone(&shared));
     let suite = identity.suite;
@@ -78,36 +78,36 @@ pub fn open(disk: Arc<dyn Disk>, dir: &Path, identity: &Identity) -> Result<Open
     let frontier = Frontier::open(suite, Tree::Ledger, size, |level, index| view.node(level, index))?;
     let mut lengths = current.lengths;
     lengths.retain(|file, _| file.is_common());
-    let SyncPoint { size: held_size, root: held_root, .. } = current.point;
+    let RecoveryPoint { size: replay_size, root: replay_root, .. } = current.point;
     let writer = Writer {
         shared,
         suite,
         frontier,
         cursors,
         record_bytes: record_bytes(&lengths),
-        held: lengths.iter().map(|(file, length)| (*file, *length)).collect::<HashMap<_, _>>(),
+        replay_lengths: lengths.iter().map(|(file, length)| (*file, *length)).collect::<HashMap<_, _>>(),
         lengths,
-        held_size,
-        held_root,
+        replay_size,
+        replay_root,
         extents: Extents::default(),
         unsynced: 0,
         scratch: Vec::new(),
     };
-    Ok(OpenLedger { writer, view, checkpoints, world })
+    Ok(OpenLedger { writer, view, checkpoints, state })
 }
 
-fn make_directories(disk: &dyn Disk, dir: &Path, mended: &mut Vec<String>) -> Result<(), StorageError> {
+fn make_directories(disk: &dyn Disk, dir: &Path, repairs: &mut Vec<String>) -> Result<(), StorageError> {
     for name in directories() {
         let path = dir.join(name);
-        mended.extend(make_way(disk, &path)?);
+        repairs.extend(move_aside_non_directory(disk, &path)?);
         disk.create_dir_all(&path).at("create", &path)?;
     }
-    // The levels of the tree come as the ledger grows.
+    // The directories of tree levels are created as the ledger grows.
     let tree = dir.join("tree");
     for level in disk.list(&tree).at("list", &tree)? {
-        // What was put aside stays.
+        // Skip files that were already moved aside.
         if !level.is_dir && level.name.parse::<u8>().is_ok() {
-            mended.extend(make_way(disk, &tree.join(level.name))?);
+            repairs.extend(move_aside_non_directory(disk, &tree.join(level.name))?);
         }
     }
     for path in [dir.join("records"), dir.join("checkpoints"), dir.to_owned()] {
@@ -119,48 +119,49 @@ fn make_directories(disk: &dyn Disk, dir: &Path, mended: &mut Vec<String>) -> Re
     }
 }
 
-/// Insists that there are no evidence files where there is no `CURRENT`.
-pub(crate) fn insist_on_current(disk: &dyn Disk, dir: &Path) -> Result<(), StorageError> {
+/// Fails if any evidence file exists. Call this when `CURRENT` is missing.
+pub(crate) fn check_no_evidence(disk: &dyn Disk, dir: &Path) -> Result<(), StorageError> {
     list(disk, dir)?.first_key_value().map_or(Ok(()), |(file, _)| {
         let what = format!("it is missing, but {file} exists");
         Err(StorageError::corrupt(&dir.join(super::current::CURRENT_FILE), 0, what))
     })
 }
 
-/// The first `CURRENT`, of an empty ledger: from here on its absence is damage.
-fn begin(disk: &dyn Disk, dir: &Path, identity: &Identity) -> Result<Current, StorageError> {
-    insist_on_current(disk, dir)?;
+/// Writes the first `CURRENT`, for an empty ledger. From then on its absence is damage.
+fn create_current(disk: &dyn Disk, dir: &Path, identity: &Identity) -> Result<Current, StorageError> {
+    check_no_evidence(disk, dir)?;
     let current = Current::empty(identity);
     current.store(disk, dir)?;
     Ok(current)
 }
 
-/// The world dump that a sync point names, or an older one if that is damaged: replay leads from there to the same state. Without any it
-/// begins with the first entry.
-fn whole_dump(
+/// Loads the recovery point's state dump, or an older one if that is damaged; replay then reaches the same
+/// state. Without any dump, replay starts at the first entry.
+fn load_valid_dump(
     disk: &dyn Disk,
     dir: &Path,
     current: &Current,
-    mended: &mut Vec<String>,
-) -> Result<Option<(Cursors, DumpedWorld)>, StorageError> {
-    let Some(about) = current.point.dump else { return Ok(None) };
-    let error = match check_dump(disk, dir, current.ledger_id, &about) {
-        Ok((cursors, world)) => return Ok(Some((cursors, DumpedWorld { about, world }))),
+    repairs: &mut Vec<String>,
+) -> Result<Option<(Cursors, DumpedState)>, StorageError> {
+    let Some(reference) = current.point.dump else { return Ok(None) };
+    let error = match check_dump(disk, dir, current.ledger_id, &reference) {
+        Ok((cursors, state)) => return Ok(Some((cursors, DumpedState { reference, state }))),
         Err(error) => error,
     };
-    let Some(found) = Finding::of_failure(dir, &error) else { return Err(error) };
-    let older = older_dump(disk, dir, current.ledger_id, &about)?;
+    let Some(found) = Finding::from_error(dir, &error) else { return Err(error) };
+    let older = older_dump(disk, dir, current.ledger_id, &reference)?;
     let instead = older.as_ref().map_or_else(
         || "all entries are replayed".to_owned(),
-        |(_, dumped)| format!("entries after {} are replayed", dumped.about.position.log_index),
+        |(_, dumped)| format!("entries after {} are replayed", dumped.reference.position.log_index),
     );
-    mended.push(format!("ledger/{found}; {instead}"));
+    repairs.push(format!("ledger/{found}; {instead}"));
     Ok(older)
 }
 
-/// Cuts every file back to the sync point's length; of the checkpoint segments those made last are cut by their own frames. A crash in here
-/// leaves files that the next open cuts again.
-fn cut_back(disk: &dyn Disk, dir: &Path, current: &Current) -> Result<(), StorageError> {
+/// Truncates every file to its length in the recovery point. The most recent checkpoint segments are
+/// excepted: they are cut after their last valid frame when read. After a crash in here, the next open
+/// truncates again.
+fn truncate_files(disk: &dyn Disk, dir: &Path, current: &Current) -> Result<(), StorageError> {
     let found = list(disk, dir)?;
     for (file, synced) in current.lengths.iter().filter(|(file, _)| file.is_common()) {
         let length = found.get(file).copied().unwrap_or(0);
@@ -172,11 +173,11 @@ fn cut_back(disk: &dyn Disk, dir: &Path, current: &Current) -> Result<(), Storag
             return Err(StorageError::corrupt(&file.path(dir), length, what));
         }
     }
-    let counting = counting(&found, &current.lengths);
+    let live = live_segments(&found, &current.lengths);
     for (file, length) in found {
         let path = file.path(dir);
         match (file, current.lengths.get(&file)) {
-            (LedgerFile::Checkpoints(Tier::Made, _), _) if counting.contains(&file) => {}
+            (LedgerFile::Checkpoints(Tier::Recent, _), _) if live.contains(&file) => {}
             (_, None) => disk.remove_file(&path).at("remove", &path)?,
             (_, Some(synced)) if length > *synced => {
                 let file = disk.open(&path).at("open", &path)?;

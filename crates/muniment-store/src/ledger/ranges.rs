@@ -1,24 +1,24 @@
-//! Rows that lie side by side, read together: a read of the disk costs more than what it brings.
+//! Reads adjacent rows together, because the cost of a disk read is mostly fixed.
 
 use std::ops::Range;
 
 use muniment_core::{Blind, LeafIndex, Stub, Tree};
 
 use super::address::{ADDRESS_LENGTH, Address};
-use super::extents::row_place;
+use super::extents::locate_row;
 use super::file::{LedgerFile, ROWS_PER_FILE};
-use super::kept::LeafPlace;
+use super::locations::LeafAddress;
 use super::view::View;
 use crate::error::StorageError;
 
 /// Records in one read: at most 8 MiB.
-const FRAMES_TOGETHER: usize = 128;
+const FRAMES_PER_READ: usize = 128;
 
 impl View {
-    /// Stubs of leaves, as stored; each held against the leaf's hash.
+    /// The stored stubs of leaves, each checked against its leaf hash.
     ///
     /// # Errors
-    /// As [`View::stub`], of the first leaf that has any.
+    /// As [`View::stub`], for the first leaf that fails.
     pub fn stubs(&self, leaves: Range<LeafIndex>) -> Result<Vec<[u8; Stub::LENGTH]>, StorageError> {
         let read = || {
             let range = leaves.start.0..leaves.end.0;
@@ -26,27 +26,27 @@ impl View {
             let hashes = self.rows::<32>(range.clone(), |number| LedgerFile::Tree(0, number))?;
             let expected = self.suite.leaves(Tree::Ledger, &stubs);
             match range.zip(expected.iter().zip(hashes)).find(|(_, (expected, hash))| expected.0 != *hash) {
-                Some((leaf, _)) => Err(self.unlike_its_hash(LeafIndex(leaf))),
+                Some((leaf, _)) => Err(self.stub_mismatch(LeafIndex(leaf))),
                 None => Ok(stubs),
             }
         };
-        self.shared.files.noting(read())
+        self.shared.files.track_damage(read())
     }
 
-    /// Where leaves' records and admissions are, and the records' digests; each row's checksum is verified.
+    /// The record digests and admissions of leaves. Each row's checksum is verified.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] beyond [`View::size`]; [`StorageError::Corrupt`] if a row fails its checksum; else what
-    /// the disk answers.
-    pub fn places(&self, leaves: Range<LeafIndex>) -> Result<Vec<LeafPlace>, StorageError> {
-        let rows = self.shared.files.noting(self.addresses(leaves.start.0..leaves.end.0))?;
-        Ok(rows.iter().map(LeafPlace::of).collect())
+    /// [`StorageError::Refused`] beyond [`View::size`], [`StorageError::Corrupt`] if a row fails its
+    /// checksum, or a disk error.
+    pub fn leaf_addresses(&self, leaves: Range<LeafIndex>) -> Result<Vec<LeafAddress>, StorageError> {
+        let rows = self.shared.files.track_damage(self.addresses(leaves.start.0..leaves.end.0))?;
+        Ok(rows.iter().map(LeafAddress::of).collect())
     }
 
-    /// Visits the blind and record bytes of each leaf in order; each frame's checksum is verified.
+    /// Visits the blind and record bytes of each leaf in order. Each frame's checksum is verified.
     ///
     /// # Errors
-    /// As [`View::record`], of the first leaf that has any.
+    /// As [`View::record`], for the first leaf that fails.
     pub fn each_record(
         &self,
         leaves: Range<LeafIndex>,
@@ -58,7 +58,7 @@ impl View {
         };
         let mut read = || {
             let (addresses, mut bytes) = (self.addresses(leaves.start.0..leaves.end.0)?, Vec::new());
-            for run in addresses.chunk_by(follows).flat_map(|run| run.chunks(FRAMES_TOGETHER)) {
+            for run in addresses.chunk_by(follows).flat_map(|run| run.chunks(FRAMES_PER_READ)) {
                 bytes.resize(run.iter().map(Address::frame_length).sum(), 0);
                 self.shared.files.read(run[0].records_file(), run[0].record.offset.into(), &mut bytes)?;
                 let mut rest = &bytes[..];
@@ -71,12 +71,12 @@ impl View {
             }
             Ok(())
         };
-        self.shared.files.noting(read())
+        self.shared.files.track_damage(read())
     }
 
-    /// What is said of a stub that does not lead to its leaf's hash.
-    pub(super) fn unlike_its_hash(&self, leaf: LeafIndex) -> StorageError {
-        let (number, offset) = row_place(leaf.0, Stub::LENGTH as u64);
+    /// The error for a stub that does not match its leaf hash.
+    pub(super) fn stub_mismatch(&self, leaf: LeafIndex) -> StorageError {
+        let (number, offset) = locate_row(leaf.0, Stub::LENGTH as u64);
         let path = self.shared.files.path(LedgerFile::Stubs(number));
         StorageError::corrupt(&path, offset, "the stub does not match its leaf hash")
     }
@@ -90,14 +90,14 @@ impl View {
         leaves.zip(&rows).map(decode).collect()
     }
 
-    /// What is said of an address that fails its checksum.
+    /// The error for an address row that fails its checksum.
     pub(super) fn broken_address(&self, leaf: LeafIndex) -> StorageError {
-        let (number, offset) = row_place(leaf.0, ADDRESS_LENGTH as u64);
+        let (number, offset) = locate_row(leaf.0, ADDRESS_LENGTH as u64);
         let path = self.shared.files.path(LedgerFile::Addresses(number));
         StorageError::corrupt(&path, offset, "the row fails its checksum")
     }
 
-    /// Rows of leaves in files of rows.
+    /// Reads the rows of a range of leaves.
     fn rows<const N: usize>(
         &self,
         leaves: Range<u64>,
@@ -113,7 +113,7 @@ impl View {
         while next < leaves.end {
             let end = leaves.end.min((next / ROWS_PER_FILE + 1) * ROWS_PER_FILE);
             let count = usize::try_from(end - next).expect("at most a file's rows");
-            let (number, offset) = row_place(next, N as u64);
+            let (number, offset) = locate_row(next, N as u64);
             let mut bytes = vec![0; count * N];
             self.shared.files.read(file(number), offset, &mut bytes)?;
             rows.extend(bytes.as_chunks::<N>().0);

@@ -1,7 +1,7 @@
 //! Reading evidence files that may be damaged or incomplete, without their recovery point.
 //!
-//! Nothing that is read here is verified, and frame checksums are ignored: the caller checks every value against a
-//! signed root. What cannot be read is `None`.
+//! Nothing that is read here is verified, and frame checksums are ignored: the caller checks every value
+//! against a signed root. What cannot be read is `None`.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -12,15 +12,15 @@ use std::path::{Path, PathBuf};
 use muniment_core::{Hash, LeafIndex, LedgerId, RetentionClass, Stub};
 
 use super::address::{ADDRESS_LENGTH, Address};
-use super::extents::row_place;
+use super::extents::locate_row;
 use super::file::{LedgerFile, ROWS_PER_FILE};
+use super::state_dump::{DumpedState, directory, names, read_dump};
 use super::thinning::Tier;
-use super::world_dump::{DumpedWorld, directory, names, read_dump};
 use crate::frame::{FRAME_HEADER, FrameHeader};
 use crate::read_only_disk::ReadOnlyDisk;
 use crate::segment::{SEGMENT_BYTES, SEGMENT_HEADER};
 
-/// Files that are kept open.
+/// The limit on cached file handles.
 const OPEN_MAX: usize = 32;
 /// No record or admission is larger than a batch.
 const PAYLOAD_BYTES_MAX: u64 = 1024 * 1024;
@@ -88,7 +88,7 @@ impl Remains {
         Self { dir: dir.to_owned(), open: RefCell::default() }
     }
 
-    /// How many leaves its stubs or its leaf hashes reach.
+    /// The number of leaves according to the stubs or the leaf hashes, whichever reach further.
     #[must_use]
     pub fn leaves(&self) -> u64 {
         let rows = |number: u32| {
@@ -123,7 +123,7 @@ impl Remains {
             record: start(Some(class), (record.segment, record.offset)),
             record_bytes: record.length.into(),
             record_digest,
-            admission: admission.map(|place| start(None, place)),
+            admission: admission.map(|position| start(None, position)),
         })
     }
 
@@ -158,14 +158,14 @@ impl Remains {
     }
 
     /// The state dumps whose digests match, the oldest first.
-    pub fn dumps(&self, ledger_id: LedgerId) -> impl Iterator<Item = DumpedWorld> {
+    pub fn dumps(&self, ledger_id: LedgerId) -> impl Iterator<Item = DumpedState> {
         let read =
             move |name| read_dump(&ReadOnlyDisk, &directory(&self.dir).join(name), ledger_id, None).ok();
         names(&ReadOnlyDisk, &self.dir).unwrap_or_default().into_iter().filter_map(read).map(|(_, dump)| dump)
     }
 
     fn row<const WIDTH: usize>(&self, file: impl FnOnce(u32) -> LedgerFile, row: u64) -> Option<[u8; WIDTH]> {
-        let ((number, offset), mut bytes) = (row_place(row, WIDTH as u64), [0; WIDTH]);
+        let ((number, offset), mut bytes) = (locate_row(row, WIDTH as u64), [0; WIDTH]);
         self.read(file(number), offset, &mut bytes).map(|()| bytes)
     }
 

@@ -1,7 +1,7 @@
 //! Writing leaves of which a part may be lost.
 //!
-//! A lost record or admission becomes an empty frame, and a lost stub a row of zeros. Every read reports these as
-//! damage. The leaf's hash is written all the same, so that the other leaves keep their proofs.
+//! A lost record or admission becomes an empty frame, and a lost stub a row of zeros. Every read reports
+//! these as damage. The leaf's hash is written all the same, so that the other leaves keep their proofs.
 
 use muniment_core::{Hash, LeafIndex, RetentionClass, Stub};
 
@@ -31,10 +31,11 @@ pub struct SalvagedLeaf {
 }
 
 impl Writer {
-    /// Appends the leaves of one admission. `admission` is empty if it is lost, and `None` if the leaves need none.
+    /// Appends the leaves of one admission. `admission` is empty if it is lost, and `None` if the leaves need
+    /// none.
     ///
     /// # Errors
-    /// Those of the disk. They are permanent.
+    /// If disk I/O fails. The failure is permanent.
     pub fn append_salvaged(
         &mut self,
         admission: Option<&[u8]>,

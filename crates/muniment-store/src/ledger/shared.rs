@@ -1,37 +1,36 @@
-//! What writer, views and jobs of one ledger directory share.
+//! The state that the writer, views and jobs of one ledger directory share.
 
 use std::sync::Mutex;
 
 use muniment_core::{Hash, LedgerId, TreeSize};
 
 use super::checkpoint_notes::CheckpointNotes;
-use super::current::SyncPoint;
-use super::derived_point::DerivedPoints;
+use super::current::RecoveryPoint;
 use super::files::Files;
 use super::lock::lock;
+use super::snapshots::Snapshots;
+use super::state_dump::{StateDumpRef, directory, names};
 use super::upper_nodes::UpperNodes;
-use super::world_dump::{WorldDumpRef, directory, names};
 use crate::error::{At, StorageError};
 
-/// All of it.
+/// The shared state of one ledger directory.
 #[derive(Debug)]
 pub(super) struct Shared {
     pub(super) files: Files,
     pub(super) ledger_id: LedgerId,
-    /// Leaves and root that views see. Locked only while they are copied or set, as all of these.
+    /// The size and root that views see. Like the next two, it is locked only to copy or set it.
     pub(super) published: Mutex<(TreeSize, Hash)>,
-    /// The newest sync point.
-    pub(super) sync_point: Mutex<SyncPoint>,
-    /// Derived points.
-    pub(super) derived_points: Mutex<DerivedPoints>,
+    /// The newest recovery point.
+    pub(super) recovery_point: Mutex<RecoveryPoint>,
+    pub(super) snapshots: Mutex<Snapshots>,
     /// Checkpoint notes. Locked while one is appended or read, or while they are thinned.
     pub(super) checkpoints: Mutex<CheckpointNotes>,
     pub(super) upper_nodes: UpperNodes,
-    /// Locked while a sync point is made.
-    pub(super) making: Mutex<()>,
-    /// What was damaged when the files were opened, and was got over: a sentence for each.
-    pub(super) mended: Vec<String>,
-    /// Name of the world dump by which a start goes if the newest is damaged.
+    /// Held while a recovery point is written.
+    pub(super) recovery_point_lock: Mutex<()>,
+    /// One message for each damaged file that opening recovered from.
+    pub(super) repairs: Vec<String>,
+    /// The name of the state dump that a start falls back to if the newest is damaged.
     pub(super) older_dump: Mutex<Option<String>>,
 }
 
@@ -39,20 +38,20 @@ impl Shared {
     pub(super) fn new(
         files: Files,
         ledger_id: LedgerId,
-        sync_point: SyncPoint,
-        derived_points: DerivedPoints,
-        (checkpoints, mended): (CheckpointNotes, Vec<String>),
+        recovery_point: RecoveryPoint,
+        snapshots: Snapshots,
+        (checkpoints, repairs): (CheckpointNotes, Vec<String>),
     ) -> Self {
         Self {
             files,
             ledger_id,
-            published: Mutex::new((sync_point.size, sync_point.root)),
-            sync_point: Mutex::new(sync_point),
-            derived_points: Mutex::new(derived_points),
+            published: Mutex::new((recovery_point.size, recovery_point.root)),
+            recovery_point: Mutex::new(recovery_point),
+            snapshots: Mutex::new(snapshots),
             checkpoints: Mutex::new(checkpoints),
             upper_nodes: UpperNodes::default(),
-            making: Mutex::new(()),
-            mended,
+            recovery_point_lock: Mutex::new(()),
+            repairs,
             older_dump: Mutex::default(),
         }
     }
@@ -61,37 +60,37 @@ impl Shared {
         *lock(&self.published) = (size, root);
     }
 
-    pub(super) fn sync_point(&self) -> SyncPoint {
-        lock(&self.sync_point).clone()
+    pub(super) fn recovery_point(&self) -> RecoveryPoint {
+        lock(&self.recovery_point).clone()
     }
 
-    pub(super) fn set_sync_point(&self, point: SyncPoint) {
-        let before = std::mem::replace(&mut *lock(&self.sync_point), point.clone()).dump;
+    pub(super) fn set_recovery_point(&self, point: RecoveryPoint) {
+        let before = std::mem::replace(&mut *lock(&self.recovery_point), point.clone()).dump;
         if let Some(before) = before.filter(|before| point.dump.is_some_and(|dump| dump != *before)) {
             *lock(&self.older_dump) = Some(before.file_name());
         }
     }
 
-    /// Finds the dump that stands in if the newest is damaged.
+    /// Finds the dump to fall back to if the newest is damaged.
     pub(super) fn find_older_dump(&self) -> Result<(), StorageError> {
-        let newest = self.sync_point().dump.as_ref().map(WorldDumpRef::file_name);
+        let newest = self.recovery_point().dump.as_ref().map(StateDumpRef::file_name);
         let mut names = names(&*self.files.disk, &self.files.dir)?;
         names.retain(|name| newest.as_ref().is_some_and(|newest| name < newest));
         *lock(&self.older_dump) = names.pop_last();
         Ok(())
     }
 
-    /// Removes dumps that no point names any more, but for the one before the newest: it stands in if that is damaged. Not synced: one
-    /// that comes back after a crash is removed next time.
+    /// Removes the dumps that no recovery point or snapshot refers to, except the fallback dump. The
+    /// directory is not flushed: a dump that reappears after a crash is removed next time.
     pub(super) fn remove_other_dumps(&self) -> Result<(), StorageError> {
         let Files { disk, dir, .. } = &self.files;
-        let sync_point = self.sync_point();
+        let recovery_point = self.recovery_point();
         let before = lock(&self.older_dump).clone();
         let mut others = names(&**disk, dir)?;
-        let DerivedPoints { confirmed, awaited } = lock(&self.derived_points).clone();
-        let points = [Some(sync_point), confirmed, awaited].into_iter().flatten();
-        let named = points.filter_map(|point| point.dump.as_ref().map(WorldDumpRef::file_name));
-        for name in named.chain(before) {
+        let Snapshots { certified, pending } = lock(&self.snapshots).clone();
+        let points = [Some(recovery_point), certified, pending].into_iter().flatten();
+        let referenced = points.filter_map(|point| point.dump.as_ref().map(StateDumpRef::file_name));
+        for name in referenced.chain(before) {
             others.remove(&name);
         }
         for name in others {

@@ -1,97 +1,104 @@
-//! How long checkpoint notes are kept: all of the last hour, one a minute for a day, one an hour and what marks the
-//! ledger's history for ever (`docs/internals/storage.md`, "Checkpoint thinning").
+//! How long checkpoint notes are kept: all for an hour, one per minute for a day, and one per hour forever.
+//! Notes of key events are also kept forever (`docs/internals/storage.md`, "Checkpoint thinning").
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::cosignature::stated_time_s;
 
-/// Where checkpoint notes lie, by how long they are kept. Append-only: the numbers stand in segment headers.
+/// A sequence of checkpoint segments with one retention time. The numbers are stored in segment headers, so
+/// they never change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Tier {
-    /// All notes, as they are made.
-    Made = 0,
-    /// One a minute, of what is thinned.
+    /// Every note, as it is added.
+    Recent = 0,
+    /// The last note of each minute.
     Minutes = 1,
-    /// One an hour, and what marks the ledger's history.
-    ForEver = 2,
+    /// The last note of each hour, the notes around an epoch change, and pinned notes.
+    Forever = 2,
 }
 
 impl Tier {
-    /// All tiers, from the shortest kept.
-    pub const ALL: [Self; 3] = [Self::Made, Self::Minutes, Self::ForEver];
+    /// All tiers, shortest retention first.
+    pub const ALL: [Self; 3] = [Self::Recent, Self::Minutes, Self::Forever];
 
     /// Directory of its segments, below `ledger/`.
     pub(crate) const fn directory(self) -> &'static str {
         match self {
-            Self::Made => "checkpoints",
+            Self::Recent => "checkpoints",
             Self::Minutes => "checkpoints/minutes",
-            Self::ForEver => "checkpoints/for-ever",
+            Self::Forever => "checkpoints/for-ever",
         }
     }
 }
 
-/// How long checkpoint notes are kept, in seconds of the time that their cosignatures state.
+/// How long checkpoint notes are kept, in seconds, measured by the times in their cosignatures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CheckpointAges {
-    /// All notes are kept for as long as this.
+    /// How long every note is kept.
     pub all_s: u64,
-    /// Of each such span one note, the last, is kept for longer.
+    /// The period whose last note is kept for `minutes_s`.
     pub minute_s: u64,
-    /// The one a minute is kept for as long as this.
+    /// How long the last note of each `minute_s` period is kept.
     pub minutes_s: u64,
-    /// Of each such span one note, the last, is kept for ever.
+    /// The period whose last note is kept forever.
     pub hour_s: u64,
 }
 
 impl CheckpointAges {
-    /// The last hour, one a minute for a day, one an hour.
-    pub const DESIGN: Self = Self { all_s: 3_600, minute_s: 60, minutes_s: 86_400, hour_s: 3_600 };
+    /// All notes for an hour, one per minute for a day, and one per hour forever.
+    pub const DEFAULT: Self = Self { all_s: 3_600, minute_s: 60, minutes_s: 86_400, hour_s: 3_600 };
 
-    /// Seconds for which a tier keeps a note; `None`: for ever.
+    /// The seconds for which a tier keeps a note; `None` means forever.
     pub(super) const fn age_s(&self, tier: Tier) -> Option<u64> {
         match tier {
-            Tier::Made => Some(self.all_s),
+            Tier::Recent => Some(self.all_s),
             Tier::Minutes => Some(self.minutes_s),
-            Tier::ForEver => None,
+            Tier::Forever => None,
         }
     }
 
-    /// Seconds after which a tier's segment takes no further note: a segment goes as a whole, so that up to two of these
-    /// are kept too long.
+    /// The seconds after which a tier starts a new segment. Segments are dropped whole, so notes may be kept
+    /// up to two spans too long.
     pub(super) fn span_s(&self, tier: Tier) -> u64 {
         self.age_s(tier).map_or(u64::MAX, |age| (age / 6).max(1))
     }
 
-    /// The tier that a note belongs to, by what it and its neighbours state. A note that states nothing, or has no such
-    /// neighbour, is kept for ever: there is no telling what it is needed for.
+    /// The tier that a note belongs to, according to its own time and epoch and those of its neighbours. If
+    /// any of these is unknown, the note might be needed and is kept forever.
     ///
-    /// Whatever goes is followed by a kept note of the same minute, or hour: that one covers the same leaves.
-    pub(super) fn tier(&self, before: Option<Stated>, this: Option<Stated>, after: Option<Stated>) -> Tier {
-        let (Some(before), Some(this), Some(after)) = (before, this, after) else { return Tier::ForEver };
+    /// Each removed note is followed by a kept note of the same minute or hour, which covers the same leaves.
+    pub(super) fn tier(
+        &self,
+        before: Option<SignedAt>,
+        this: Option<SignedAt>,
+        after: Option<SignedAt>,
+    ) -> Tier {
+        let (Some(before), Some(this), Some(after)) = (before, this, after) else { return Tier::Forever };
         let ends = |span_s: u64| this.time_s / span_s.max(1) != after.time_s / span_s.max(1);
-        // Both sides of a change of members: the handover, and the last that the members before signed alone.
-        let hands_over = before.epoch != this.epoch || this.epoch != after.epoch;
-        if hands_over || ends(self.hour_s) {
-            Tier::ForEver
+        // Keep both sides of an epoch change: the handover, and the last note that the old members signed
+        // alone.
+        let changes_epoch = before.epoch != this.epoch || this.epoch != after.epoch;
+        if changes_epoch || ends(self.hour_s) {
+            Tier::Forever
         } else if ends(self.minute_s) {
             Tier::Minutes
         } else {
-            Tier::Made
+            Tier::Recent
         }
     }
 }
 
-/// What a note states about when and by whom it was signed; its lines were verified before it was kept.
+/// The time and epoch in which a note was signed. Its signatures were verified before it was stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Stated {
-    /// The middle one of the cosignatures' times: no minority of liars moves it out of the honest ones' range.
+pub(super) struct SignedAt {
+    /// The median of the cosignatures' times, which a lying minority cannot move out of the honest range.
     pub(super) time_s: u64,
     /// Epoch of the members.
     pub(super) epoch: u64,
 }
 
-impl Stated {
-    /// Reads a note; `None` if it is none, or has no cosignature.
+impl SignedAt {
+    /// Parses a note; `None` if it is malformed or has no cosignature.
     pub(super) fn read(note: &[u8]) -> Option<Self> {
         let checkpoint = Checkpoint::parse(note).ok()?;
         let mut times: Vec<u64> = checkpoint.lines.iter().filter_map(stated_time_s).collect();
@@ -105,37 +112,37 @@ impl Stated {
 mod tests {
     use super::*;
 
-    const AGES: CheckpointAges = CheckpointAges::DESIGN;
+    const AGES: CheckpointAges = CheckpointAges::DEFAULT;
 
-    fn at(time_s: u64) -> Option<Stated> {
-        Some(Stated { time_s, epoch: 0 })
+    fn at(time_s: u64) -> Option<SignedAt> {
+        Some(SignedAt { time_s, epoch: 0 })
     }
 
     #[test]
     fn the_last_note_of_a_minute_and_of_an_hour_is_kept_longer() {
         let check = |before, this, after, tier| assert_eq!(AGES.tier(before, this, after), tier);
-        check(at(7_200), at(7_201), at(7_202), Tier::Made);
+        check(at(7_200), at(7_201), at(7_202), Tier::Recent);
         check(at(7_258), at(7_259), at(7_260), Tier::Minutes);
         check(at(7_200), at(7_259), at(7_399), Tier::Minutes);
-        check(at(10_700), at(10_799), at(10_800), Tier::ForEver);
-        check(at(10_700), at(10_701), at(90_000), Tier::ForEver);
+        check(at(10_700), at(10_799), at(10_800), Tier::Forever);
+        check(at(10_700), at(10_701), at(90_000), Tier::Forever);
         // A clock that was set back.
-        check(at(10_801), at(10_802), at(10_799), Tier::ForEver);
+        check(at(10_801), at(10_802), at(10_799), Tier::Forever);
     }
 
     #[test]
-    fn both_sides_of_a_change_of_members_are_kept_for_ever() {
-        let next = |time_s| Some(Stated { time_s, epoch: 1 });
-        assert_eq!(AGES.tier(at(1), at(2), next(3)), Tier::ForEver);
-        assert_eq!(AGES.tier(at(1), next(2), next(3)), Tier::ForEver);
-        assert_eq!(AGES.tier(next(1), next(2), next(3)), Tier::Made);
+    fn both_sides_of_a_change_of_members_are_kept_forever() {
+        let next = |time_s| Some(SignedAt { time_s, epoch: 1 });
+        assert_eq!(AGES.tier(at(1), at(2), next(3)), Tier::Forever);
+        assert_eq!(AGES.tier(at(1), next(2), next(3)), Tier::Forever);
+        assert_eq!(AGES.tier(next(1), next(2), next(3)), Tier::Recent);
     }
 
     #[test]
-    fn what_can_t_be_told_is_kept_for_ever() {
-        assert_eq!(AGES.tier(None, at(2), at(3)), Tier::ForEver);
-        assert_eq!(AGES.tier(at(1), None, at(3)), Tier::ForEver);
-        assert_eq!(AGES.tier(at(1), at(2), None), Tier::ForEver);
-        assert_eq!(Stated::read(b"no note"), None);
+    fn a_note_without_a_time_or_a_neighbour_is_kept_forever() {
+        assert_eq!(AGES.tier(None, at(2), at(3)), Tier::Forever);
+        assert_eq!(AGES.tier(at(1), None, at(3)), Tier::Forever);
+        assert_eq!(AGES.tier(at(1), at(2), None), Tier::Forever);
+        assert_eq!(SignedAt::read(b"no note"), None);
     }
 }

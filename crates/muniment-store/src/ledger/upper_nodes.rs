@@ -1,4 +1,4 @@
-//! Hashes of the tree's upper levels, kept in memory: the paths of all leaves end in them.
+//! A cache of the hashes of the tree's upper levels, which every inclusion path uses.
 
 use std::collections::HashMap;
 use std::sync::Mutex;
@@ -7,18 +7,18 @@ use muniment_core::Hash;
 
 use super::lock::lock;
 
-/// The lowest level kept. A path has as many hashes below it in a ledger of any size.
+/// The lowest cached level. A path has the same number of hashes below it in a ledger of any size.
 const LEVEL_MIN: u8 = 8;
-/// Hashes kept: about 4 MiB. A ledger of 8 million leaves has no more of these levels; in a larger one the hashes that
-/// most paths share are soon there again.
-const KEPT_MAX: usize = 1 << 16;
+/// The cache's capacity, about 4 MiB. It holds all upper hashes of 8 million leaves. In a larger ledger, the
+/// hashes that most paths share are soon cached again.
+const CACHED_MAX: usize = 1 << 16;
 
-/// What was read once. A complete subtree never changes, and a repair opens the files anew.
+/// Entries never become stale: a complete subtree never changes, and a repair reopens the files.
 #[derive(Debug, Default)]
 pub(super) struct UpperNodes(Mutex<HashMap<(u8, u64), Hash>>);
 
 impl UpperNodes {
-    /// The root of a complete subtree: kept, or read now.
+    /// Returns the root of a complete subtree, from the cache or from `read`.
     pub(super) fn get<E>(
         &self,
         level: u8,
@@ -32,11 +32,11 @@ impl UpperNodes {
             return Ok(*hash);
         }
         let hash = read()?;
-        let mut kept = lock(&self.0);
-        if kept.len() >= KEPT_MAX {
-            kept.clear();
+        let mut cache = lock(&self.0);
+        if cache.len() >= CACHED_MAX {
+            cache.clear();
         }
-        kept.insert((level, index), hash);
+        cache.insert((level, index), hash);
         Ok(hash)
     }
 }
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_upper_hash_is_read_once_a_low_one_each_time_and_a_failure_is_not_kept() {
+    fn upper_hashes_are_cached_but_low_hashes_and_failures_are_not() {
         let nodes = UpperNodes::default();
         let hash = |number| Hash([number; 32]);
         assert_eq!(nodes.get(LEVEL_MIN, 1, || Err("no disk")), Err("no disk"));
@@ -58,11 +58,11 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_is_bounded() {
+    fn the_cache_is_bounded() {
         let nodes = UpperNodes::default();
-        for index in 0..3 * KEPT_MAX as u64 {
+        for index in 0..3 * CACHED_MAX as u64 {
             nodes.get(LEVEL_MIN, index, || Ok::<_, ()>(Hash([0; 32]))).expect("read");
-            assert!(lock(&nodes.0).len() <= KEPT_MAX);
+            assert!(lock(&nodes.0).len() <= CACHED_MAX);
         }
     }
 }

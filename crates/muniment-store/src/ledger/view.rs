@@ -1,4 +1,4 @@
-//! Reads of the evidence files, beside their writer.
+//! Reads the evidence files concurrently with their writer.
 
 use std::sync::Arc;
 
@@ -8,18 +8,18 @@ use muniment_core::{Blind, Hash, LeafIndex, LogIndex, Stub, Suite, Tree, TreeSiz
 
 use super::address::{ADDRESS_LENGTH, Address};
 use super::checkpoints::Checkpoints;
-use super::current::SyncPoint;
+use super::current::RecoveryPoint;
 use super::damage::Finding;
-use super::extents::row_place;
+use super::extents::locate_row;
 use super::file::LedgerFile;
-use super::kept::{AdmissionOfLeaf, AdmissionPlace, AdmissionSeat, LeafPlace};
+use super::locations::{AdmissionLocation, AdmissionOfLeaf, AdmissionSlot, LeafAddress};
 use super::lock::lock;
 use super::shared::Shared;
-use super::world_dump::log_index_of;
+use super::state_dump::log_index_of;
 use crate::error::StorageError;
 use crate::frame::{FRAME_HEADER, FrameHeader, FrameKind, frame_crc};
 
-/// Sees what the writer has published. Cheap to clone; safe to hold for ever.
+/// A reader of what the writer has published. Cheap to clone, and safe to hold indefinitely.
 #[derive(Clone, Debug)]
 pub struct View {
     pub(super) shared: Arc<Shared>,
@@ -27,66 +27,67 @@ pub struct View {
 }
 
 impl View {
-    /// Leaves published.
+    /// The number of published leaves.
     #[must_use]
     pub fn size(&self) -> TreeSize {
         lock(&self.shared.published).0
     }
 
-    /// Leaves published, and the root over them.
+    /// The number of published leaves, and their root.
     #[must_use]
     pub fn tree_head(&self) -> (TreeSize, Hash) {
         *lock(&self.shared.published)
     }
 
-    /// Root over the leaves published (RFC 9162 2.1.1).
+    /// The root of the published leaves (RFC 9162 2.1.1).
     #[must_use]
     pub fn root(&self) -> Hash {
         lock(&self.shared.published).1
     }
 
-    /// The newest sync point.
+    /// The newest recovery point.
     #[must_use]
-    pub fn sync_point(&self) -> SyncPoint {
-        self.shared.sync_point()
+    pub fn recovery_point(&self) -> RecoveryPoint {
+        self.shared.recovery_point()
     }
 
-    /// What was damaged when the files were opened, and was got over: a sentence for each.
+    /// One message for each damaged file that opening recovered from.
     #[must_use]
-    pub fn mended(&self) -> &[String] {
-        &self.shared.mended
+    pub fn repairs(&self) -> &[String] {
+        &self.shared.repairs
     }
 
-    /// The last entry that no start needs, be the newest world dump damaged. `None` while the log is needed from its first one.
+    /// The last entry that a start does not need, even if the newest state dump is damaged. `None` while the
+    /// whole log is needed.
     #[must_use]
-    pub fn needless_log(&self) -> Option<LogIndex> {
+    pub fn purgeable_index(&self) -> Option<LogIndex> {
         lock(&self.shared.older_dump).as_deref().and_then(log_index_of)
     }
 
-    /// The checkpoint note of the smallest size that covers a leaf. After a crash it may be of more leaves than [`View::size`].
+    /// The smallest checkpoint note that covers a leaf. After a crash its size may exceed [`View::size`].
     ///
     /// # Errors
     /// As [`Checkpoints::at_or_above`].
-    pub fn first_note_over(&self, leaf: LeafIndex) -> Result<Option<Vec<u8>>, StorageError> {
+    pub fn first_note_covering(&self, leaf: LeafIndex) -> Result<Option<Vec<u8>>, StorageError> {
         let found =
             Checkpoints::new(Arc::clone(&self.shared)).at_or_above(TreeSize(leaf.0.saturating_add(1)))?;
         Ok(found.map(|(_, note)| note))
     }
 
-    /// A leaf's stub, as stored; held against the leaf's hash.
+    /// A leaf's stored stub, checked against its leaf hash.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] beyond [`View::size`]; [`StorageError::Corrupt`] if stub and leaf hash differ; else
-    /// what the disk answers.
+    /// [`StorageError::Refused`] beyond [`View::size`], [`StorageError::Corrupt`] if the stub and the leaf
+    /// hash differ, or a disk error.
     pub fn stub(&self, leaf: LeafIndex) -> Result<[u8; Stub::LENGTH], StorageError> {
-        self.shared.files.noting(self.checked_stub(leaf))
+        self.shared.files.track_damage(self.checked_stub(leaf))
     }
 
     fn checked_stub(&self, leaf: LeafIndex) -> Result<[u8; Stub::LENGTH], StorageError> {
         let stub = self.row(leaf, LedgerFile::Stubs)?;
         let hash = self.node(0, leaf.0)?;
         if self.suite.leaf(Tree::Ledger, &stub) != hash {
-            return Err(self.unlike_its_hash(leaf));
+            return Err(self.stub_mismatch(leaf));
         }
         Ok(stub)
     }
@@ -96,7 +97,7 @@ impl View {
     /// # Errors
     /// As [`View::stub`].
     pub fn record(&self, leaf: LeafIndex) -> Result<(Blind, Vec<u8>), StorageError> {
-        self.shared.files.noting(self.checked_record(leaf))
+        self.shared.files.track_damage(self.checked_record(leaf))
     }
 
     fn checked_record(&self, leaf: LeafIndex) -> Result<(Blind, Vec<u8>), StorageError> {
@@ -107,39 +108,41 @@ impl View {
         Ok((blind, record.to_vec()))
     }
 
-    /// Where a leaf's record and admission are, and the record's digest.
+    /// A leaf's record digest and the location of its admission.
     ///
     /// # Errors
-    /// As [`View::places`].
-    pub fn place(&self, leaf: LeafIndex) -> Result<LeafPlace, StorageError> {
-        self.shared.files.noting(self.address(leaf)).map(|address| LeafPlace::of(&address))
+    /// As [`View::leaf_addresses`].
+    pub fn leaf_address(&self, leaf: LeafIndex) -> Result<LeafAddress, StorageError> {
+        self.shared.files.track_damage(self.address(leaf)).map(|address| LeafAddress::of(&address))
     }
 
-    /// What was kept of an admission. Signature and root are not verified.
+    /// Reads a stored admission. Its signature and root are not verified.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if it can't be read; else what the disk answers.
-    pub fn kept_admission(&self, place: AdmissionPlace) -> Result<KeptAdmission, StorageError> {
-        let (segment, offset) = place.0;
-        self.shared.files.noting(self.read_admission(segment, offset))
+    /// [`StorageError::Corrupt`] if it cannot be decoded, or a disk error.
+    pub fn kept_admission(&self, location: AdmissionLocation) -> Result<KeptAdmission, StorageError> {
+        let (segment, offset) = location.0;
+        self.shared.files.track_damage(self.read_admission(segment, offset))
     }
 
-    /// The admission that a leaf lies in; `None` for a leaf that no admission covers. Signature and root are the caller's
-    /// to check.
+    /// A leaf's admission; `None` for a leaf that no admission covers. The caller must check the signature
+    /// and the root.
     ///
     /// # Errors
-    /// As [`View::place`] and [`View::kept_admission`].
+    /// As [`View::leaf_address`] and [`View::kept_admission`].
     pub fn admission(&self, leaf: LeafIndex) -> Result<Option<AdmissionOfLeaf>, StorageError> {
-        let Some(AdmissionSeat { place, position }) = self.place(leaf)?.seat else { return Ok(None) };
-        Ok(Some(AdmissionOfLeaf { kept: self.kept_admission(place)?, position }))
+        let Some(AdmissionSlot { location, position }) = self.leaf_address(leaf)?.slot else {
+            return Ok(None);
+        };
+        Ok(Some(AdmissionOfLeaf { kept: self.kept_admission(location)?, position }))
     }
 
     /// The root of the complete subtree of 2^`level` leaves at position `index` (RFC 9162 2.1.1).
     ///
     /// # Errors
-    /// [`StorageError::Refused`] if that subtree is not complete at [`View::size`]; else what the disk answers.
+    /// [`StorageError::Refused`] if that subtree is not complete at [`View::size`], or a disk error.
     pub fn node(&self, level: u8, index: u64) -> Result<Hash, StorageError> {
-        self.shared.files.noting(self.checked_node(level, index))
+        self.shared.files.track_damage(self.checked_node(level, index))
     }
 
     fn checked_node(&self, level: u8, index: u64) -> Result<Hash, StorageError> {
@@ -151,7 +154,7 @@ impl View {
         let Shared { files, upper_nodes, .. } = &*self.shared;
         let read = || {
             let mut hash = [0; 32];
-            let (number, offset) = row_place(index, 32);
+            let (number, offset) = locate_row(index, 32);
             files.read(LedgerFile::Tree(level, number), offset, &mut hash)?;
             Ok(Hash(hash))
         };
@@ -165,34 +168,34 @@ impl View {
         self.shared.files.damage.findings()
     }
 
-    /// Whether anything is known to be damaged: nothing that was computed from these files may then be signed.
+    /// Whether any damage is known. If so, nothing computed from these files may be signed.
     #[must_use]
     pub fn is_damaged(&self) -> bool {
         self.shared.files.damage.is_known()
     }
 
-    /// Takes over what a check has found: reads of these places answer [`StorageError::Corrupt`] from now on.
-    pub fn note_damage(&self, findings: impl IntoIterator<Item = Finding>) {
-        findings.into_iter().for_each(|finding| self.shared.files.damage.note(finding));
+    /// Records a check's findings. From now on, reads of these ranges return [`StorageError::Corrupt`].
+    pub fn add_damage(&self, findings: impl IntoIterator<Item = Finding>) {
+        findings.into_iter().for_each(|finding| self.shared.files.damage.add(finding));
     }
 
-    /// Insists that no byte of a file's range is known to be damaged, before it is handed to a peer.
+    /// Checks that a range of a file has no known damage, before it is sent to a peer.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] names the place.
-    pub fn insist_on_sound(&self, name: &str, offset: u64, length: u64) -> Result<(), StorageError> {
+    /// [`StorageError::Corrupt`] with the damaged file and offset.
+    pub fn check_undamaged(&self, name: &str, offset: u64, length: u64) -> Result<(), StorageError> {
         let files = &self.shared.files;
-        files.damage.insist_on_sound(&files.dir, name, offset, length)
+        files.damage.check_undamaged(&files.dir, name, offset, length)
     }
 
-    /// The failure of hashes of the tree that don't lead to its root; it is noted as damage. Which file holds the wrong
-    /// one takes a check to tell.
+    /// Records that the tree's hashes do not lead to its root, and returns the error. Only a file check can
+    /// tell which file is damaged.
     #[must_use]
-    pub fn tree_is_damaged(&self, what: String) -> StorageError {
+    pub fn report_tree_damage(&self, what: String) -> StorageError {
         let path = self.shared.files.dir.join("tree");
-        let noted: Result<(), _> =
-            self.shared.files.noting(Err(StorageError::corrupt(&path, 0, what.as_str())));
-        noted.err().unwrap_or_else(|| StorageError::corrupt(&path, 0, what))
+        let tracked: Result<(), _> =
+            self.shared.files.track_damage(Err(StorageError::corrupt(&path, 0, what.as_str())));
+        tracked.err().unwrap_or_else(|| StorageError::corrupt(&path, 0, what))
     }
 
     /// Blind and record bytes in a frame; its checksum is verified.
@@ -231,7 +234,7 @@ impl View {
             return Err(StorageError::refused(format!("leaf {leaf} of a ledger of {size}")));
         }
         let mut row = [0; N];
-        let (number, offset) = row_place(leaf.0, N as u64);
+        let (number, offset) = locate_row(leaf.0, N as u64);
         self.shared.files.read(file(number), offset, &mut row)?;
         Ok(row)
     }

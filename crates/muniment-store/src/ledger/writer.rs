@@ -10,19 +10,19 @@ use super::address::Address;
 use super::cursor::{Cursors, Sequence};
 use super::extents::{Extent, Extents};
 use super::file::LedgerFile;
+use super::recovery_point::{BackgroundSync, RecoveryPointJob, RecoveryPointMeta};
 use super::shared::Shared;
-use super::sync_point::{BackgroundSync, SyncPointJob, SyncPointMeta};
-use super::world_dump::WorldDump;
+use super::state_dump::StateDump;
 use crate::error::{Health, StorageError};
 use crate::frame::FrameKind;
 
-/// Bytes written since the last sync after which [`Writer::append`] hands out a [`BackgroundSync`].
+/// The number of unflushed bytes at which [`Writer::append`] returns a [`BackgroundSync`].
 const BACKGROUND_SYNC_BYTES: u64 = 8 * 1024 * 1024;
 
 /// What one Raft entry adds.
 #[derive(Clone, Copy, Debug)]
 pub struct AppendBatch<'a> {
-    /// What is kept of its admissions, in order: encoded [`muniment_core::admission::KeptAdmission`].
+    /// Its admissions in order, each an encoded [`muniment_core::admission::KeptAdmission`].
     pub admissions: &'a [&'a [u8]],
     /// Its leaves, in order.
     pub leaves: &'a [AppendLeaf<'a>],
@@ -41,27 +41,27 @@ pub struct AppendLeaf<'a> {
     pub record: &'a [u8],
     /// H("muniment/v1/record" 00 blind record).
     pub record_digest: Hash,
-    /// Which of the batch's admissions it lies in; `None` for what no admission covers.
+    /// The index of its admission in the batch; `None` if no admission covers it.
     pub admission: Option<u32>,
     /// Its position among that admission's records, from 0.
     pub position: u32,
 }
 
-/// What an append led to.
+/// The result of an append.
 #[derive(Debug)]
 pub struct Appended {
     /// Leaves after the batch.
     pub size: TreeSize,
-    /// To be run off the apply thread, if it is time.
+    /// A flush that is due, to be run off the apply thread.
     pub background_sync: Option<BackgroundSync>,
 }
 
 /// Appends to the evidence files. Not `Clone`: one ledger has one writer, owned by the state machine.
 ///
-/// After opening it stands at the world dump's size. What it is given below the sync point it compares with the files
-/// byte by byte instead of writing it, so that a restart proves that log and files agree.
+/// After opening, it is at the state dump's size. Up to the recovery point it compares its input with the
+/// files byte by byte instead of writing, so a restart proves that the log and the files agree.
 ///
-/// Any failure but [`StorageError::Refused`] is for ever: every later call answers the first one.
+/// Any failure except [`StorageError::Refused`] is permanent: every later call returns the first one.
 #[derive(Debug)]
 pub struct Writer {
     pub(super) shared: Arc<Shared>,
@@ -70,30 +70,31 @@ pub struct Writer {
     pub(super) cursors: Cursors,
     /// Bytes of each file so far.
     pub(super) lengths: BTreeMap<LedgerFile, u64>,
-    /// Bytes of each file at the sync point: below, comparing replaces writing. Emptied when it is passed.
-    pub(super) held: HashMap<LedgerFile, u64>,
-    /// Leaves and root at the sync point that was opened.
-    pub(super) held_size: TreeSize,
-    pub(super) held_root: Hash,
+    /// Each file's length at the recovery point. Bytes below it are compared, not written. Cleared after
+    /// replay.
+    pub(super) replay_lengths: HashMap<LedgerFile, u64>,
+    /// The size and root of the recovery point at which the files were opened.
+    pub(super) replay_size: TreeSize,
+    pub(super) replay_root: Hash,
     pub(super) extents: Extents,
-    /// Bytes written since a background sync was handed out.
+    /// Bytes written since the last background flush was returned.
     pub(super) unsynced: u64,
     /// Bytes of all record segments.
     pub(super) record_bytes: u64,
-    /// For comparing.
+    /// A buffer for comparisons during replay.
     pub(super) scratch: Vec<u8>,
 }
 
 impl Writer {
-    /// Appends what one entry adds: one write per file that it touches. Not yet visible to views: see
-    /// [`Writer::publish`].
+    /// Appends what one entry adds, with one write per file. Views see it after [`Writer::publish`].
     ///
     /// # Errors
-    /// [`StorageError::Refused`] if the batch contradicts itself, nothing written. [`StorageError::Corrupt`] if files
-    /// hold something else at this place. Else what the disk answers. All but the first are for ever.
+    /// [`StorageError::Refused`] if the batch is inconsistent; nothing is written then.
+    /// [`StorageError::Corrupt`] if the files hold different bytes here, or a disk error; these two are
+    /// permanent.
     pub fn append(&mut self, batch: &AppendBatch<'_>) -> Result<Appended, StorageError> {
         self.shared.files.health.check()?;
-        insist_on_shape(batch)?;
+        validate_batch(batch)?;
         self.gather(batch);
         let extents = std::mem::take(&mut self.extents);
         let result = extents.list.iter().try_for_each(|extent| self.write(extent));
@@ -105,7 +106,7 @@ impl Writer {
 
     /// Lets views see all that was appended.
     pub fn publish(&mut self) {
-        if self.size() >= self.held_size {
+        if self.size() >= self.replay_size {
             self.shared.publish(self.size(), self.frontier.root());
         }
     }
@@ -125,33 +126,33 @@ impl Writer {
     /// Whether appends are still compared with what the files hold.
     #[must_use]
     pub fn is_replaying(&self) -> bool {
-        self.size() < self.held_size
+        self.size() < self.replay_size
     }
 
-    /// What failed first, if anything did.
+    /// The first failure, if any.
     #[must_use]
     pub fn health(&self) -> &Health {
         &self.shared.files.health
     }
 
-    /// Prepares a sync point of the state as it is, to be run off the apply thread; with `dump` also a world dump of
-    /// this very state.
+    /// Prepares a recovery point for the current state, to be run off the apply thread. `dump` must encode
+    /// this same state.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] during replay: the files' own sync point is newer. The first failure, if there was
-    /// one.
-    pub fn prepare_sync_point(
+    /// [`StorageError::Refused`] during replay, because the files' recovery point is newer. The first
+    /// failure, if there was one.
+    pub fn prepare_recovery_point(
         &self,
-        meta: SyncPointMeta,
-        dump: Option<WorldDump>,
-    ) -> Result<SyncPointJob, StorageError> {
+        meta: RecoveryPointMeta,
+        dump: Option<StateDump>,
+    ) -> Result<RecoveryPointJob, StorageError> {
         self.shared.files.health.check()?;
         if self.is_replaying() {
-            let (size, held) = (self.size(), self.held_size);
-            let what = format!("no recovery point at size {size}: replay has not reached {held}");
+            let (size, target) = (self.size(), self.replay_size);
+            let what = format!("no recovery point at size {size}: replay has not reached {target}");
             return Err(StorageError::refused(what));
         }
-        Ok(SyncPointJob {
+        Ok(RecoveryPointJob {
             shared: Arc::clone(&self.shared),
             meta,
             size: self.size(),
@@ -159,7 +160,7 @@ impl Writer {
             cursors: self.cursors,
             lengths: self.lengths.clone(),
             dump,
-            derived: false,
+            is_snapshot: false,
         })
     }
 
@@ -169,20 +170,20 @@ impl Writer {
         self.record_bytes
     }
 
-    /// Lays out the batch's bytes, file by file, and moves the ends on.
+    /// Buffers the batch's bytes for each file, and advances the cursors and the frontier.
     fn gather(&mut self, batch: &AppendBatch<'_>) {
         let Self { extents, cursors, frontier, suite, .. } = self;
-        let places: Vec<(u32, u32)> = batch
+        let positions: Vec<(u32, u32)> = batch
             .admissions
             .iter()
             .map(|kept| {
                 let length = length(kept.len());
                 let cursor = &mut cursors.admissions;
-                let place =
+                let location =
                     cursor.push(Sequence::Admissions, extents, FrameKind::Admission, length, |payload| {
                         payload.extend_from_slice(kept);
                     });
-                (place.segment, place.offset)
+                (location.segment, location.offset)
             })
             .collect();
         let first = frontier.size().next_leaf().0;
@@ -197,7 +198,7 @@ impl Writer {
                     payload.extend_from_slice(&leaf.blind.0);
                     payload.extend_from_slice(leaf.record);
                 });
-                let admission = leaf.admission.map(|number| places[number as usize]);
+                let admission = leaf.admission.map(|number| positions[number as usize]);
                 let position = u16::try_from(leaf.position).expect("the shape was checked");
                 let record_digest = leaf.record_digest;
                 Address { class: leaf.class, record, admission, position, record_digest }
@@ -216,8 +217,9 @@ impl Writer {
     /// Writes an extent; the part of it that the files already hold is compared.
     pub(super) fn write(&mut self, extent: &Extent) -> Result<(), StorageError> {
         let Extent { file, offset, bytes } = extent;
-        let held = self.held.get(file).copied().unwrap_or(0);
-        let known = usize::try_from(held.saturating_sub(*offset)).unwrap_or(usize::MAX).min(bytes.len());
+        let replay_length = self.replay_lengths.get(file).copied().unwrap_or(0);
+        let known =
+            usize::try_from(replay_length.saturating_sub(*offset)).unwrap_or(usize::MAX).min(bytes.len());
         if known > 0 {
             self.compare(*file, *offset, &bytes[..known])?;
         }
@@ -245,19 +247,19 @@ impl Writer {
         }
     }
 
-    /// When replay passes the sync point: the root must be the one that was synced.
+    /// When replay reaches the recovery point, checks that the root equals the stored one.
     fn leave_replay(&mut self) -> Result<(), StorageError> {
-        if self.held.is_empty() || self.is_replaying() {
+        if self.replay_lengths.is_empty() || self.is_replaying() {
             return Ok(());
         }
-        if self.size() == self.held_size && self.root() != self.held_root {
+        if self.size() == self.replay_size && self.root() != self.replay_root {
             let path = self.shared.files.dir.join(super::current::CURRENT_FILE);
-            let (root, held) = (self.root(), self.held_root);
-            let what = format!("it has root {held}, but replaying this node's log gives {root}");
+            let (root, stored) = (self.root(), self.replay_root);
+            let what = format!("it has root {stored}, but replaying this node's log gives {root}");
             return Err(StorageError::corrupt(&path, 0, what));
         }
-        if self.size() > self.held_size {
-            self.held.clear();
+        if self.size() > self.replay_size {
+            self.replay_lengths.clear();
         }
         Ok(())
     }
@@ -271,8 +273,8 @@ impl Writer {
     }
 }
 
-/// Checks what gathering relies on.
-fn insist_on_shape(batch: &AppendBatch<'_>) -> Result<(), StorageError> {
+/// Checks the preconditions of `gather`.
+fn validate_batch(batch: &AppendBatch<'_>) -> Result<(), StorageError> {
     for leaf in batch.leaves {
         let known = leaf.admission.is_none_or(|number| (number as usize) < batch.admissions.len());
         if !known || leaf.position > u32::from(u16::MAX) {

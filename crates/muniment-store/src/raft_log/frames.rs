@@ -5,39 +5,40 @@ use muniment_core::{Hash, LogIndex, RaftTerm, TreeSize};
 
 use crate::frame::{Chain, FrameKind};
 
-/// One thing to write. The log keeps frames in the order they are given.
+/// An item to write. The log keeps frames in the order given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Frame<'a> {
     /// A Raft entry; its index follows the last one held.
     Entry {
         /// Its index.
         index: LogIndex,
-        /// Its term.
+        /// Its Raft term.
         raft_term: RaftTerm,
-        /// Its bytes; the store doesn't look into them.
+        /// Its bytes, which are opaque to the store.
         bytes: &'a [u8],
     },
-    /// The vote; the newest counts.
+    /// The vote. The newest replaces earlier ones.
     Vote(&'a [u8]),
-    /// Raft's committed hint; the newest counts.
+    /// Raft's committed hint. The newest replaces earlier ones.
     Committed(&'a [u8]),
     /// What this node is about to sign.
     Intent(Intent),
-    /// Entries after `last_kept` are void; all of them if `None`.
+    /// Discards the entries after `last_kept`, or all of them if it is `None`.
     TruncateAfter {
         /// The last entry that stays.
         last_kept: Option<LogIndex>,
     },
     /// Entries up to `upto` are no longer needed.
     Purge {
-        /// The last entry that goes.
+        /// The last entry to purge.
         upto: LogIndex,
-        /// Its log id, as Raft wants it back.
+        /// Its log ID, as encoded by the Raft layer.
         log_id: &'a [u8],
     },
 }
 
-/// A signing intent: durable before the signature is made, so that a node never signs two bodies for one size.
+/// A signing intent: durable before the signature is made, so that a node never signs two bodies for one
+/// size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Intent {
     /// The checkpoint's size.
@@ -51,20 +52,20 @@ pub struct Intent {
 /// How far the log was purged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Purged {
-    /// The last entry that went.
+    /// The last purged entry.
     pub upto: LogIndex,
-    /// Its log id.
+    /// Its log ID.
     pub log_id: Vec<u8>,
 }
 
-/// Bytes of an entry's payload before its own bytes: index u64, term u64.
+/// The length of the prefix of an entry's payload: index u64, Raft term u64.
 pub(super) const ENTRY_PREFIX: usize = 16;
 
 /// Bytes of a group frame's payload: durable sequence u64, previous CRC u32, bytes of the group u32.
 pub(super) const GROUP_PAYLOAD: usize = 8 + 4 + 4;
 
-/// What opens a group: the proof of what was durable before it, and its own place in the chain, so that it can be
-/// recognised behind damage.
+/// The frame that starts a group. It proves which earlier frames were durable. It also repeats the previous
+/// CRC, so that it can be recognised after damage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Group {
     /// Frames below this sequence were durable when the group was written.
@@ -140,7 +141,7 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Reads a payload; `None` for a kind that is no content of the Raft log.
+    /// Decodes a payload; `None` for a kind that has no `Frame` variant.
     pub(super) fn read(kind: FrameKind, payload: &'a [u8]) -> Result<Option<Self>, ShapeError> {
         let mut reader = Reader::new(payload);
         Ok(Some(match kind {

@@ -1,4 +1,5 @@
-//! Where each entry lies, and the newest of what there is one of: what writer and readers share.
+//! The index that the writer and readers share: each entry's location, and the newest vote, hint, intent and
+//! purge.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
@@ -8,10 +9,10 @@ use muniment_core::LogIndex;
 use super::frames::{Frame, Intent, Purged};
 use crate::disk::FileHandle;
 
-/// Where one entry's frame lies: 16 bytes an entry.
+/// The location of one entry's frame. It takes 16 bytes per entry.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Slot {
-    /// Ordinal of the segment: its generation, low 32 bits.
+    /// The segment's generation, as 32 bits.
     pub(super) segment: u32,
     /// Offset of the frame.
     pub(super) offset: u32,
@@ -29,7 +30,7 @@ pub(super) struct Segment {
     pub(super) generation: u64,
 }
 
-/// State of the log as written, synced or not.
+/// The state of the log as written, whether or not it is flushed.
 #[derive(Debug, Default)]
 pub(super) struct Index {
     /// Index of the first slot.
@@ -52,7 +53,7 @@ impl Index {
         Some(self.first + self.slots.len() as u64)
     }
 
-    /// Takes in a frame; `slot` says where an entry lies.
+    /// Applies a frame. `slot` is its location, which is used only for an entry.
     pub(super) fn apply(&mut self, frame: &Frame<'_>, slot: Slot) {
         match frame {
             Frame::Entry { index, .. } => {

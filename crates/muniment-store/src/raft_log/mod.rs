@@ -1,8 +1,8 @@
-//! The Raft log: entries, votes, signing intents, in segment files behind one writer.
+//! The Raft log: entries, votes and signing intents, in segment files with one writer.
 //!
-//! One `fdatasync` makes everything durable that was written before it. A segment file is allocated ahead and used
-//! again under a higher generation. A torn tail is cut at open only where nothing shows that it ever was durable; any
-//! other damage is an error, and no byte is changed.
+//! One `fdatasync` makes all earlier writes durable. Segment files are preallocated, and reused with a higher
+//! generation. Opening truncates a torn tail only if nothing proves that it was ever durable. Any other
+//! damage is an error, and no byte is changed.
 
 mod frames;
 mod index;
@@ -14,7 +14,7 @@ mod writer;
 
 pub use frames::{Frame, Intent, Purged};
 pub(crate) use open::check;
-pub use open::{Recovered, has_vote, open, open_behind_damage};
+pub use open::{Recovered, has_vote, open, open_after_damage};
 pub use reader::{LogReader, StoredEntry};
 pub use segments::Options;
 pub use writer::LogWriter;

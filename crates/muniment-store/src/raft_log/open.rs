@@ -1,4 +1,4 @@
-//! Opening a Raft log: what every frame says, in order, up to where the chain ends.
+//! Opens a Raft log by replaying its frames in order, up to the end of the CRC chain.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, RwLock};
@@ -9,7 +9,7 @@ use super::frames::{Frame, Group};
 use super::index::{Index, Segment, Slot};
 use super::reader::LogReader;
 use super::segments::{Name, Options, Segments};
-use super::tail::insist_on_torn;
+use super::tail::check_torn_tail;
 use super::writer::{LogWriter, slot_key};
 use crate::disk::Disk;
 use crate::error::{At, Health, StorageError};
@@ -25,20 +25,20 @@ pub struct Recovered {
     pub frames: u64,
     /// The segment that is written to.
     pub tail: PathBuf,
-    /// Where its frames end: what lay behind was never durable, and was cut.
+    /// The end of that segment's frames. Anything after it was never durable, and was truncated.
     pub tail_offset: u64,
-    /// The last entry, or how far entries were purged.
+    /// The last entry, or the last purged entry if the log is empty.
     pub last: Option<LogIndex>,
-    /// How far entries were purged.
+    /// The last purged entry.
     pub purged: Option<LogIndex>,
 }
 
-/// Opens the Raft log in `dir`, or starts one. Everything found is made durable before this returns, so that a frame
-/// that only the page cache held is never reported and then lost.
+/// Opens or creates the Raft log in `dir`. Everything found is made durable before this returns, so that a
+/// frame that was only in the page cache is never reported and then lost.
 ///
 /// # Errors
-/// [`StorageError::Corrupt`] for any damage that a torn write does not explain, nothing changed on disk; else what the
-/// disk answers.
+/// [`StorageError::Corrupt`] for any damage that a torn write does not explain; nothing on disk is changed
+/// then. Otherwise a disk error.
 pub fn open(
     disk: Arc<dyn Disk>,
     dir: &Path,
@@ -51,7 +51,7 @@ pub fn open(
     if let Some(parent) = dir.parent() {
         disk.sync_dir(parent).at("flush directory", parent)?;
     }
-    let (generations, spares) = names(&disk, dir)?;
+    let (generations, spares) = list_contiguous(&disk, dir)?;
     let mut segments = Segments::new(disk, dir, options, &spares);
     let mut found = Vec::with_capacity(generations.len());
     for generation in generations {
@@ -65,15 +65,16 @@ pub fn open(
     begin(segments, found, replay)
 }
 
-/// Opens the newest segments of a log that [`open`] refuses: those behind the last one that is damaged or missing. `None` if that is the one
-/// that is written to, or if no entry is behind.
+/// Opens the segments after the last damaged or missing one, in a log that [`open`] refuses. Returns `None`
+/// if the active segment is damaged, or if no entry follows the damage.
 ///
-/// Each segment begins with the newest vote, intent and purge, durable before anything else is in it. So entries are all that is missing. To
-/// use the log, purge it up to the first entry that it holds, or the one before, which must be committed; until then [`open`] refuses it.
+/// Each segment starts with the newest vote, intent and purge, which are durable before anything else in it.
+/// So only entries are missing. To use the log, purge it up to its first entry or the one before, which must
+/// be committed. Until then [`open`] refuses it.
 ///
 /// # Errors
-/// What the disk answers.
-pub fn open_behind_damage(
+/// If disk I/O fails.
+pub fn open_after_damage(
     disk: Arc<dyn Disk>,
     dir: &Path,
     options: Options,
@@ -87,7 +88,7 @@ pub fn open_behind_damage(
             found.clear();
         }
         match open_segment(&segments, *generation) {
-            Err(error) if error.is_of_content() => found.clear(),
+            Err(error) if error.is_damage() => found.clear(),
             segment => found.push(segment?),
         }
     }
@@ -105,7 +106,7 @@ pub fn open_behind_damage(
     Ok(Some((writer, reader, before)))
 }
 
-/// Makes the end of a log that was read durable, and ready to be written to.
+/// Makes the end of a replayed log durable, and creates the writer and the reader.
 fn begin(
     segments: Segments,
     mut found: Vec<(Segment, SegmentHeader)>,
@@ -131,11 +132,12 @@ fn begin(
         is_unsynced: false,
         buffer: Vec::new(),
     };
-    writer.vouch()?;
+    writer.write_witness()?;
     Ok((writer, reader, recovered))
 }
 
-/// Reads every frame of the Raft log in `dir`, as [`open`] does, and changes nothing. One that is missing has none.
+/// Reads every frame of the Raft log in `dir`, as [`open`] does, and changes nothing. A missing log counts as
+/// empty.
 pub(crate) fn check(disk: &Arc<dyn Disk>, dir: &Path) -> Result<Recovered, StorageError> {
     inspect(disk, dir, Replay::recovered)
 }
@@ -154,7 +156,7 @@ fn inspect<T>(
     dir: &Path,
     read: impl FnOnce(&Replay, &Path) -> T,
 ) -> Result<T, StorageError> {
-    let (generations, spares) = match names(disk, dir) {
+    let (generations, spares) = match list_contiguous(disk, dir) {
         Err(StorageError::Io { error, .. }) if error.kind() == std::io::ErrorKind::NotFound => {
             Default::default()
         }
@@ -169,8 +171,8 @@ fn inspect<T>(
     Ok(read(&Replay::over(&found)?, tail))
 }
 
-/// Generations in use, ascending and without a gap, and numbers of spares.
-fn names(disk: &Arc<dyn Disk>, dir: &Path) -> Result<(Vec<u64>, Vec<u64>), StorageError> {
+/// As `list`, but fails if the generations have a gap.
+fn list_contiguous(disk: &Arc<dyn Disk>, dir: &Path) -> Result<(Vec<u64>, Vec<u64>), StorageError> {
     let (generations, spares) = list(disk, dir)?;
     for pair in generations.windows(2) {
         if pair[0] + 1 != pair[1] {
@@ -201,7 +203,7 @@ fn open_segment(segments: &Segments, generation: u64) -> Result<(Segment, Segmen
     Ok((Segment { path, file, generation }, header))
 }
 
-/// What reading frame after frame builds up.
+/// The state built up by reading the frames in order.
 #[derive(Debug)]
 struct Replay {
     index: Index,
@@ -209,7 +211,7 @@ struct Replay {
     /// Offset after the last frame of the segment read last.
     offset: u64,
     frames: u64,
-    /// Frames below were durable, as the last group says.
+    /// Frames below this sequence number were durable, according to the last group.
     durable: u64,
     /// Sequence and offset of each group of the segment read last.
     groups: Vec<(u64, u64)>,
@@ -240,12 +242,13 @@ impl Replay {
             replay.segment(segment, header, next)?;
         }
         if let Some(first) = found.first() {
-            replay.insist_on_whole(first)?;
+            replay.check_start(first)?;
         }
         Ok(replay)
     }
 
-    /// Reads the newest segments that hold, and leaves no others in `found`. `None` if the last one does not.
+    /// Reads the newest run of valid segments, and removes the others from `found`. `None` if the last one is
+    /// damaged.
     fn over_newest(found: &mut Vec<(Segment, SegmentHeader)>) -> Result<Option<Self>, StorageError> {
         'newer: while !found.is_empty() {
             let mut replay = Self::default();
@@ -253,7 +256,7 @@ impl Replay {
                 let (segment, header) = &found[position];
                 let next = found.get(position + 1).map(|(_, header)| header);
                 match replay.segment(segment, header, next) {
-                    Err(error) if error.is_of_content() => {
+                    Err(error) if error.is_damage() => {
                         found.drain(..=position);
                         continue 'newer;
                     }
@@ -265,12 +268,12 @@ impl Replay {
         Ok(None)
     }
 
-    /// What there is, where the last segment is `tail`.
+    /// Summarises the log, whose last segment is `tail`.
     fn recovered(&self, tail: &Path) -> Recovered {
         let Self { index, offset, frames, .. } = self;
-        let held = index.slots.len() as u64;
+        let count = index.slots.len() as u64;
         let purged = index.purged.as_ref().map(|purged| purged.upto);
-        let last = if held > 0 { Some(LogIndex(index.first + held - 1)) } else { purged };
+        let last = if count > 0 { Some(LogIndex(index.first + count - 1)) } else { purged };
         let (segments, frames, tail_offset) = (index.segments.len(), *frames, *offset);
         Recovered { segments, frames, tail: tail.to_owned(), tail_offset, last, purged }
     }
@@ -298,16 +301,17 @@ impl Replay {
             self.frame(segment, key, before, &frame)?;
         }
         (self.chain, self.offset) = (scanner.chain(), scanner.offset());
-        // The first segment of all starts empty; every later one has its first group before it has its name.
+        // The log's first segment starts empty. Every later one gets its name only after its first group is
+        // durable.
         if header.first_sequence > 0 && (self.groups.is_empty() || self.offset < self.first_group_end) {
             let what = format!("frame {} fails its checksum, which was durable", self.chain.sequence);
             return Err(StorageError::corrupt(&segment.path, self.offset, what));
         }
         if next.is_none() {
-            return insist_on_torn(segment, self.chain, self.offset);
+            return check_torn_tail(segment, self.chain, self.offset);
         }
         if self.chain.sequence != stop {
-            // The next segment was begun only after all of this one was durable.
+            // The next segment was started only after all of this one was durable.
             let what =
                 format!("frame {} fails its checksum, and a later segment follows", self.chain.sequence);
             return Err(StorageError::corrupt(&segment.path, self.offset, what));
@@ -342,9 +346,9 @@ impl Replay {
             Err(error) => return Err(wrong(format!("{:?} frame: {error}", scanned.kind))),
         };
         if let Frame::Entry { index, .. } = frame {
-            let held = self.index.slots.len() as u64;
-            if held > 0 && index.0 != self.index.first + held {
-                return Err(wrong(format!("entry {index} follows entry {}", self.index.first + held - 1)));
+            let count = self.index.slots.len() as u64;
+            if count > 0 && index.0 != self.index.first + count {
+                return Err(wrong(format!("entry {index} follows entry {}", self.index.first + count - 1)));
             }
         }
         let slot = Slot {
@@ -358,8 +362,8 @@ impl Replay {
         Ok(())
     }
 
-    /// Insists that no segment is missing in front: what is gone must have been purged.
-    fn insist_on_whole(&self, first: &(Segment, SegmentHeader)) -> Result<(), StorageError> {
+    /// Checks that no segment is missing at the start: all absent entries must have been purged.
+    fn check_start(&self, first: &(Segment, SegmentHeader)) -> Result<(), StorageError> {
         let (segment, header) = first;
         let missing = |what: &str| Err(StorageError::corrupt(&segment.path, 0, what));
         match &self.index.purged {
@@ -371,11 +375,11 @@ impl Replay {
         }
     }
 
-    /// Makes the frames that were found durable and the space behind them zeros.
+    /// Makes the replayed frames durable and zeroes the space after them.
     ///
-    /// A frame may have been read from the page cache alone, and after a failed flush the cache calls it clean: so
-    /// what no group vouches for is written again. Zeros behind the tail keep a frame that was cut from coming back.
-    /// A crash in here leaves the same frames, or a torn tail again.
+    /// A frame may have been read only from the page cache, which marks pages clean after a failed flush. So
+    /// the frames that no group proves durable are written again. Zeroing the rest prevents a truncated frame
+    /// from reappearing. A crash in here leaves the same frames, or a torn tail again.
     fn secure_tail(&self, active: &Segment, segment_bytes: u64) -> Result<(), StorageError> {
         let unsure = self.groups.partition_point(|(sequence, _)| *sequence <= self.durable);
         let from = match unsure.checked_sub(1) {

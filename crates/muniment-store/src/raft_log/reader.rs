@@ -1,4 +1,4 @@
-//! Reads of a Raft log, beside its writer.
+//! Reads a Raft log concurrently with its writer.
 
 use std::ops::Range;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
@@ -10,10 +10,10 @@ use super::index::{Index, Segment, Slot};
 use crate::error::{At, StorageError};
 use crate::frame::{FRAME_HEADER, FrameHeader, FrameKind, frame_crc};
 
-/// Most bytes between two entries that are read along rather than skipped.
+/// The largest gap between two entries that is read through rather than skipped.
 const GAP_BYTES_MAX: u64 = 4096;
 
-/// Sees what the writer has written, synced or not. Cheap to clone.
+/// A reader of everything that the writer has written, whether or not it is flushed. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct LogReader {
     pub(super) index: Arc<RwLock<Index>>,
@@ -24,13 +24,13 @@ pub struct LogReader {
 pub struct StoredEntry {
     /// Its index.
     pub index: LogIndex,
-    /// Its term.
+    /// Its Raft term.
     pub raft_term: RaftTerm,
     /// Its bytes.
     pub bytes: Vec<u8>,
 }
 
-/// Entries that lie near each other in one segment: one read.
+/// Entries that are close together in one segment, fetched with one read.
 struct Run {
     segment: Segment,
     slots: Vec<Slot>,
@@ -52,8 +52,9 @@ impl LogReader {
         (count > 0).then(|| LogIndex(index.first + count - 1))
     }
 
-    /// The first entry of the newest segments that together have at least `bytes`; what lies before may go if nothing
-    /// else needs it. `None` while the log is no longer than that. Whole segments only: nothing else frees disk.
+    /// The first entry of the newest segments that total at least `bytes`. Earlier entries may be purged if
+    /// nothing else needs them. `None` while the log is no longer than that. Only whole segments count,
+    /// because nothing else frees disk space.
     #[must_use]
     pub fn first_index_kept(&self, bytes: u64, segment_bytes: u64) -> Option<LogIndex> {
         let index = self.lock();
@@ -88,12 +89,11 @@ impl LogReader {
         self.lock().intent
     }
 
-    /// The entries of `range` that the log holds, from the first on, until the next would exceed `max_bytes` of entry
-    /// bytes; at least one if any is held. Each checksum is verified.
+    /// Reads the entries of `range` that the log holds, in order, up to `max_bytes` in total but at least
+    /// one. Each checksum is verified.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] names file and offset of an entry that is not what was written; else what the disk
-    /// answers.
+    /// [`StorageError::Corrupt`] with the file and offset of a damaged entry, or a disk error.
     pub fn read(&self, range: Range<LogIndex>, max_bytes: u64) -> Result<Vec<StoredEntry>, StorageError> {
         let mut entries = Vec::new();
         for run in self.runs(range, max_bytes)? {
@@ -114,7 +114,7 @@ impl LogReader {
                 break;
             }
             match runs.last_mut() {
-                Some(run) if run.takes(slot) => run.slots.push(slot),
+                Some(run) if run.can_include(slot) => run.slots.push(slot),
                 _ => {
                     let segment = index.segments.get(&slot.segment).cloned();
                     let missing = || StorageError::refused(format!("entry {number} lies in no segment"));
@@ -126,13 +126,13 @@ impl LogReader {
     }
 
     fn lock(&self) -> RwLockReadGuard<'_, Index> {
-        // A panic while the lock was held can't leave the index half changed: `apply` does not panic.
+        // Poisoning is harmless: `apply` does not panic, so the index is never left half changed.
         self.index.read().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Run {
-    fn takes(&self, slot: Slot) -> bool {
+    fn can_include(&self, slot: Slot) -> bool {
         let last = self.slots.last().expect("a run starts with a slot");
         slot.segment == last.segment && u64::from(slot.offset) <= last.end() + GAP_BYTES_MAX
     }

@@ -8,10 +8,10 @@ use crate::disk::{Disk, FileHandle};
 use crate::error::{At, StorageError};
 use crate::segment::SEGMENT_BYTES;
 
-/// How a Raft log is kept.
+/// The settings of a Raft log.
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
-    /// Bytes of one segment file, allocated ahead. A frame must fit into one segment.
+    /// The preallocated length of a segment file. A frame must fit into one segment.
     pub segment_bytes: u64,
     /// Segment files kept for reuse after a purge; more are removed.
     pub spare_segments: usize,
@@ -31,11 +31,11 @@ pub(super) struct Segments {
     pub(super) options: Options,
     /// Files ready to be written to.
     spares: Vec<PathBuf>,
-    /// Number of the next spare's name.
+    /// The number for the next spare's file name.
     next_spare: u64,
 }
 
-/// What a name in the directory stands for.
+/// A parsed file name of the log's directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Name {
     /// A segment in use, by generation.
@@ -62,23 +62,24 @@ impl Name {
 }
 
 impl Segments {
-    /// Takes over the directory's spares.
+    /// Adopts the spares that exist in the directory.
     pub(super) fn new(disk: Arc<dyn Disk>, dir: &Path, options: Options, spares: &[u64]) -> Self {
         let next_spare = spares.iter().max().map_or(0, |last| last + 1);
         let spares = spares.iter().map(|number| Name::Spare(*number).path(dir)).collect();
         Self { disk, dir: dir.to_owned(), options, spares, next_spare }
     }
 
-    /// Puts a segment of `generation` in place that begins with `start`: its header and first group.
+    /// Turns a spare into the segment of `generation`. `start` is its header and first group.
     ///
-    /// Durable when this returns: these bytes, its length, its name. A crash before leaves a spare.
+    /// On return these bytes, the length and the name are durable. An earlier crash leaves a spare.
     pub(super) fn activate(&mut self, generation: u64, start: &[u8]) -> Result<Segment, StorageError> {
         if self.spares.is_empty() {
             self.prepare_spare()?;
         }
         let spare = self.spares.pop().expect("one was just prepared");
         let file = self.disk.open(&spare).at("open", &spare)?;
-        // A spare left by other options, or by a crash while it was made.
+        // The spare may be too short, if it was created with other options or a crash interrupted its
+        // creation.
         file.allocate(self.options.segment_bytes).at("allocate", &spare)?;
         file.write_at(start, 0).at("write the start of", &spare)?;
         file.sync_data().at("flush the start of", &spare)?;
@@ -97,7 +98,7 @@ impl Segments {
         let file = self.disk.create(&path).at("create", &path)?;
         let allocated = file.allocate(self.options.segment_bytes).at("allocate", &path);
         if let Err(error) = allocated.and_then(|()| file.sync_data().at("flush the length of", &path)) {
-            // The next try makes another one; on a full disk this one would be in its way.
+            // A retry creates a new file, and on a full disk this one would take the space that it needs.
             self.disk.remove_file(&path).at("remove", &path)?;
             return Err(error);
         }
@@ -105,8 +106,9 @@ impl Segments {
         Ok(())
     }
 
-    /// Retires a segment that nothing needs any more: keeps its file as a spare if no reader holds it, else removes
-    /// it. The directory is synced each time: a crash undoes only the last, so that what is left has no hole.
+    /// Retires a segment that is no longer needed. The file becomes a spare if no reader holds it and spares
+    /// are short; otherwise it is removed. The directory is flushed each time, so a crash undoes only the
+    /// last retirement and leaves no gap.
     pub(super) fn retire(&mut self, segment: Segment) -> Result<(), StorageError> {
         let Segment { path, file, .. } = segment;
         let free = is_last_holder(&file);
@@ -127,7 +129,7 @@ impl Segments {
     }
 }
 
-/// Whether no reader holds the file: new readers can't come, since the index no longer names it.
+/// Whether no reader holds the file. No new reader can get it, because it is no longer in the index.
 fn is_last_holder(file: &FileHandle) -> bool {
     Arc::strong_count(file) == 1
 }

@@ -1,4 +1,4 @@
-//! Torn tail or damage: what may be cut where the chain of frames ends.
+//! Distinguishes a torn tail, which may be truncated, from damage, where the chain of frames ends.
 
 use super::frames::{GROUP_PAYLOAD, Group};
 use super::index::Segment;
@@ -8,12 +8,12 @@ use crate::frame::{Chain, FRAME_HEADER, FrameHeader, FrameKind, frame_crc};
 /// Bytes of a group frame.
 const GROUP_FRAME: usize = FRAME_HEADER + GROUP_PAYLOAD;
 
-/// Bytes looked at in one read.
+/// The bytes scanned per read.
 const WINDOW: usize = 1024 * 1024;
 
-/// Insists that nothing behind `offset`, where the chain ended before frame `chain.sequence`, proves that this frame
-/// was durable: a group of this generation whose first frame says so. Then what is there is a torn tail, or nothing.
-pub(super) fn insist_on_torn(segment: &Segment, chain: Chain, offset: u64) -> Result<(), StorageError> {
+/// Checks that the data after `offset` is a torn tail or empty. The chain ended there, before frame
+/// `chain.sequence`. Fails if a later group frame of this generation proves that this frame was durable.
+pub(super) fn check_torn_tail(segment: &Segment, chain: Chain, offset: u64) -> Result<(), StorageError> {
     let end = segment.file.len().at("measure", &segment.path)?;
     let mut at = offset;
     let mut window = Vec::new();
@@ -35,15 +35,16 @@ pub(super) fn insist_on_torn(segment: &Segment, chain: Chain, offset: u64) -> Re
     Ok(())
 }
 
-/// If `bytes` are a group frame of this generation that says that the chain's next frame was durable: how far.
+/// If `bytes` are a group frame of this generation that proves the chain's next frame durable, returns its
+/// `durable`.
 fn durable_before(chain: Chain, bytes: &[u8]) -> Option<u64> {
-    // Cheapest first: nearly all bytes behind a tail are zeros or an earlier life's.
+    // Do the cheapest test first: nearly all bytes after a tail are zero or from an earlier generation.
     if bytes[3] != 16 || bytes[4] != FrameKind::Group as u8 {
         return None;
     }
     let header = FrameHeader::read(bytes[..FRAME_HEADER].try_into().ok()?);
     let group = Group::read(&bytes[FRAME_HEADER..]).ok()?;
     let follows = header.length == 16 && header.sequence > chain.sequence && group.durable > chain.sequence;
-    let place = Chain { previous: group.previous, ..chain };
-    (follows && frame_crc(place.seed(), bytes) == header.crc).then_some(group.durable)
+    let group_chain = Chain { previous: group.previous, ..chain };
+    (follows && frame_crc(group_chain.seed(), bytes) == header.crc).then_some(group.durable)
 }

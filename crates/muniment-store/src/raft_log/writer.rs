@@ -14,12 +14,12 @@ use crate::segment::{SEGMENT_HEADER, SegmentHeader, SegmentKind};
 /// Bytes of a group's first frame.
 const GROUP_FRAME: u64 = (FRAME_HEADER + GROUP_PAYLOAD) as u64;
 
-/// Most bytes of a vote, a committed hint or a log id: they are written again at the start of each segment.
+/// The size limit of a vote, a committed hint or a log ID, which are repeated at the start of each segment.
 const STATE_BYTES_MAX: usize = 1024;
 
 /// Writes groups of frames and makes them durable. Not `Clone`: one log has one writer.
 ///
-/// Any failure but [`StorageError::Refused`] is for ever: every later call answers the first one.
+/// Any failure except [`StorageError::Refused`] is permanent: every later call returns the first one.
 #[derive(Debug)]
 pub struct LogWriter {
     pub(super) index: Arc<RwLock<Index>>,
@@ -34,24 +34,24 @@ pub struct LogWriter {
     pub(super) chain: Chain,
     /// Frames below this sequence are durable.
     pub(super) durable: u64,
-    /// Something was written since the last flush that anybody waits for.
+    /// Whether frames other than a witness group were written since the last flush.
     pub(super) is_unsynced: bool,
     /// Bytes of the group being written; kept for its allocation.
     pub(super) buffer: Vec<u8>,
 }
 
 impl LogWriter {
-    /// Writes frames as one group: on return they are readable, not yet durable.
+    /// Writes frames as one group. On return they are readable but not yet durable.
     ///
     /// # Errors
-    /// [`StorageError::Refused`] if an entry's index doesn't follow or a frame is too large, nothing written; else
-    /// what the disk answers, for ever.
+    /// [`StorageError::Refused`] if an entry's index is out of order or a frame is too large; nothing is
+    /// written then. Otherwise a disk error, which is permanent.
     pub fn write_group(&mut self, frames: &[Frame<'_>]) -> Result<(), StorageError> {
         self.health.check()?;
-        self.insist_on_order(frames)?;
+        self.validate_frames(frames)?;
         let mut rest = frames;
         while !rest.is_empty() {
-            let count = self.fitting(rest);
+            let count = self.count_fitting(rest);
             let result = if count == 0 { self.roll() } else { self.write_chunk(&rest[..count]) };
             result.map_err(|error| self.health.fail(error))?;
             rest = &rest[count..];
@@ -59,18 +59,18 @@ impl LogWriter {
         Ok(())
     }
 
-    /// Makes every frame written so far durable: one `fdatasync`, none if nothing was written since the last.
-    /// Then segments that a purge left without entries are recycled.
+    /// Makes every frame written so far durable, with one `fdatasync`, or none if nothing is new. Then
+    /// recycles the segments that a purge has emptied.
     ///
     /// # Errors
-    /// What the disk answers, for ever: a failed flush is never tried again.
+    /// If disk I/O fails. The failure is permanent: a failed flush is never retried.
     pub fn sync(&mut self) -> Result<(), StorageError> {
         self.health.check()?;
-        let result = if self.is_unsynced { self.flush().and_then(|()| self.vouch()) } else { Ok(()) };
+        let result = if self.is_unsynced { self.flush().and_then(|()| self.write_witness()) } else { Ok(()) };
         result.and_then(|()| self.retire_unneeded()).map_err(|error| self.health.fail(error))
     }
 
-    /// Ends the log's use: what vouches for the last group is durable, too.
+    /// Flushes everything, including the empty group that proves the last group durable.
     ///
     /// # Errors
     /// As [`Self::sync`].
@@ -79,7 +79,7 @@ impl LogWriter {
         self.flush()
     }
 
-    /// What failed first, if anything did.
+    /// The first failure, if any.
     #[must_use]
     pub const fn health(&self) -> &Health {
         &self.health
@@ -89,18 +89,19 @@ impl LogWriter {
         if self.durable == self.chain.sequence {
             return Ok(());
         }
-        // From here on all frames written are durable; a crash before leaves any part of those since the last flush.
+        // After this call all written frames are durable. An earlier crash may keep any part of the unflushed
+        // ones.
         self.active.file.sync_data().at("flush", &self.active.path)?;
         self.durable = self.chain.sequence;
         self.is_unsynced = false;
         Ok(())
     }
 
-    /// Writes an empty group, which says that all before it was durable.
+    /// Writes a witness: an empty group, which proves that all earlier frames were durable.
     ///
-    /// Without it the last group has no witness: a bit that flips there would look like a torn write, and an
-    /// acknowledged entry would be cut. Nobody waits for this group; the next flush takes it along.
-    pub(super) fn vouch(&mut self) -> Result<(), StorageError> {
+    /// Without it, a flipped bit in the last group would look like a torn write, and an acknowledged entry
+    /// would be truncated. No caller waits for the witness; the next flush includes it.
+    pub(super) fn write_witness(&mut self) -> Result<(), StorageError> {
         if self.offset + GROUP_FRAME > self.end {
             return Ok(());
         }
@@ -108,7 +109,7 @@ impl LogWriter {
     }
 
     /// Checks what later reads rely on, before anything is written.
-    fn insist_on_order(&self, frames: &[Frame<'_>]) -> Result<(), StorageError> {
+    fn validate_frames(&self, frames: &[Frame<'_>]) -> Result<(), StorageError> {
         let (mut next, first) = {
             let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
             (index.next(), index.first)
@@ -129,12 +130,12 @@ impl LogWriter {
                 Frame::Purge { upto, .. } => next = Some(next.unwrap_or(0).max(upto.0 + 1)),
                 Frame::Vote(_) | Frame::Committed(_) | Frame::Intent(_) => {}
             }
-            self.insist_on_size(frame)?;
+            self.check_size(frame)?;
         }
         Ok(())
     }
 
-    fn insist_on_size(&self, frame: &Frame<'_>) -> Result<(), StorageError> {
+    fn check_size(&self, frame: &Frame<'_>) -> Result<(), StorageError> {
         let state = match frame {
             Frame::Vote(bytes) | Frame::Committed(bytes) | Frame::Purge { log_id: bytes, .. } => bytes.len(),
             Frame::Entry { .. } | Frame::Intent(_) | Frame::TruncateAfter { .. } => 0,
@@ -151,8 +152,8 @@ impl LogWriter {
         Ok(())
     }
 
-    /// How many of the frames the active segment has room for, with their group and the one that vouches for it.
-    fn fitting(&self, frames: &[Frame<'_>]) -> usize {
+    /// How many of the frames fit into the active segment, together with their group frame and its witness.
+    fn count_fitting(&self, frames: &[Frame<'_>]) -> usize {
         let mut left = self.end.saturating_sub(self.offset + 2 * GROUP_FRAME);
         frames.iter().take_while(|frame| take_room(&mut left, frame_bytes(frame))).count()
     }
@@ -161,7 +162,7 @@ impl LogWriter {
     fn write_chunk(&mut self, frames: &[Frame<'_>]) -> Result<(), StorageError> {
         self.buffer.clear();
         let mut chain = self.chain;
-        let places = push_group(&mut chain, self.durable, frames, &mut self.buffer);
+        let buffered = push_group(&mut chain, self.durable, frames, &mut self.buffer);
         let segment = slot_key(self.active.generation)?;
         let start = u32::try_from(self.offset).expect("a segment has at most 4 GiB");
         self.active.file.write_at(&self.buffer, self.offset).at("write", &self.active.path)?;
@@ -169,15 +170,16 @@ impl LogWriter {
         self.chain = chain;
         self.is_unsynced |= !frames.is_empty();
         let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
-        for (frame, Place { offset, length, seed }) in frames.iter().zip(places) {
+        for (frame, BufferedFrame { offset, length, seed }) in frames.iter().zip(buffered) {
             index.apply(frame, Slot { segment, offset: start + offset, length, seed });
         }
         Ok(())
     }
 
-    /// Goes on in a new segment. All before it is durable then, so that damage in an earlier segment is never taken for a
-    /// torn tail. It starts with what there is one of, durable before the segment has its name: the segment that said it
-    /// first may be recycled at any time from then on, also after a crash.
+    /// Continues in a new segment. The old one is flushed first, so that damage in it is never mistaken for a
+    /// torn tail. The new segment starts with the newest purge, vote, hint and intent, which are durable
+    /// before it gets its name. From then on the segment that first held them may be recycled at any time,
+    /// even after a crash.
     fn roll(&mut self) -> Result<(), StorageError> {
         self.flush()?;
         let generation = self.active.generation + 1;
@@ -211,14 +213,14 @@ impl LogWriter {
         self.offset = self.buffer.len() as u64;
         self.end = self.active.file.len().at("measure", &self.active.path)?;
         match self.segments.prepare_spare() {
-            // Not needed yet: the next roll tries again and fails if there still is no room.
+            // The spare is not needed yet. The next roll retries, and fails if there is still no space.
             Err(error @ StorageError::Full { .. }) => warn!(%error, "no segment allocated ahead"),
             other => other?,
         }
         Ok(())
     }
 
-    /// Recycles segments, oldest first, that hold no entry any more. The purge that freed them is durable.
+    /// Recycles the segments that hold no entry any more, oldest first. The purge that freed them is durable.
     fn retire_unneeded(&mut self) -> Result<(), StorageError> {
         loop {
             let segment = {
@@ -235,26 +237,31 @@ impl LogWriter {
     }
 }
 
-/// Where a frame lies in the buffer of its group.
-struct Place {
+/// A frame's position in the buffer of its group.
+struct BufferedFrame {
     offset: u32,
     length: u32,
     seed: u32,
 }
 
-/// Appends a group of frames to `buffer`; answers where each lies behind the buffer's start.
-fn push_group(chain: &mut Chain, durable: u64, frames: &[Frame<'_>], buffer: &mut Vec<u8>) -> Vec<Place> {
+/// Appends a group of frames to `buffer`, and returns their positions in it.
+fn push_group(
+    chain: &mut Chain,
+    durable: u64,
+    frames: &[Frame<'_>],
+    buffer: &mut Vec<u8>,
+) -> Vec<BufferedFrame> {
     let bytes = GROUP_FRAME + frames.iter().map(frame_bytes).sum::<u64>();
     let bytes = u32::try_from(bytes).expect("a group fits a segment of at most 4 GiB");
     Group { durable, previous: chain.previous, bytes }.push(chain, buffer);
-    let mut places = Vec::with_capacity(frames.len());
+    let mut buffered = Vec::with_capacity(frames.len());
     for frame in frames {
         let offset = u32::try_from(buffer.len()).expect("a group fits a segment of at most 4 GiB");
         let length = u32::try_from(frame.payload_length()).expect("a frame fits a segment");
         let seed = chain.push(buffer, frame.kind(), length, |payload| frame.write(payload));
-        places.push(Place { offset, length, seed });
+        buffered.push(BufferedFrame { offset, length, seed });
     }
-    places
+    buffered
 }
 
 /// Bytes of a whole frame.
@@ -262,14 +269,14 @@ fn frame_bytes(frame: &Frame<'_>) -> u64 {
     (FRAME_HEADER + frame.payload_length()) as u64
 }
 
-/// Takes `bytes` from `left` if there are as many.
+/// Subtracts `bytes` from `left`, and returns whether there were enough.
 fn take_room(left: &mut u64, bytes: u64) -> bool {
     let enough = bytes <= *left;
     *left = left.saturating_sub(bytes);
     enough
 }
 
-/// How slots name a segment.
+/// Converts a generation to the segment key used in slots.
 pub(super) fn slot_key(generation: u64) -> Result<u32, StorageError> {
     u32::try_from(generation).map_err(|_| StorageError::refused("more than 2^32 segments: start a new node"))
 }

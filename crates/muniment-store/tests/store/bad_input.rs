@@ -1,4 +1,4 @@
-//! Directories and disks that are not what they should be: each a typed error, nothing written, nothing lost.
+//! Wrong directories and failing disks: each gives a typed error, and nothing is written or lost.
 
 use std::fs;
 use std::path::Path;
@@ -10,7 +10,7 @@ use muniment_store::raft_log::{self, Frame, Options};
 use muniment_store::{DataDir, FileDisk, Identity, OpenError, RESERVE_BYTES, StorageError, ledger};
 
 use crate::faulty::FaultyDisk;
-use crate::support::{append, batch, identity, sync_point};
+use crate::support::{append, batch, identity, recovery_point};
 
 const OPTIONS: Options = Options { segment_bytes: 256 * 1024, spare_segments: 1 };
 
@@ -32,8 +32,8 @@ fn a_directory_of_another_node_or_ledger_is_refused_and_stays_as_it_is() {
     drop(open(dir.path(), &ours()).unwrap());
     let before = fs::read(dir.path().join("identity")).unwrap();
     let other_node = Identity { node_id: NodeId(3), ..ours() };
-    let reborn = Identity { incarnation: 78, ..ours() };
-    for other in [other_node, reborn] {
+    let recreated = Identity { incarnation: 78, ..ours() };
+    for other in [other_node, recreated] {
         let error = open(dir.path(), &other).unwrap_err();
         assert!(matches!(error, OpenError::Identity(IdentityError::OtherNode { .. })), "{error}");
     }
@@ -54,10 +54,10 @@ fn two_processes_never_have_one_directory() {
 }
 
 #[test]
-fn another_format_version_and_a_damaged_identity_are_told_apart() {
+fn another_format_version_and_a_damaged_identity_give_different_errors() {
     let dir = tempfile::tempdir().unwrap();
     drop(open(dir.path(), &ours()).unwrap());
-    // With the copy there, a damaged one does not matter.
+    // Remove the copy, which would otherwise replace the damaged file.
     fs::remove_file(dir.path().join("identity.copy")).unwrap();
     let path = dir.path().join("identity");
     let good = fs::read(&path).unwrap();
@@ -80,7 +80,7 @@ fn another_format_version_and_a_damaged_identity_are_told_apart() {
 }
 
 #[test]
-fn a_log_segment_of_another_format_says_so() {
+fn a_log_segment_of_another_format_is_refused_with_its_version() {
     let dir = tempfile::tempdir().unwrap();
     drop(raft_log::open(Arc::new(FileDisk), dir.path(), OPTIONS).unwrap());
     let path = dir.path().join("0000000000000001.log");
@@ -104,15 +104,16 @@ fn damage_before_the_last_group_of_a_log_is_never_cut() {
     }
     let good = fs::read(&path).unwrap();
     let written = good.iter().rposition(|byte| *byte != 0).unwrap() + 1;
-    // The last group is empty and vouches for the one before. Nothing shows that it was synced itself: damage there is a torn tail.
+    // The last group is the empty witness of the one before. Nothing proves that it was flushed itself, so
+    // damage in it is a torn tail.
     let last_group = written - (17 + 16);
     for at in (0..written).step_by(7) {
         let mut damaged = good.clone();
         damaged[at] ^= 0x10;
         fs::write(&path, &damaged).unwrap();
         match raft_log::open(Arc::new(FileDisk), dir.path(), OPTIONS) {
-            Err(StorageError::Corrupt { path: named, offset, .. }) => {
-                assert_eq!((named, offset <= at as u64), (path.clone(), true), "byte {at}");
+            Err(StorageError::Corrupt { path: reported, offset, .. }) => {
+                assert_eq!((reported, offset <= at as u64), (path.clone(), true), "byte {at}");
                 assert_eq!(fs::read(&path).unwrap(), damaged, "byte {at}: nothing is changed");
                 assert!(at < last_group, "byte {at} is in the last group");
             }
@@ -126,7 +127,7 @@ fn damage_before_the_last_group_of_a_log_is_never_cut() {
 }
 
 #[test]
-fn a_failed_flush_of_the_log_is_for_ever_and_never_tried_again() {
+fn a_failed_flush_of_the_log_is_permanent_and_never_retried() {
     let dir = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
     let (mut log, ..) = raft_log::open(Arc::new(disk.clone()), dir.path(), OPTIONS).unwrap();
@@ -141,27 +142,27 @@ fn a_failed_flush_of_the_log_is_for_ever_and_never_tried_again() {
 }
 
 #[test]
-fn a_failed_flush_of_evidence_stops_writer_and_sync_points_for_ever() {
+fn a_failed_flush_of_evidence_stops_writer_and_recovery_points_forever() {
     let dir = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
     let mut opened = ledger::open(Arc::new(disk.clone()), dir.path(), &ours()).unwrap();
     append(&mut opened.writer, &batch(Suite::Sha256, 1, 3)).unwrap();
     disk.fail_syncs(1);
-    let first = sync_point(&opened.writer, 1, true).unwrap_err().to_string();
+    let first = recovery_point(&opened.writer, 1, true).unwrap_err().to_string();
     let syncs = disk.syncs();
-    assert_eq!(sync_point(&opened.writer, 1, true).unwrap_err().to_string(), first);
+    assert_eq!(recovery_point(&opened.writer, 1, true).unwrap_err().to_string(), first);
     assert_eq!(append(&mut opened.writer, &batch(Suite::Sha256, 2, 3)).unwrap_err().to_string(), first);
     assert_eq!(disk.syncs(), syncs, "no flush after the failed one");
 }
 
 #[test]
-fn a_full_disk_is_foreseen_with_a_reserve_and_typed_when_it_comes() {
+fn the_space_check_keeps_a_reserve_and_a_full_disk_is_a_typed_error() {
     let dir = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
     let data = DataDir::open(Arc::new(disk.clone()), dir.path(), &ours()).unwrap();
     disk.set_available(RESERVE_BYTES + 1000);
-    data.insist_on_room(1000).unwrap();
-    let error = data.insist_on_room(1001).unwrap_err();
+    data.ensure_space(1000).unwrap();
+    let error = data.ensure_space(1001).unwrap_err();
     assert!(matches!(error, StorageError::Full { needed, .. } if needed == RESERVE_BYTES + 1001), "{error}");
     let (mut log, reader, _) = raft_log::open(data.disk(), &data.raft_dir(), OPTIONS).unwrap();
     log.write_group(&[entry(1)]).unwrap();

@@ -1,4 +1,4 @@
-//! Real files on a disk that can be told to fail, and that knows what a power cut would leave of them.
+//! A disk of real files that can inject failures, and tracks which files a power cut could affect.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug, Formatter};
@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use muniment_store::FileDisk;
 use muniment_store::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
 
-/// Fails one kind of call while it is told to, and counts those calls.
+/// A disk that fails selected calls on request, and counts flushes and reads.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FaultyDisk(Arc<Switches>);
 
@@ -20,18 +20,18 @@ struct Switches {
     syncs: AtomicU64,
     fail_writes: AtomicU64,
     available: AtomicU64,
-    /// Files with bytes that no sync has seen.
+    /// Files with unflushed bytes.
     unsynced: Mutex<BTreeSet<PathBuf>>,
-    /// Those that counted already, by a rename, while they had such bytes.
-    named_too_early: Mutex<BTreeSet<PathBuf>>,
+    /// Files that had unflushed bytes when a rename committed them.
+    committed_unflushed: Mutex<BTreeSet<PathBuf>>,
     interrupt: Mutex<Option<Interrupt>>,
-    /// How many changes are still made, if there is an end to them.
+    /// The number of changes left before the simulated crash, if one is set.
     changes_left: Mutex<Option<u64>>,
     /// Bytes read of each file.
     read: Mutex<BTreeMap<PathBuf, u64>>,
 }
 
-/// What happens just before the next write to a file whose path has this part.
+/// A job to run just before the next write to a file whose path contains the string.
 struct Interrupt(&'static str, Box<dyn FnOnce() + Send>);
 
 impl Debug for Interrupt {
@@ -49,12 +49,12 @@ impl FaultyDisk {
         self.0.fail_syncs.store(count, Ordering::SeqCst);
     }
 
-    /// Answers "no space" to the next `count` writes.
+    /// Fails the next `count` writes with "no space".
     pub(crate) fn fill(&self, count: u64) {
         self.0.fail_writes.store(count, Ordering::SeqCst);
     }
 
-    /// What `available_bytes` answers.
+    /// Sets the result of `available_bytes`.
     pub(crate) fn set_available(&self, bytes: u64) {
         self.0.available.store(bytes, Ordering::SeqCst);
     }
@@ -64,27 +64,27 @@ impl FaultyDisk {
         self.0.syncs.load(Ordering::SeqCst)
     }
 
-    /// Does something else just before the next write to a file whose path has `part`.
+    /// Runs `job` just before the next write to a file whose path contains `part`.
     pub(crate) fn interrupt(&self, part: &'static str, job: impl FnOnce() + Send + 'static) {
         *self.0.interrupt.lock().unwrap() = Some(Interrupt(part, Box::new(job)));
     }
 
-    /// Whether what [`Self::interrupt`] was told has happened.
+    /// Whether the job given to [`Self::interrupt`] has run.
     pub(crate) fn was_interrupted(&self) -> bool {
         self.0.interrupt.lock().unwrap().is_none()
     }
 
-    /// Files that counted after a rename although a power cut would have taken bytes of them.
-    pub(crate) fn named_too_early(&self) -> BTreeSet<PathBuf> {
-        self.0.named_too_early.lock().unwrap().clone()
+    /// The files that a rename committed although a power cut could have lost some of their bytes.
+    pub(crate) fn committed_unflushed(&self) -> BTreeSet<PathBuf> {
+        self.0.committed_unflushed.lock().unwrap().clone()
     }
 
-    /// Makes this many changes, and none after them: so a crash leaves the files.
+    /// Allows this many more changes and fails all later ones, which leaves the files as a crash would.
     pub(crate) fn stop_after(&self, changes: u64) {
         *self.0.changes_left.lock().unwrap() = Some(changes);
     }
 
-    /// Bytes read of each file since this was asked last.
+    /// Returns and resets the number of bytes read from each file.
     pub(crate) fn take_read(&self) -> BTreeMap<PathBuf, u64> {
         std::mem::take(&mut *self.0.read.lock().unwrap())
     }
@@ -95,7 +95,7 @@ impl FaultyDisk {
 }
 
 impl Switches {
-    /// Before anything is changed.
+    /// Counts one change, or fails after the simulated crash.
     fn change(&self) -> io::Result<()> {
         match self.changes_left.lock().unwrap().as_mut() {
             Some(0) => Err(io::Error::other("the machine has stopped")),
@@ -108,8 +108,8 @@ impl Switches {
     }
 }
 
-/// Whether one of `left` failures is taken.
-fn takes(left: &AtomicU64) -> bool {
+/// Uses up one of the remaining failures, if there is one.
+fn take_failure(left: &AtomicU64) -> bool {
     left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok()
 }
 
@@ -126,9 +126,9 @@ impl Disk for FaultyDisk {
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         self.0.change()?;
         let unsynced = self.0.unsynced.lock().unwrap().clone();
-        // CURRENT names all evidence files; any other name stands for its own file.
-        let counts = |file: &PathBuf| to.ends_with("CURRENT") || file == from;
-        self.0.named_too_early.lock().unwrap().extend(unsynced.into_iter().filter(counts));
+        // Renaming to `CURRENT` commits all evidence files. Any other rename commits only its own file.
+        let is_committed = |file: &PathBuf| to.ends_with("CURRENT") || file == from;
+        self.0.committed_unflushed.lock().unwrap().extend(unsynced.into_iter().filter(is_committed));
         FileDisk.rename(from, to)
     }
 
@@ -171,11 +171,11 @@ impl DiskFile for FaultyFile {
     }
 
     fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        if takes(&self.2.fail_writes) {
+        if take_failure(&self.2.fail_writes) {
             return Err(io::ErrorKind::StorageFull.into());
         }
-        let meant = |interrupt: &mut Interrupt| self.1.to_string_lossy().contains(interrupt.0);
-        let interrupt = self.2.interrupt.lock().unwrap().take_if(meant);
+        let is_target = |interrupt: &mut Interrupt| self.1.to_string_lossy().contains(interrupt.0);
+        let interrupt = self.2.interrupt.lock().unwrap().take_if(is_target);
         if let Some(Interrupt(_, job)) = interrupt {
             job();
         }
@@ -199,7 +199,7 @@ impl DiskFile for FaultyFile {
 
     fn sync_data(&self) -> io::Result<()> {
         self.2.syncs.fetch_add(1, Ordering::SeqCst);
-        if takes(&self.2.fail_syncs) {
+        if take_failure(&self.2.fail_syncs) {
             return Err(io::Error::from_raw_os_error(5));
         }
         self.2.unsynced.lock().unwrap().remove(&self.1);

@@ -1,4 +1,4 @@
-//! Damage of evidence files is found, named and placed.
+//! `fsck` finds damage in the evidence files and reports its file and offset.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use muniment_store::fsck::{Finding, Report, fsck};
 use muniment_store::raft_log::{self, Frame, Options};
 use muniment_store::{DataDir, FileDisk, OpenError, ledger};
 
-use crate::support::{append, batch, check_all, check_leaves, identity, purged, sync_point};
+use crate::support::{append, batch, check_all, check_leaves, identity, purged, recovery_point};
 
 const SUITE: Suite = Suite::Blake3;
 
@@ -24,7 +24,7 @@ fn try_check(dir: &Path) -> Result<Report, OpenError> {
     fsck(&disk, dir, &check_leaves)
 }
 
-/// A data directory with 24 batches, the last of them beyond the sync point if `unsynced`.
+/// A data directory with 23 batches, and a 24th beyond the recovery point if `unsynced`.
 fn data_dir(unsynced: bool) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     let data = DataDir::open(Arc::new(FileDisk), dir.path(), &identity(SUITE)).unwrap();
@@ -41,7 +41,7 @@ fn data_dir(unsynced: bool) -> tempfile::TempDir {
         append(&mut opened.writer, &batch(SUITE, number, number % 5)).unwrap();
         opened.checkpoints.append(TreeSize(number), b"note").unwrap();
     }
-    sync_point(&opened.writer, 23, true).unwrap();
+    recovery_point(&opened.writer, 23, true).unwrap();
     if unsynced {
         append(&mut opened.writer, &batch(SUITE, 24, 4)).unwrap();
     }
@@ -73,7 +73,7 @@ fn findings_of_flip(data: &Path, file: &Path, at: usize, mask: u8) -> Vec<Findin
 }
 
 #[test]
-fn a_sound_directory_is_sound_and_bytes_beyond_the_sync_point_are_no_damage() {
+fn a_sound_directory_is_sound_and_bytes_beyond_the_recovery_point_are_no_damage() {
     let dir = data_dir(true);
     let report = check(dir.path());
     assert_eq!(report.findings, []);
@@ -114,13 +114,13 @@ fn any_byte_changed_in_an_evidence_file_is_found_in_its_file_and_row() {
             let mask = 1 << (random() % 8);
             let findings = findings_of_flip(dir.path(), &path, at, mask);
             let at_u64 = at as u64;
-            let placed = findings.iter().any(|finding| {
+            let is_located = findings.iter().any(|finding| {
                 let Finding { offset, length, .. } = finding;
-                // Without a next frame nobody knows how far it goes.
+                // Length 0 means that no next frame was found, so the extent is unknown.
                 let end = if *length == 0 { u64::MAX } else { offset + length };
                 finding.file == file && (whole || (*offset..end).contains(&at_u64))
             });
-            assert!(placed, "byte {at} of {file}, mask {mask:#04x}: {findings:#?}");
+            assert!(is_located, "byte {at} of {file}, mask {mask:#04x}: {findings:#?}");
             let elsewhere = findings.iter().find(|finding| finding.file != file);
             assert_eq!(elsewhere, None, "byte {at} of {file}, mask {mask:#04x}: {findings:#?}");
             flips += 1;
@@ -129,7 +129,8 @@ fn any_byte_changed_in_an_evidence_file_is_found_in_its_file_and_row() {
     println!("{flips} of {flips} flips found");
 }
 
-/// A row whose checksum holds can still say what is not so: look-ups and receipts' paths rely on its digest.
+/// A row with a valid checksum can still be wrong. The secondary index and receipts' paths rely on its
+/// digest.
 #[test]
 fn an_address_row_with_the_digest_of_another_record_is_found() {
     let dir = tempfile::tempdir().unwrap();
@@ -138,15 +139,15 @@ fn an_address_row_with_the_digest_of_another_record_is_found() {
     let mut wrong = batch(SUITE, 1, 4);
     wrong.digests.swap(1, 2);
     append(&mut opened.writer, &wrong).unwrap();
-    sync_point(&opened.writer, 1, true).unwrap();
+    recovery_point(&opened.writer, 1, true).unwrap();
     drop((opened, data));
     let findings = check_all(dir.path()).findings;
-    // Two rows beside each other are one place.
+    // Two adjacent rows are merged into one finding.
     let [Finding { file, offset: 64, length: 128, .. }] = &findings[..] else { panic!("{findings:?}") };
     assert_eq!(file, "ledger/addresses/0000");
 }
 
-/// Receipts' paths are made of these roots, whose frame says nothing of the records.
+/// Receipts' paths are built from the group roots, and the frame's checksum does not tie them to the records.
 #[test]
 fn an_admission_with_the_group_roots_of_other_records_is_found() {
     let dir = tempfile::tempdir().unwrap();
@@ -161,7 +162,7 @@ fn an_admission_with_the_group_roots_of_other_records_is_found() {
         }
         append(&mut opened.writer, &batch).unwrap();
     }
-    sync_point(&opened.writer, 1, true).unwrap();
+    recovery_point(&opened.writer, 1, true).unwrap();
     drop((opened, data));
     let findings = check_all(dir.path()).findings;
     let [Finding { file, what, .. }] = &findings[..] else { panic!("{findings:?}") };
@@ -186,9 +187,9 @@ fn removed_swapped_and_cut_files_are_found() {
             }
             let findings = check(dir.path()).findings;
             let of_file = findings.iter().filter(|finding| finding.file.ends_with(name));
-            let told: Vec<&str> = of_file.map(|finding| finding.what.as_str()).collect();
-            assert!(!told.is_empty(), "{name}: {findings:?}");
-            assert_eq!(told == ["it is missing"], is_removed, "{name}: {findings:?}");
+            let messages: Vec<&str> = of_file.map(|finding| finding.what.as_str()).collect();
+            assert!(!messages.is_empty(), "{name}: {findings:?}");
+            assert_eq!(messages == ["it is missing"], is_removed, "{name}: {findings:?}");
             fs::write(&path, &bytes).unwrap();
         }
     }
@@ -202,7 +203,7 @@ fn a_directory_in_use_is_not_checked() {
     assert!(matches!(try_check(dir.path()), Err(OpenError::Locked { .. })));
 }
 
-/// What is left of the log is whole, and nothing in it shows that there was more.
+/// The remaining log is valid in itself, and nothing in it shows that there was more.
 #[test]
 fn a_log_that_lost_its_end_is_found() {
     let dir = data_dir(false);
@@ -217,7 +218,7 @@ fn a_log_that_lost_its_end_is_found() {
     assert!(!check(dir.path()).is_sound(), "it is gone");
 }
 
-/// An empty ledger is sound in itself, and so is an older one.
+/// An empty or outdated ledger is valid in itself, so only the log reveals the gap.
 #[test]
 fn evidence_files_that_end_before_the_log_begins_are_found() {
     let dir = data_dir(false);

@@ -1,4 +1,4 @@
-//! Evidence files of a peer take the place of this node's only if every byte of them holds.
+//! A peer's evidence files are installed only if every byte is valid.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ use muniment_store::install::install;
 use muniment_store::manifest::{DirectorySource, FileSource, Manifest};
 use muniment_store::{DataDir, FileDisk, Identity, StorageError, ledger};
 
-use crate::support::{append, batch, check_leaves, identity, signer, sync_point, world_after};
+use crate::support::{append, batch, check_leaves, identity, recovery_point, signer, state_after};
 
 const SUITE: Suite = Suite::Blake3;
 
@@ -22,34 +22,34 @@ fn node(dir: &Path, number: u64) -> DataDir {
     DataDir::open(Arc::new(FileDisk), dir, &identity).unwrap()
 }
 
-/// A ledger of some batches with a sync point and a dump; answers size and root.
+/// Appends batches and writes a recovery point with a dump. Returns the size and root.
 fn fill(data: &DataDir, batches: u64) -> (TreeSize, Hash) {
     let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
     for number in 1..=batches {
         append(&mut opened.writer, &batch(SUITE, number, 3)).unwrap();
     }
     opened.checkpoints.append(TreeSize(batches), b"own note").unwrap();
-    sync_point(&opened.writer, batches, true).unwrap();
+    recovery_point(&opened.writer, batches, true).unwrap();
     opened.view.tree_head()
 }
 
-/// Damages one byte of one file on its way, and notes what is asked for.
+/// A source that damages one byte of one file, and records all requests.
 struct Damaging<'a> {
     source: DirectorySource,
     name: &'a str,
-    asked: RefCell<Vec<(String, u64)>>,
+    requests: RefCell<Vec<(String, u64)>>,
 }
 
 impl<'a> Damaging<'a> {
     fn new(node: &DataDir, name: &'a str) -> Self {
         let source = DirectorySource::new(node.disk(), &node.ledger_dir());
-        Self { source, name, asked: RefCell::default() }
+        Self { source, name, requests: RefCell::default() }
     }
 }
 
 impl FileSource for Damaging<'_> {
     fn read(&self, name: &str, offset: u64, length: u64) -> Result<Vec<u8>, StorageError> {
-        self.asked.borrow_mut().push((name.to_owned(), offset));
+        self.requests.borrow_mut().push((name.to_owned(), offset));
         let mut bytes = self.source.read(name, offset, length)?;
         if name == self.name {
             bytes[7] ^= 1;
@@ -59,7 +59,7 @@ impl FileSource for Damaging<'_> {
 }
 
 #[test]
-fn what_a_peer_has_beyond_is_installed_and_the_own_checkpoints_stay() {
+fn only_a_peers_newer_bytes_are_installed_and_local_checkpoints_stay() {
     let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (our_node, their_node) = (node(ours.path(), 1), node(theirs.path(), 2));
     fill(&our_node, 2);
@@ -67,19 +67,20 @@ fn what_a_peer_has_beyond_is_installed_and_the_own_checkpoints_stay() {
     let source = Damaging::new(&their_node, "none");
     let manifest = Manifest::describe(&FileDisk, &their_node.ledger_dir()).unwrap();
     let manifest = Manifest::decode(&manifest.encode()).unwrap();
-    let own = |name: &str| fs::metadata(our_node.ledger_dir().join(name)).map_or(0, |about| about.len());
-    let held: BTreeMap<String, u64> =
-        manifest.files().into_iter().map(|file| (file.name.clone(), own(&file.name))).collect();
+    let local_length =
+        |name: &str| fs::metadata(our_node.ledger_dir().join(name)).map_or(0, |metadata| metadata.len());
+    let local_lengths: BTreeMap<String, u64> =
+        manifest.files().into_iter().map(|file| (file.name.clone(), local_length(&file.name))).collect();
     install(&our_node, &manifest, head, &source, &check_leaves).unwrap();
-    let asked = source.asked.into_inner();
-    assert!(asked.iter().any(|(_, offset)| *offset > 0), "{asked:?}");
+    let requests = source.requests.into_inner();
+    assert!(requests.iter().any(|(_, offset)| *offset > 0), "{requests:?}");
     assert!(
-        asked.iter().all(|(name, offset)| *offset == held[name]),
-        "only what lies beyond: {asked:?}, {held:?}"
+        requests.iter().all(|(name, offset)| *offset == local_lengths[name]),
+        "only what lies beyond: {requests:?}, {local_lengths:?}"
     );
     let opened = ledger::open(our_node.disk(), &our_node.ledger_dir(), our_node.identity()).unwrap();
     assert_eq!(opened.view.tree_head(), head);
-    assert_eq!(opened.world.unwrap().world, world_after(9));
+    assert_eq!(opened.state.unwrap().state, state_after(9));
     assert_eq!(opened.checkpoints.latest().unwrap(), Some((TreeSize(2), b"own note".to_vec())));
 }
 
@@ -116,7 +117,7 @@ fn peers_read_nothing_but_common_evidence() {
 }
 
 #[test]
-fn a_sync_point_that_would_make_the_writer_go_on_elsewhere_is_refused() {
+fn a_manifest_with_wrong_segment_ends_is_refused() {
     let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (our_node, their_node) = (node(ours.path(), 1), node(theirs.path(), 2));
     fill(&our_node, 2);
@@ -125,7 +126,8 @@ fn a_sync_point_that_would_make_the_writer_go_on_elsewhere_is_refused() {
     let manifest = Manifest::describe(&FileDisk, &their_node.ledger_dir()).unwrap();
     let honest = manifest.encode();
     let membership = manifest.membership().len();
-    // Behind magic, format, ledger id, position, membership, size, root, dump and leaf: six ends of 20 bytes.
+    // Six cursors of 20 bytes follow the magic, format, ledger ID, position, membership, size, root, dump and
+    // leaf.
     let ends = 8 + 2 + 32 + 17 + 4 + membership + 8 + 32 + 1 + 64 + 9;
     let content = honest.len() - 32;
     for end in 0..6 {
@@ -140,7 +142,7 @@ fn a_sync_point_that_would_make_the_writer_go_on_elsewhere_is_refused() {
     install(&our_node, &manifest, head, &source, &check_leaves).unwrap();
 }
 
-/// Knows whose key is whose.
+/// Accepts admissions from one key only.
 struct SignedBy([u8; 32]);
 
 impl CheckLeaf for SignedBy {
@@ -154,7 +156,7 @@ impl CheckLeaf for SignedBy {
 }
 
 #[test]
-fn records_that_another_one_than_their_submitter_signed_for_are_not_installed() {
+fn records_signed_by_someone_other_than_their_submitter_are_not_installed() {
     let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (our_node, their_node) = (node(ours.path(), 1), node(theirs.path(), 2));
     let before = fill(&our_node, 2);

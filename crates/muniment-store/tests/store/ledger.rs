@@ -1,4 +1,4 @@
-//! The evidence files at their boundary, on real files.
+//! Tests of the evidence files' public interface, on real files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -12,7 +12,7 @@ use muniment_store::fsck::Finding;
 use muniment_store::{DataDir, FileDisk, StorageError, ledger};
 
 use crate::faulty::FaultyDisk;
-use crate::support::{append, batch, batch_of, check_all, identity, meta, open, sync_point, world_after};
+use crate::support::{append, batch, batch_of, check_all, identity, meta, open, recovery_point, state_after};
 
 /// Content of every common evidence file below a ledger directory.
 fn common_files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
@@ -52,8 +52,8 @@ fn every_leaf_is_read_back_with_its_admission_and_the_root_is_the_trees() {
                 assert_eq!((blind, &record), (batch.blinds[position], &batch.records[position]));
                 let kept = opened.view.admission(LeafIndex(leaf)).unwrap().unwrap();
                 assert_eq!((&kept.kept, kept.position as usize), (&batch.kept, position));
-                let place = opened.view.place(LeafIndex(leaf)).unwrap();
-                assert_eq!(place.record_digest, record_digest(suite, &blind, &record));
+                let address = opened.view.leaf_address(LeafIndex(leaf)).unwrap();
+                assert_eq!(address.record_digest, record_digest(suite, &blind, &record));
                 leaf += 1;
             }
         }
@@ -72,14 +72,14 @@ fn replay_from_the_dump_compares_then_writes_and_ends_in_the_same_bytes() {
         for number in 1..=30 {
             append(&mut opened.writer, &batch(suite, number, 5)).unwrap();
             if number == 10 || number == 20 {
-                sync_point(&opened.writer, number, number == 10).unwrap();
+                recovery_point(&opened.writer, number, number == 10).unwrap();
             }
         }
     }
     let mut opened = open(cut.path(), suite);
     assert_eq!(opened.view.size(), TreeSize(100), "cut back to the sync point");
-    let world = opened.world.unwrap();
-    assert_eq!((world.world, world.about.size), (world_after(10), TreeSize(50)));
+    let state = opened.state.unwrap();
+    assert_eq!((state.state, state.reference.size), (state_after(10), TreeSize(50)));
     assert_eq!(opened.writer.size(), TreeSize(50), "replay starts at the dump");
     for number in 11..=30 {
         append(&mut opened.writer, &batch(suite, number, 5)).unwrap();
@@ -89,20 +89,20 @@ fn replay_from_the_dump_compares_then_writes_and_ends_in_the_same_bytes() {
 }
 
 #[test]
-fn a_sync_point_never_goes_back() {
+fn a_recovery_point_never_goes_back() {
     let dir = tempfile::tempdir().unwrap();
     let mut opened = open(dir.path(), Suite::Blake3);
     append(&mut opened.writer, &batch(Suite::Blake3, 1, 2)).unwrap();
-    let older = opened.writer.prepare_sync_point(meta(1), None).unwrap();
+    let older = opened.writer.prepare_recovery_point(meta(1), None).unwrap();
     append(&mut opened.writer, &batch(Suite::Blake3, 2, 2)).unwrap();
-    let newer = sync_point(&opened.writer, 2, false).unwrap();
+    let newer = recovery_point(&opened.writer, 2, false).unwrap();
     assert_eq!(older.run().unwrap(), newer);
     drop(opened);
-    assert_eq!(open(dir.path(), Suite::Blake3).view.sync_point(), newer);
+    assert_eq!(open(dir.path(), Suite::Blake3).view.recovery_point(), newer);
 }
 
 #[test]
-fn records_go_on_in_a_second_segment_and_replay_and_check_follow() {
+fn records_continue_in_a_second_segment_and_pass_replay_and_fsck() {
     let dir = tempfile::tempdir().unwrap();
     let identity = crate::support::identity(Suite::Blake3);
     let data = DataDir::open(Arc::new(FileDisk), dir.path(), &identity).unwrap();
@@ -112,7 +112,7 @@ fn records_go_on_in_a_second_segment_and_replay_and_check_follow() {
     for number in 1..=65 {
         append(&mut opened.writer, &large(number)).unwrap();
     }
-    sync_point(&opened.writer, 65, false).unwrap();
+    recovery_point(&opened.writer, 65, false).unwrap();
     drop(opened);
     let second = data.ledger_dir().join("records/10y/00000001");
     assert!(fs::metadata(second).unwrap().len() > 0, "a second segment was begun");
@@ -120,7 +120,7 @@ fn records_go_on_in_a_second_segment_and_replay_and_check_follow() {
     for number in 1..=66 {
         append(&mut opened.writer, &large(number)).unwrap();
     }
-    sync_point(&opened.writer, 66, false).unwrap();
+    recovery_point(&opened.writer, 66, false).unwrap();
     let last = LeafIndex(opened.view.size().0 - 1);
     assert_eq!(opened.view.record(last).unwrap().1, large(66).records[15]);
     drop((opened, data));
@@ -134,7 +134,7 @@ fn a_replay_that_contradicts_the_files_names_file_and_offset_and_stops_the_write
     let suite = Suite::Sha256;
     let mut opened = open(dir.path(), suite);
     append(&mut opened.writer, &batch(suite, 1, 5)).unwrap();
-    sync_point(&opened.writer, 1, false).unwrap();
+    recovery_point(&opened.writer, 1, false).unwrap();
     drop(opened);
     let mut opened = open(dir.path(), suite);
     let error = append(&mut opened.writer, &batch(suite, 2, 5)).unwrap_err();
@@ -149,7 +149,7 @@ fn replay_finds_a_byte_that_changed_in_any_kind_of_file() {
     let suite = Suite::Blake3;
     let mut opened = open(dir.path(), suite);
     append(&mut opened.writer, &batch(suite, 1, 5)).unwrap();
-    sync_point(&opened.writer, 1, false).unwrap();
+    recovery_point(&opened.writer, 1, false).unwrap();
     drop(opened);
     for (path, good) in common_files(dir.path()) {
         let path = dir.path().join(path);
@@ -159,9 +159,9 @@ fn replay_finds_a_byte_that_changed_in_any_kind_of_file() {
         let mut opened = open(dir.path(), suite);
         let error = append(&mut opened.writer, &batch(suite, 1, 5)).unwrap_err();
         let expected = good.len() as u64 - 1;
-        let placed = matches!(&error, StorageError::Corrupt { path: named, offset, .. }
-            if *named == path && *offset == expected);
-        assert!(placed, "{}: {error}", path.display());
+        let is_located = matches!(&error, StorageError::Corrupt { path: reported, offset, .. }
+            if *reported == path && *offset == expected);
+        assert!(is_located, "{}: {error}", path.display());
         fs::write(&path, good).unwrap();
     }
 }
@@ -183,11 +183,11 @@ fn checkpoints_survive_and_are_found_by_size() {
 }
 
 #[test]
-fn a_file_shorter_than_the_sync_point_and_a_missing_current_are_damage() {
+fn a_file_shorter_than_the_recovery_point_and_a_missing_current_are_damage() {
     let dir = tempfile::tempdir().unwrap();
     let mut opened = open(dir.path(), Suite::Blake3);
     append(&mut opened.writer, &batch(Suite::Blake3, 1, 9)).unwrap();
-    sync_point(&opened.writer, 1, false).unwrap();
+    recovery_point(&opened.writer, 1, false).unwrap();
     drop(opened);
     let identity = crate::support::identity(Suite::Blake3);
     let disk = || std::sync::Arc::new(muniment_store::FileDisk);
@@ -226,7 +226,7 @@ fn a_leaf_of_an_admission_that_the_batch_lacks_is_refused_and_harms_nothing() {
 }
 
 #[test]
-fn a_hash_of_the_upper_levels_is_kept_in_memory_but_not_served_once_it_is_known_to_be_damaged() {
+fn an_upper_hash_is_cached_but_not_served_once_it_is_known_to_be_damaged() {
     let dir = tempfile::tempdir().unwrap();
     let mut opened = open(dir.path(), Suite::Blake3);
     for number in 1..=40 {
@@ -238,23 +238,23 @@ fn a_hash_of_the_upper_levels_is_kept_in_memory_but_not_served_once_it_is_known_
     fs::write(&path, [0; 32]).unwrap();
     assert_eq!(view.node(8, 0).unwrap(), hash, "from memory");
     let what = "found by a check".to_owned();
-    view.note_damage([Finding { file: file.to_owned(), offset: 0, length: 32, what }]);
+    view.add_damage([Finding { file: file.to_owned(), offset: 0, length: 32, what }]);
     assert!(matches!(view.node(8, 0), Err(StorageError::Corrupt { .. })));
 }
 
-/// A file was marked as changed before its bytes were written. A sync in between called it clean, and the next sync point named
-/// bytes that a power cut would have taken.
+/// If a file were marked dirty before its write, a flush in between would mark it clean. The next recovery
+/// point would then cover bytes that a power cut could lose.
 #[test]
-fn a_sync_point_names_no_byte_that_was_not_synced() {
+fn a_recovery_point_covers_only_flushed_bytes() {
     let dir = tempfile::tempdir().unwrap();
     let disk = FaultyDisk::default();
     let shared: Arc<dyn Disk> = Arc::new(disk.clone());
     let mut opened = ledger::open(shared, &dir.path().join("ledger"), &identity(Suite::Blake3)).unwrap();
     append(&mut opened.writer, &batch(Suite::Blake3, 1, 3)).unwrap();
-    let first = opened.writer.prepare_sync_point(meta(1), None).unwrap();
+    let first = opened.writer.prepare_recovery_point(meta(1), None).unwrap();
     disk.interrupt("/stubs/", move || drop(first.run().unwrap()));
     append(&mut opened.writer, &batch(Suite::Blake3, 2, 3)).unwrap();
     assert!(disk.was_interrupted());
-    opened.writer.prepare_sync_point(meta(2), None).unwrap().run().unwrap();
-    assert_eq!(disk.named_too_early(), BTreeSet::new());
+    opened.writer.prepare_recovery_point(meta(2), None).unwrap().run().unwrap();
+    assert_eq!(disk.committed_unflushed(), BTreeSet::new());
 }

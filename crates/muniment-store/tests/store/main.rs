@@ -1,4 +1,4 @@
-//! The store at its boundary.
+//! Tests of the store's public interface.
 
 #[cfg(test)]
 mod bad_input;
@@ -11,7 +11,7 @@ mod install;
 #[cfg(test)]
 mod ledger;
 #[cfg(test)]
-mod own_files;
+mod local_files;
 #[cfg(test)]
 mod raft_log;
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The Raft log at its boundary, on real files.
+//! Tests of the Raft log's public interface, on real files.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -60,7 +60,7 @@ fn what_was_written_is_read_at_once_and_after_reopening() {
 }
 
 #[test]
-fn truncated_and_purged_entries_stay_away_over_segments_and_reopening() {
+fn truncated_and_purged_entries_stay_gone_across_segments_and_reopening() {
     let dir = tempfile::tempdir().unwrap();
     {
         let (mut writer, reader) = open(dir.path());
@@ -107,8 +107,8 @@ fn change(file: &Path, change: impl FnOnce(&mut [u8])) {
     std::fs::write(file, bytes).unwrap();
 }
 
-/// A segment began with its header alone, and repeated vote and intent in the next flush. After a power cut in between the log
-/// went on without them; when the segment before was recycled, the node had forgotten its vote and what it had signed.
+/// If the vote and the intent were repeated only in the next flush, a power cut could leave the segment
+/// without them. Recycling the previous segment would then lose the node's vote and what it had signed.
 #[test]
 fn a_segment_repeats_vote_and_intent_before_it_has_its_name() {
     let dir = tempfile::tempdir().unwrap();
@@ -118,7 +118,7 @@ fn a_segment_repeats_vote_and_intent_before_it_has_its_name() {
     writer.write_group(&[Frame::Vote(b"vote"), Frame::Intent(intent)]).unwrap();
     write_entries(&mut writer, 1..1000);
     assert!(segments(dir.path()).len() > 2);
-    assert_eq!(disk.named_too_early(), BTreeSet::new());
+    assert_eq!(disk.committed_unflushed(), BTreeSet::new());
     writer.write_group(&[Frame::Purge { upto: LogIndex(2000), log_id: b"id" }]).unwrap();
     writer.sync().unwrap();
     drop(writer);
@@ -129,8 +129,8 @@ fn a_segment_repeats_vote_and_intent_before_it_has_its_name() {
     assert!(matches!(damaged, Err(StorageError::Corrupt { .. })), "{damaged:?}");
 }
 
-/// The last group that was flushed had no other behind it to prove that. Damage there was taken for a torn write, and
-/// an acknowledged entry was cut without a word.
+/// Without a witness after it, damage in the last flushed group would look like a torn write, and an
+/// acknowledged entry would be silently truncated.
 #[test]
 fn a_flipped_bit_in_the_last_durable_group_is_no_torn_tail() {
     for closed in [false, true] {

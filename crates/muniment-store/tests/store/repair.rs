@@ -1,4 +1,4 @@
-//! Damaged evidence files are replaced by a peer's, and only by what leads to this node's own root.
+//! Damaged evidence files are replaced with a peer's copies, but only if these lead to this node's own root.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -9,12 +9,12 @@ use muniment_core::{NodeId, Stub, Suite, TreeSize};
 use muniment_store::fsck::{Finding, check_file, newest_files};
 use muniment_store::ledger::LedgerFile;
 use muniment_store::manifest::{DirectorySource, FileSource as _};
-use muniment_store::repair::{Checked, Repair, SoundRepair};
+use muniment_store::repair::{Checked, Repair, VerifiedRepair};
 use muniment_store::{DataDir, FileDisk, Identity, StorageError, ledger};
 use tempfile::TempDir;
 
 use crate::faulty::FaultyDisk;
-use crate::support::{Batch, append, batch, check_all, check_leaves, identity, sync_point};
+use crate::support::{Batch, append, batch, check_all, check_leaves, identity, recovery_point};
 
 const SUITE: Suite = Suite::Blake3;
 
@@ -30,7 +30,7 @@ fn pair() -> Pair {
     pair_of(|_| ())
 }
 
-/// Two nodes; the peer's eighth batch is not the node's own, but a changed one.
+/// Two nodes whose ledgers differ only in the peer's eighth batch, which `change` alters.
 fn pair_of(change: impl Fn(&mut Batch)) -> Pair {
     let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let open = |dir: &Path, number: u64| {
@@ -45,7 +45,7 @@ fn pair_of(change: impl Fn(&mut Batch)) -> Pair {
             append(&mut opened.writer, &next).unwrap();
         }
         opened.checkpoints.append(TreeSize(7), b"own note").unwrap();
-        sync_point(&opened.writer, 9, true).unwrap();
+        recovery_point(&opened.writer, 9, true).unwrap();
         data
     };
     let node = open(ours.path(), 1);
@@ -59,7 +59,7 @@ impl Pair {
         self.ours.path().join("ledger").join(name)
     }
 
-    /// Files that both nodes must hold alike.
+    /// The files that must be identical on both nodes.
     fn names(&self) -> Vec<String> {
         let mut names = Vec::new();
         let mut pending = vec![PathBuf::new()];
@@ -81,7 +81,8 @@ impl Pair {
         names
     }
 
-    /// Repairs from the peer as long as checks find something, at most five times; answers where damaged files are kept.
+    /// Repairs from the peer until a full check passes, at most five times. Returns the directory of the
+    /// damaged files.
     fn repair(&self, damage: impl Fn(&mut Vec<u8>)) -> Result<Option<PathBuf>, StorageError> {
         let mut repair = Repair::begin(&self.node)?;
         for _ in 0..5 {
@@ -109,14 +110,14 @@ impl Pair {
         Err(StorageError::Refused { what: "five attempts".to_owned() })
     }
 
-    /// Mends files that are known to be damaged, and others that the check of their copies finds damaged, too; `None` if that
-    /// does not do. `fetched` may change a copy.
-    fn mend_known(
+    /// Repairs the files with known damage, and any others that checking their copies finds damaged. Returns
+    /// `None` if that is not enough. `fetched` may alter a copy.
+    fn repair_known(
         &self,
         node: &DataDir,
         mut known: Vec<Finding>,
         fetched: impl Fn(&str, &mut Vec<u8>),
-    ) -> Result<Option<SoundRepair>, StorageError> {
+    ) -> Result<Option<VerifiedRepair>, StorageError> {
         let mut repair = Repair::begin(node)?;
         loop {
             let suspects = repair.suspects(&known)?;
@@ -140,26 +141,27 @@ impl Pair {
         }
     }
 
-    /// [`Pair::mend_known`], with damage at these places, up to where files change.
+    /// Runs [`Pair::repair_known`] for damage at these files and offsets, without putting the copies in
+    /// place.
     fn check_copies(
         &self,
         known: &[(&str, u64)],
         fetched: impl Fn(&str, &mut Vec<u8>),
-    ) -> Option<SoundRepair> {
+    ) -> Option<VerifiedRepair> {
         let finding = |(file, offset): &(&str, u64)| Finding {
             file: (*file).to_owned(),
             offset: *offset,
             length: 1,
             what: "known".to_owned(),
         };
-        self.mend_known(&self.node, known.iter().map(finding).collect(), fetched).unwrap()
+        self.repair_known(&self.node, known.iter().map(finding).collect(), fetched).unwrap()
     }
 
     /// What a member would find at its next start.
     fn found_at_start(&self) -> Vec<Finding> {
         let dir = self.node.ledger_dir();
         match ledger::open(self.node.disk(), &dir, self.node.identity()) {
-            Err(error) => vec![Finding::of_failure(&dir, &error).expect("a peer has what is missing")],
+            Err(error) => vec![Finding::from_error(&dir, &error).expect("a peer has what is missing")],
             Ok(_) => {
                 let files = newest_files(&self.node).unwrap();
                 files.into_iter().flat_map(|file| check_file(&self.node, file).unwrap()).collect()
@@ -181,22 +183,22 @@ fn flip(path: &Path, at: usize) {
 }
 
 #[test]
-fn every_evidence_file_is_repaired_whatever_happened_to_it_and_the_damaged_one_is_kept() {
+fn a_flipped_cut_or_lost_evidence_file_is_repaired_and_the_damaged_one_is_kept() {
     let names = pair().names();
     assert!(names.len() > 8, "{names:?}");
     for name in names {
         for what in ["flipped", "cut", "gone"] {
             let pair = pair();
             let path = pair.path(&name);
-            let whole = fs::read(&path).unwrap();
+            let original = fs::read(&path).unwrap();
             match what {
-                "flipped" => flip(&path, whole.len() / 2),
-                "cut" => fs::write(&path, &whole[..whole.len() - 5]).unwrap(),
+                "flipped" => flip(&path, original.len() / 2),
+                "cut" => fs::write(&path, &original[..original.len() - 5]).unwrap(),
                 _ => fs::remove_file(&path).unwrap(),
             }
             let damaged = fs::read(&path).ok();
             let kept = pair.repair(|_| ()).unwrap().expect("something was replaced");
-            assert_eq!(fs::read(&path).unwrap(), whole, "{name} {what}");
+            assert_eq!(fs::read(&path).unwrap(), original, "{name} {what}");
             assert_eq!(fs::read(kept.join(&name)).ok(), damaged, "{name} {what}");
             assert!(fs::read_to_string(kept.join("findings.txt")).unwrap().contains(&name), "{name} {what}");
             assert!(pair.ends_sound(), "{name} {what}");
@@ -204,36 +206,36 @@ fn every_evidence_file_is_repaired_whatever_happened_to_it_and_the_damaged_one_i
     }
 }
 
-/// Batch `number` as long as [`batch`] makes it, with other records.
+/// A batch of the same length as [`batch`] makes for `number`, with different records.
 fn other_batch(number: u64) -> Batch {
     let same = batch(SUITE, number, 3);
     let shape = |seed: u64| {
         let position = usize::try_from(seed % 1_000).unwrap();
         (same.records[position].len(), same.classes[position])
     };
-    // Its seed is another one, its bytes are as many.
+    // Another seed gives different bytes of the same length.
     crate::support::batch_of(SUITE, number + 256, 3, shape)
 }
 
 #[test]
-fn where_damage_is_known_a_check_of_what_the_copies_change_is_enough() {
+fn known_damage_needs_only_a_check_of_what_the_copies_change() {
     for name in pair().names() {
         for what in ["flipped", "header", "end", "cut", "gone"] {
             let pair = pair();
             let path = pair.path(&name);
-            let whole = fs::read(&path).unwrap();
+            let original = fs::read(&path).unwrap();
             match what {
-                "flipped" => flip(&path, whole.len() / 2),
+                "flipped" => flip(&path, original.len() / 2),
                 "header" => flip(&path, 22),
-                "end" => flip(&path, whole.len() - 1),
-                "cut" => fs::write(&path, &whole[..whole.len() - 5]).unwrap(),
+                "end" => flip(&path, original.len() - 1),
+                "cut" => fs::write(&path, &original[..original.len() - 5]).unwrap(),
                 _ => fs::remove_file(&path).unwrap(),
             }
             let sound = pair.check_copies(&[(&name, 0)], |_, _| ()).expect(&name);
             let kept = sound.put_in_place().unwrap().expect("it was replaced");
             let why = fs::read_to_string(kept.join("findings.txt")).unwrap();
             assert!(why.contains(&name), "{name} {what}");
-            assert_eq!(fs::read(&path).unwrap(), whole, "{name} {what}");
+            assert_eq!(fs::read(&path).unwrap(), original, "{name} {what}");
             assert!(pair.ends_sound(), "{name} {what}");
         }
     }
@@ -256,19 +258,19 @@ fn a_flipped_byte_anywhere_is_repaired_by_what_its_copy_changes() {
 #[test]
 fn damage_in_places_far_apart_is_repaired_at_once() {
     let pair = pair();
-    let places = [
+    let positions = [
         ("stubs/0000", 64),
         ("tree/02/0000", 170),
         ("records/10y/00000000", 1_300),
         ("admissions/00000000", 50),
     ];
-    let whole = places.map(|(name, _)| fs::read(pair.path(name)).unwrap());
-    for (name, at) in places {
+    let original = positions.map(|(name, _)| fs::read(pair.path(name)).unwrap());
+    for (name, at) in positions {
         flip(&pair.path(name), usize::try_from(at).unwrap());
     }
-    let sound = pair.check_copies(&places, |_, _| ()).expect("all are known");
+    let sound = pair.check_copies(&positions, |_, _| ()).expect("all are known");
     sound.put_in_place().unwrap().expect("they were replaced");
-    assert_eq!(places.map(|(name, _)| fs::read(pair.path(name)).unwrap()), whole);
+    assert_eq!(positions.map(|(name, _)| fs::read(pair.path(name)).unwrap()), original);
     assert!(pair.ends_sound());
 }
 
@@ -312,7 +314,7 @@ fn a_peer_with_another_ledger_whose_files_agree_with_each_other_is_refused() {
 }
 
 #[test]
-fn stubs_and_hashes_that_agree_with_each_other_but_not_with_the_own_root_are_refused() {
+fn consistent_stubs_and_hashes_that_do_not_match_the_local_root_are_refused() {
     let pair = pair_of(|batch| {
         let mut stub = Stub::decode(&batch.stubs[0]).unwrap();
         stub.accepted_at.0 += 1;
@@ -328,24 +330,24 @@ fn stubs_and_hashes_that_agree_with_each_other_but_not_with_the_own_root_are_ref
 }
 
 #[test]
-fn a_place_that_disagrees_with_the_damaged_one_leads_to_it() {
-    let places =
+fn a_finding_in_the_counterpart_leads_to_the_damaged_file() {
+    let positions =
         [("stubs/0000", "tree/00/0000"), ("tree/00/0000", "stubs/0000"), ("tree/03/0000", "tree/02/0000")];
-    for (named, damaged) in places {
+    for (reported, damaged) in positions {
         let pair = pair();
         flip(&pair.path(damaged), 70);
-        let sound = pair.check_copies(&[(named, 32)], |_, _| ()).expect(damaged);
+        let sound = pair.check_copies(&[(reported, 32)], |_, _| ()).expect(damaged);
         let kept = sound.put_in_place().unwrap().expect("it was replaced");
-        assert!(kept.join(damaged).exists() && !kept.join(named).exists(), "{damaged}");
+        assert!(kept.join(damaged).exists() && !kept.join(reported).exists(), "{damaged}");
         assert!(pair.ends_sound(), "{damaged}");
     }
 }
 
 #[test]
-fn damage_that_the_check_of_a_copy_meets_is_repaired_with_it() {
+fn damage_found_while_checking_a_copy_is_repaired_too() {
     let pair = pair();
     let damaged = ["stubs/0000", "tree/01/0000", "addresses/0000"];
-    let whole = damaged.map(|name| fs::read(pair.path(name)).unwrap());
+    let original = damaged.map(|name| fs::read(pair.path(name)).unwrap());
     for name in damaged {
         flip(&pair.path(name), 10);
     }
@@ -353,12 +355,12 @@ fn damage_that_the_check_of_a_copy_meets_is_repaired_with_it() {
     let kept = sound.put_in_place().unwrap().expect("they were replaced");
     let why = fs::read_to_string(kept.join("findings.txt")).unwrap();
     assert!(damaged.iter().all(|name| why.contains(name)), "{why}");
-    assert_eq!(damaged.map(|name| fs::read(pair.path(name)).unwrap()), whole);
+    assert_eq!(damaged.map(|name| fs::read(pair.path(name)).unwrap()), original);
     assert!(pair.ends_sound());
 }
 
 #[test]
-fn copies_that_did_not_hold_are_fetched_again() {
+fn invalid_copies_are_fetched_again() {
     let pair = pair();
     flip(&pair.path("stubs/0000"), 70);
     assert!(pair.check_copies(&[("stubs/0000", 64)], |_, bytes| bytes[3] ^= 1).is_none());
@@ -366,11 +368,11 @@ fn copies_that_did_not_hold_are_fetched_again() {
 }
 
 #[test]
-fn damage_that_is_not_where_it_is_known_takes_a_check_of_all_files() {
+fn damage_outside_the_reported_files_needs_a_full_check() {
     let pair = pair();
-    // Nothing is wrong with the file that is named.
+    // The reported file is not damaged.
     assert!(pair.check_copies(&[("addresses/0000", 0)], |_, _| ()).is_none());
-    // A hash beside the path to the root is wrong, too.
+    // A sibling hash on the path to the root is wrong too.
     flip(&pair.path("tree/04/0000"), 3);
     flip(&pair.path("stubs/0000"), 25 * 64);
     assert!(pair.check_copies(&[("stubs/0000", 0)], |_, _| ()).is_none());
@@ -382,13 +384,13 @@ fn damage_that_is_not_where_it_is_known_takes_a_check_of_all_files() {
 }
 
 #[test]
-fn a_copy_that_does_not_lead_to_the_own_root_is_never_put_in_place() {
+fn a_copy_that_does_not_match_the_local_root_is_never_put_in_place() {
     for name in pair().names() {
         let pair = pair();
         let path = pair.path(&name);
         flip(&path, 10);
         let damaged = fs::read(&path).unwrap();
-        // Every copy has a byte of its own that is wrong.
+        // Every copy has a wrong byte of its own.
         let error = pair.repair(|bytes| bytes[11] ^= 1).unwrap_err();
         assert!(matches!(error, StorageError::Refused { .. }), "{error}");
         assert_eq!(fs::read(&path).unwrap(), damaged, "{name}");
@@ -408,7 +410,7 @@ fn a_sound_directory_is_left_alone_and_so_are_files_that_no_peer_has() {
 fn a_crash_between_the_two_renames_leaves_a_missing_file_that_is_repaired_again() {
     let pair = pair();
     let path = pair.path("stubs/0000");
-    let whole = fs::read(&path).unwrap();
+    let original = fs::read(&path).unwrap();
     fs::create_dir_all(pair.ours.path().join("damaged/0001/stubs")).unwrap();
     fs::rename(&path, pair.ours.path().join("damaged/0001/stubs/0000")).unwrap();
     let error = ledger::open(pair.node.disk(), &pair.node.ledger_dir(), pair.node.identity()).unwrap_err();
@@ -418,7 +420,7 @@ fn a_crash_between_the_two_renames_leaves_a_missing_file_that_is_repaired_again(
     assert_eq!((closed.view.size(), closed.point.size), (TreeSize(0), TreeSize(27)));
     let kept = pair.repair(|_| ()).unwrap().expect("it was replaced");
     assert!(kept.ends_with("damaged/0002"));
-    assert_eq!(fs::read(&path).unwrap(), whole);
+    assert_eq!(fs::read(&path).unwrap(), original);
 }
 
 #[test]
@@ -427,7 +429,7 @@ fn a_crash_at_any_point_of_a_repair_leaves_files_that_the_next_start_repairs() {
     let mut changes = 0;
     loop {
         let pair = pair();
-        let whole = damaged.map(|name| fs::read(pair.path(name)).unwrap());
+        let original = damaged.map(|name| fs::read(pair.path(name)).unwrap());
         for name in damaged {
             flip(&pair.path(name), 70);
         }
@@ -435,10 +437,10 @@ fn a_crash_at_any_point_of_a_repair_leaves_files_that_the_next_start_repairs() {
         let disk = FaultyDisk::default();
         disk.set_available(u64::MAX);
         disk.stop_after(changes);
-        let node = pair.node.through(Arc::new(disk.clone()));
-        let mended = pair.mend_known(&node, known, |_, _| ());
-        let is_done = mended.and_then(|sound| sound.expect("the copies hold").put_in_place()).is_ok();
-        assert_eq!(disk.named_too_early(), BTreeSet::new(), "a power cut would take bytes");
+        let node = pair.node.with_disk(Arc::new(disk.clone()));
+        let repaired = pair.repair_known(&node, known, |_, _| ());
+        let is_done = repaired.and_then(|sound| sound.expect("the copies hold").put_in_place()).is_ok();
+        assert_eq!(disk.committed_unflushed(), BTreeSet::new(), "a power cut would take bytes");
         drop(node);
         loop {
             let found = pair.found_at_start();
@@ -446,10 +448,14 @@ fn a_crash_at_any_point_of_a_repair_leaves_files_that_the_next_start_repairs() {
                 break;
             }
             assert!(!is_done, "{found:?}");
-            let sound = pair.mend_known(&pair.node, found, |_, _| ()).unwrap().expect("the copies hold");
+            let sound = pair.repair_known(&pair.node, found, |_, _| ()).unwrap().expect("the copies hold");
             sound.put_in_place().unwrap().expect("something was replaced");
         }
-        assert_eq!(damaged.map(|name| fs::read(pair.path(name)).unwrap()), whole, "after {changes} changes");
+        assert_eq!(
+            damaged.map(|name| fs::read(pair.path(name)).unwrap()),
+            original,
+            "after {changes} changes"
+        );
         assert!(pair.ends_sound(), "after {changes} changes");
         if is_done {
             break;
@@ -459,7 +465,8 @@ fn a_crash_at_any_point_of_a_repair_leaves_files_that_the_next_start_repairs() {
     assert!(changes > 20, "{changes} changes are fewer than a repair makes");
 }
 
-/// A member was killed when its last copy was in place. Nothing was damaged any more, so no repair came that would have removed the other copies.
+/// If a member is killed after its last copy is in place, nothing is damaged, so no later repair would remove
+/// the other copies.
 #[test]
 fn a_crash_at_the_end_of_a_repair_leaves_copies_behind_only_for_the_next_one() {
     let mut kept = 0;
@@ -468,9 +475,9 @@ fn a_crash_at_the_end_of_a_repair_leaves_copies_behind_only_for_the_next_one() {
         flip(&pair.path("stubs/0000"), 70);
         let disk = FaultyDisk::default();
         disk.set_available(u64::MAX);
-        let node = pair.node.through(Arc::new(disk.clone()));
+        let node = pair.node.with_disk(Arc::new(disk.clone()));
         let sound =
-            pair.mend_known(&node, pair.found_at_start(), |_, _| ()).unwrap().expect("the copies hold");
+            pair.repair_known(&node, pair.found_at_start(), |_, _| ()).unwrap().expect("the copies hold");
         disk.stop_after(changes);
         let is_done = sound.put_in_place().is_ok();
         let (is_repaired, identity) = (pair.found_at_start().is_empty(), node.identity().clone());
@@ -491,7 +498,7 @@ fn a_crash_at_the_end_of_a_repair_leaves_copies_behind_only_for_the_next_one() {
 }
 
 #[test]
-fn the_check_of_the_newest_files_alone_finds_a_byte_of_any_of_them() {
+fn checking_the_newest_files_finds_a_flipped_byte_in_any_of_them() {
     let pair = pair();
     let check = || -> Vec<String> {
         let files = newest_files(&pair.node).unwrap();
@@ -524,8 +531,8 @@ fn what_a_read_finds_damaged_is_not_read_again_before_it_is_repaired() {
     flip(&pair.path("stubs/0000"), 5 * 64);
     assert!(matches!(view.stub(leaf), Err(StorageError::Corrupt { .. })), "it takes a repair");
     assert!(view.stub(muniment_core::LeafIndex(6)).is_ok(), "the others are served");
-    assert!(view.insist_on_sound("stubs/0000", 0, 1000).is_err());
-    assert!(view.insist_on_sound("stubs/0000", 6 * 64, 1000).is_ok());
+    assert!(view.check_undamaged("stubs/0000", 0, 1000).is_err());
+    assert!(view.check_undamaged("stubs/0000", 6 * 64, 1000).is_ok());
 }
 
 /// Records of 11 MiB: six of them, each an admission of its own, fill a segment.
@@ -536,13 +543,13 @@ fn append_segments(writer: &mut ledger::Writer, numbers: std::ops::RangeInclusiv
     }
 }
 
-/// The second segment of records has a flipped byte and is repaired; answers what was read of each file, by name.
+/// Flips a byte in the second record segment and repairs it. Returns the bytes read from each file, by name.
 fn read_for_repair(dir: &Path, disk: &FaultyDisk) -> BTreeMap<String, u64> {
     let node = DataDir::open(Arc::new(disk.clone()), dir, &identity(SUITE)).unwrap();
     let name = "records/permanent/00000001";
     let path = node.ledger_dir().join(name);
-    let whole = fs::read(&path).unwrap();
-    flip(&path, whole.len() / 2);
+    let original = fs::read(&path).unwrap();
+    flip(&path, original.len() / 2);
     let known = check_file(&node, LedgerFile::parse(name).unwrap()).unwrap();
     assert_eq!(known.len(), 1, "{known:?}");
     disk.take_read();
@@ -550,13 +557,13 @@ fn read_for_repair(dir: &Path, disk: &FaultyDisk) -> BTreeMap<String, u64> {
     for file in repair.suspects(&known).unwrap() {
         assert_eq!(file.name, name);
         let mut copy = repair.copy(&file).unwrap();
-        copy.write(&whole).unwrap();
+        copy.write(&original).unwrap();
         copy.finish().unwrap();
     }
     let checked = repair.check_copies(&known, &check_leaves).unwrap();
     let Checked::Sound(sound) = checked else { panic!("{checked:?}") };
     sound.put_in_place().unwrap().expect("it was replaced");
-    assert_eq!(fs::read(&path).unwrap(), whole);
+    assert_eq!(fs::read(&path).unwrap(), original);
     let name = |path: PathBuf| path.strip_prefix(dir).unwrap().to_str().unwrap().to_owned();
     disk.take_read().into_iter().map(|(path, bytes)| (name(path), bytes)).collect()
 }
@@ -570,7 +577,7 @@ fn what_a_repair_reads_does_not_grow_with_the_ledger() {
         let mut opened = ledger::open(data.disk(), &data.ledger_dir(), data.identity()).unwrap();
         let last = *numbers.end();
         append_segments(&mut opened.writer, numbers);
-        sync_point(&opened.writer, last, true).unwrap();
+        recovery_point(&opened.writer, last, true).unwrap();
     };
     grow(1..=19);
     let small = read_for_repair(dir.path(), &disk);

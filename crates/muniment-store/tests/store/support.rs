@@ -14,18 +14,19 @@ use muniment_core::{
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{Report, fsck};
 use muniment_store::ledger::{
-    self, AppendBatch, AppendLeaf, EntryPosition, OpenLedger, SyncPoint, SyncPointMeta, Writer,
+    self, AppendBatch, AppendLeaf, EntryPosition, OpenLedger, RecoveryPoint, RecoveryPointMeta, Writer,
 };
 use muniment_store::manifest::Manifest;
 use muniment_store::raft_log::{self, Frame, Options};
 use muniment_store::{FileDisk, Identity};
 
-/// Checks a data directory. Where a test made no Raft log, there is one whose entries were purged up to the sync point.
+/// Checks a data directory. If the test made no Raft log, creates one that is purged up to the recovery
+/// point.
 pub(crate) fn check_all(dir: &Path) -> Report {
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     if !dir.join("raft").exists() {
         let (mut log, ..) = raft_log::open(Arc::clone(&disk), &dir.join("raft"), Options::default()).unwrap();
-        // One that can't be read is told by the check.
+        // The check reports an unreadable recovery point.
         let point = Manifest::describe(&*disk, &dir.join("ledger")).ok().and_then(|point| point.position());
         let frame = point.map_or(Frame::Vote(b"vote"), |position| purged(position.log_index.0));
         log.write_group(&[frame]).unwrap();
@@ -34,7 +35,7 @@ pub(crate) fn check_all(dir: &Path) -> Report {
     fsck(&disk, dir, &check_leaves).unwrap()
 }
 
-/// Says that the log once held entries up to this one.
+/// A frame that purges the log up to this entry.
 pub(crate) const fn purged(upto: u64) -> Frame<'static> {
     Frame::Purge { upto: LogIndex(upto), log_id: b"the last one" }
 }
@@ -52,7 +53,7 @@ pub(crate) fn identity(suite: Suite) -> Identity {
     }
 }
 
-/// Of the key that signs every admission.
+/// The seed of the key that signs every admission.
 const KEY_SEED: [u8; 32] = [5; 32];
 
 /// The key that signs every admission.
@@ -60,7 +61,7 @@ pub(crate) fn signer() -> [u8; 32] {
     SigningKey::from_seed(&KEY_SEED).public_key().to_bytes()
 }
 
-/// Terms of the tests' records: one key, made from the record's bytes.
+/// The index terms' digest of a test record, which has one key made from its bytes.
 pub(crate) fn terms_of(suite: Suite, record: &[u8]) -> Hash {
     terms_digest(suite, Salt([0; 16]), &[suite.hash(&[b"term", record])])
 }
@@ -72,11 +73,12 @@ pub(crate) struct Batch {
     pub(crate) classes: Vec<RetentionClass>,
     pub(crate) blinds: Vec<Blind>,
     pub(crate) records: Vec<Vec<u8>>,
-    /// Of its records, those without a leaf behind them.
+    /// The digests of its records. Those of records without a leaf come last.
     pub(crate) digests: Vec<Hash>,
 }
 
-/// Batch `number` with `count` leaves; a function of its arguments alone. Every fifth batch holds a duplicate.
+/// Batch `number` with `count` leaves; a function of its arguments alone. Every fifth batch holds a
+/// duplicate.
 pub(crate) fn batch(suite: Suite, number: u64, count: u64) -> Batch {
     batch_of(suite, number, count, |seed| {
         let class = RetentionClass::ALL[usize::try_from(seed % 3).unwrap() + 1];
@@ -84,7 +86,7 @@ pub(crate) fn batch(suite: Suite, number: u64, count: u64) -> Batch {
     })
 }
 
-/// As [`batch`], with records as long and of such classes as told.
+/// As [`batch`], with each record's length and class given by `shape`.
 pub(crate) fn batch_of(
     suite: Suite,
     number: u64,
@@ -142,7 +144,7 @@ pub(crate) fn batch_of(
 
 pub(crate) fn append(writer: &mut Writer, batch: &Batch) -> Result<(), muniment_store::StorageError> {
     let kept = batch.kept.encode();
-    // Nothing is kept of an admission without leaves.
+    // An admission without leaves is not stored.
     let kept: &[&[u8]] = if batch.records.is_empty() { &[] } else { &[&kept] };
     let leaves: Vec<AppendLeaf<'_>> = (0..batch.records.len())
         .map(|at| AppendLeaf {
@@ -163,24 +165,24 @@ pub(crate) fn append(writer: &mut Writer, batch: &Batch) -> Result<(), muniment_
     Ok(())
 }
 
-pub(crate) fn meta(number: u64) -> SyncPointMeta {
+pub(crate) fn meta(number: u64) -> RecoveryPointMeta {
     let position = EntryPosition { log_index: LogIndex(number), raft_term: RaftTerm(1) };
-    SyncPointMeta { position, membership: b"members".to_vec() }
+    RecoveryPointMeta { position, membership: b"members".to_vec() }
 }
 
-/// A sync point after batch `number`, with a world dump if asked for.
-pub(crate) fn sync_point(
+/// Writes a recovery point after batch `number`, with a state dump if `dump` is set.
+pub(crate) fn recovery_point(
     writer: &Writer,
     number: u64,
     dump: bool,
-) -> Result<SyncPoint, muniment_store::StorageError> {
-    let world = move |sink: &mut dyn FnMut(&[u8])| sink(&world_after(number));
-    let dump = dump.then(|| Box::new(world) as ledger::WorldDump);
-    writer.prepare_sync_point(meta(number), dump)?.run()
+) -> Result<RecoveryPoint, muniment_store::StorageError> {
+    let state = move |sink: &mut dyn FnMut(&[u8])| sink(&state_after(number));
+    let dump = dump.then(|| Box::new(state) as ledger::StateDump);
+    writer.prepare_recovery_point(meta(number), dump)?.run()
 }
 
-/// The bytes that stand for the world after batch `number`.
-pub(crate) fn world_after(number: u64) -> Vec<u8> {
+/// The stand-in for the state after batch `number`.
+pub(crate) fn state_after(number: u64) -> Vec<u8> {
     [b"world after ".as_slice(), &number.to_be_bytes()].concat()
 }
 
@@ -189,7 +191,7 @@ pub(crate) fn open(dir: &Path, suite: Suite) -> OpenLedger {
     ledger::open(disk, dir, &identity(suite)).unwrap()
 }
 
-/// Stands for the check of real records, which the store does not look into.
+/// A stand-in for the check of real records, which are opaque to the store.
 pub(crate) fn check_leaves(identity: &Identity, leaves: &[OpenLeaf<'_>]) -> Vec<Result<Hash, String>> {
     let suite = identity.suite;
     let check = |&OpenLeaf { stub, blind, record }: &OpenLeaf<'_>| {

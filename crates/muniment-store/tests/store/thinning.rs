@@ -1,4 +1,5 @@
-//! Checkpoint notes are thinned as they age: what is kept for longer is never lost, and every size stays covered.
+//! Checkpoint notes are thinned as they age. Notes that should survive are never lost, and every size stays
+//! covered.
 
 use std::fs;
 use std::path::Path;
@@ -16,15 +17,15 @@ use muniment_store::repair::{Checked, Repair};
 use muniment_store::{DataDir, FileDisk, ledger};
 
 use crate::support::{
-    ORIGIN, append, batch, check_all, check_leaves, identity, meta, sync_point, world_after,
+    ORIGIN, append, batch, check_all, check_leaves, identity, meta, recovery_point, state_after,
 };
 
 const SUITE: Suite = Suite::Blake3;
 const AGES: CheckpointAges = CheckpointAges { all_s: 60, minute_s: 10, minutes_s: 600, hour_s: 100 };
-/// Time of the note of size 0, of which there is none.
+/// The time that a note of size 0 would have.
 const BEGIN_S: u64 = 1_700_000_000;
-/// Notes between two sync points.
-const SYNC: u64 = 15;
+/// Notes between two recovery points.
+const NOTES_PER_POINT: u64 = 15;
 
 /// A note that two bureaus signed.
 fn note(size: u64, epoch: u64, times_s: [u64; 2]) -> Vec<u8> {
@@ -44,16 +45,16 @@ fn note(size: u64, epoch: u64, times_s: [u64; 2]) -> Vec<u8> {
     Checkpoint { body, lines }.to_note().into_bytes()
 }
 
-/// The note of a size: one a second, the members' epoch changes once.
+/// The note of a size. There is one per second, and the epoch changes once.
 pub(crate) fn note_of(size: u64) -> Vec<u8> {
     let (epoch, time_s) = (u64::from(size >= HANDOVER), BEGIN_S + size);
     note(size, epoch, [time_s, time_s + 2])
 }
 
-/// The size at which the second members begin.
+/// The size at which the second epoch begins.
 const HANDOVER: u64 = 333;
-/// A size that values are derived at, and another of which there is no note.
-const DERIVED: [u64; 2] = [217, 455];
+/// The sizes of two snapshots. The second has no note.
+const SNAPSHOTS: [u64; 2] = [217, 455];
 
 fn data_dir(dir: &Path) -> DataDir {
     DataDir::open(Arc::new(FileDisk), dir, &identity(SUITE)).unwrap()
@@ -65,7 +66,7 @@ fn open(data: &DataDir) -> OpenLedger {
     opened
 }
 
-/// Appends one leaf and its note for each size up to `until`, with a sync point now and then.
+/// Appends one leaf and its note for each size up to `until`, with regular recovery points.
 fn grow(opened: &mut OpenLedger, until: u64) {
     while opened.writer.is_replaying() {
         let next = opened.writer.size().0 + 1;
@@ -74,16 +75,16 @@ fn grow(opened: &mut OpenLedger, until: u64) {
     while opened.view.size().0 < until {
         let size = opened.view.size().0 + 1;
         append(&mut opened.writer, &batch(SUITE, size, 1)).unwrap();
-        if size != DERIVED[1] {
+        if size != SNAPSHOTS[1] {
             opened.checkpoints.append(TreeSize(size), &note_of(size)).unwrap();
         }
-        if DERIVED.contains(&size) {
-            let world = Box::new(move |sink: &mut dyn FnMut(&[u8])| sink(&world_after(size)));
-            let job = opened.writer.prepare_sync_point(meta(size), Some(world)).unwrap();
-            job.as_derived_point().run().unwrap();
+        if SNAPSHOTS.contains(&size) {
+            let state = Box::new(move |sink: &mut dyn FnMut(&[u8])| sink(&state_after(size)));
+            let job = opened.writer.prepare_recovery_point(meta(size), Some(state)).unwrap();
+            job.as_snapshot().run().unwrap();
         }
-        if size.is_multiple_of(SYNC) || size == until {
-            sync_point(&opened.writer, size, false).unwrap();
+        if size.is_multiple_of(NOTES_PER_POINT) || size == until {
+            recovery_point(&opened.writer, size, false).unwrap();
         }
     }
 }
@@ -96,11 +97,11 @@ fn findings(dir: &Path) -> Vec<Finding> {
     check_all(dir).findings
 }
 
-/// What the rule names is there, and not much else.
+/// Checks that the notes that the rules require are kept, and few others.
 fn check_kept(opened: &OpenLedger, last: u64) {
     let kept = sizes(opened);
     let is_kept = |size: &u64| kept.binary_search(size).is_ok();
-    let made = || (1..=last).filter(|size| *size != DERIVED[1]);
+    let made = || (1..=last).filter(|size| *size != SNAPSHOTS[1]);
     for size in made().filter(|size| size + AGES.all_s >= last) {
         assert!(is_kept(&size), "{size} is of the last minute of {last}");
     }
@@ -110,15 +111,16 @@ fn check_kept(opened: &OpenLedger, last: u64) {
         let covers = |other: &u64| *other >= size && (BEGIN_S + other) / span_s == time_s / span_s;
         assert!(kept.iter().any(covers), "{size} of {last} is covered by no note of the same {span_s} s");
     }
-    for size in [1, DERIVED[0], DERIVED[1] + 1, HANDOVER - 1, HANDOVER, last] {
+    for size in [1, SNAPSHOTS[0], SNAPSHOTS[1] + 1, HANDOVER - 1, HANDOVER, last] {
         assert!(size > last || is_kept(&size), "{size} of {last} is kept for ever");
     }
     for size in kept {
         let (found, bytes) = opened.checkpoints.at_or_above(TreeSize(size)).unwrap().unwrap();
         assert_eq!((found.0, bytes), (size, note_of(size)));
     }
-    // A segment lasts for a sixth of its age, and one more sync point may pass.
-    let all = AGES.all_s + 2 * AGES.all_s / 6 + SYNC;
+    // A segment spans a sixth of its tier's retention time, and thinning may wait for one more recovery
+    // point.
+    let all = AGES.all_s + 2 * AGES.all_s / 6 + NOTES_PER_POINT;
     let minutes = (AGES.minutes_s + 2 * AGES.minutes_s / 6) / AGES.minute_s + 2;
     let bound = all + minutes + last / AGES.hour_s + 8;
     let kept = sizes(opened).len() as u64;
@@ -144,13 +146,14 @@ fn what_is_old_is_thinned_and_every_size_stays_covered_by_a_note_of_its_time() {
     assert!((6..=12).contains(&made), "{made} names in the directory of the notes made last");
 }
 
-/// Makes of a directory what builds before thinning wrote: `CURRENT` ends with the one file that they don't have.
+/// Converts a directory to the form without thinning, by removing the permanent tier's file, which `CURRENT`
+/// lists last.
 fn as_before_thinning(ledger: &Path) {
     let name = "checkpoints/for-ever/00000000";
     let current = fs::read(ledger.join("CURRENT")).unwrap();
     let mut content = current[..current.len() - 32].to_vec();
     let entry = [&29_u32.to_be_bytes(), name.as_bytes()].concat();
-    // Behind its name stand its length and the count of closed files.
+    // The name is followed by the file's length and the count of closed files.
     let name_end = content.len() - 8 - 4;
     assert_eq!(&content[name_end - entry.len()..name_end], entry);
     content.truncate(name_end - entry.len());
@@ -165,13 +168,13 @@ fn as_before_thinning(ledger: &Path) {
     fs::remove_dir(ledger.join("checkpoints/minutes")).unwrap();
 }
 
-/// Which of the notes of a directory from before are those of derived points nobody knows: all of them are kept.
+/// Such a directory does not record which notes belong to snapshots, so all are kept.
 #[test]
 fn a_directory_from_before_thinning_opens_and_keeps_all_notes_that_it_had() {
     let dir = tempfile::tempdir().unwrap();
     let data = data_dir(dir.path());
     let mut opened = open(&data);
-    opened.checkpoints.set_ages(CheckpointAges::DESIGN);
+    opened.checkpoints.set_ages(CheckpointAges::DEFAULT);
     grow(&mut opened, 150);
     drop((opened, data));
     as_before_thinning(&dir.path().join("ledger"));
@@ -184,13 +187,13 @@ fn a_directory_from_before_thinning_opens_and_keeps_all_notes_that_it_had() {
     assert_eq!(kept[..150], (1..=150).collect::<Vec<_>>());
     assert!(kept.len() < 150 + 200 && !dir.path().join("ledger/checkpoints/00000000").exists());
     drop((opened, data));
-    // The check made one that ends before what came since.
+    // The first check created a Raft log, which ends before the entries added since.
     std::fs::remove_dir_all(dir.path().join("raft")).unwrap();
     assert_eq!(findings(dir.path()), []);
 }
 
 #[test]
-fn the_time_of_a_note_is_the_middle_one_and_none_makes_it_kept_for_ever() {
+fn a_notes_time_is_the_median_and_a_note_without_one_is_kept_forever() {
     let dir = tempfile::tempdir().unwrap();
     let data = data_dir(dir.path());
     let mut opened = open(&data);
@@ -202,20 +205,20 @@ fn the_time_of_a_note_is_the_middle_one_and_none_makes_it_kept_for_ever() {
             size => note(size, 0, [BEGIN_S + size, u64::MAX / 4]),
         };
         opened.checkpoints.append(TreeSize(size), &bytes).unwrap();
-        sync_point(&opened.writer, size, false).unwrap();
+        recovery_point(&opened.writer, size, false).unwrap();
         let kept = sizes(&opened);
         assert!((size.saturating_sub(AGES.all_s).max(1)..=size).all(|recent| kept.contains(&recent)));
     }
     let kept = sizes(&opened);
     assert!(kept.len() < 140, "it is thinned: {kept:?}");
-    // Beside what can't be read nothing can be told either.
+    // The neighbours of an unparsable note cannot be classified either.
     assert!([4, 5, 6].iter().all(|size| kept.contains(size)), "{kept:?}");
     let (_, bytes) = opened.checkpoints.at_or_above(TreeSize(5)).unwrap().unwrap();
     assert_eq!(bytes, b"no checkpoint");
 }
 
 #[test]
-fn a_segment_that_the_sync_point_names_is_missed_and_one_that_was_dropped_is_not() {
+fn a_missing_segment_is_damage_only_if_the_recovery_point_lists_it() {
     let dir = tempfile::tempdir().unwrap();
     let data = data_dir(dir.path());
     let mut opened = open(&data);
@@ -224,10 +227,10 @@ fn a_segment_that_the_sync_point_names_is_missed_and_one_that_was_dropped_is_not
     let bytes = fs::read(&first).unwrap();
     grow(&mut opened, 900);
     let kept = sizes(&opened);
-    let named = synced_files(&data).unwrap();
+    let listed = synced_files(&data).unwrap();
     drop(opened);
     assert!(!first.exists());
-    // A crash brought back what was removed: it counts for nothing, and goes.
+    // A removed segment that reappears after a crash is ignored and removed again.
     fs::write(&first, &bytes).unwrap();
     drop(data);
     let report = check_all(dir.path());
@@ -241,9 +244,9 @@ fn a_segment_that_the_sync_point_names_is_missed_and_one_that_was_dropped_is_not
     assert_eq!(sizes(&open(&data)), kept);
     assert!(!first.exists());
     drop(data);
-    let own = named.into_iter().filter(|file| matches!(file, LedgerFile::Checkpoints(..)));
+    let local = listed.into_iter().filter(|file| matches!(file, LedgerFile::Checkpoints(..)));
     let mut tiers = std::collections::BTreeSet::new();
-    for file in own {
+    for file in local {
         let LedgerFile::Checkpoints(tier, _) = file else { continue };
         tiers.insert(tier);
         let path = dir.path().join("ledger").join(file.relative());
@@ -264,12 +267,12 @@ fn a_segment_that_the_sync_point_names_is_missed_and_one_that_was_dropped_is_not
 }
 
 #[test]
-fn a_segment_with_a_note_that_can_t_be_read_is_not_thrown_away() {
+fn a_segment_with_an_unreadable_note_is_kept() {
     let dir = tempfile::tempdir().unwrap();
     let data = data_dir(dir.path());
     let mut opened = open(&data);
     grow(&mut opened, 45);
-    // Of the first note, which is kept for ever.
+    // Damage the first note, which is kept forever.
     let path = dir.path().join("ledger/checkpoints/00000000");
     let mut bytes = fs::read(&path).unwrap();
     bytes[100] ^= 1;
@@ -283,32 +286,32 @@ fn a_segment_with_a_note_that_can_t_be_read_is_not_thrown_away() {
     assert!(!found.is_empty());
 }
 
-/// A check that runs beside the node reads `CURRENT`, then the files that it names: one may have gone in between.
+/// A concurrent check reads `CURRENT` and then the files that it lists. One may be removed in between.
 #[test]
-fn a_check_beside_the_writer_takes_no_dropped_segment_for_damage() {
+fn a_concurrent_check_does_not_report_a_dropped_segment_as_damage() {
     let dir = tempfile::tempdir().unwrap();
     let data = data_dir(dir.path());
     let mut opened = open(&data);
-    let is_over = AtomicBool::new(false);
+    let is_done = AtomicBool::new(false);
     std::thread::scope(|scope| {
         let checks = scope.spawn(|| {
             let mut found = Vec::new();
-            while !is_over.load(Ordering::SeqCst) {
-                let own = synced_files(&data).unwrap();
-                for file in own.into_iter().filter(|file| matches!(file, LedgerFile::Checkpoints(..))) {
+            while !is_done.load(Ordering::SeqCst) {
+                let local = synced_files(&data).unwrap();
+                for file in local.into_iter().filter(|file| matches!(file, LedgerFile::Checkpoints(..))) {
                     found.extend(check_file(&data, file).unwrap());
                 }
             }
             found
         });
         grow(&mut opened, 2_000);
-        is_over.store(true, Ordering::SeqCst);
+        is_done.store(true, Ordering::SeqCst);
         assert_eq!(checks.join().unwrap(), []);
     });
 }
 
 #[test]
-fn notes_that_were_thinned_stay_over_an_installation_of_a_peers_files() {
+fn thinned_notes_survive_the_installation_of_a_snapshot() {
     let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (our_node, their_node) = (data_dir(ours.path()), data_dir(theirs.path()));
     let mut opened = open(&our_node);
@@ -317,7 +320,7 @@ fn notes_that_were_thinned_stay_over_an_installation_of_a_peers_files() {
     drop(opened);
     let mut opened = open(&their_node);
     grow(&mut opened, 720);
-    sync_point(&opened.writer, 721, true).unwrap();
+    recovery_point(&opened.writer, 721, true).unwrap();
     let head = opened.view.tree_head();
     let manifest = Manifest::describe(&FileDisk, &their_node.ledger_dir()).unwrap();
     let source = DirectorySource::new(their_node.disk(), &their_node.ledger_dir());
@@ -326,16 +329,16 @@ fn notes_that_were_thinned_stay_over_an_installation_of_a_peers_files() {
     assert_eq!(opened.view.tree_head(), head);
     assert_eq!(sizes(&opened), kept);
     drop(opened);
-    // What they were named by names them still.
-    let named = synced_files(&our_node).unwrap();
+    // The recovery point still lists the segments of all tiers.
+    let listed = synced_files(&our_node).unwrap();
     assert!(Tier::ALL.into_iter().all(|tier| {
-        named.iter().any(|file| matches!(file, LedgerFile::Checkpoints(of, _) if *of == tier))
+        listed.iter().any(|file| matches!(file, LedgerFile::Checkpoints(of, _) if *of == tier))
     }));
     let Checked::Sound(sound) = Repair::begin(&our_node).unwrap().check(&check_leaves).unwrap() else {
         panic!("nothing is damaged")
     };
     assert_eq!(sound.newest_note().unwrap(), Some((TreeSize(700), note_of(700))));
-    // What was taken over is this node's derived point, too.
+    // The installed point is also this node's certified snapshot, so its note is pinned.
     let mut opened = open(&our_node);
     grow(&mut opened, 1_500);
     let kept = sizes(&opened);

@@ -1,4 +1,4 @@
-//! What a backup and a restore take beside a plain copy, and how far a read replica lags.
+//! Measures backup and restore against a plain copy, and the lag of a read replica.
 
 use std::fmt;
 use std::fs::{self, File};
@@ -22,18 +22,18 @@ use super::records::Records;
 use super::tree::{mib, settle};
 use crate::processes::Processes;
 
-/// One batch of [`BATCH`] records is sent after each, which makes 1,500 a second.
-const PERIOD: Duration = Duration::from_millis(10);
+/// One batch of [`BATCH`] records is sent per interval, which makes 1,500 records a second.
+const BATCH_INTERVAL: Duration = Duration::from_millis(10);
 const BATCH: usize = 15;
 /// How long the replica may take to start, and to deliver the last record.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The figures.
+/// The results of `--copies`.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct CopiesRow {
-    /// Of the backup.
+    /// The size of the backup.
     bytes: u64,
-    /// Reading its files, hashing them once with BLAKE3, writing and flushing them.
+    /// The time to read the backup's files, hash them once with BLAKE3, and write and flush a copy.
     copy_and_hash_s: f64,
     create_s: f64,
     verify_s: f64,
@@ -93,7 +93,7 @@ pub(super) async fn measure(
     let address = processes.free_port()?.local_addr()?.to_string();
     processes.start_replica(member, &data, &address)?;
     let mut options = processes.client_options(member, &[member], "client");
-    (options.endpoints, options.deadline, options.retry.wait_for_ready) = (vec![address], PATIENCE, true);
+    (options.endpoints, options.deadline, options.retry.wait_for_ready) = (vec![address], TIMEOUT, true);
     let (replica, writer) = (Client::new(&options)?, processes.client(member, &[member])?);
     let records = Records::new(&writer, &processes.founding.founders[member].region, record_bytes, u64::MAX)?;
     let lags = lags(&writer, &replica, &records, window).await?;
@@ -117,7 +117,7 @@ fn timed(command: &mut Command) -> anyhow::Result<f64> {
     Ok(began.elapsed().as_secs_f64())
 }
 
-/// Returns the bytes that it copied.
+/// Returns the number of bytes copied.
 fn copy_and_hash(from: &Path, to: &Path) -> std::io::Result<u64> {
     if from.is_dir() {
         fs::create_dir(to)?;
@@ -135,7 +135,7 @@ fn copy_and_hash(from: &Path, to: &Path) -> std::io::Result<u64> {
     Ok(target.metadata()?.len())
 }
 
-/// Writes at a fixed rate, whatever the responses take. Returns each record's lag, ascending.
+/// Writes at a fixed rate, without waiting for responses. Returns each record's lag, in ascending order.
 async fn lags(
     writer: &Client,
     replica: &Client,
@@ -143,7 +143,7 @@ async fn lags(
     window: Duration,
 ) -> anyhow::Result<Vec<Duration>> {
     let from = replica.statistics(Freshness::Linearizable).await?.header.map_or(0, |header| header.tree_size);
-    let batches = window.as_millis() / PERIOD.as_millis();
+    let batches = window.as_millis() / BATCH_INTERVAL.as_millis();
     let count = usize::try_from(batches)? * BATCH;
     let watch = replica.watch(WatchOptions { from: LeafIndex(from), filter: None });
     let arrivals = tokio::spawn(async move {
@@ -157,7 +157,7 @@ async fn lags(
         }
         anyhow::Ok(arrivals)
     });
-    let (mut calls, mut ticks) = (JoinSet::new(), tokio::time::interval(PERIOD));
+    let (mut calls, mut ticks) = (JoinSet::new(), tokio::time::interval(BATCH_INTERVAL));
     for _ in 0..batches {
         ticks.tick().await;
         let (client, batch) = (writer.clone(), writer.prepare_batch((0..BATCH).map(|_| records.next()))?);
@@ -170,7 +170,7 @@ async fn lags(
         }
     }
     let arrivals =
-        tokio::time::timeout(PATIENCE, arrivals).await.context("the replica does not catch up")???;
+        tokio::time::timeout(TIMEOUT, arrivals).await.context("the replica does not catch up")???;
     let lag = |(leaf, at): (LeafIndex, Instant)| {
         Some(arrivals.get(usize::try_from(leaf.0.checked_sub(from)?).ok()?)?.saturating_duration_since(at))
     };

@@ -1,4 +1,4 @@
-//! The disk under the members: which it is, and what a flush costs on it.
+//! Identifies the members' disk and measures its flush latency.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -14,17 +14,17 @@ use crate::exit::UsageError;
 
 /// File system numbers of tmpfs and ramfs (Linux, `statfs(2)`).
 const IN_MEMORY: [u64; 2] = [0x0102_1994, 0x8584_58f6];
-/// Flushes of a probe.
+/// The number of flushes in one probe.
 const FLUSHES: usize = 200;
 
-/// What a durable write of 4 KiB takes.
+/// The latency of a durable 4 KiB write.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(super) struct FlushTime {
     pub(super) p50_ms: f64,
     pub(super) p99_ms: f64,
 }
 
-/// A directory of this run's own; gone when dropped.
+/// This run's temporary directory, which is removed on drop.
 pub(super) struct Scratch {
     pub(super) path: PathBuf,
 }
@@ -32,7 +32,7 @@ pub(super) struct Scratch {
 impl Scratch {
     /// # Errors
     /// When the parent can't be written to.
-    pub(super) fn make(parent: &Path) -> anyhow::Result<Self> {
+    pub(super) fn create(parent: &Path) -> anyhow::Result<Self> {
         let mut random = [0; 8];
         getrandom::fill(&mut random).context("generate a name")?;
         let path = parent.join(format!("muniment-bench-{:016x}", u64::from_be_bytes(random)));
@@ -43,18 +43,18 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // What stays behind is in the way of nobody but the disk.
+        // Ignore errors: leftover files only waste disk space.
         drop(fs::remove_dir_all(&self.path));
     }
 }
 
-/// The device that a directory lies on.
+/// Returns the device that holds `dir`.
 ///
 /// # Errors
-/// [`UsageError`] for a file system in memory: a flush costs nothing there, and no figure would mean anything.
-pub(super) fn insist_on_a_disk(dir: &Path) -> anyhow::Result<String> {
-    let about = statfs(dir).with_context(|| format!("inspect the file system of {}", dir.display()))?;
-    let kind = u64::try_from(about.f_type).unwrap_or_default();
+/// [`UsageError`] for a file system in memory, where flushes are free and the figures would be meaningless.
+pub(super) fn disk_device(dir: &Path) -> anyhow::Result<String> {
+    let stats = statfs(dir).with_context(|| format!("inspect the file system of {}", dir.display()))?;
+    let kind = u64::try_from(stats.f_type).unwrap_or_default();
     if IN_MEMORY.contains(&(kind & 0xffff_ffff)) {
         let why = format!("{} is in memory: set --dir to a directory on a disk", dir.display());
         return Err(UsageError(why).into());
@@ -69,10 +69,10 @@ pub(super) fn insist_on_a_disk(dir: &Path) -> anyhow::Result<String> {
     Ok(mounted.max_by_key(|(length, _)| *length).map_or_else(|| "unknown".to_owned(), |(_, name)| name))
 }
 
-/// Writes 4 KiB and flushes, many times.
+/// Measures the latency of writing and flushing 4 KiB.
 ///
 /// # Errors
-/// What the disk answers.
+/// On any I/O error.
 pub(super) fn probe(dir: &Path) -> anyhow::Result<FlushTime> {
     let path = dir.join("flush-probe");
     let mut file = File::create(&path).with_context(|| format!("write {}", path.display()))?;
@@ -89,7 +89,7 @@ pub(super) fn probe(dir: &Path) -> anyhow::Result<FlushTime> {
     Ok(FlushTime { p50_ms: ms(quantile(&times, 50)), p99_ms: ms(quantile(&times, 99)) })
 }
 
-/// A time in milliseconds, to microseconds.
+/// Converts to milliseconds, rounded to the microsecond.
 pub(super) fn ms(time: Duration) -> f64 {
     (time.as_secs_f64() * 1e6).round() / 1e3
 }

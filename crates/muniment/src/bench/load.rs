@@ -1,4 +1,4 @@
-//! The loads: closed loops, each worker with one call outstanding.
+//! The workloads. Each is a closed loop, with one outstanding call per worker.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -11,11 +11,11 @@ use serde::Serialize;
 use tokio::task::JoinSet;
 
 use super::disk::ms;
-use super::processes_cost as cost;
 use super::records::Records;
+use super::resource_usage as cost;
 use crate::processes::Processes;
 
-/// Connections that the workers share at most, over all members.
+/// The most connections that the workers share, across all members.
 const CONNECTIONS_MAX: usize = 8;
 
 /// What a worker sends.
@@ -23,19 +23,19 @@ const CONNECTIONS_MAX: usize = 8;
 enum Shape {
     /// One record a call.
     Single(Level),
-    /// This many records a call, acknowledged.
+    /// This many records a call, at level `Committed`.
     Batch(usize),
     /// One stream, its records acknowledged one by one.
     Stream,
 }
 
-/// A load.
+/// A workload.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Load {
     pub(super) name: &'static str,
     workers: usize,
     shape: Shape,
-    /// Every second worker calls a follower; else all call the leader.
+    /// If set, every second worker calls a follower. Otherwise all call the leader.
     on_followers: bool,
 }
 
@@ -51,7 +51,7 @@ pub(super) const LOADS: &[Load] = &[
     Load { name: "stream-4", workers: 4, shape: Shape::Stream, on_followers: false },
 ];
 
-/// What a load came to.
+/// The results of one workload.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Row {
     pub(super) name: &'static str,
@@ -61,22 +61,22 @@ pub(super) struct Row {
     pub(super) p50_ms: f64,
     pub(super) p99_ms: f64,
     pub(super) max_ms: f64,
-    /// CPU time of one node for one record, microseconds: the mean of all nodes.
+    /// A node's CPU time per record, in microseconds, averaged over the nodes.
     pub(super) node_cpu_us: f64,
-    /// CPU time of the load itself for one record, microseconds.
+    /// The load generator's CPU time per record, in microseconds.
     pub(super) load_cpu_us: f64,
-    /// Bytes that one node wrote for one byte of records: the mean of all nodes.
+    /// Bytes that a node wrote per byte of records, averaged over the nodes.
     pub(super) written_ratio: f64,
 }
 
 /// What one worker counted in the window.
 #[derive(Default)]
-struct Counted {
+struct Samples {
     times: Vec<Duration>,
     records: u64,
 }
 
-/// When a load is measured.
+/// The period in which a workload is measured.
 #[derive(Clone, Copy)]
 struct Window {
     from: Instant,
@@ -103,14 +103,14 @@ pub(super) async fn run(
         workers.spawn(work(load.shape, client.clone(), Arc::clone(records), span));
     }
     tokio::time::sleep_until(span.from.into()).await;
-    let before = (cost::used(processes)?, cost::own_cpu()?);
+    let before = (cost::usage(processes)?, cost::own_cpu()?);
     tokio::time::sleep_until(span.until.into()).await;
-    let after = (cost::used(processes)?, cost::own_cpu()?);
-    let mut all = Counted::default();
+    let after = (cost::usage(processes)?, cost::own_cpu()?);
+    let mut all = Samples::default();
     while let Some(done) = workers.join_next().await {
-        let counted = done.context("a worker")?.with_context(|| format!("load {}", load.name))?;
-        all.times.extend(counted.times);
-        all.records += counted.records;
+        let samples = done.context("a worker")?.with_context(|| format!("load {}", load.name))?;
+        all.times.extend(samples.times);
+        all.records += samples.records;
     }
     all.times.sort_unstable();
     let nodes = as_f64(u64::try_from(processes.len()).unwrap_or(u64::MAX));
@@ -130,7 +130,7 @@ pub(super) async fn run(
     })
 }
 
-/// Clients with records for their bureaus: connections that the workers take in turn.
+/// Returns one client and record generator per connection. The workers share them round-robin.
 fn callers(
     load: &Load,
     processes: &Processes,
@@ -153,8 +153,8 @@ fn callers(
     (0..load.workers.min(CONNECTIONS_MAX)).map(connection).collect()
 }
 
-async fn work(shape: Shape, client: Client, records: Arc<Records>, span: Window) -> anyhow::Result<Counted> {
-    let mut counted = Counted::default();
+async fn work(shape: Shape, client: Client, records: Arc<Records>, span: Window) -> anyhow::Result<Samples> {
+    let mut samples = Samples::default();
     while Instant::now() < span.until {
         let (begun, sent) = match shape {
             Shape::Single(level) => {
@@ -176,50 +176,50 @@ async fn work(shape: Shape, client: Client, records: Arc<Records>, span: Window)
         };
         let ended = Instant::now();
         if ended >= span.from && ended < span.until {
-            counted.times.push(ended - begun);
-            counted.records += sent;
+            samples.times.push(ended - begun);
+            samples.records += sent;
         }
     }
-    Ok(counted)
+    Ok(samples)
 }
 
-/// One stream of records in order. Its times run from a record's way into the stream to its answer, waiting included.
-async fn stream(client: Client, records: Arc<Records>, span: Window) -> anyhow::Result<Counted> {
-    let (sent, taken) = std::sync::mpsc::channel();
+/// Submits records on one stream. Latency runs from entering the stream to the response, including queueing.
+async fn stream(client: Client, records: Arc<Records>, span: Window) -> anyhow::Result<Samples> {
+    let (sent, send_times) = std::sync::mpsc::channel();
     let mut name = [0; 8];
     getrandom::fill(&mut name).context("generate a name")?;
     let name = format!("outbox/{:016x}", u64::from_be_bytes(name));
     let preparing = client.clone();
     let submissions = futures::stream::iter(1_u64..)
-        .map(move |sequence| preparing.prepare(records.next_of(&name, sequence)))
+        .map(move |sequence| preparing.prepare(records.next_in_stream(&name, sequence)))
         .take_while(move |_| std::future::ready(Instant::now() < span.until))
         .take_while(|prepared| std::future::ready(prepared.is_ok()))
         .filter_map(|prepared| std::future::ready(prepared.ok()))
         .inspect(move |_| {
-            // Fails when the answers are over and nobody counts any more.
+            // This fails only once the responses have ended and the receiver is gone.
             sent.send(Instant::now()).unwrap_or_default();
         });
-    let mut answers = std::pin::pin!(client.submit_stream(submissions, StreamOptions::default()));
-    let mut counted = Counted::default();
-    while let Some(answered) = answers.next().await {
-        answered?.result?;
+    let mut responses = std::pin::pin!(client.submit_stream(submissions, StreamOptions::default()));
+    let mut samples = Samples::default();
+    while let Some(response) = responses.next().await {
+        response?.result?;
         let ended = Instant::now();
-        let begun = taken.try_recv().context("received a response without a request")?;
+        let begun = send_times.try_recv().context("received a response without a request")?;
         if ended >= span.from && ended < span.until {
-            counted.times.push(ended - begun);
-            counted.records += 1;
+            samples.times.push(ended - begun);
+            samples.records += 1;
         }
     }
-    Ok(counted)
+    Ok(samples)
 }
 
-/// The time that so many per cent of the sorted `times` do not exceed; zero without any.
+/// Returns a percentile of the sorted `times`, or zero if there are none.
 pub(super) fn quantile(times: &[Duration], percent: usize) -> Duration {
     let rank = (times.len() * percent).div_ceil(100).saturating_sub(1);
     times.get(rank).copied().unwrap_or_default()
 }
 
-/// A count as a number with a fraction; exact below 2^53.
+/// Converts a count to `f64`, which is exact below 2^53.
 #[expect(clippy::cast_precision_loss, reason = "counts of a benchmark are far below 2^53")]
 pub(super) fn as_f64(count: u64) -> f64 {
     count as f64

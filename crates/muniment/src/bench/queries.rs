@@ -1,4 +1,4 @@
-//! What a query takes in a filled ledger, and what indexing costs a member.
+//! Measures query latency in a filled ledger, and a member's cost of indexing.
 
 use std::fmt;
 use std::time::{Duration, Instant};
@@ -10,20 +10,20 @@ use serde::Serialize;
 
 use super::disk::ms;
 use super::load::quantile;
-use super::processes_cost::peak_rss;
 use super::records::RARE_DATA_SET;
+use super::resource_usage::peak_rss;
 use super::tree::{internal_address, metrics, mib, settle, tree_size};
 use crate::processes::Processes;
 
-/// Records of the rare data set.
+/// The number of records that have the rare data set.
 pub(super) const MATCHES: u64 = 100;
 /// How often the question is asked after the first time.
 const REPEATS: usize = 30;
-const POLL: Duration = Duration::from_millis(100);
-/// How long a member may index nothing before the benchmark gives up.
-const PATIENCE: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How long indexing may stall before the benchmark gives up.
+const TIMEOUT: Duration = Duration::from_secs(120);
 
-/// The figures.
+/// The results of `--queries`.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct QueriesRow {
     matches: usize,
@@ -31,7 +31,7 @@ pub(super) struct QueriesRow {
     first_ms: f64,
     p50_ms: f64,
     max_ms: f64,
-    /// The highest peak of a member that has indexed records as they arrived.
+    /// The highest peak memory of any member, after indexing records as they arrived.
     filling_peak_rss_bytes: u64,
     /// From a member's start without an index until it covers the ledger.
     rebuild_s: f64,
@@ -61,7 +61,7 @@ pub(super) async fn measure(processes: &mut Processes, leader: usize) -> anyhow:
     }
     settle(processes).await?;
     let filling_peak_rss_bytes = peak_rss(processes)?.into_iter().max().unwrap_or_default();
-    // A bureau that is no auditor must name itself.
+    // A bureau that is not an auditor must name itself in the question.
     let (data_sets, submitters) = (vec![RARE_DATA_SET.to_owned()], vec![processes.bureau(leader).0]);
     let question = Question { data_sets, submitters, ..Question::default() };
     let (matches, first) = ask(&client, &question).await?;
@@ -104,8 +104,8 @@ pub(super) async fn wait_indexed(processes: &Processes, member: usize, size: u64
     let address = internal_address(processes, member)?;
     let (mut reached, mut progressed) = ([0; 2], Instant::now());
     while reached.iter().any(|leaves| *leaves < size) {
-        ensure!(progressed.elapsed() < PATIENCE, "the index stays at {reached:?} of {size} leaves");
-        tokio::time::sleep(POLL).await;
+        ensure!(progressed.elapsed() < TIMEOUT, "the index stays at {reached:?} of {size} leaves");
+        tokio::time::sleep(POLL_INTERVAL).await;
         // A member that is starting has no metrics yet.
         let text = metrics(&address).unwrap_or_default();
         let gauge = |name| text.lines().find_map(|line| line.strip_prefix(name)?.parse().ok()).unwrap_or(0);

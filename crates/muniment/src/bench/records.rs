@@ -1,4 +1,4 @@
-//! Records of a given size, each unlike any other.
+//! Generates distinct records of a given size.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -9,18 +9,18 @@ use muniment_core::{LedgerId, record};
 
 use crate::utc::now;
 
-/// Characters of an item.
+/// The length of an item, in characters.
 const ITEM_LENGTH: usize = 48;
 const DATA_SET: &str = "catalogue:307009001/15";
 /// The data set that a query looks for. It is as long as the usual one.
 pub(super) const RARE_DATA_SET: &str = "catalogue:307009001/16";
 
-/// Makes accesses that one bureau reports.
+/// Generates access records for one bureau.
 pub(super) struct Records {
     ledger_id: LedgerId,
     submitter: u32,
     region: String,
-    /// They bring a record to its size.
+    /// Padding that brings a record to the requested size.
     items: Vec<String>,
     run: u64,
     serial: AtomicU64,
@@ -29,7 +29,8 @@ pub(super) struct Records {
 }
 
 impl Records {
-    /// Records of `bytes` canonical bytes for a client's bureau; `run` keeps several makers apart.
+    /// Creates a generator of records of `bytes` canonical bytes for the client's bureau. `run` keeps the
+    /// records of different generators distinct.
     pub(super) fn new(client: &Client, region: &str, bytes: usize, run: u64) -> anyhow::Result<Self> {
         let mut records = Self {
             ledger_id: client.trust().ledger_id,
@@ -40,10 +41,10 @@ impl Records {
             serial: AtomicU64::new(0),
             rare: (1, 0),
         };
-        // A further item has a tag and a length of its own, so that it takes a few steps to the size.
+        // Each added item also adds a tag and a length, so the size takes a few iterations to converge.
         let mut padding = 0;
         for _ in 0..8 {
-            let length = record::encode(&records.at(None))?.len();
+            let length = record::encode(&records.build(None))?.len();
             padding = (padding + bytes).saturating_sub(length);
             records.items = items(padding);
         }
@@ -55,17 +56,17 @@ impl Records {
         Self { serial: AtomicU64::new(0), rare: ((among / count).max(1), count), ..self }
     }
 
-    /// The next record, outside every stream or in one.
+    /// The next record, which belongs to no stream.
     pub(super) fn next(&self) -> Record {
-        self.at(None)
+        self.build(None)
     }
 
     /// The next record of a stream.
-    pub(super) fn next_of(&self, id: &str, sequence: u64) -> Record {
-        self.at(Some(Stream { id: id.to_owned(), sequence }))
+    pub(super) fn next_in_stream(&self, id: &str, sequence: u64) -> Record {
+        self.build(Some(Stream { id: id.to_owned(), sequence }))
     }
 
-    fn at(&self, stream: Option<Stream>) -> Record {
+    fn build(&self, stream: Option<Stream>) -> Record {
         let serial = self.serial.fetch_add(1, Ordering::Relaxed);
         let (distance, count) = self.rare;
         let is_rare = serial.is_multiple_of(distance) && serial / distance < count;
@@ -96,12 +97,12 @@ impl Records {
     }
 }
 
-/// Items that have `padding` characters together.
+/// Returns items with a total of `padding` characters.
 fn items(padding: usize) -> Vec<String> {
     let mut items = Vec::new();
     let mut left = padding;
     while left > 0 {
-        // The last one takes its number along, and so may be a little longer.
+        // Every item needs three characters for its number, so the last one absorbs a short remainder.
         let length = if left < ITEM_LENGTH + 8 { left.max(3) } else { ITEM_LENGTH };
         items.push(format!("{:03}{}", items.len(), "i".repeat(length.saturating_sub(3))));
         left = left.saturating_sub(length);

@@ -1,4 +1,4 @@
-//! What was measured, for people and for programs.
+//! The benchmark's report, as text or JSON.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -18,9 +18,9 @@ pub(super) struct Report {
     version: &'static str,
     device: String,
     record_bytes: u64,
-    /// A durable write of 4 KiB, before the run.
+    /// The latency of a durable 4 KiB write, before the run.
     flush_before: FlushTime,
-    /// And after it.
+    /// The same latency after the run.
     pub(super) flush_after: Option<FlushTime>,
     pub(super) idle_rss_bytes: Vec<u64>,
     pub(super) loads: Vec<Row>,

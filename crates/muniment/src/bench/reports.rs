@@ -1,4 +1,4 @@
-//! What a reconciliation takes: of one day as the ledger grows tenfold, and of the whole ledger.
+//! Measures the reconciliation of one day as the ledger grows tenfold, and of the whole ledger.
 
 use std::fmt;
 use std::ops::Range;
@@ -15,11 +15,11 @@ use serde::Serialize;
 
 use super::disk::ms;
 use super::load::quantile;
-use super::processes_cost::own_peak_rss;
 use super::queries::wait_indexed;
+use super::resource_usage::own_peak_rss;
 use super::tree::{mib, settle, tree_size};
+use crate::commands::report::reconcile::Reconciliation;
 use crate::processes::Processes;
-use crate::verbs::report::reconcile::Reconciliation;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// 2020-01-01, before the records of any other workload.
@@ -31,14 +31,14 @@ const DAY: u64 = 5;
 const BATCH: u64 = 1_000;
 const REPEATS: usize = 3;
 
-/// The figures.
+/// The results of `--reports`.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct ReportsRow {
     exchanges: u64,
     /// The median time for one day, in a ledger of 10 and of 100 days.
     day_ms: [f64; 2],
     all_s: f64,
-    /// Of this process, which also wrote the records.
+    /// The peak memory of this process, which also submitted the records.
     peak_rss_bytes: u64,
 }
 
@@ -128,7 +128,7 @@ fn record(number: u64, daily: u64, side: Side, [provider, consumer]: &[String; 2
     }
 }
 
-/// The time until all exchanges are written as JSON.
+/// Returns the time taken to reconcile `period` and write all its exchanges as JSON.
 async fn reconcile(client: &Client, period: Range<UnixMillis>, expected: u64) -> anyhow::Result<Duration> {
     let began = Instant::now();
     let report = Box::pin(Reconciliation::latest(client, period, false, (None, usize::MAX))).await?;

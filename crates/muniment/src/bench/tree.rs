@@ -1,4 +1,4 @@
-//! A ledger of a given size: what it takes in memory, what a proof takes, and how soon a member that starts again answers.
+//! Measures memory, proof latency and restart time in a ledger of a given size.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -15,55 +15,54 @@ use tokio::task::JoinSet;
 
 use super::disk::ms;
 use super::load::{as_f64, quantile, tenths};
-use super::processes_cost as cost;
 use super::queries::MATCHES;
 use super::records::Records;
+use super::resource_usage as cost;
 use crate::processes::Processes;
 
-/// Calls that fill the ledger side by side.
+/// The number of concurrent calls that fill the ledger.
 const FILLERS: u64 = 8;
-/// Records of one of them.
+/// The number of records per call.
 const BATCH: u64 = 256;
-/// Receipts asked for, one after the other.
+/// The number of receipts that are requested, one at a time.
 const RECEIPTS: u64 = 2_000;
-/// The members' CPU time is looked at over this long.
-const LOOK: Duration = Duration::from_millis(500);
-/// Members that together use less than a tenth of a processor are at rest.
-const REST: u32 = 10;
-/// How long members may take to come to rest.
-const REST_PATIENCE: Duration = Duration::from_secs(60);
-/// How long a member that starts again may take.
-const RESTART_PATIENCE: Duration = Duration::from_secs(120);
-/// Between two tries at a member that starts.
-const AGAIN: Duration = Duration::from_millis(20);
+const CPU_SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
+/// The members are idle when together they use less than a tenth of a CPU.
+const IDLE_DIVISOR: u32 = 10;
+/// How long the members may take to become idle.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a member may take to restart.
+const RESTART_TIMEOUT: Duration = Duration::from_secs(120);
+/// The pause between calls to a member that is starting.
+const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
-/// What a ledger of that size takes.
+/// The results of `--leaves`.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct TreeRow {
     pub(super) leaves: u64,
-    /// Batches, while the second half of the missing leaves was written; 0 if none were missing.
+    /// Batch throughput while the second half of the missing leaves was written, or 0 if none were missing.
     pub(super) fill_records_per_s: f64,
     pub(super) rss_bytes: Vec<u64>,
-    /// A receipt as the client sees it: the call, and its verification.
+    /// A receipt's latency at the client, including verification.
     pub(super) receipt_p50_ms: f64,
     pub(super) receipt_p99_ms: f64,
-    /// What the member takes to read, prove and verify one, by its own count: the mean.
+    /// The mean time to read, prove and verify a receipt, from the member's metrics.
     pub(super) receipt_making_us: f64,
-    /// Half of them took no longer: the upper end of a bucket of the member's histogram.
+    /// The median of that time, rounded up to a bucket bound of the member's histogram.
     pub(super) receipt_making_p50_us: f64,
     /// The mean for the same receipts again, when the files that they need are in the page cache.
     pub(super) receipt_remaking_us: f64,
-    /// From the call's head to that of its answer, by the member's own count: the mean.
+    /// The mean time from request headers to response headers, from the member's metrics.
     pub(super) receipt_call_us: f64,
-    /// From the start of the process to its first linearizable answer.
+    /// From the start of the process to its first linearizable read.
     pub(super) restart_ms: f64,
     pub(super) restarted_rss_bytes: u64,
 }
 
-/// Fills the ledger, and measures.
+/// Fills the ledger to `leaves`, then takes the measurements.
 ///
 /// # Errors
-/// A call that fails, a member that does not come back.
+/// If a call fails or a member does not restart.
 pub(super) async fn measure(
     processes: &mut Processes,
     leader: usize,
@@ -84,10 +83,10 @@ pub(super) async fn measure(
     let before = metrics(&internal)?;
     let times = receipts(&client, size).await?;
     let after = metrics(&internal)?;
-    let making = Timed::between(&before, &after, "muniment_receipt_making_seconds", "")?;
-    let call = Timed::between(&before, &after, "grpc_server_handling_seconds", "\"GetReceipt\"")?;
+    let making = Histogram::between(&before, &after, "muniment_receipt_making_seconds", "")?;
+    let call = Histogram::between(&before, &after, "grpc_server_handling_seconds", "\"GetReceipt\"")?;
     receipts(&client, size).await?;
-    let remaking = Timed::between(&after, &metrics(&internal)?, "muniment_receipt_making_seconds", "")?;
+    let remaking = Histogram::between(&after, &metrics(&internal)?, "muniment_receipt_making_seconds", "")?;
     let follower = (leader + 1) % processes.len();
     let (restart_ms, restarted_rss_bytes) = restart(processes, follower).await?;
     Ok(TreeRow {
@@ -97,7 +96,7 @@ pub(super) async fn measure(
         receipt_p50_ms: ms(quantile(&times, 50)),
         receipt_p99_ms: ms(quantile(&times, 99)),
         receipt_making_us: tenths(making.mean() * 1e6),
-        receipt_making_p50_us: tenths(making.half_within() * 1e6),
+        receipt_making_p50_us: tenths(making.median_bound() * 1e6),
         receipt_remaking_us: tenths(remaking.mean() * 1e6),
         receipt_call_us: tenths(call.mean() * 1e6),
         restart_ms,
@@ -136,22 +135,23 @@ async fn fill(client: &Client, records: Arc<Records>, leaves: u64) -> anyhow::Re
     }
 }
 
-/// Waits until the members have written their world dumps and flushed what the loads left: a proof is measured by itself.
+/// Waits until the members are idle, so that state dumps and flushes left by earlier load do not disturb the
+/// next measurement.
 pub(super) async fn settle(processes: &Processes) -> anyhow::Result<()> {
     let begun = Instant::now();
     loop {
-        let before = cost::used(processes)?.cpu;
-        tokio::time::sleep(LOOK).await;
-        if cost::used(processes)?.cpu.saturating_sub(before) < LOOK / REST {
+        let before = cost::usage(processes)?.cpu;
+        tokio::time::sleep(CPU_SAMPLE_INTERVAL).await;
+        if cost::usage(processes)?.cpu.saturating_sub(before) < CPU_SAMPLE_INTERVAL / IDLE_DIVISOR {
             return Ok(());
         }
-        if begun.elapsed() > REST_PATIENCE {
-            bail!("the members are still busy {REST_PATIENCE:?} after the last record");
+        if begun.elapsed() > IDLE_TIMEOUT {
+            bail!("the members are still busy {IDLE_TIMEOUT:?} after the last record");
         }
     }
 }
 
-/// Receipts of leaves all over the tree.
+/// Fetches receipts of leaves spread over the tree. Returns their latencies, sorted.
 async fn receipts(client: &Client, size: u64) -> anyhow::Result<Vec<Duration>> {
     client.checkpoint(None).await?;
     let mut times = Vec::new();
@@ -174,10 +174,10 @@ async fn restart(processes: &mut Processes, member: usize) -> anyhow::Result<(f6
         if client.statistics(Freshness::Linearizable).await.is_ok() {
             break;
         }
-        if begun.elapsed() > RESTART_PATIENCE {
-            bail!("the member did not respond within {RESTART_PATIENCE:?} of starting");
+        if begun.elapsed() > RESTART_TIMEOUT {
+            bail!("the member did not respond within {RESTART_TIMEOUT:?} of starting");
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RETRY_INTERVAL).await;
     }
     let took = begun.elapsed();
     let rss = cost::rss(processes)?;
@@ -194,19 +194,19 @@ pub(super) fn internal_address(processes: &Processes, member: usize) -> anyhow::
     Ok(listen.with_context(|| format!("{} does not set internal.listen", file.display()))?.to_owned())
 }
 
-/// What a histogram of a member counted between two looks.
-struct Timed {
+/// The observations that a member's histogram gained between two scrapes.
+struct Histogram {
     seconds: f64,
     count: f64,
-    /// Seconds, and how many took no longer.
+    /// Each bucket's upper bound in seconds, and its cumulative count.
     buckets: Vec<(f64, f64)>,
 }
 
-impl Timed {
-    /// By the histogram's name and a label that its lines have.
+impl Histogram {
+    /// Computes the difference for the histogram `name`, from the lines that contain `label`.
     ///
     /// # Errors
-    /// When it counted nothing.
+    /// If there were no observations.
     fn between(before: &str, after: &str, name: &str, label: &str) -> anyhow::Result<Self> {
         let lines = |text: &str, part: &str| -> Vec<(Option<f64>, f64)> {
             let start = format!("{name}_{part}");
@@ -237,8 +237,8 @@ impl Timed {
         self.seconds / self.count
     }
 
-    /// The upper end of the bucket that half of them reach.
-    fn half_within(&self) -> f64 {
+    /// The upper bound of the bucket that contains the median.
+    fn median_bound(&self) -> f64 {
         let reached = self.buckets.iter().find(|(_, count)| *count >= self.count / 2.0);
         reached.map_or(f64::INFINITY, |(seconds, _)| *seconds)
     }

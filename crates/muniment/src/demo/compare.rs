@@ -1,4 +1,4 @@
-//! The members' evidence files side by side, byte by byte.
+//! Compares the members' evidence files byte by byte.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 
-/// The families of files that must be equal on every member (`docs/internals/node-format.md`, "Files on disk").
+/// The families of files that must be equal on every member (`docs/internals/node-format.md`, "Files on
+/// disk").
 pub(crate) const FAMILIES: [&str; 4] = ["records", "admissions", "stubs", "tree"];
 
 /// What the comparison found.
@@ -16,9 +17,9 @@ pub(crate) const FAMILIES: [&str; 4] = ["records", "admissions", "stubs", "tree"
 pub(crate) struct Comparison {
     /// Files compared.
     pub(crate) files: u64,
-    /// Bytes of each file, added up.
+    /// Bytes compared, summed over all pairs of files.
     pub(crate) bytes: u64,
-    /// Differences, the first of each file and member.
+    /// The first difference in each file of each member.
     pub(crate) differences: Vec<Difference>,
 }
 
@@ -75,7 +76,7 @@ pub(crate) fn compare(ledger_dirs: &[PathBuf]) -> anyhow::Result<Comparison> {
     Ok(comparison)
 }
 
-/// Adds the files below a folder, by their path from `dir`.
+/// Adds the files below `folder` to `names`, as paths relative to `dir`.
 fn list_files(dir: &Path, folder: &Path, names: &mut BTreeSet<PathBuf>) -> anyhow::Result<()> {
     let path = dir.join(folder);
     if !path.exists() {
@@ -93,7 +94,7 @@ fn list_files(dir: &Path, folder: &Path, names: &mut BTreeSet<PathBuf>) -> anyho
     Ok(())
 }
 
-/// Bytes that are equal from the start, and the offset where they are no longer.
+/// Returns the length of the common prefix, and the offset of the first difference, if any.
 fn first_difference(one: &Path, other: &Path) -> anyhow::Result<(u64, Option<u64>)> {
     let open = |path: &Path| {
         File::open(path).map(BufReader::new).with_context(|| format!("open {}", path.display()))
@@ -116,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_byte_that_differs_and_a_missing_file_are_named() {
+    fn the_first_differing_byte_and_a_missing_file_are_reported() {
         let dir = tempfile::tempdir().unwrap();
         let members: Vec<_> = ["a", "b", "c"].iter().map(|name| dir.path().join(name)).collect();
         for member in &members {

@@ -1,4 +1,5 @@
-//! The decisions that the X-Road records are judged by: who published the service RestTest, and who may call it.
+//! The decisions against which the X-Road records are judged: who published the service RestTest, and who may
+//! call it.
 
 use anyhow::Context as _;
 use muniment_core::LeafIndex;
@@ -16,7 +17,7 @@ pub(crate) const CITATION: &str = "resttest";
 const PROVIDER_MEMBER: usize = 0;
 /// The member in whose bureau's name the applicant's records are submitted.
 const APPLICANT_MEMBER: usize = 1;
-/// What records them.
+/// The system that submits the decisions.
 const SYSTEM: &str = "system:sharing-platform";
 
 const PROVIDER: &str = "xroad:DEV/ORG/1234567-8";
@@ -26,7 +27,7 @@ const PURPOSE: &str = "interface-test";
 /// 2020-01-01T00:00:00Z, without an end.
 const VALID: Period = Period { from_ms: 1_577_836_800_000, to_ms: 0 };
 
-/// RestTest enters the catalogue.
+/// The catalogue entry for RestTest.
 fn catalogue() -> Body {
     Body::CataloguePublished(CataloguePublished {
         data_set: DATA_SET.to_owned(),
@@ -39,7 +40,7 @@ fn catalogue() -> Body {
     })
 }
 
-/// The test subsystem applies for it.
+/// The test subsystem's application for RestTest.
 fn application() -> Body {
     Body::SharingApplied(SharingApplied {
         applicant: CONSUMER.to_owned(),
@@ -52,7 +53,7 @@ fn application() -> Body {
     })
 }
 
-/// The provider grants it from 2020 on.
+/// The provider's grant, valid from 2020.
 fn grant(application: LeafIndex) -> Body {
     Body::AuthorisationGranted(AuthorisationGranted {
         application: Some(Leaf { index: application.0 }),
@@ -65,10 +66,10 @@ fn grant(application: LeafIndex) -> Body {
     })
 }
 
-/// Publishes, applies, grants; answers the leaf of the grant.
+/// Submits the catalogue entry, the application and the grant. Returns the grant's leaf.
 ///
 /// # Errors
-/// When a decision is refused.
+/// If a decision is refused.
 pub(crate) async fn decide(stage: &Stage) -> anyhow::Result<LeafIndex> {
     let (provider, applicant) = (PROVIDER_MEMBER, APPLICANT_MEMBER);
     let record = |member, body| stage.record(member, SYSTEM, now(), body);

@@ -1,4 +1,4 @@
-//! The demo's figures: what was sent, held against what every member's ledger answers.
+//! The totals of the import: the records that were sent, compared with those that every member returns.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -6,20 +6,20 @@ use std::fmt;
 use muniment_core::{Flag, Verdict};
 use serde_json::json;
 
-use super::ledger::{Access, Accesses, Place};
+use super::accesses::{Access, Accesses, StreamPosition};
 
 /// One record that must be in the ledger.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Expected {
-    /// Where.
-    pub(crate) place: Place,
-    /// Its exchange, where that is known without the ledger: tells two uses of one place apart.
+    /// The record's position in its stream.
+    pub(crate) position: StreamPosition,
+    /// The exchange ID, if the source gives it. It distinguishes two records at the same stream position.
     pub(crate) exchange: Option<String>,
-    /// The flags that it must have, where they are known: of made-up traffic.
+    /// The expected flags. They are known only for synthetic traffic.
     pub(crate) verdict: Option<Verdict>,
 }
 
-/// What the ledger answers about the records sent. Every figure counts what *all* members hold, equal.
+/// Totals for the records that were sent. A record counts only if it is the same on *all* members.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Figures {
     rows: u64,
@@ -27,23 +27,24 @@ pub(crate) struct Figures {
     leaves: u64,
     in_force: u64,
     by_flag: BTreeMap<Flag, u64>,
-    /// Exchange ids used more than once on one side: how often, and how many of them.
+    /// For exchange IDs used more than once on one side: the number of IDs for each number of uses.
     reused: BTreeMap<usize, u64>,
-    /// Made-up violations: injected, found.
+    /// The numbers of synthetic violations that were injected and found.
     injected: Option<(u64, u64)>,
-    /// Accesses of made-up traffic with a flag that nothing was injected for.
-    in_vain: u64,
+    /// Synthetic accesses with a flag that no injected violation explains.
+    false_positives: u64,
 }
 
 impl Figures {
-    /// Counts. `rows` is what the source holds, `bad_rows` those of them that are no record.
+    /// Computes the totals. `rows` is the number of rows in the source, and `bad_rows` the number of invalid
+    /// ones.
     pub(crate) fn count(rows: u64, bad_rows: u64, expected: &[Expected], members: &[Accesses]) -> Self {
         let mut figures = Self { rows, bad_rows, ..Self::default() };
         let mut uses: BTreeMap<(String, i32), usize> = BTreeMap::new();
         let mut counted = BTreeSet::new();
         for due in expected {
             let Some(access) = find(due, members) else { continue };
-            // A leaf answers for one row only.
+            // Count each leaf for one row only.
             if !counted.insert(access.leaf) {
                 continue;
             }
@@ -77,21 +78,20 @@ impl Figures {
         let found = due != Verdict::NONE && access.verdict.0 & due.0 == due.0;
         let (_, hits) = self.injected.get_or_insert_default();
         *hits += u64::from(found);
-        self.in_vain += u64::from(access.verdict.0 & !due.0 != 0);
+        self.false_positives += u64::from(access.verdict.0 & !due.0 != 0);
     }
 
-    /// Rows that are records but not in every member's ledger.
+    /// The number of valid rows that some member lacks.
     pub(crate) fn lost(&self) -> u64 {
         self.rows.saturating_sub(self.bad_rows).saturating_sub(self.leaves)
     }
 
-    /// Whether nothing is lost, no row was bad, and every violation was found and none in vain.
+    /// Whether no row was lost or bad, every violation was found, and there were no false positives.
     pub(crate) fn is_clean(&self) -> bool {
         let scored = self.injected.is_none_or(|(injected, found)| injected == found);
-        self.lost() == 0 && self.bad_rows == 0 && scored && self.in_vain == 0
+        self.lost() == 0 && self.bad_rows == 0 && scored && self.false_positives == 0
     }
 
-    /// For programs.
     pub(crate) fn to_json(&self) -> serde_json::Value {
         let flags: BTreeMap<_, _> = self.by_flag.iter().map(|(flag, count)| (flag.code(), count)).collect();
         let reused: BTreeMap<_, _> =
@@ -105,7 +105,7 @@ impl Figures {
             "exchange_ids_by_uses": reused,
             "violations_injected": self.injected.map(|(injected, _)| injected),
             "violations_found": self.injected.map(|(_, found)| found),
-            "flagged_in_vain": self.in_vain,
+            "flagged_in_vain": self.false_positives,
             "lost": self.lost(),
         })
     }
@@ -114,7 +114,7 @@ impl Figures {
         self.by_flag.get(&flag).copied().unwrap_or(0)
     }
 
-    /// Flags other than A01 and how many accesses have them, for people.
+    /// Lists the flags other than A01, each with its number of accesses.
     pub(crate) fn other_flags(&self) -> String {
         let others = self.by_flag.iter().filter(|(flag, _)| **flag != Flag::A01);
         let listed: Vec<_> = others.map(|(flag, count)| format!("{count} {}", flag.code())).collect();
@@ -133,7 +133,7 @@ impl fmt::Display for Figures {
             write!(f, ", {ids} exchange id{} used {times} times", if *ids == 1 { "" } else { "s" })?;
         }
         if let Some((injected, found)) = self.injected {
-            write!(f, ", {found} of {injected} violations found, {} false positives", self.in_vain)?;
+            write!(f, ", {found} of {injected} violations found, {} false positives", self.false_positives)?;
         }
         if self.bad_rows > 0 {
             write!(f, ", {} bad", self.bad_rows)?;
@@ -142,12 +142,12 @@ impl fmt::Display for Figures {
     }
 }
 
-/// The access that is due, if every member holds it and all hold the same.
+/// Returns the expected access, if every member has it and all agree.
 fn find<'a>(due: &Expected, members: &'a [Accesses]) -> Option<&'a Access> {
     let matching = |member: &'a Accesses| {
         let exchange = due.exchange.as_deref();
         member
-            .at(&due.place)
+            .at(&due.position)
             .iter()
             .find(|access| exchange.is_none_or(|exchange| access.exchange.0 == exchange))
     };

@@ -1,4 +1,4 @@
-//! The members' files while nobody runs: each by itself, as `munimentd fsck` checks it, and all side by side.
+//! Checks the files of stopped members: each member's as `munimentd fsck` does, and then against each other.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use super::compare::compare;
 use super::stage::Stage;
 use crate::console;
 
-/// Checks every byte of every member. Findings are named one by one.
+/// Checks every byte of every member, and prints each finding.
 ///
 /// # Errors
 /// When a file is damaged, or two members' evidence differs.
@@ -25,7 +25,7 @@ pub(super) fn check(stage: &mut Stage) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Checks each member's files by themselves; answers the number of damaged places.
+/// Checks each member's files separately. Returns the number of damaged ranges.
 fn check_each(stage: &mut Stage) -> anyhow::Result<usize> {
     let disk: Arc<dyn Disk> = Arc::new(FileDisk);
     let mut damaged = 0;
@@ -47,7 +47,7 @@ fn check_each(stage: &mut Stage) -> anyhow::Result<usize> {
     Ok(damaged)
 }
 
-/// Compares the members' evidence byte by byte; answers the number of differences.
+/// Compares the members' evidence byte by byte. Returns the number of differences.
 fn compare_members(stage: &mut Stage) -> anyhow::Result<usize> {
     let members = 0..stage.processes.len();
     let dirs: Vec<PathBuf> = members.map(|member| stage.processes.data_dir(member).join("ledger")).collect();

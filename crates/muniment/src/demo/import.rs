@@ -1,4 +1,5 @@
-//! Scene 4: records of another system, each file a stream of one bureau, the bureaus side by side.
+//! Scene 4: imports another system's records. Each file is one bureau's stream, and the bureaus import
+//! concurrently.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -23,12 +24,12 @@ use crate::exit::UsageError;
 use crate::utc::now;
 
 /// Records that are read ahead of what is sent.
-const AHEAD: usize = 1_024;
+const READ_AHEAD: usize = 1_024;
 
-/// Decides, imports, and asks every member for the figures.
+/// Submits the decisions, imports the records, and checks the totals at every member.
 ///
 /// # Errors
-/// When a file can't be read at all, the ledger can't be written, a row is bad or lost, or made-up violations are not found.
+/// If a file cannot be read, a write fails, a row is bad or lost, or a synthetic violation is not found.
 pub(super) async fn import(stage: &mut Stage) -> anyhow::Result<()> {
     if stage.scenario.imported {
         return Err(UsageError("scene 4 has already run in this directory".to_owned()).into());
@@ -52,7 +53,8 @@ pub(super) async fn import(stage: &mut Stage) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Imports files through a mapping, which may cite the grant for RestTest. Answers the number of records submitted.
+/// Imports files through a mapping, which may cite the grant for RestTest. Returns the number of records
+/// submitted.
 async fn import_files(
     stage: &mut Stage,
     inputs: &[PathBuf],
@@ -75,10 +77,10 @@ async fn import_files(
     let bytes =
         inputs.iter().map(|input| std::fs::metadata(input).map_or(0, |metadata| metadata.len())).sum();
     let bar = progress_bar(bytes, "{bytes} of {total_bytes}");
-    let mut lanes = JoinSet::new();
+    let mut tasks = JoinSet::new();
     for (bureau, files) in streams {
         let (client, bar, strict) = (stage.client(stage.member(bureau)?)?, bar.clone(), stage.strict);
-        lanes.spawn(async move {
+        tasks.spawn(async move {
             let mut submitted = 0;
             for (stream, rows) in files {
                 submitted += import_file(&client, &bar, stream, rows, strict).await?;
@@ -86,12 +88,12 @@ async fn import_files(
             Ok(submitted)
         });
     }
-    let imported = join(lanes).await;
+    let imported = join(tasks).await;
     bar.finish_and_clear();
     imported
 }
 
-/// Imports one file: rows are read on a thread of their own, and answered here.
+/// Imports one file. A separate thread reads the rows, and this task handles the responses.
 async fn import_file(
     client: &Client,
     bar: &ProgressBar,
@@ -99,24 +101,25 @@ async fn import_file(
     rows: Rows,
     strict: bool,
 ) -> anyhow::Result<u64> {
-    let (sender, prepared) = mpsc::channel(AHEAD);
+    let (sender, prepared) = mpsc::channel(READ_AHEAD);
     let reading = tokio::task::spawn_blocking({
         let (client, bar, stream) = (client.clone(), bar.clone(), stream.clone());
         move || read(&client, &bar, &stream, rows, strict, sender)
     });
     let refused = submit(client, prepared).await;
-    let (numbers, ended) = reading.await.context("the row reader stopped early")??;
+    let (numbers, read_result) = reading.await.context("the row reader stopped early")??;
     for (position, error) in refused? {
         let row = usize::try_from(position).ok().and_then(|position| numbers.get(position));
         let row = row.context("received a result without a matching row")?;
         bar.suspend(|| console::note(format_args!("{stream}: row {row}: {error}")))?;
     }
-    // What was read before it is good, and stays.
-    ended?;
+    // Rows that were read before the error are valid, and stay in the ledger.
+    read_result?;
     Ok(u64::try_from(numbers.len()).unwrap_or(u64::MAX))
 }
 
-/// Reads rows and hands on the good ones. Answers their numbers, and what ended the reading early.
+/// Reads rows and sends the valid ones to `sender`. Returns their row numbers, and any error that stopped the
+/// reading.
 fn read(
     client: &Client,
     bar: &ProgressBar,
@@ -132,7 +135,7 @@ fn read(
                 record.stream = Some(Stream { id: stream.to_owned(), sequence: number - 1 });
                 numbers.push(number);
                 if block_on(sender.send(client.prepare(record)?)).is_err() {
-                    // The stream is over, and says why.
+                    // The stream has ended, and `submit` returns its error.
                     break;
                 }
             }
@@ -146,16 +149,16 @@ fn read(
     Ok((numbers, Ok(())))
 }
 
-/// Writes a stream of records; answers those that are refused, by position.
+/// Submits a stream of records. Returns the position and error of each refused one.
 async fn submit(
     client: &Client,
     records: mpsc::Receiver<Prepared>,
 ) -> anyhow::Result<Vec<(u64, muniment_client::Error)>> {
     let options = StreamOptions { skip_refused: true, ..StreamOptions::default() };
-    let mut answers = std::pin::pin!(client.submit_stream(records, options));
+    let mut responses = std::pin::pin!(client.submit_stream(records, options));
     let mut refused = Vec::new();
-    while let Some(answered) = answers.next().await {
-        let Answered { position, result, .. } = answered?;
+    while let Some(response) = responses.next().await {
+        let Answered { position, result, .. } = response?;
         if let Err(error) = result {
             refused.push((position, error));
         }
@@ -163,7 +166,7 @@ async fn submit(
     Ok(refused)
 }
 
-/// Imports made-up traffic: its decisions one after another, then its accesses. Answers the number of accesses.
+/// Imports synthetic traffic: its decisions one at a time, then its accesses. Returns the number of accesses.
 async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyhow::Result<u64> {
     let traffic = traffic(stage.ledger_id(), seed, until);
     let catalogue = traffic.catalogue().map(|submission| submission.record).collect();
@@ -183,11 +186,11 @@ async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyh
     }
     let records = by_bureau.values().map(Vec::len).sum::<usize>();
     let bar = progress_bar(u64::try_from(records).unwrap_or(u64::MAX), "{pos} of {len} records");
-    let mut lanes = JoinSet::new();
+    let mut tasks = JoinSet::new();
     for (bureau, records) in by_bureau {
         let (client, bar) = (stage.client(stage.member(bureau)?)?, bar.clone());
-        lanes.spawn(async move {
-            let (mut sender, prepared) = mpsc::channel(AHEAD);
+        tasks.spawn(async move {
+            let (mut sender, prepared) = mpsc::channel(READ_AHEAD);
             let count = u64::try_from(records.len()).unwrap_or(u64::MAX);
             let preparing = client.clone();
             let feeding = tokio::spawn(async move {
@@ -206,12 +209,12 @@ async fn import_traffic(stage: &mut Stage, seed: u64, until: UnixMillis) -> anyh
             Ok(count)
         });
     }
-    let imported = join(lanes).await;
+    let imported = join(tasks).await;
     bar.finish_and_clear();
     imported
 }
 
-/// Submits decisions one after another, each of its bureau; answers their leaves.
+/// Submits decisions one at a time, each as its own bureau. Returns their leaves.
 async fn decide_all(stage: &Stage, decisions: Vec<Record>) -> anyhow::Result<Vec<LeafIndex>> {
     let mut clients = BTreeMap::new();
     let mut leaves = Vec::with_capacity(decisions.len());
@@ -232,10 +235,10 @@ async fn decide_all(stage: &Stage, decisions: Vec<Record>) -> anyhow::Result<Vec
 }
 
 /// Waits for all bureaus; the first error ends the import.
-async fn join(mut lanes: JoinSet<anyhow::Result<u64>>) -> anyhow::Result<u64> {
+async fn join(mut tasks: JoinSet<anyhow::Result<u64>>) -> anyhow::Result<u64> {
     let mut all = 0;
-    while let Some(lane) = lanes.join_next().await {
-        all += lane.context("a bureau's import ended early")??;
+    while let Some(task) = tasks.join_next().await {
+        all += task.context("a bureau's import ended early")??;
     }
     Ok(all)
 }

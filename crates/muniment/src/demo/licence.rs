@@ -1,5 +1,5 @@
-//! Scenes 2 and 3: a Bozhou lawyer's practice licence, and a Hefei court that relies on it: under an authorisation, and after
-//! that was revoked.
+//! Scenes 2 and 3: a Hefei court relies on a Bozhou lawyer's practice licence, first under an authorisation
+//! and then after its revocation.
 
 use std::fs;
 
@@ -15,19 +15,19 @@ use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 
-use super::at;
-use super::scenario::LicenceStory;
-use super::stage::{LOOK, Stage};
+use super::format_time;
+use super::scenario::LicenceLeaves;
+use super::stage::{POLL_INTERVAL, Stage};
+use crate::commands::record::revocation;
 use crate::exit::UsageError;
 use crate::utc::now;
-use crate::verbs::record::revocation;
 
 /// Member of the court's bureau.
 const HEFEI: usize = 0;
 /// Member of the issuer's bureau.
 const BOZHOU: usize = 1;
 
-/// Bureaus of the ledger by their codes, so that each may read what concerns it.
+/// The parties are named by bureau code, so that each bureau may read the records that concern it.
 const ISSUER: &str = "bureau:bozhou";
 const COURT: &str = "bureau:hefei";
 const REGISTER: &str = "dataset:bozhou-lawyers-practice-licences";
@@ -38,11 +38,11 @@ const REGISTRY: &str = "system:bozhou-licence-register";
 const COUNTER: &str = "system:hefei-court-counter";
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// Scene 2: issue, publish, apply, grant, use; the receipt of the use is kept.
+/// Scene 2: issues the licence, grants access to its register, uses it, and saves the receipt of that use.
 ///
 /// # Errors
-/// When a step is refused or flagged, or the receipt does not hold.
-pub(super) async fn use_it(stage: &mut Stage) -> anyhow::Result<()> {
+/// If a step is refused or flagged, or the receipt is invalid.
+pub(super) async fn use_licence(stage: &mut Stage) -> anyhow::Result<()> {
     if stage.scenario.licence.is_some() {
         return Err(UsageError("scene 2 has already run in this directory".to_owned()).into());
     }
@@ -60,8 +60,8 @@ pub(super) async fn use_it(stage: &mut Stage) -> anyhow::Result<()> {
     let grant = stage.decide(BOZHOU, granted).await.context("grant the register")?;
     stage.narrator.say(format_args!(
         "leaf {grant}: Bozhou grants the application of Hefei's court (leaf {applied}), valid from {} to {}",
-        at(valid.from_ms),
-        at(valid.to_ms)
+        format_time(valid.from_ms),
+        format_time(valid.to_ms)
     ))?;
 
     let used = stage.record(HEFEI, COUNTER, now(), used(grant));
@@ -75,7 +75,7 @@ pub(super) async fn use_it(stage: &mut Stage) -> anyhow::Result<()> {
     };
     let path = &stage.scenario.receipt;
     fs::write(path, &receipt.text).with_context(|| format!("write {}", path.display()))?;
-    stage.scenario.licence = Some(LicenceStory { grant: grant.0, used: place.leaf.0 });
+    stage.scenario.licence = Some(LicenceLeaves { grant: grant.0, used: place.leaf.0 });
     stage.scenario.write(&stage.dir)?;
     let proven = &receipt.proven;
     stage.narrator.say(format_args!(
@@ -87,11 +87,11 @@ pub(super) async fn use_it(stage: &mut Stage) -> anyhow::Result<()> {
     ))
 }
 
-/// Scene 3: the grant is revoked; the use after that is in the ledger all the same, with its flag.
+/// Scene 3: revokes the grant. The next use is still appended, but flagged.
 ///
 /// # Errors
-/// When it is not appended, not flagged A03 alone, or the ledger explains it otherwise than it happened.
-pub(super) async fn use_it_revoked(stage: &mut Stage) -> anyhow::Result<()> {
+/// If the use is not appended, its flags are not exactly A03, or the ledger's explanation is wrong.
+pub(super) async fn use_after_revocation(stage: &mut Stage) -> anyhow::Result<()> {
     let story = stage.scenario.licence;
     let story = story.ok_or_else(|| {
         UsageError("scene 3 revokes the grant from scene 2: run that scene first".to_owned())
@@ -106,11 +106,12 @@ pub(super) async fn use_it_revoked(stage: &mut Stage) -> anyhow::Result<()> {
     };
     let revocation = stage.record(BOZHOU, REGISTRY, effective, Body::AuthorisationRevoked(revocation));
     let revoked_by = stage.decide(BOZHOU, revocation).await.context("revoke the grant")?;
-    stage
-        .narrator
-        .say(format_args!("leaf {revoked_by}: Bozhou revokes the grant, effective {}", at(effective.0)))?;
+    stage.narrator.say(format_args!(
+        "leaf {revoked_by}: Bozhou revokes the grant, effective {}",
+        format_time(effective.0)
+    ))?;
     while now() <= effective {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     let used = stage.record(HEFEI, COUNTER, now(), used(grant));
     let (place, _) = stage.submit(HEFEI, used, Level::Cosigned).await.context("use the licence again")?;
@@ -120,37 +121,38 @@ pub(super) async fn use_it_revoked(stage: &mut Stage) -> anyhow::Result<()> {
     stage
         .narrator
         .say(format_args!("leaf {}: the next use is recorded and flagged {}", place.leaf, place.verdict))?;
-    let explained = explain(&stage.client(HEFEI)?, place.leaf).await.context("explain the flag")?;
-    for line in &explained.lines {
+    let explanation = explain(&stage.client(HEFEI)?, place.leaf).await.context("explain the flag")?;
+    for line in &explanation.lines {
         stage.narrator.say(line)?;
     }
-    let is_revoked = explained.revoked.is_some_and(|(by, from)| by == revoked_by && from >= effective);
-    if !is_revoked || explained.version != Some(grant) {
-        bail!("unexpected explanation of the flag: {explained:?}");
+    let is_revoked = explanation.revoked.is_some_and(|(by, from)| by == revoked_by && from >= effective);
+    if !is_revoked || explanation.version != Some(grant) {
+        bail!("unexpected explanation of the flag: {explanation:?}");
     }
     Ok(())
 }
 
-/// Why a record is flagged, as the ledger tells it.
+/// Why a record is flagged, according to the ledger.
 #[derive(Debug, Default)]
-struct Explained {
+struct Explanation {
     lines: Vec<String>,
-    /// The leaf that brought the version in force when the action occurred.
+    /// The leaf of the authorisation version that was in force when the action occurred.
     version: Option<LeafIndex>,
     /// The leaf that revoked the authorisation, and from when.
     revoked: Option<(LeafIndex, UnixMillis)>,
 }
 
-/// Asks the ledger why a licence's use has its flags: the rule, the version of the authorisation in force, the leaves.
-async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explained> {
+/// Asks the ledger why a licence use is flagged: the rule, the authorisation version in force, and the
+/// relevant leaves.
+async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explanation> {
     let record = client.get(RecordName::Leaf(leaf), Freshness::Linearizable).await?;
     let stub = &record.stub;
-    let mut explained = Explained::default();
-    explained.lines.push(format!(
+    let mut explanation = Explanation::default();
+    explanation.lines.push(format!(
         "rule {} (rules version {}): the authorisation was not in force at the time of use, {}",
         stub.verdict,
         stub.rules,
-        at(stub.occurred_at.0)
+        format_time(stub.occurred_at.0)
     ));
     let cited = match record.record.and_then(|record| record.body) {
         Some(Body::LicenceUsed(used)) => used.authorisation,
@@ -163,24 +165,25 @@ async fn explain(client: &Client, leaf: LeafIndex) -> anyhow::Result<Explained> 
         let version = &state.versions[position];
         let until = state.versions.get(position + 1).map(|next| next.effective_ms);
         let until = [until, state.revoked_from_ms].into_iter().flatten().min();
-        explained.version = Some(LeafIndex(version.leaf_index));
-        explained.lines.push(format!(
+        explanation.version = Some(LeafIndex(version.leaf_index));
+        explanation.lines.push(format!(
             "authorisation version {} (leaf {}) was in force from {} to {}",
             position + 1,
             version.leaf_index,
-            at(version.valid.map_or(0, |valid| valid.from_ms).max(version.effective_ms)),
-            until.map_or_else(|| "further notice".to_owned(), at)
+            format_time(version.valid.map_or(0, |valid| valid.from_ms).max(version.effective_ms)),
+            until.map_or_else(|| "further notice".to_owned(), format_time)
         ));
     }
     if let Some(from) = state.revoked_from_ms {
         let by = revocation(client, cited).await?.context("no leaf revokes it")?;
-        explained.revoked = Some((by, UnixMillis(from)));
-        explained.lines.push(format!("revoked by leaf {by}, effective {}", at(from)));
+        explanation.revoked = Some((by, UnixMillis(from)));
+        explanation.lines.push(format!("revoked by leaf {by}, effective {}", format_time(from)));
     }
-    Ok(explained)
+    Ok(explanation)
 }
 
-/// The licence, by a tag of its holder and a salted digest of the document: no name goes into the ledger.
+/// The licence record. It has the holder's tag and a salted digest of the document, so no name enters the
+/// ledger.
 fn issued(valid: Period) -> anyhow::Result<Body> {
     let (mut holder_tag, mut digest) = ([0; 32], [0; 32]);
     getrandom::fill(&mut holder_tag).context("generate a tag")?;

@@ -1,4 +1,4 @@
-//! Scene 1: three processes, each with the certificates of its bureau's own CA.
+//! Scene 1: starts three member processes, each with certificates from its own bureau's CA.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -17,7 +17,8 @@ use crate::utc::now;
 /// Starts the members and shows who they are.
 ///
 /// # Errors
-/// When one does not answer over mutual TLS, two of them share a process or a CA, or one bureau alone can govern the ledger.
+/// If a member does not respond over mutual TLS, two share a process or a CA, or one bureau alone can adopt a
+/// proposal.
 pub(super) async fn introduce(stage: &mut Stage) -> anyhow::Result<()> {
     let founding = &stage.processes.founding;
     let line = format!("ledger {} ({}), suite {}", founding.ledger_id(), founding.origin, founding.suite);
@@ -46,13 +47,13 @@ pub(super) async fn introduce(stage: &mut Stage) -> anyhow::Result<()> {
         bail!("{processes} processes and {authorities} CAs of {} members", stage.processes.len());
     }
     let members: Vec<usize> = (0..stage.processes.len()).collect();
-    let leader = stage.processes.leader(&members, super::stage::PATIENCE).await?;
+    let leader = stage.processes.leader(&members, super::stage::TIMEOUT).await?;
     let line = format!("{processes} processes, {authorities} CAs; {} is the leader", stage.name(leader));
     stage.narrator.say(line)?;
     appoint(stage).await.context("make Wuhu a supervisor")
 }
 
-/// Nobody governs alone: what one bureau says of the ledger waits until a majority of the members' bureaus said the same.
+/// Shows that a proposal takes effect only once a majority of the members' bureaus have submitted it.
 async fn appoint(stage: &mut Stage) -> anyhow::Result<()> {
     const PROPOSER: usize = 0;
     const APPROVER: usize = 1;

@@ -15,8 +15,8 @@ use muniment_client::Client;
 use muniment_core::LeafIndex;
 use serde_json::Value;
 
-use super::kills::{self, Load};
-use super::stage::{PATIENCE, Stage};
+use super::failover::{self, Load};
+use super::stage::{Stage, TIMEOUT};
 use crate::exit::UsageError;
 use crate::processes::Processes;
 use crate::utc::now;
@@ -25,14 +25,14 @@ use crate::verify::verify_files;
 const HEFEI: usize = 0;
 const BOZHOU: usize = 1;
 const WUHU: usize = 2;
-/// Acknowledgements between two steps.
-const BETWEEN: u64 = 20;
+/// The number of acknowledgements to wait for between two steps.
+const ACKS_PER_STEP: u64 = 20;
 
 struct Scene<'a> {
     stage: &'a mut Stage,
     processes: Processes,
     dir: PathBuf,
-    /// Hefei's, with the first trust file throughout.
+    /// Hefei's client, which keeps the initial trust file throughout.
     client: Client,
     load: Arc<Load>,
 }
@@ -47,27 +47,31 @@ pub(super) async fn join_and_leave(stage: &mut Stage) -> anyhow::Result<()> {
         return Err(UsageError("scene 8 has already run in this directory".to_owned()).into());
     }
     let mut processes =
-        Processes::found(Some(stage.processes.program()), &dir, stage.processes.founding.suite)?;
+        Processes::bootstrap(Some(stage.processes.program()), &dir, stage.processes.founding.suite)?;
     (0..processes.len()).try_for_each(|member| processes.start(member))?;
-    processes.leader(&[HEFEI, BOZHOU, WUHU], PATIENCE).await?;
+    processes.leader(&[HEFEI, BOZHOU, WUHU], TIMEOUT).await?;
     let (client, load) = (processes.client(HEFEI, &[HEFEI])?, Arc::new(Load::default()));
-    let template = stage.record(HEFEI, "system:exchange-gateway", now(), kills::access(HEFEI, 0)?);
-    let caller =
-        tokio::spawn(kills::call(client.clone(), processes.bureau(HEFEI), template, Arc::clone(&load)));
+    let template = stage.record(HEFEI, "system:exchange-gateway", now(), failover::access(HEFEI, 0)?);
+    let caller = tokio::spawn(failover::submit_until_stopped(
+        client.clone(),
+        processes.bureau(HEFEI),
+        template,
+        Arc::clone(&load),
+    ));
     stage
         .narrator
         .say(format_args!("a second ledger in {}; Hefei writes to it throughout", dir.display()))?;
 
     let mut scene = Scene { stage, processes, dir, client, load };
     let changed = scene.change().await;
-    scene.load.is_over.store(true, Ordering::SeqCst);
+    scene.load.is_stopped.store(true, Ordering::SeqCst);
     let acknowledged = caller.await.context("the caller ended early")?;
     changed?;
     let acknowledged = acknowledged?;
     let mut epochs = BTreeSet::new();
-    for one in &acknowledged {
-        let receipt = scene.client.receipt(one.leaf).await?;
-        ensure!(receipt.proven.record_digest == one.prepared.digest, "leaf {} has another record", one.leaf);
+    for ack in &acknowledged {
+        let receipt = scene.client.receipt(ack.leaf).await?;
+        ensure!(receipt.proven.record_digest == ack.prepared.digest, "leaf {} has another record", ack.leaf);
         epochs.insert(receipt.proven.members.epoch);
     }
     ensure!(epochs == BTreeSet::from([2]), "the last receipts are of epochs {epochs:?}");
@@ -82,7 +86,7 @@ pub(super) async fn join_and_leave(stage: &mut Stage) -> anyhow::Result<()> {
 
 impl Scene<'_> {
     async fn change(&mut self) -> anyhow::Result<()> {
-        self.keep_receipt("before").await?;
+        self.save_receipt("before").await?;
         self.invite()?;
         let fuyang = self.processes.add("fuyang");
         self.processes.start(fuyang)?;
@@ -90,7 +94,7 @@ impl Scene<'_> {
 
         // With one of four members down, every checkpoint needs Fuyang's signature.
         self.processes.stop(BOZHOU)?;
-        let signers = self.keep_receipt("joined").await?;
+        let signers = self.save_receipt("joined").await?;
         ensure!(signers.iter().any(|code| code == "fuyang"), "Fuyang did not cosign: {signers:?}");
         self.stage.narrator.say(format_args!("Bozhou is stopped; cosigned by {}", signers.join(", ")))?;
         self.processes.start(BOZHOU)?;
@@ -99,16 +103,17 @@ impl Scene<'_> {
             self.admin("wuhu", &["member", "remove", "wuhu", "--reason", "It has merged with Hefei"])?;
         self.approve("Wuhu proposes to leave", &proposed, &["hefei", "fuyang"])?;
         self.wait_for_members("Wuhu has left")?;
-        let reason = self.processes.wait_exit(WUHU, PATIENCE)?;
+        let reason = self.processes.wait_exit(WUHU, TIMEOUT)?;
         ensure!(reason.contains("MEMBER_REMOVED"), "Wuhu's member exited for another reason: {reason}");
         self.stage.narrator.say(format_args!("Wuhu's member exits: {reason}"))?;
-        self.keep_receipt("after").await.map(drop)
+        self.save_receipt("after").await.map(drop)
     }
 
     fn invite(&mut self) -> anyhow::Result<()> {
-        let held: Vec<TcpListener> = (0..3).map(|_| self.processes.free_port()).collect::<Result<_, _>>()?;
+        let listeners: Vec<TcpListener> =
+            (0..3).map(|_| self.processes.free_port()).collect::<Result<_, _>>()?;
         let ports: Vec<String> =
-            held.iter().map(|port| Ok(port.local_addr()?.to_string())).collect::<anyhow::Result<_>>()?;
+            listeners.iter().map(|port| Ok(port.local_addr()?.to_string())).collect::<anyhow::Result<_>>()?;
         let founding = &self.processes.founding;
         let ledger = ["--origin", &founding.origin, "--suite", founding.suite.name()];
         let bureau =
@@ -148,20 +153,21 @@ impl Scene<'_> {
         self.stage.narrator.say(format_args!("{what}; the members are {}", codes.join(", ")))
     }
 
-    /// Runs `muniment` as a bureau's administrator. A change is refused for a moment after a member has started.
+    /// Runs `muniment` as a bureau's administrator. Retries, because a membership change is refused briefly
+    /// after a member starts.
     fn admin(&self, code: &str, arguments: &[&str]) -> anyhow::Result<Value> {
         let config = if code == "fuyang" { "fuyang/contexts.toml" } else { "contexts.toml" };
         let context = format!("{code}-admin");
         let all =
             [&["--config", config, "--context", &context, "--deadline", "30"], arguments, &["-o", "json"]]
                 .concat();
-        let (muniment, deadline) = (std::env::current_exe()?, std::time::Instant::now() + PATIENCE);
+        let (muniment, deadline) = (std::env::current_exe()?, std::time::Instant::now() + TIMEOUT);
         loop {
             match run(&muniment, &self.dir, &all) {
                 Err(error)
                     if error.to_string().contains("are healthy") && std::time::Instant::now() < deadline =>
                 {
-                    std::thread::sleep(super::stage::LOOK * 10);
+                    std::thread::sleep(super::stage::POLL_INTERVAL * 10);
                 }
                 output => return Ok(serde_json::from_str(&output?)?),
             }
@@ -169,8 +175,8 @@ impl Scene<'_> {
     }
 
     /// Saves the receipt of a new record, and returns who cosigned it.
-    async fn keep_receipt(&self, name: &str) -> anyhow::Result<Vec<String>> {
-        kills::wait_load(&self.load, BETWEEN).await?;
+    async fn save_receipt(&self, name: &str) -> anyhow::Result<Vec<String>> {
+        failover::wait_load(&self.load, ACKS_PER_STEP).await?;
         let header = self.client.statistics(muniment_proto::header::Freshness::Linearizable).await?.header;
         let receipt =
             self.client.receipt(LeafIndex(header.map_or(0, |it| it.tree_size.saturating_sub(1)))).await?;
@@ -197,7 +203,7 @@ impl Scene<'_> {
     }
 }
 
-/// Runs a program to its end, and returns its output.
+/// Runs a program to completion, and returns its stdout.
 fn run(program: &Path, dir: &Path, arguments: &[&str]) -> anyhow::Result<String> {
     let output = Command::new(program).current_dir(dir).args(arguments).output();
     let output = output.with_context(|| format!("run {}", program.display()))?;

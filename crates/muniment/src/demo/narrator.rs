@@ -1,4 +1,4 @@
-//! What the demo says, each line with its time: as it happens for people, or as one JSON document at the end.
+//! The demo's timestamped narration, printed as it happens or as one JSON document at the end.
 
 use std::fmt::Display;
 use std::path::Path;
@@ -10,63 +10,70 @@ use serde_json::json;
 
 use crate::console;
 
-/// Says, and keeps what was said.
+/// Prints the narration, and keeps it for the JSON document.
 pub(crate) struct Narrator {
     is_json: bool,
     begun: Instant,
-    scenes: Vec<Played>,
-    ending: Option<Played>,
-    now: Option<(Option<usize>, &'static str, Instant, Vec<Said>)>,
-    /// The figures of the import as last said.
+    scenes: Vec<SceneReport>,
+    ending: Option<SceneReport>,
+    current: Option<(Option<usize>, &'static str, Instant, Vec<NarratedLine>)>,
+    /// The most recent totals of the import.
     figures: Option<serde_json::Value>,
 }
 
 /// A scene that was played.
 #[derive(Debug, Serialize)]
-struct Played {
+struct SceneReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     scene: Option<usize>,
     title: &'static str,
     ok: bool,
     elapsed_ms: u64,
-    said: Vec<Said>,
+    said: Vec<NarratedLine>,
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<String>,
 }
 
-/// A line and when it was said, from the demo's begin.
+/// A line of narration, with its time since the demo started.
 #[derive(Debug, Serialize)]
-struct Said {
+struct NarratedLine {
     at_ms: u64,
     line: String,
 }
 
 impl Narrator {
-    /// Begins to count the time.
+    /// Starts the clock.
     pub(crate) fn new(is_json: bool) -> Self {
-        Self { is_json, begun: Instant::now(), scenes: Vec::new(), ending: None, now: None, figures: None }
+        Self {
+            is_json,
+            begun: Instant::now(),
+            scenes: Vec::new(),
+            ending: None,
+            current: None,
+            figures: None,
+        }
     }
 
-    /// A scene begins; none is the end.
+    /// Starts a scene. `None` is the final check after the last scene.
     ///
     /// # Errors
     /// When stdout is closed.
     pub(crate) fn begin(&mut self, scene: Option<usize>, title: &'static str) -> anyhow::Result<()> {
-        self.now = Some((scene, title, Instant::now(), Vec::new()));
+        self.current = Some((scene, title, Instant::now(), Vec::new()));
         match scene {
             Some(scene) => self.print(format_args!("{scene}  {title}")),
             None => self.print(format_args!("-  {title}")),
         }
     }
 
-    /// Says a line of the scene.
+    /// Prints a line of the current scene.
     ///
     /// # Errors
     /// When stdout is closed.
     pub(crate) fn say(&mut self, line: impl Display) -> anyhow::Result<()> {
         let at_ms = millis(self.begun.elapsed());
-        if let Some((_, _, _, said)) = &mut self.now {
-            said.push(Said { at_ms, line: line.to_string() });
+        if let Some((_, _, _, said)) = &mut self.current {
+            said.push(NarratedLine { at_ms, line: line.to_string() });
         }
         self.print(format_args!("   {line}"))
     }
@@ -76,23 +83,23 @@ impl Narrator {
         self.figures = Some(figures);
     }
 
-    /// The scene is over.
+    /// Ends the current scene and records its outcome.
     ///
     /// # Errors
-    /// When stdout is closed.
+    /// If no scene has been started.
     pub(crate) fn end(&mut self, outcome: &anyhow::Result<()>) -> anyhow::Result<()> {
-        let (scene, title, begun, said) = self.now.take().context("a scene without a begin")?;
+        let (scene, title, begun, said) = self.current.take().context("a scene without a begin")?;
         let error = outcome.as_ref().err().map(crate::failure::message);
         let elapsed_ms = millis(begun.elapsed());
-        let played = Played { scene, title, ok: error.is_none(), elapsed_ms, said, error };
+        let report = SceneReport { scene, title, ok: error.is_none(), elapsed_ms, said, error };
         match scene {
-            Some(_) => self.scenes.push(played),
-            None => self.ending = Some(played),
+            Some(_) => self.scenes.push(report),
+            None => self.ending = Some(report),
         }
         Ok(())
     }
 
-    /// Prints the document, if one is wanted.
+    /// Prints the JSON document, if `--json` was given.
     ///
     /// # Errors
     /// When stdout is closed.
@@ -101,7 +108,7 @@ impl Narrator {
             return Ok(());
         }
         let document = json!({
-            "ok": self.scenes.iter().chain(&self.ending).all(|played| played.ok),
+            "ok": self.scenes.iter().chain(&self.ending).all(|report| report.ok),
             "elapsed_ms": millis(self.begun.elapsed()),
             "scenes": self.scenes,
             "ending": self.ending,

@@ -1,4 +1,4 @@
-//! Scene 5: what the evidence is worth when no member runs.
+//! Scene 5: verifies the evidence while no member is running.
 
 use std::fs;
 use std::path::Path;
@@ -14,10 +14,10 @@ use crate::verify::verify_files;
 /// Name of the receipt with a wrong byte, in the demo's directory.
 const CHANGED: &str = "receipt-changed.txt";
 
-/// Stops all, checks the files, verifies the receipt, and has a changed one refused.
+/// Stops all members, checks their files, and checks that the receipt verifies but an altered copy does not.
 ///
 /// # Errors
-/// When a file is damaged, the receipt does not verify, or the changed one does.
+/// When a file is damaged, the receipt does not verify, or the altered one does.
 pub(super) async fn check(stage: &mut Stage) -> anyhow::Result<()> {
     if stage.is_running() {
         stage.settle().await?;
@@ -59,12 +59,12 @@ pub(super) async fn check(stage: &mut Stage) -> anyhow::Result<()> {
     }
 }
 
-/// Copies a file with its middle byte changed; answers which one.
+/// Copies a file with its middle byte changed. Returns that byte's offset.
 fn change_byte(from: &Path, to: &Path) -> anyhow::Result<usize> {
     let mut bytes = fs::read(from).with_context(|| format!("read {}", from.display()))?;
     let at = bytes.len() / 2;
     let byte = bytes.get_mut(at).with_context(|| format!("{} is empty", from.display()))?;
-    // A letter or digit stays one, so that it is no mere damage of the text.
+    // Substitute a letter, so that the result is altered content and not just invalid text.
     *byte = if *byte == b'A' { b'B' } else { b'A' };
     fs::write(to, bytes).with_context(|| format!("write {}", to.display()))?;
     Ok(at)

@@ -1,4 +1,4 @@
-//! What a demo directory was made from: enough to check it later without the process that imported it.
+//! The inputs of a demo directory, saved so that a later run can check it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,29 +17,30 @@ const FILE: &str = "demo.json";
 /// Members of the demo's ledger: Hefei, Bozhou, Wuhu.
 pub(crate) const MEMBERS: usize = 3;
 
-/// Where the records came from. Holds no count: those are taken from the sources and the ledger anew.
+/// Where the records came from. It stores no counts, which are always recomputed from the source and the
+/// ledger.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Scenario {
     /// The source.
     pub(crate) source: Source,
-    /// The receipt written.
+    /// The path of the receipt.
     pub(crate) receipt: PathBuf,
-    /// The trust file written.
+    /// The path of the trust file.
     pub(crate) trust: PathBuf,
-    /// What scene 2 left for the scenes after it.
-    pub(crate) licence: Option<LicenceStory>,
+    /// The leaves that scene 2 wrote, for later scenes.
+    pub(crate) licence: Option<LicenceLeaves>,
     /// Whether the records were imported.
     pub(crate) imported: bool,
 }
 
-/// The leaves of a licence's story.
+/// The leaves of scene 2 that later scenes need.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct LicenceStory {
-    /// The grant under which it may be relied on.
+pub(crate) struct LicenceLeaves {
+    /// The grant under which the licence may be used.
     pub(crate) grant: u64,
-    /// Its use while that was in force.
+    /// The licence's use while the grant was in force.
     pub(crate) used: u64,
 }
 
@@ -49,12 +50,12 @@ pub(crate) struct LicenceStory {
 pub(crate) enum Source {
     /// Files and how they are read.
     Files {
-        /// The files; the first goes through the last bureau, and so on in turn.
+        /// The files. They are assigned to the bureaus round-robin, starting with the last bureau.
         inputs: Vec<PathBuf>,
-        /// Mapping file; none = the one for X-Road operational monitoring.
+        /// The mapping. `None` means the built-in one for X-Road operational monitoring.
         mapping: Option<PathBuf>,
     },
-    /// Made-up traffic.
+    /// Synthetic traffic.
     Generated {
         /// Its seed.
         seed: u64,
@@ -91,7 +92,7 @@ impl Scenario {
     }
 }
 
-/// The mapping that a source is read through.
+/// Reads the mapping at `path`, or else the built-in `xroad-opmon`.
 ///
 /// # Errors
 /// [`muniment_intake::MappingError`].
@@ -99,27 +100,28 @@ pub(crate) fn mapping(path: Option<&Path>) -> anyhow::Result<Mapping> {
     path.map_or_else(|| mappings::built_in(Path::new("xroad-opmon")), mappings::read)
 }
 
-/// The made-up traffic of a seed.
+/// The synthetic traffic for a seed.
 pub(crate) fn traffic(ledger_id: LedgerId, seed: u64, until: UnixMillis) -> Traffic {
     let bureaus = u32::try_from(MEMBERS).expect("three");
     Traffic::new(Options::small(seed, ledger_id, bureaus, until))
 }
 
-/// The bureau that imports the file of this position: each file is one stream, and a stream's order is one bureau's.
+/// The bureau that imports the file at `position`. Each file is one stream, and a stream belongs to one
+/// bureau.
 pub(crate) fn importer(position: usize) -> BureauNumber {
     let bureau = MEMBERS - position % MEMBERS;
     BureauNumber(u32::try_from(bureau).expect("1 to 3"))
 }
 
-/// The stream of the file of this position, whatever the file is called.
+/// The stream ID of the file at `position`, which does not depend on the file's name.
 pub(crate) fn stream(position: usize) -> String {
     format!("file-{}", position + 1)
 }
 
-/// Makes the demo's directory; it must not hold anything yet.
+/// Creates the demo's directory, which must be new or empty.
 ///
 /// # Errors
-/// When it can't be made or holds something.
+/// If it cannot be created or is not empty.
 pub(crate) fn make_dir(demo_dir: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(demo_dir).with_context(|| format!("create {}", demo_dir.display()))?;
     let mut entries = fs::read_dir(demo_dir).with_context(|| format!("list {}", demo_dir.display()))?;

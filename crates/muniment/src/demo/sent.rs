@@ -1,4 +1,5 @@
-//! What the source holds, counted anew: the demo's own memory of what it imported counts for nothing.
+//! Rereads the source to find which records must be in the ledger, without relying on the import's own
+//! counts.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -12,13 +13,13 @@ use super::figures::Expected;
 use super::scenario::{Source, importer, mapping, stream, traffic};
 use crate::utc::now;
 
-/// What the source holds, counted anew.
+/// The contents of the source.
 pub(super) struct Sent {
-    /// Rows of the files, or accesses of made-up traffic.
+    /// The number of rows in the files, or of synthetic accesses.
     pub(super) rows: u64,
-    /// Rows that are no record.
+    /// The number of invalid rows.
     pub(super) bad_rows: u64,
-    /// What must be in the ledger.
+    /// The records that must be in the ledger.
     pub(super) expected: Vec<Expected>,
 }
 
@@ -33,7 +34,7 @@ pub(super) fn sent(source: &Source, ledger_id: LedgerId) -> anyhow::Result<Sent>
     }
 }
 
-/// Leaves for the names that a mapping cites. Which rows are records does not depend on them.
+/// Placeholder leaves for the names that a mapping cites. They do not affect which rows are valid.
 pub(super) fn any_citations(mapping: &Mapping) -> BTreeMap<String, LeafIndex> {
     mapping.citations().into_iter().map(|name| (name.to_owned(), LeafIndex(0))).collect()
 }
@@ -51,7 +52,7 @@ fn sent_files(inputs: &[PathBuf], mapping_file: Option<&Path>, ledger_id: Ledger
             match row {
                 Ok(row) => {
                     let place = (submitter, stream.clone(), row.number - 1);
-                    sent.expected.push(Expected { place, exchange: None, verdict: None });
+                    sent.expected.push(Expected { position: place, exchange: None, verdict: None });
                 }
                 Err(IntakeError::Row(_)) => sent.bad_rows += 1,
                 Err(IntakeError::File(error)) => return Err(error.into()),
@@ -82,12 +83,12 @@ fn sent_traffic(seed: u64, until: UnixMillis, ledger_id: LedgerId) -> Sent {
         let verdict = injected.get(&key).copied().unwrap_or_default();
         let (stream, sequence, exchange) = key;
         let place = (submission.bureau, stream, sequence);
-        expected.push(Expected { place, exchange: Some(exchange), verdict: Some(verdict) });
+        expected.push(Expected { position: place, exchange: Some(exchange), verdict: Some(verdict) });
     }
     for Case { submission, verdict } in traffic.cases(&[]) {
         let stream = submission.record.stream.unwrap_or_default();
         let place = (submission.bureau, stream.id, stream.sequence);
-        expected.push(Expected { place, exchange: None, verdict: Some(verdict) });
+        expected.push(Expected { position: place, exchange: None, verdict: Some(verdict) });
     }
     let rows = u64::try_from(expected.len()).unwrap_or(u64::MAX);
     Sent { rows, bad_rows: 0, expected }

@@ -1,4 +1,5 @@
-//! What all scenes share: the members' processes, clients of the bureaus, and what was done before.
+//! The state that all scenes share: the member processes, the bureaus' clients, and the results of earlier
+//! scenes.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,19 +15,18 @@ use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
 use muniment_proto::submitted::Place;
 
+use super::accesses::Accesses;
 use super::figures::Figures;
-use super::ledger::Accesses;
 use super::narrator::Narrator;
 use super::scenario::{self, MEMBERS, Scenario};
 use super::sent::sent;
 use crate::processes::Processes;
 
-/// How long members may take to answer after a start, or to agree before a stop.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two looks.
-pub(crate) const LOOK: Duration = Duration::from_millis(20);
+/// How long members may take to respond after starting, or to converge before stopping.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The stage. Dropping it kills the members that still run.
+/// The state that all scenes share. Dropping it kills any running members.
 pub(crate) struct Stage {
     pub(crate) dir: PathBuf,
     pub(crate) processes: Processes,
@@ -34,16 +34,16 @@ pub(crate) struct Stage {
     pub(crate) narrator: Narrator,
     /// Whether the first bad row of an import ends it.
     pub(crate) strict: bool,
-    /// The figures as every member answered them before all were stopped.
+    /// The import's totals, as read from all members before they were stopped.
     pub(crate) figures: Option<Figures>,
 }
 
 impl Stage {
-    /// Founds a ledger in a new directory.
+    /// Bootstraps a ledger in a new directory.
     ///
     /// # Errors
-    /// When the directory holds something, or the node's program is not there.
-    pub(crate) fn found(
+    /// If the directory is not empty, or `munimentd` is missing.
+    pub(crate) fn bootstrap(
         program: Option<&Path>,
         dir: PathBuf,
         suite: Suite,
@@ -51,19 +51,19 @@ impl Stage {
         narrator: Narrator,
     ) -> anyhow::Result<Self> {
         scenario::make_dir(&dir)?;
-        let processes = Processes::found(program, &dir, suite)?;
+        let processes = Processes::bootstrap(program, &dir, suite)?;
         if scenario.trust != processes.trust_file() {
             let copied = fs::copy(processes.trust_file(), &scenario.trust);
             copied.with_context(|| format!("write {}", scenario.trust.display()))?;
         }
         scenario.write(&dir)?;
-        Self::of(dir, processes, scenario, narrator)
+        Self::new(dir, processes, scenario, narrator)
     }
 
-    /// Goes on with the ledger in a directory.
+    /// Opens the existing ledger in a directory.
     ///
     /// # Errors
-    /// When none was founded there.
+    /// If the directory has no ledger.
     pub(crate) fn open(
         program: Option<&Path>,
         dir: PathBuf,
@@ -71,10 +71,10 @@ impl Stage {
         narrator: Narrator,
     ) -> anyhow::Result<Self> {
         let processes = Processes::open(program, &dir)?;
-        Self::of(dir, processes, scenario, narrator)
+        Self::new(dir, processes, scenario, narrator)
     }
 
-    fn of(
+    fn new(
         dir: PathBuf,
         processes: Processes,
         scenario: Scenario,
@@ -86,12 +86,11 @@ impl Stage {
         Ok(Self { dir, processes, scenario, narrator, strict: false, figures: None })
     }
 
-    /// The ledger.
     pub(crate) fn ledger_id(&self) -> LedgerId {
         self.processes.founding.ledger_id()
     }
 
-    /// The city of a member.
+    /// A member's display name: its bureau code, capitalised.
     pub(crate) fn name(&self, member: usize) -> String {
         let code = &self.processes.founding.founders[member].code;
         let mut letters = code.chars();
@@ -104,7 +103,7 @@ impl Stage {
         found.with_context(|| format!("no bureau {bureau} in this ledger"))
     }
 
-    /// A client of a bureau that calls whichever member answers.
+    /// A bureau's client that may call any member.
     pub(crate) fn client(&self, bureau: usize) -> anyhow::Result<Client> {
         let members: Vec<usize> = (0..self.processes.len()).collect();
         self.processes.client(bureau, &members)
@@ -115,10 +114,10 @@ impl Stage {
         (0..self.processes.len()).any(|member| self.processes.pid(member).is_some())
     }
 
-    /// Starts the members that don't run, and waits until each answers.
+    /// Starts the members that are not running, and waits until each responds.
     ///
     /// # Errors
-    /// When one can't be started or does not answer in time.
+    /// If a member cannot be started or does not respond in time.
     pub(crate) async fn start_all(&mut self) -> anyhow::Result<()> {
         for member in 0..self.processes.len() {
             if self.processes.pid(member).is_none() {
@@ -126,18 +125,18 @@ impl Stage {
             }
         }
         for member in 0..self.processes.len() {
-            self.wait_answer(member).await?;
+            self.wait_ready(member).await?;
         }
         Ok(())
     }
 
-    /// Waits until a member answers a linearizable read by itself.
+    /// Waits until this member serves a linearizable read.
     ///
     /// # Errors
-    /// When it does not in time.
-    pub(crate) async fn wait_answer(&self, member: usize) -> anyhow::Result<()> {
+    /// If it does not do so in time.
+    pub(crate) async fn wait_ready(&self, member: usize) -> anyhow::Result<()> {
         let client = self.client_once(member, member, "client")?;
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             match client.statistics(Freshness::Linearizable).await {
                 Ok(_) => return Ok(()),
@@ -147,12 +146,12 @@ impl Stage {
                         format!("{} does not respond; see its log {}", self.name(member), log.display());
                     return Err(anyhow::Error::from(error).context(what));
                 }
-                Err(_) => tokio::time::sleep(LOOK).await,
+                Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
     }
 
-    /// A client that asks one member once, and takes its first answer for one.
+    /// A client that calls one member and never retries.
     pub(crate) fn client_once(
         &self,
         bureau: usize,
@@ -164,10 +163,10 @@ impl Stage {
         Client::new(&options).context("create a client")
     }
 
-    /// Stops every member in order (SIGTERM), all at once.
+    /// Stops all members gracefully (SIGTERM), in parallel.
     ///
     /// # Errors
-    /// When one has ended by itself or does not end in time.
+    /// If a member has already exited or does not exit in time.
     pub(crate) fn stop_all(&mut self) -> anyhow::Result<()> {
         let begun = Instant::now();
         self.processes.stop_all()?;
@@ -176,26 +175,27 @@ impl Stage {
         self.narrator.say(line)
     }
 
-    /// What a member says of itself.
+    /// Returns a member's own status.
     ///
     /// # Errors
-    /// When it does not answer.
+    /// If the member does not respond.
     pub(crate) async fn status(&self, member: usize) -> anyhow::Result<NodeStatus> {
         let client = self.client_once(member, member, "admin")?;
-        let (_, answer) = client.status().await.pop().context("a member was asked")?;
-        answer?.node.context("a status without its node")
+        let (_, response) = client.status().await.pop().context("a member was asked")?;
+        response?.node.context("a status without its node")
     }
 
-    /// Waits until all members have the same leaves, all of them cosigned and behind a sync point: what lies there after a
-    /// stop is the same everywhere, and all of it can be checked. Asks for the figures of an import before.
+    /// Waits until all members have the same leaves, all cosigned and covered by a recovery point. After a
+    /// stop, their files are then identical and fully checkable. First reads the totals of the import, if
+    /// there was one.
     ///
     /// # Errors
-    /// When they don't get there in time.
+    /// If the members do not converge in time.
     pub(crate) async fn settle(&mut self) -> anyhow::Result<()> {
         if self.scenario.imported {
             self.figures = Some(self.count().await?);
         }
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let mut sizes = Vec::new();
             for member in 0..self.processes.len() {
@@ -212,7 +212,7 @@ impl Stage {
                      {sizes:?}"
                 );
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         let client = self.client(0)?;
         let mut agreed = None;
@@ -229,15 +229,15 @@ impl Stage {
         ))
     }
 
-    /// The figures of the import, as all members answer them.
+    /// Computes the import's totals from the records that all members return.
     ///
     /// # Errors
-    /// When a member does not answer, or not with what the ledger would take; rows lost or bad, violations not found.
+    /// If the source cannot be read, or a member does not respond or returns an invalid record.
     pub(crate) async fn count(&mut self) -> anyhow::Result<Figures> {
         let sent = sent(&self.scenario.source, self.ledger_id())?;
         let mut members = Vec::new();
         for member in 0..self.processes.len() {
-            let accesses = Accesses::ask(self, member).await;
+            let accesses = Accesses::fetch(self, member).await;
             members.push(accesses.with_context(|| format!("ask {} for its accesses", self.name(member)))?);
         }
         let figures = Figures::count(sent.rows, sent.bad_rows, &sent.expected, &members);
@@ -271,7 +271,7 @@ impl Stage {
         Ok((submitted.place.context("the response has no leaf index")?, submitted))
     }
 
-    /// Submits a record that must be appended without a flag; answers its leaf.
+    /// Submits a record that must be appended without flags. Returns its leaf.
     ///
     /// # Errors
     /// When it is refused or flagged.

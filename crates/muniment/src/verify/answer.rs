@@ -16,24 +16,24 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::basis::Basis;
-use super::lies;
+use super::tolerance;
 use super::trusted::Trusted;
 use crate::cli::{OutputFormat, RowsFormat};
+use crate::commands::bureau::Bureaus;
+use crate::commands::corrections::Corrections;
+use crate::commands::listing::{Listing, Printer, print_json};
+use crate::commands::query;
 use crate::exit::Exit;
 use crate::rows::print_one;
 use crate::utc::utc;
-use crate::verbs::bureau::Bureaus;
-use crate::verbs::corrections::Corrections;
-use crate::verbs::listing::{Listing, Shown, print_json};
-use crate::verbs::query;
 use crate::{console, proto_json};
 
 /// What a saved answer says about corrections.
 const CORRECTIONS: &str = "only those among the answer's records are shown; later ones, and those that do not match \
                            the question, are not covered";
 
-/// Whether a file is a saved answer, by as many of its first bytes as make it too long for a receipt. Only an answer
-/// can start with that many blank lines.
+/// Whether a file is a saved answer, judged by its first `RECEIPT_BYTES_MAX + 1` bytes. Only an answer can
+/// start with that many blank lines.
 pub(super) fn is_answer(start: &[u8]) -> bool {
     let is_blank = |byte: &u8| byte.is_ascii_whitespace() || "\u{feff}".as_bytes().contains(byte);
     let text = &start[start.iter().position(|byte| !is_blank(byte)).unwrap_or(start.len())..];
@@ -82,12 +82,13 @@ struct Report<'a> {
     failed_step: Option<&'a str>,
     reason: Option<&'a str>,
     answer: Option<Value>,
-    records: Option<Shown<'a>>,
+    records: Option<Printer<'a>>,
     trust_file_sha256: String,
     basis: Option<Value>,
 }
 
-/// The names of bureaus in an answer of this size. Epochs that begin later are no part of its basis.
+/// The names of bureaus for an answer of this size. Later epochs are left out, because the answer does not
+/// rest on them.
 fn bureaus_at(trust: &TrustFile, handed_over: &[MemberList], size: TreeSize) -> Bureaus {
     let lists = trust.epochs.iter().chain(handed_over).filter(|list| list.from.0 <= size.0);
     Bureaus::of_lists(&lists.cloned().collect::<Vec<_>>())
@@ -128,7 +129,7 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
             return Ok(Exit::of_outcome(outcome));
         }
     };
-    let shown = listing.shown(&bureaus, Some(&corrections));
+    let shown = listing.printer(&bureaus, Some(&corrections));
     let basis = Basis::new(trusted, &answer.checkpoint().members, &[]);
     if is_json {
         let (answer, records) = (Some(to_json(&answer, count, withheld)?), Some(shown));
@@ -165,7 +166,7 @@ fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String
         ("as of", format!("tree size {}; later leaves are not covered, whatever their time", body.size)),
         ("cosigned", format!("{}, to the second, by the members' clocks", cosigned_by(answer))),
         ("corrections", CORRECTIONS.to_owned()),
-        ("tolerance", lies(&valid.members)),
+        ("tolerance", tolerance(&valid.members)),
     ];
     if answer.question().misses_confidential() {
         lines.push(("not covered", query::CONFIDENTIAL.to_owned()));

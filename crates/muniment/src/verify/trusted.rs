@@ -19,10 +19,10 @@ use crate::rows::print_one;
 /// A label and its value.
 pub(super) type Line = (&'static str, String);
 
-/// A trust file, and the sum that identifies it.
+/// A trust file, and the checksum that identifies it.
 pub(super) struct Trusted {
     pub(super) file: TrustFile,
-    /// Of the bytes as they were read, like `sha256sum`.
+    /// The SHA-256 of the bytes as they were read, as `sha256sum` prints it.
     pub(super) sha256: Hash,
 }
 

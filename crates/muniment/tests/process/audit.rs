@@ -7,17 +7,17 @@ use std::sync::Arc;
 use muniment_core::digest::content_digest;
 use muniment_core::leaf::leaf_terms_digest;
 use muniment_core::{LeafIndex, Stub, Verdict, record};
-use muniment_store::ledger::{AppendBatch, AppendLeaf, SyncPointMeta, open, open_closed, open_to_read};
+use muniment_store::ledger::{AppendBatch, AppendLeaf, RecoveryPointMeta, open, open_closed, open_to_read};
 use muniment_store::{FileDisk, Identity};
 use serde_json::{Value, json};
 
 use crate::bureaus::{Bureaus, FOUNDERS};
 use crate::ledger::{json, now_ms};
-use crate::muniment::{copy_dir, muniment, played};
+use crate::muniment::{copy_dir, demo_dir, muniment};
 use crate::queries::{audited, report, run};
 
 #[test]
-fn over_the_network_an_auditor_recomputes_all_and_others_are_told_what_they_cannot() {
+fn a_network_audit_is_complete_for_an_auditor_and_reports_what_others_cannot_recompute() {
     let ledger = audited();
     report(&ledger, "hefei", ("a", now_ms()), &json!({}));
     report(&ledger, "hefei", ("b", now_ms()), &json!({"consumer": "org:other"}));
@@ -30,12 +30,12 @@ fn over_the_network_an_auditor_recomputes_all_and_others_are_told_what_they_cann
     assert!(part["not_recomputed"][0].as_str().unwrap().contains("from leaf 3 on: it is withheld"), "{part}");
     let running = run(&ledger, "auditor", "audit run --dir hefei/data --founding founding").expect_code(2);
     assert!(running.stderr.contains("is in use"), "{}", running.stderr);
-    ledger.end();
+    ledger.stop();
 }
 
 #[test]
 fn every_verdict_of_the_demo_is_recomputed_from_a_directory() {
-    let dir = played();
+    let dir = demo_dir();
     let mut found = fs::read_dir(&dir).unwrap().map(|entry| entry.unwrap().path()).collect::<Vec<_>>();
     found.extend(
         found.clone().iter().filter_map(|it| fs::read_dir(it).ok()).flatten().map(|it| it.unwrap().path()),
@@ -53,7 +53,8 @@ fn every_verdict_of_the_demo_is_recomputed_from_a_directory() {
     );
 }
 
-/// Writes a directory's evidence again with one leaf's flags cleared. Every checksum and hash fits the change.
+/// Rewrites a directory's evidence with one leaf's flags cleared, and every checksum and hash updated to
+/// match.
 fn clear_flags(data: &Path, changed: u64) {
     let identity = Identity::load(&FileDisk, data).unwrap().unwrap();
     let (suite, dir, honest) = (identity.suite, data.join("ledger"), data.join("honest"));
@@ -63,7 +64,7 @@ fn clear_flags(data: &Path, changed: u64) {
     for leaf in (0..files.size().0).map(LeafIndex) {
         let (mut stub, (blind, bytes)) =
             (Stub::decode(&files.stub(leaf).unwrap()).unwrap(), files.record(leaf).unwrap());
-        let record_digest = files.place(leaf).unwrap().record_digest;
+        let record_digest = files.leaf_address(leaf).unwrap().record_digest;
         if leaf.0 == changed {
             stub.verdict = Verdict::NONE;
             let terms = leaf_terms_digest(suite, &stub, &blind, Some(&record::decode(&bytes, None).unwrap()));
@@ -76,14 +77,14 @@ fn clear_flags(data: &Path, changed: u64) {
         writer.append(&AppendBatch { admissions: &[&kept], leaves: &[leaf] }).unwrap();
     }
     let point = open_closed(Arc::new(FileDisk), &honest, &identity).unwrap().point;
-    let meta = SyncPointMeta { position: point.position.unwrap(), membership: point.membership };
-    writer.prepare_sync_point(meta, None).unwrap().run().unwrap();
+    let meta = RecoveryPointMeta { position: point.position.unwrap(), membership: point.membership };
+    writer.prepare_recovery_point(meta, None).unwrap().run().unwrap();
     fs::remove_dir_all(honest).unwrap();
 }
 
 #[test]
-fn a_changed_verdict_is_named_although_all_checksums_were_repaired() {
-    let mut bureaus = Bureaus::found(&FOUNDERS[..1], "");
+fn a_changed_verdict_is_reported_although_all_checksums_were_repaired() {
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS[..1], "");
     (0..3).for_each(|_| bureaus.write_receipt("hefei", "receipt"));
     bureaus.stop("hefei");
     let audit = |options: &str| {

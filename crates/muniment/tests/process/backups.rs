@@ -1,4 +1,4 @@
-//! Backups, by the commands of `docs/operate/recovery.md`.
+//! Backups, using the commands in `docs/operate/recovery.md`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -27,8 +27,8 @@ pub(crate) fn files(dir: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn verify_names_a_changed_byte_a_missing_file_and_a_truncation_in_every_file() {
-    let bureaus = Bureaus::found(&["hefei"], "");
+fn verify_reports_a_changed_byte_a_missing_file_and_a_truncation_in_every_file() {
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     (0..5).for_each(|_| drop(bureaus.write("hefei")));
     assert!(guide(&bureaus, "hefei", "backup").expect_code(0).last_line().starts_with("intact: 5 leaves"));
     let dir = bureaus.at("backup");
@@ -59,18 +59,18 @@ fn verify_names_a_changed_byte_a_missing_file_and_a_truncation_in_every_file() {
     }
     assert_eq!(leaves(&bureaus), 5);
 
-    let other = Bureaus::found_as("other.example/ledger", &["hefei"], "");
+    let other = Bureaus::bootstrap_as("other.example/ledger", &["hefei"], "");
     let (backup, trust) = (dir.display(), other.at("trust.json"));
     let verify = format!("munimentd backup verify backup --trust {}", trust.display());
     assert!(bureaus.run("hefei", &verify).expect_code(1).stdout.contains("but the trust file is of"));
-    for (command, code, said) in [
+    for (command, code, message) in [
         (format!("create {backup} --config hefei/munimentd.toml"), 1, "is a backup of another ledger"),
         (format!("restore {backup} --config hefei/munimentd.toml --set data=new"), 1, "another ledger"),
         ("create hefei/data --config hefei/munimentd.toml".to_owned(), 1, "is neither empty nor a backup"),
         ("verify hefei/data".to_owned(), 2, "is not a backup"),
     ] {
         let refused = other.run("hefei", &format!("munimentd backup {command}")).expect_code(code);
-        assert!(refused.stderr.contains(said), "{command}: {}", refused.stderr);
+        assert!(refused.stderr.contains(message), "{command}: {}", refused.stderr);
     }
     let alone =
         bureaus.run("hefei", "munimentd backup restore backup --config hefei/munimentd.toml --set data=new");
@@ -78,12 +78,13 @@ fn verify_names_a_changed_byte_a_missing_file_and_a_truncation_in_every_file() {
 }
 
 #[test]
-fn a_backup_that_may_not_be_read_is_said_to_be_that() {
+fn an_unreadable_backup_is_reported_as_permission_denied() {
     let dir = tempfile::tempdir().unwrap();
     let (backup, mode) = (dir.path().join("backup"), fs::Permissions::from_mode);
     fs::create_dir_all(backup.join("evidence")).unwrap();
     fs::set_permissions(&backup, mode(0o000)).unwrap();
-    // Root may read anything. Another user may not reach the program by its full path.
+    // Root can read anything, so run as another user. That user may be unable to reach the program at its
+    // original path.
     let program = munimentd();
     let mut verify = Command::new(&program);
     if rustix::process::geteuid().is_root() {
@@ -93,17 +94,18 @@ fn a_backup_that_may_not_be_read_is_said_to_be_that() {
         verify = Command::new(copy);
         verify.uid(65_534);
     }
-    let said = ended(verify.args(["backup", "verify"]).arg(&backup)).expect_code(2).stderr;
+    let message = ended(verify.args(["backup", "verify"]).arg(&backup)).expect_code(2).stderr;
     fs::set_permissions(&backup, mode(0o700)).unwrap();
-    assert!(said.contains("Permission denied") && !said.contains("is not a backup"), "{said}");
+    assert!(message.contains("Permission denied") && !message.contains("is not a backup"), "{message}");
 }
 
 #[test]
 fn a_backup_is_incremental_and_an_interrupted_one_never_looks_complete() {
-    let bureaus = Bureaus::found(&["hefei"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let create = "munimentd backup create backup --config hefei/munimentd.toml";
     let stubs = || fs::metadata(bureaus.at("backup/evidence/stubs/0000")).map_or(0, |file| file.len());
-    // Nothing can be written there, so the backup ends after copying and checking, as by a kill.
+    // A directory blocks the write of `BACKUP.tmp`, so the backup stops after copying and checking, as if
+    // killed.
     let interrupt = || {
         let before = stubs();
         fs::create_dir_all(bureaus.at("backup/evidence")).unwrap();
@@ -118,7 +120,7 @@ fn a_backup_is_incremental_and_an_interrupted_one_never_looks_complete() {
         bureaus.run("hefei", "munimentd backup verify backup").expect_code(1).stdout.contains("incomplete")
     );
     assert_eq!(bureaus.metric("hefei", "muniment_backup_timestamp_seconds"), Some(0.0));
-    // A power failure may leave other bytes than were written.
+    // A power failure may leave different bytes from those that were written.
     fs::write(bureaus.at("backup/evidence/stubs/0000"), [7; 1000]).unwrap();
     bureaus.run("hefei", create).expect_code(0);
     let first = leaves(&bureaus);
@@ -156,7 +158,7 @@ fn a_backup_is_incremental_and_an_interrupted_one_never_looks_complete() {
 
 #[test]
 fn a_restored_member_votes_only_after_all_others_have_responded_and_loses_nothing() {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     let load = Load::start(bureaus.client("hefei"));
     bureaus.fill("bozhou", 2);
     guide(&bureaus, "bozhou", "backup").expect_code(0);
@@ -199,7 +201,7 @@ fn a_restored_member_votes_only_after_all_others_have_responded_and_loses_nothin
 
 #[test]
 fn a_backup_seeds_a_replica_and_the_replacement_of_a_dead_member() {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     bureaus.fill("hefei", 1);
     bureaus.set_up_replica();
     let config = "--config hefei/replica/munimentd.toml";
@@ -211,12 +213,12 @@ fn a_backup_seeds_a_replica_and_the_replacement_of_a_dead_member() {
     let read = format!(
         "muniment --stale record get {last}; muniment receipt get {last} >r; muniment verify r --trust trust.json"
     );
-    bureaus.ask_replica(&read).expect_code(0);
-    let refused = bureaus.ask_replica("muniment --deadline 1 record get 0").expect_code(5).stderr;
+    bureaus.run_at_replica(&read).expect_code(0);
+    let refused = bureaus.run_at_replica("muniment --deadline 1 record get 0").expect_code(5).stderr;
     assert!(refused.contains("runs offline") && refused.contains("add --stale"), "{refused}");
     bureaus.kill("replica");
     bureaus.start_replica(block(REPLICAS, "serve"));
-    bureaus.ask_replica(&format!("muniment record get {}", last + 2)).expect_code(0);
+    bureaus.run_at_replica(&format!("muniment record get {}", last + 2)).expect_code(0);
 
     bureaus.kill("wuhu");
     fs::remove_dir_all(bureaus.at("wuhu")).unwrap();
@@ -237,5 +239,5 @@ fn a_backup_seeds_a_replica_and_the_replacement_of_a_dead_member() {
     bureaus.kill("replica");
     bureaus.start_replica(block(RECOVERY, "archive"));
     let read = format!("muniment --stale record get {}", bureaus.digest_in("receipt"));
-    bureaus.ask_replica(&read).expect_code(0);
+    bureaus.run_at_replica(&read).expect_code(0);
 }

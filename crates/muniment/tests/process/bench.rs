@@ -1,4 +1,4 @@
-//! `muniment bench`: figures that can be true, and a sentence where there are none.
+//! `muniment bench`: plausible figures, and a clear error where it cannot measure.
 
 use std::fs;
 use std::path::Path;
@@ -6,9 +6,9 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::ledger::{json, munimentd};
-use crate::muniment::{Ended, muniment, say};
+use crate::muniment::{Ended, muniment, print_note};
 
-/// Runs that may find the machine too busy to measure.
+/// The number of attempts, because the machine may be too busy to measure.
 const TRIES: usize = 3;
 
 fn bench(arguments: &[&str]) -> Ended {
@@ -22,7 +22,7 @@ fn number(of: &Value, name: &str) -> f64 {
 }
 
 #[test]
-fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
+fn a_short_run_gives_consistent_figures_and_leaves_nothing_behind() {
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory beside the build");
     let path = dir.path().to_str().expect("UTF-8");
     let parts = ["--only", "single-1", "--leaves", "3000", "--copies", "--queries", "--reports", "500"];
@@ -57,7 +57,7 @@ fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
     assert!(number(load, "written_ratio") >= 1.0, "every byte is written at least once: {load}");
     let tree = &report["tree"];
     assert!(number(tree, "leaves") >= 3_000.0, "{tree}");
-    // A receipt is made within its call, and the call is answered before the client has verified it.
+    // A receipt is built within its call, so building it takes less time than the call.
     let times = ["receipt_making_us", "receipt_call_us"].map(|name| number(tree, name));
     assert!(times[0] > 0.0 && times.is_sorted(), "{tree}");
     assert!(number(tree, "receipt_p99_ms") >= number(tree, "receipt_p50_ms"), "{tree}");
@@ -85,13 +85,13 @@ fn a_short_run_gives_figures_that_fit_together_and_leaves_nothing_behind() {
 }
 
 #[test]
-fn a_disk_in_memory_and_a_load_that_there_is_not_are_refused_with_what_to_do() {
+fn an_in_memory_disk_and_an_unknown_workload_are_refused_with_a_remedy() {
     if Path::new("/dev/shm").is_dir() {
         let refused = bench(&["--dir", "/dev/shm", "--only", "single-1", "--leaves", "0"]).expect_code(2);
         let expected = "/dev/shm is in memory: set --dir to a directory on a disk";
         assert!(refused.stderr.contains(expected) && refused.stdout.is_empty(), "{}", refused.stderr);
     } else {
-        say("SKIPPED: THERE IS NO /dev/shm TO REFUSE");
+        print_note("SKIPPED: THERE IS NO /dev/shm TO REFUSE");
     }
     let dir = env!("CARGO_TARGET_TMPDIR");
     for rest in [&["--leaves", "0"][..], &[], &["--only", "single-1"]] {

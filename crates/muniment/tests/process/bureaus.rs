@@ -1,4 +1,5 @@
-//! Bureaus that `munimentd setup` made, their member processes, and a writer that remembers its acknowledgements.
+//! Bureaus created by `munimentd setup`, their member processes, and a writer that records its
+//! acknowledgements.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -29,9 +30,9 @@ pub(crate) const MEMBERS: &str = include_str!("../../../../docs/operate/members.
 pub(crate) const RECOVERY: &str = include_str!("../../../../docs/operate/recovery.md");
 pub(crate) const REPLICAS: &str = include_str!("../../../../docs/operate/replicas.md");
 pub(crate) const FOUNDERS: [&str; 3] = ["hefei", "bozhou", "wuhu"];
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// The commands that a page has under a label.
+/// Returns the shell block with this label from a page of the manual.
 pub(crate) fn block(page: &'static str, label: &str) -> &'static str {
     page.split_once(&format!("```sh {label}\n")).unwrap().1.split_once("\n```").unwrap().0
 }
@@ -40,10 +41,10 @@ pub(crate) fn official_code(code: &str) -> String {
     format!("gov:{code}-data-bureau")
 }
 
-pub(crate) fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
+pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
     let began = Instant::now();
-    while !holds() {
-        assert!(began.elapsed() < PATIENCE, "timed out: {what}");
+    while !condition() {
+        assert!(began.elapsed() < TIMEOUT, "timed out: {what}");
         thread::sleep(Duration::from_millis(5));
     }
 }
@@ -68,7 +69,7 @@ impl Drop for Bureaus {
         for code in self.ports.lock().unwrap().keys().filter(|_| thread::panicking()) {
             let log = self.log(code);
             let last: Vec<&str> = log.lines().rev().take(25).collect();
-            crate::muniment::say(&format!("--- {code}, newest first\n{}", last.join("\n")));
+            crate::muniment::print_note(&format!("--- {code}, newest first\n{}", last.join("\n")));
         }
     }
 }
@@ -84,22 +85,22 @@ impl Bureaus {
     }
 
     /// A running ledger of these founders. `options` are for `munimentd founding`.
-    pub(crate) fn found(codes: &[&str], options: &str) -> Self {
-        Self::found_as("anhui.example/ledger/2026", codes, options)
+    pub(crate) fn bootstrap(codes: &[&str], options: &str) -> Self {
+        Self::bootstrap_as("anhui.example/ledger/2026", codes, options)
     }
 
-    pub(crate) fn found_as(origin: &str, codes: &[&str], options: &str) -> Self {
-        Self::found_with(origin, codes, options, |_| String::new())
+    pub(crate) fn bootstrap_as(origin: &str, codes: &[&str], options: &str) -> Self {
+        Self::bootstrap_with(origin, codes, options, |_| String::new())
     }
 
-    /// The same, where each founder also has its [`official_code`].
-    pub(crate) fn found_with_official_codes(codes: &[&str], options: &str) -> Self {
+    /// Like `bootstrap`, but each founder also has its [`official_code`].
+    pub(crate) fn with_official_codes(codes: &[&str], options: &str) -> Self {
         let official = |code: &str| format!("--official-code {}", official_code(code));
-        Self::found_with("anhui.example/ledger/2026", codes, options, official)
+        Self::bootstrap_with("anhui.example/ledger/2026", codes, options, official)
     }
 
     /// `of_founder` gives options for `munimentd setup new`.
-    fn found_with(origin: &str, codes: &[&str], options: &str, of_founder: fn(&str) -> String) -> Self {
+    fn bootstrap_with(origin: &str, codes: &[&str], options: &str, of_founder: fn(&str) -> String) -> Self {
         let (mut bureaus, setup) =
             (Self::new(), |label| block(SETUP, label).replace("anhui.example/ledger/2026", origin));
         for code in codes {
@@ -157,7 +158,8 @@ impl Bureaus {
         self.run(code, &format!("{}\n{script}", block(MEMBERS, "context")))
     }
 
-    /// The same until they succeed: a change is refused while a member that has just started counts as unhealthy.
+    /// Like `admin`, but retries: a change is refused while a member that has just started counts as
+    /// unhealthy.
     pub(crate) fn decide(&self, code: &str, script: &str) -> Ended {
         let mut last = None;
         wait_until(script, || !last.insert(self.admin(code, script)).stderr.contains("are healthy"));
@@ -177,9 +179,9 @@ impl Bureaus {
     }
 
     /// Creates a bureau's files, has it invited or its member replaced, and sets it up. It is not started.
-    pub(crate) fn invite(&self, code: &str, verb: &str, majority: &[&str]) {
+    pub(crate) fn invite(&self, code: &str, label: &str, majority: &[&str]) {
         self.run(code, block(MEMBERS, "new")).expect_code(0);
-        self.by_majority(majority, &block(MEMBERS, verb).replace("fuyang", code).replace("wuhu", code));
+        self.by_majority(majority, &block(MEMBERS, label).replace("fuyang", code).replace("wuhu", code));
         self.run(code, block(MEMBERS, "finish")).expect_code(0);
     }
 
@@ -191,7 +193,7 @@ impl Bureaus {
         self.spawn(code, code, &format!("{} {options}", block(MEMBERS, "serve")));
     }
 
-    /// Starts a bureau's command as a process with a name, by which it is killed and has its log.
+    /// Starts a bureau's command as a process. `name` identifies the process and its log.
     fn spawn(&mut self, name: &str, code: &str, command: &str) {
         let log = File::options().create(true).append(true).open(self.at(&format!("{name}.log"))).unwrap();
         let mut shell = self.shell(code, &format!("exec {command}"));
@@ -212,7 +214,7 @@ impl Bureaus {
         self.run("hefei", &script).expect_code(0);
     }
 
-    /// Starts the process `replica` by a command, and waits until it has opened its ports.
+    /// Starts the process `replica` with `command`, and waits until it has opened its ports.
     pub(crate) fn start_replica(&mut self, command: &str) {
         let internal = self.ports("replica")[2];
         self.spawn("replica", "hefei", &format!("{command} --set internal.listen=127.0.0.1:{internal}"));
@@ -220,14 +222,14 @@ impl Bureaus {
     }
 
     /// Runs commands with the context `replica`.
-    pub(crate) fn ask_replica(&self, script: &str) -> Ended {
+    pub(crate) fn run_at_replica(&self, script: &str) -> Ended {
         self.run(
             "hefei",
             &format!("export MUNIMENT_CONFIG=hefei/contexts.toml MUNIMENT_CONTEXT=replica\n{script}"),
         )
     }
 
-    /// A page of a node's internal port, with its head; empty while the port is closed.
+    /// The HTTP response, with headers, from a node's internal port. Empty while the port is closed.
     pub(crate) fn page(&self, name: &str, path: &str) -> String {
         let mut page = String::new();
         if let Ok(mut stream) = TcpStream::connect(("127.0.0.1", self.ports(name)[2])) {
@@ -269,14 +271,14 @@ impl Bureaus {
         member.wait().unwrap();
     }
 
-    /// Waits until a member exits by itself, and returns its last words.
+    /// Waits until a member exits by itself, and returns the last line of its log.
     pub(crate) fn wait_exit(&mut self, code: &str) -> String {
         let member = self.members.get_mut(code).unwrap();
         wait_until(&format!("{code} exits"), || member.try_wait().unwrap().is_some());
-        let said = self.log(code).lines().last().unwrap().to_owned();
-        let expected = if said.contains("MEMBER_REMOVED") { 3 } else { 1 };
-        assert_eq!(self.members.remove(code).unwrap().wait().unwrap().code(), Some(expected), "{said}");
-        said
+        let last_line = self.log(code).lines().last().unwrap().to_owned();
+        let expected = if last_line.contains("MEMBER_REMOVED") { 3 } else { 1 };
+        assert_eq!(self.members.remove(code).unwrap().wait().unwrap().code(), Some(expected), "{last_line}");
+        last_line
     }
 
     pub(crate) fn log(&self, code: &str) -> String {
@@ -284,15 +286,15 @@ impl Bureaus {
     }
 
     /// The rows of `member list`; none while no member responds.
-    pub(crate) fn nodes(&self, asker: &str) -> Vec<Value> {
-        let listed = self.admin(asker, "muniment member list -o json");
+    pub(crate) fn nodes(&self, caller: &str) -> Vec<Value> {
+        let listed = self.admin(caller, "muniment member list -o json");
         if listed.code == 0 { json(&listed).as_array().unwrap().clone() } else { Vec::new() }
     }
 
     /// Waits until exactly these bureaus are members, all healthy, and no change is under way.
-    pub(crate) fn wait_healthy(&self, asker: &str, codes: &[&str]) {
+    pub(crate) fn wait_healthy(&self, caller: &str, codes: &[&str]) {
         wait_until(&format!("{codes:?} are the healthy members"), || {
-            let mut nodes = self.nodes(asker);
+            let mut nodes = self.nodes(caller);
             nodes.retain(|node| node["state"] != "proposed");
             let is_there = |code: &&str| {
                 nodes.iter().any(|node| {
@@ -305,17 +307,17 @@ impl Bureaus {
     }
 
     /// The bureau whose member leads.
-    pub(crate) fn leader(&self, asker: &str) -> String {
+    pub(crate) fn leader(&self, caller: &str) -> String {
         let mut leader = None;
         wait_until("a leader", || {
-            let statuses = json(&self.admin(asker, "muniment cluster status -o json"));
+            let statuses = json(&self.admin(caller, "muniment cluster status -o json"));
             let id = statuses
                 .as_array()
                 .unwrap()
                 .iter()
                 .find_map(|row| row["status"]["node"].get("leader_id").cloned());
             let id = id.map(|id| id.as_u64().unwrap());
-            leader = self.nodes(asker).into_iter().find(|node| node["node"].as_u64() == id);
+            leader = self.nodes(caller).into_iter().find(|node| node["node"].as_u64() == id);
             leader.is_some()
         });
         leader.unwrap()["bureau"].as_str().unwrap().to_owned()
@@ -326,7 +328,7 @@ impl Bureaus {
         self.client_at(code, format!("127.0.0.1:{}", self.ports(code)[1]))
     }
 
-    /// The same for any node of that bureau.
+    /// Like `client`, for any node of that bureau.
     pub(crate) fn client_at(&self, code: &str, endpoint: String) -> Client {
         let dir = self.at(code);
         let identity = IdentityFiles { certificate: dir.join("client.pem"), key: dir.join("client.key") };
@@ -337,8 +339,8 @@ impl Bureaus {
         Client::new(&options).unwrap()
     }
 
-    /// Writes a record through a bureau's member, verifies its receipt offline with the founders' trust file, and
-    /// returns who cosigned it.
+    /// Writes a record through a bureau's member, verifies its receipt offline with the founders' trust file,
+    /// and returns who cosigned it.
     pub(crate) fn write(&self, code: &str) -> Vec<String> {
         let client = self.client(code);
         let receipt = block_on(async { client.receipt(submit(&client).await.0).await.unwrap() });
@@ -381,7 +383,7 @@ pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work)
 }
 
-/// A record unlike any other.
+/// A unique access record.
 pub(crate) fn access() -> Record {
     // Letters, because the ledger refuses digits that look like a telephone number.
     let now = format!("{:?}", Instant::now());
@@ -410,7 +412,7 @@ pub(crate) async fn submit(client: &Client) -> (LeafIndex, Hash) {
         match client.submit(&prepared, Level::Committed).await {
             Ok(submitted) => return (submitted.place.unwrap().leaf, prepared.digest),
             Err(error) => {
-                assert!(error.class() == Class::Unavailable && began.elapsed() < PATIENCE, "{error}")
+                assert!(error.class() == Class::Unavailable && began.elapsed() < TIMEOUT, "{error}")
             }
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -419,14 +421,14 @@ pub(crate) async fn submit(client: &Client) -> (LeafIndex, Hash) {
 
 /// One client that keeps writing, and is never restarted.
 pub(crate) struct Load {
-    is_over: Arc<AtomicBool>,
+    is_stopped: Arc<AtomicBool>,
     writer: Option<JoinHandle<()>>,
 }
 
 impl Load {
     pub(crate) fn start(client: Client) -> Self {
-        let is_over = Arc::new(AtomicBool::new(false));
-        let seen = Arc::clone(&is_over);
+        let is_stopped = Arc::new(AtomicBool::new(false));
+        let seen = Arc::clone(&is_stopped);
         let write = async move {
             let mut acknowledged = Vec::new();
             while !seen.load(Ordering::SeqCst) {
@@ -443,18 +445,18 @@ impl Load {
                 );
             }
         };
-        Self { is_over, writer: Some(thread::spawn(|| block_on(write))) }
+        Self { is_stopped, writer: Some(thread::spawn(|| block_on(write))) }
     }
 
     /// Stops, and checks that each acknowledged record is in the cosigned ledger once, at its leaf.
     pub(crate) fn check(mut self) {
-        self.is_over.store(true, Ordering::SeqCst);
+        self.is_stopped.store(true, Ordering::SeqCst);
         self.writer.take().unwrap().join().unwrap();
     }
 }
 
 impl Drop for Load {
     fn drop(&mut self) {
-        self.is_over.store(true, Ordering::SeqCst);
+        self.is_stopped.store(true, Ordering::SeqCst);
     }
 }

@@ -1,17 +1,18 @@
-//! Callers whose time is not the ledger's. A wrong clock comes from libfaketime, which `cargo xtask test` installs.
+//! Callers whose time is not the ledger's. A wrong clock comes from libfaketime, which `cargo xtask test`
+//! installs.
 
 use std::process::Command;
 
 use serde_json::Value;
 
 use crate::ledger::{json, ledger, now_ms};
-use crate::muniment::{Ended, ended, say};
+use crate::muniment::{Ended, ended, print_note};
 use crate::records::access;
 
-/// Submits a record with a clock that is off by `offset`; none where that can't be arranged.
+/// Submits a record with a clock that is off by `offset`. `None` if `faketime` is not installed.
 fn submit(offset: &str, record: &Value) -> Option<Ended> {
     if Command::new("faketime").arg("--version").output().is_err() {
-        say("SKIPPED: faketime IS NOT INSTALLED");
+        print_note("SKIPPED: faketime IS NOT INSTALLED");
         return None;
     }
     let file = tempfile::NamedTempFile::new().unwrap();

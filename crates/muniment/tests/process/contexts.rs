@@ -1,4 +1,4 @@
-//! Contexts, completions and man pages: what needs no ledger.
+//! Contexts, completions and man pages.
 
 use std::process::Command;
 
@@ -7,7 +7,7 @@ use crate::muniment::{ended, muniment};
 use crate::records::access;
 
 #[test]
-fn a_context_is_set_listed_used_and_shown_and_the_environment_chooses_too() {
+fn a_context_is_set_listed_used_shown_and_selected_by_the_environment() {
     let ledger = ledger();
     let dir = tempfile::tempdir().unwrap();
     let config = dir.path().join("muniment/contexts.toml");
@@ -63,7 +63,8 @@ fn a_context_is_set_listed_used_and_shown_and_the_environment_chooses_too() {
     assert_eq!(listed[0]["name"], "mine");
     assert_eq!((listed[0]["current"].clone(), listed[1]["current"].clone()), (true.into(), false.into()));
 
-    // A ledger has no checkpoint before it has a record. The own bureau's CA alone will do for its own member.
+    // A ledger has no checkpoint before it has a record. The bureau's own CA is enough to reach its own
+    // member.
     ledger.submit("hefei", &access("before-any-checkpoint"));
     muniment(["--config", config, "checkpoint", "show"]).expect_code(0);
     assert!(state.read_dir().unwrap().count() > 0, "what was verified is kept");

@@ -51,10 +51,10 @@ fn a_correction_has_the_readers_of_its_submitters_own_record() {
         let watched = run(&ledger, bureau, &watch).expect_code(0).stdout;
         let watched: Value =
             watched.lines().map(|line| serde_json::from_str::<Value>(line).unwrap()).collect();
-        let [listed, asked] = ["record list --kind corrected", "query --kind corrected --accepted"]
+        let [listed, queried] = ["record list --kind corrected", "query --kind corrected --accepted"]
             .map(|command| printed(&ledger, bureau, command));
         let got = all.iter().map(|leaf| printed(&ledger, bureau, &format!("record get {leaf}"))).collect();
-        for records in [watched, listed, asked, got] {
+        for records in [watched, listed, queried, got] {
             let records = records.as_array().unwrap();
             let open =
                 records.iter().filter(|it| it["withheld"] == false).map(|it| it["leaf"].as_u64().unwrap());

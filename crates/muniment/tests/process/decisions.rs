@@ -1,15 +1,15 @@
-//! Authorisations and licences: what may be asked of them, and why a record has its flags.
+//! Authorisations and licences: the commands that read them, and the explanation of a record's flags.
 
 use std::path::PathBuf;
 
 use serde_json::{Value, json};
 
 use crate::ledger::{Ledger, json, ledger, now_ms};
-use crate::muniment::{muniment, played};
+use crate::muniment::{demo_dir, muniment};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// A decision or fact of this moment.
+/// A decision or fact with the current time.
 fn record(body: &str, value: Value) -> Value {
     json!({
         "actor": {"system": "system:exchange-gateway"},
@@ -18,7 +18,7 @@ fn record(body: &str, value: Value) -> Value {
     })
 }
 
-/// A published data set, applied for and granted from yesterday on; the leaf of the grant.
+/// Publishes a data set, applies for it and grants it from yesterday. Returns the grant's leaf.
 fn granted(ledger: &Ledger, data_set: &str) -> u64 {
     let valid = json!({"from_ms": now_ms() - DAY_MS, "to_ms": now_ms() + 30 * DAY_MS});
     ledger.submit(
@@ -106,7 +106,7 @@ fn an_access_is_checked_before_and_explained_after() {
     assert_eq!(explained["flags"], json!([]));
     assert_eq!(explained["authorisation"]["in_force"]["leaf"], grant);
 
-    // Its receipt says so, too, to whoever has the right trust file.
+    // The receipt shows the grant too, if it is verified with the right trust file.
     let dir = tempfile::tempdir().unwrap();
     let receipt = dir.path().join("receipt.txt").display().to_string();
     let proven = access("dataset:vaccinations", "proven", grant).to_string();
@@ -114,7 +114,7 @@ fn an_access_is_checked_before_and_explained_after() {
     let verify = |trust: PathBuf| muniment(["verify", &receipt, "--trust", &trust.display().to_string()]);
     let verified = verify(ledger.dir.join("trust.json")).expect_code(0);
     assert!(verified.stdout.contains(&format!("granted at leaf {grant}\n")), "{}", verified.stdout);
-    let other = verify(played().join("trust.json")).expect_code(5);
+    let other = verify(demo_dir().join("trust.json")).expect_code(5);
     assert!(
         other.stdout.contains("the receipt is for ledger") && !other.stdout.contains("tampered"),
         "{}",
@@ -142,7 +142,7 @@ fn an_access_is_checked_before_and_explained_after() {
     assert_eq!(json(&withheld)["withheld"], true);
 }
 
-/// Everybody may record that any leaf is wrong; what counts is what its submitter says.
+/// Any bureau may submit a correction of any leaf, but only those of the leaf's own submitter count.
 #[test]
 fn corrections_and_disclosures_count_from_their_submitter_only() {
     let ledger = ledger();
@@ -151,17 +151,17 @@ fn corrections_and_disclosures_count_from_their_submitter_only() {
     hidden["visibility"] = "VISIBILITY_HIDDEN".into();
     hidden["supervisor"] = 3.into();
     let hidden = ledger.submit("hefei", &hidden);
-    let say = |bureau: &str, target: &Value, value: &str| {
+    let correct_and_disclose = |bureau: &str, target: &Value, value: &str| {
         let target = json!({"index": target["leaf"]});
         let corrected = json!({"target": target, "field": "rows", "value": value, "reason": "counted again"});
         let disclosed = json!({"target": target, "licence": "licence:340100-7"});
         [("corrected", corrected), ("disclosed", disclosed)]
             .map(|(body, value)| ledger.submit(bureau, &record(body, value))["leaf"].clone())
     };
-    let [corrected, _] = say("hefei", &open, "4");
-    let both = say("hefei", &hidden, "5");
-    say("bozhou", &open, "0");
-    say("bozhou", &hidden, "0");
+    let [corrected, _] = correct_and_disclose("hefei", &open, "4");
+    let both = correct_and_disclose("hefei", &hidden, "5");
+    correct_and_disclose("bozhou", &open, "0");
+    correct_and_disclose("bozhou", &hidden, "0");
 
     let explain = |bureau: &str, record: &Value| {
         let leaf = record["leaf"].to_string();
@@ -177,7 +177,7 @@ fn corrections_and_disclosures_count_from_their_submitter_only() {
 }
 
 #[test]
-fn authorisations_are_listed_with_their_standing_and_shown_to_their_parties_only() {
+fn authorisations_are_listed_with_their_status_and_shown_to_their_parties_only() {
     let ledger = ledger();
     let grant = granted(ledger, "dataset:births");
     let leaf = grant.to_string();

@@ -1,5 +1,5 @@
-//! `muniment demo`: its seven scenes, its figures on made-up and real records, and what it finds when a byte of a file is
-//! changed between scenes.
+//! `muniment demo`: its seven scenes, its totals for synthetic and real records, and its findings when a byte
+//! of a file is changed between scenes.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -8,45 +8,46 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 
 use crate::inputs::{public_data, synthetic};
-use crate::muniment::{copy_dir, demo, played, say};
+use crate::muniment::{copy_dir, demo, demo_dir, print_note};
 
-const MADE_UP: &str = "3070 rows, 3070 leaves, 2985 authorised, 5 A01, 5 exchange ids used 2 times, \
+const SYNTHETIC: &str = "3070 rows, 3070 leaves, 2985 authorised, 5 A01, 5 exchange ids used 2 times, \
                        90 of 90 violations found, 0 false positives, 0 lost";
 const XROAD: &str = "5230 rows, 5230 leaves, 3810 authorised, 1420 A01, no exchange id used twice, 0 lost";
 
-/// Plays scenes over the real records where they are, else over made-up ones; answers how it ended and what is to be said.
+/// Runs the demo on the real records if they are available, otherwise on synthetic ones. Returns its output
+/// and the expected totals.
 fn demo_of_records(dir: &Path, more: &[&str]) -> (crate::muniment::Ended, &'static str) {
     let input = public_data("xroad_opmon_records.jsonl.gz");
     let mut arguments: Vec<&OsStr> = more.iter().map(OsStr::new).collect();
     if let Some(input) = &input {
         arguments.extend(["--input".as_ref(), input.as_os_str()]);
     }
-    (demo(dir, &arguments), if input.is_some() { XROAD } else { MADE_UP })
+    (demo(dir, &arguments), if input.is_some() { XROAD } else { SYNTHETIC })
 }
 
 #[test]
-fn seven_scenes_hold_over_three_processes_and_each_tells_what_it_saw_and_how_long_it_took() {
+fn seven_scenes_pass_on_three_processes_and_report_their_narration_and_duration() {
     let dir = tempfile::tempdir().unwrap();
     let (ended, figures) = demo_of_records(dir.path(), &["--json"]);
     let ended = ended.expect_code(0);
-    let told: Value = serde_json::from_str(&ended.stdout).unwrap();
-    assert_eq!(told["ok"], true);
-    let scenes = told["scenes"].as_array().unwrap();
+    let report: Value = serde_json::from_str(&ended.stdout).unwrap();
+    assert_eq!(report["ok"], true);
+    let scenes = report["scenes"].as_array().unwrap();
     let numbers: Vec<u64> = scenes.iter().map(|scene| scene["scene"].as_u64().unwrap()).collect();
     assert_eq!(numbers, [1, 2, 3, 4, 5, 6, 7]);
     let mut last = 0;
-    for scene in scenes.iter().chain([&told["ending"]]) {
+    for scene in scenes.iter().chain([&report["ending"]]) {
         assert_eq!(scene["ok"], true, "{scene}");
         assert!(scene["elapsed_ms"].is_u64(), "{scene}");
-        for said in scene["said"].as_array().unwrap() {
-            let at = said["at_ms"].as_u64().unwrap();
-            assert!(at >= last && !said["line"].as_str().unwrap().is_empty(), "{said}");
+        for entry in scene["said"].as_array().unwrap() {
+            let at = entry["at_ms"].as_u64().unwrap();
+            assert!(at >= last && !entry["line"].as_str().unwrap().is_empty(), "{entry}");
             last = at;
         }
     }
     let lines = |scene: &Value| {
-        let said = scene["said"].as_array().unwrap().iter();
-        said.map(|said| said["line"].as_str().unwrap().to_owned()).collect::<Vec<_>>().join("\n")
+        let entry = scene["said"].as_array().unwrap().iter();
+        entry.map(|entry| entry["line"].as_str().unwrap().to_owned()).collect::<Vec<_>>().join("\n")
     };
     for (scene, parts) in [
         (
@@ -64,14 +65,14 @@ fn seven_scenes_hold_over_three_processes_and_each_tells_what_it_saw_and_how_lon
         (5, &["kill 5: ", "every receipt verified"]),
         (6, &["DAMAGED", "Wuhu raises an alarm: EVIDENCE_DAMAGED: records/", "serves the repaired record"]),
     ] {
-        let told = lines(&scenes[scene]);
-        let missing = parts.iter().find(|part| !told.contains(**part));
-        // Who is damaged depends on who leads.
-        let told_of_another = |part: &&str| told.contains(&part.replace("Wuhu", "Bozhou"));
-        assert!(missing.is_none_or(told_of_another), "{missing:?}:\n{told}");
+        let report = lines(&scenes[scene]);
+        let missing = parts.iter().find(|part| !report.contains(**part));
+        // Which member is damaged depends on which one is the leader.
+        let found_for_bozhou = |part: &&str| report.contains(&part.replace("Wuhu", "Bozhou"));
+        assert!(missing.is_none_or(found_for_bozhou), "{missing:?}:\n{report}");
     }
-    assert!(lines(&told["ending"]).ends_with(figures), "{}", told["ending"]);
-    assert_eq!(told["figures"]["lost"], 0);
+    assert!(lines(&report["ending"]).ends_with(figures), "{}", report["ending"]);
+    assert_eq!(report["figures"]["lost"], 0);
     let verify = format!("muniment verify {}", dir.path().join("receipt.txt").display());
     assert!(ended.stderr.contains(&verify), "the way to go on is shown: {}", ended.stderr);
 }
@@ -89,18 +90,18 @@ fn the_figures_are_the_same_in_each_suite() {
 }
 
 #[test]
-fn made_up_traffic_is_in_the_ledger_and_every_violation_flagged() {
+fn synthetic_traffic_is_in_the_ledger_and_every_violation_flagged() {
     let dir = tempfile::tempdir().unwrap();
     let ended = demo(dir.path(), &["--scenes".as_ref(), "1,4".as_ref()]).expect_code(0);
-    assert_eq!(ended.figures(), MADE_UP);
-    // A scene is played once in a directory, and not before what it builds on.
+    assert_eq!(ended.figures(), SYNTHETIC);
+    // A scene runs only once in a directory, and only after the scenes that it depends on.
     for (scenes, why) in [("4", "has already run in this directory"), ("3", "run that scene first")] {
         let ended = demo(dir.path(), &["--scenes".as_ref(), scenes.as_ref()]).expect_code(2);
         assert!(ended.stderr.contains(why), "{scenes}: {}", ended.stderr);
     }
 }
 
-/// Files of a family of evidence below a member's directory.
+/// All files below `folder`, sorted.
 fn files_below(folder: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder).unwrap() {
@@ -112,12 +113,12 @@ fn files_below(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn a_changed_byte_of_any_members_evidence_is_named_with_file_and_offset() {
+fn a_changed_byte_of_any_members_evidence_is_reported_with_file_and_offset() {
     let dir = tempfile::tempdir().unwrap();
-    copy_dir(&played(), dir.path());
+    copy_dir(&demo_dir(), dir.path());
     let check = || demo(dir.path(), &["--scenes".as_ref(), "5-7".as_ref(), "--json".as_ref()]);
 
-    // Every file's first, middle and last byte, and a bit that moves on with each.
+    // Change every file's first, middle and last byte, each time in the next bit.
     let (mut tried, mut bit) = (0, 0);
     for (member, family) in
         [("hefei", "records"), ("bozhou", "admissions"), ("wuhu", "stubs"), ("hefei", "tree")]
@@ -139,9 +140,9 @@ fn a_changed_byte_of_any_members_evidence_is_named_with_file_and_offset() {
                     ended.stderr.lines().any(|line| line.starts_with(&format!("{name}: offset ")));
                 let compared = ended.stderr.lines().any(|line| line.contains(&name) && line.contains(&byte));
                 assert!(by_itself && compared, "{name} at {offset}:\n{}", ended.stderr);
-                let told: Value = serde_json::from_str(&ended.stdout).unwrap();
-                let scenes = told["scenes"].as_array().unwrap();
-                assert!(scenes.len() == 1 && scenes[0]["ok"] == false, "{name} at {offset}: {told}");
+                let report: Value = serde_json::from_str(&ended.stdout).unwrap();
+                let scenes = report["scenes"].as_array().unwrap();
+                assert!(scenes.len() == 1 && scenes[0]["ok"] == false, "{name} at {offset}: {report}");
                 tried += 1;
             }
             fs::write(&file, &bytes).unwrap();
@@ -149,14 +150,14 @@ fn a_changed_byte_of_any_members_evidence_is_named_with_file_and_offset() {
     }
     let ended = demo(dir.path(), &["--scenes".as_ref(), "5".as_ref()]).expect_code(0);
     assert!(ended.stdout.contains("files identical on 3 members"), "{}", ended.stdout);
-    say(&format!("{tried} of {tried} changed bytes named with file and offset"));
+    print_note(&format!("{tried} of {tried} changed bytes named with file and offset"));
     assert!(tried >= 12, "{tried}");
 }
 
 #[test]
-fn a_missing_file_of_one_member_is_named() {
+fn a_missing_file_of_one_member_is_reported() {
     let dir = tempfile::tempdir().unwrap();
-    copy_dir(&played(), dir.path());
+    copy_dir(&demo_dir(), dir.path());
     let file = dir.path().join("wuhu/data/ledger/stubs/0000");
     fs::remove_file(&file).unwrap();
     let ended = demo(dir.path(), &["--scenes".as_ref(), "5".as_ref()]).expect_code(1);
@@ -164,7 +165,7 @@ fn a_missing_file_of_one_member_is_named() {
 }
 
 #[test]
-fn a_directory_that_holds_something_is_left_alone() {
+fn a_directory_that_is_not_empty_is_left_alone() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("mine.txt"), b"mine").unwrap();
     let ended = demo(dir.path(), &[]).expect_code(2);
@@ -182,7 +183,7 @@ fn several_files_are_streams_of_several_bureaus_and_two_of_one_name_are_refused(
     fs::copy(&input, &second).unwrap();
     fs::copy(&input, &third).unwrap();
     let inputs = [&input, &second, &third].map(|path| ["--input".as_ref(), path.as_os_str()]);
-    // The same exchanges again, told by other bureaus: the same content is no contradiction.
+    // Other bureaus report the same exchanges again. Identical content is not a contradiction.
     let scenes = [["--scenes".as_ref(), "1,4".as_ref()]];
     let arguments = [&scenes[..], &inputs[..]].concat();
     let ended = demo(&dir.path().join("demo"), arguments.as_flattened()).expect_code(0);

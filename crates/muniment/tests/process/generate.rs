@@ -1,4 +1,4 @@
-//! `muniment generate`: the same records from the same arguments, every kind among them, each as its line says.
+//! `muniment generate`: the output is deterministic, has every kind, and each line matches its record.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -55,7 +55,7 @@ fn equal_arguments_give_equal_bytes_and_another_seed_gives_others() {
     assert_ne!(output, generate(&["--count", "300", "--seed", "10"]));
 }
 
-/// A reader who takes line numbers for leaves finds each access's grant, and the grant's application.
+/// With line numbers read as leaf indexes, each access leads to its grant, and each grant to its application.
 #[test]
 fn the_traffic_cites_its_records_by_the_number_of_their_line() {
     use muniment_core::v1::record::Body;
@@ -66,7 +66,7 @@ fn the_traffic_cites_its_records_by_the_number_of_their_line() {
         .collect();
     let body = |index: u64| usize::try_from(index).ok().and_then(|at| records.get(at)?.body.as_ref());
     let (mut grants, mut accesses) = (0, 0);
-    // After one specimen of each kind, every other line is of the traffic.
+    // After one specimen of each kind, every other line is traffic.
     let kinds = Kind::TABLE.iter().filter(|row| row.kind.is_submitted()).count();
     for record in records.iter().skip(kinds).step_by(2) {
         match record.body.as_ref() {
@@ -113,7 +113,7 @@ fn the_table_has_a_line_for_each_record_without_its_bytes() {
 }
 
 #[test]
-fn arguments_without_a_meaning_are_refused() {
+fn invalid_arguments_are_refused() {
     for arguments in [&["--count", "0"][..], &["--ledger", "07"], &["--suite", "md5"], &["--seed", "-1"]] {
         muniment(["generate"].iter().chain(arguments)).expect_code(2);
     }

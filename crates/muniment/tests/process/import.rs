@@ -1,4 +1,5 @@
-//! `muniment record import`: foreign rows through a mapping into a real ledger, whole and once.
+//! `muniment record import`: another system's rows go through a mapping into a real ledger, all of them and
+//! each once.
 
 use std::fs;
 use std::io::Write as _;
@@ -37,7 +38,7 @@ data_set = { constant = "dataset:archive" }
 pub(crate) struct Logs {
     pub(crate) dir: tempfile::TempDir,
     mapping: &'static str,
-    /// What the importer remembers. Imports that share it wait for each other.
+    /// The importer's state directory. Imports that share it wait for each other.
     pub(crate) state: PathBuf,
     pub(crate) contexts: PathBuf,
 }
@@ -47,7 +48,7 @@ impl Logs {
         let (dir, ledger) = (tempfile::tempdir().unwrap(), ledger());
         let name = dir.path().file_name().unwrap().to_str().unwrap();
         let contexts = fs::read_to_string(ledger.config()).unwrap();
-        // Imports of one key that don't wait for each other may meet in a stream.
+        // Use a key per test: concurrent imports with the same key may collide in one stream.
         let test = std::thread::current().name().unwrap().replace("::", "-");
         let own = format!("state/{name}\"\nimport_key = \"{test}.key\"");
         let own = contexts.replace("state/wuhu\"", &own);
@@ -57,8 +58,8 @@ impl Logs {
         Self { dir, mapping, state, contexts }
     }
 
-    /// Leaves nothing of what the importer remembers of the ledger.
-    pub(crate) fn forget(&self) {
+    /// Removes the importer's cache of the ledger.
+    pub(crate) fn remove_cache(&self) {
         fs::remove_file(self.state.join("import.cache")).unwrap();
     }
 
@@ -84,7 +85,8 @@ impl Logs {
         command
     }
 
-    /// Imports files that are whole, and answers how many rows were appended and how many were there.
+    /// Imports files that have no bad rows. Returns how many rows were appended and how many were already
+    /// present.
     pub(crate) fn import(&self, files: &[&Path]) -> (u64, u64) {
         let counts = json(&self.run(files, &[]).expect_code(0));
         assert_eq!(counts["flagged"], flags_of_missing_authorisation(&counts), "{counts}");
@@ -92,19 +94,20 @@ impl Logs {
     }
 }
 
-/// A file of rejects with these lines, as `--rejects` writes it.
+/// The content of a rejects file with these lines, as `--rejects` writes it.
 pub(crate) fn rejects(lines: &str) -> String {
     format!("\u{feff}{KEPT}\n{lines}")
 }
 
-/// The lines of a file of rejects, without the first one, which every such file has.
-pub(crate) fn kept(file: &Path) -> String {
+/// The rows of a rejects file, without its header line and position lines.
+pub(crate) fn rejected_rows(file: &Path) -> String {
     let text = fs::read_to_string(file).unwrap();
     let rows = text.strip_prefix(&rejects("")).unwrap().split_inclusive('\n');
     rows.filter(|row| !row.starts_with("# Where the next row stood")).collect()
 }
 
-/// None of these accesses cites an authorisation, so each is flagged A01; and none for anything else.
+/// Returns the expected number of flagged rows. No access cites an authorisation, so each is flagged A01.
+/// Also checks that none is flagged S01 to S04.
 fn flags_of_missing_authorisation(counts: &Value) -> Value {
     if counts["appended"] != 0 {
         let from = counts["first_leaf"].to_string();
@@ -127,7 +130,7 @@ pub(crate) fn rows(prefix: &str, numbers: std::ops::Range<u64>) -> String {
 }
 
 #[test]
-fn a_row_that_is_not_in_the_ledger_is_named_and_kept_and_costs_no_other() {
+fn a_bad_row_is_reported_and_saved_and_the_other_rows_are_imported() {
     let logs = Logs::new(MAPPING);
     let bad = row("old-300", 300).replace("org:clinic", "not an identifier");
     let content = rows("old", 0..300) + &bad + &rows("old", 301..700);
@@ -145,7 +148,7 @@ fn a_row_that_is_not_in_the_ledger_is_named_and_kept_and_costs_no_other() {
     let counts = json(&first);
     let count = |name: &str| counts[name].as_u64().unwrap();
     assert_eq!((count("appended"), count("bad_rows"), count("bad_files")), (699, 1, 1), "{counts}");
-    // What the ledger itself has of it.
+    // Check what the ledger itself contains.
     let from = counts["first_leaf"].to_string();
     let list = ["record", "list", "--submitter", "3", "--from", &from, "--limit", "100000", "-o", "json"];
     let listed = json(&ledger().run("wuhu", &list).expect_code(0));
@@ -154,8 +157,8 @@ fn a_row_that_is_not_in_the_ledger_is_named_and_kept_and_costs_no_other() {
     };
     assert_eq!(listed.as_array().unwrap().iter().filter(is_ours).count(), 699);
 
-    // Corrected, the row that was kept is all that is missing.
-    assert_eq!(kept(&rejects), bad);
+    // Once corrected, the rejected row is the only one that is missing.
+    assert_eq!(rejected_rows(&rejects), bad);
     fs::write(&rejects, fs::read_to_string(&rejects).unwrap().replace("not an identifier", "org:clinic"))
         .unwrap();
     assert_eq!(json(&logs.run(&[&rejects], &keep).expect_code(0))["appended"], 1);
@@ -165,7 +168,7 @@ fn a_row_that_is_not_in_the_ledger_is_named_and_kept_and_costs_no_other() {
     assert!(strict.stderr.contains("archive.jsonl: line 1"), "{}", strict.stderr);
 }
 
-/// A new day's log under yesterday's name lost the rows that stood where yesterday's had stood: 44 of 600, with exit code 0.
+/// A new day's log under yesterday's name must not lose the rows at the positions that yesterday's rows had.
 #[test]
 fn a_new_log_under_a_known_name_is_written_whole() {
     let logs = Logs::new(MAPPING);
@@ -180,21 +183,21 @@ fn a_known_log_is_not_written_again_whatever_happened_to_it() {
     let content = rows("known", 0..500);
     let file = logs.write("access.log", &content);
     let copy = logs.write("access copy.log", &content);
-    // Beside its copy.
+    // Import it together with its copy.
     assert_eq!(logs.import(&[&file, &copy]), (500, 500));
-    let mut packed = GzEncoder::new(Vec::new(), Compression::default());
-    packed.write_all(content.as_bytes()).unwrap();
-    let packed = logs.write("access.log.2.gz", packed.finish().unwrap());
-    assert_eq!(logs.import(&[&packed]), (0, 500));
+    let mut compressed = GzEncoder::new(Vec::new(), Compression::default());
+    compressed.write_all(content.as_bytes()).unwrap();
+    let compressed = logs.write("access.log.2.gz", compressed.finish().unwrap());
+    assert_eq!(logs.import(&[&compressed]), (0, 500));
     fs::remove_dir_all(&logs.state).unwrap();
     assert_eq!(logs.import(&[&logs.write("rotated", &content)]), (0, 500));
-    // Grown, and with its first rows cut off.
+    // The log has grown, and its first rows were cut off.
     let grown = rows("known", 100..510);
     assert_eq!(logs.import(&[&logs.write("access.log", grown)]), (10, 400));
 }
 
 /// A log without ids, with times to the second, as web servers write them.
-pub(crate) const NAMELESS: &str = r#"
+pub(crate) const WITHOUT_IDS: &str = r#"
 name = "nameless"
 format = "json-lines"
 kind = "access_executed"
@@ -218,19 +221,20 @@ fn equal_rows_are_one_event_only_where_the_log_gives_it_an_id() {
     let named = Logs::new(MAPPING);
     assert_eq!(named.import(&[&named.write("log", row("twice", 0).repeat(2))]), (1, 1));
 
-    // The ledger takes no telephone numbers, and these ids read like some: others stand for them, which differ as they do.
+    // The ledger refuses telephone numbers, and these IDs look like them. Their replacements differ whenever
+    // the IDs do.
     let refusing = MAPPING.replace("historic = true", "historic = true\nrefused = \"text:withheld\"").leak();
     let refused = Logs::new(refusing);
     let first = row("13800138011", 0) + &row("13800138012", 0) + &row("13800138011", 0);
     assert_eq!(refused.import(&[&refused.write("log", first)]), (2, 1));
     let other = row("13800138013", 0) + &row("13800138012", 0);
     assert_eq!(refused.import(&[&refused.write("another", other)]), (1, 1));
-    // None passes for an exchange without an id, and nobody can send an id that passes for one of the importer's own.
+    // No ID is mistaken for a missing one, and no ID in a log can imitate one that the importer generates.
     let optional = refusing.replace("{ field = \"id\" }", "{ field = \"id\", optional = true }").leak();
     let sent = Logs::new(optional);
-    let nameless = row("", 7_000_000).repeat(3);
-    let stands = json(&sent.run(&[&sent.write("nameless", &nameless)], &[]).expect_code(0));
-    assert_eq!(stands["appended"], 3, "{stands}");
+    let without_ids = row("", 7_000_000).repeat(3);
+    let counts = json(&sent.run(&[&sent.write("nameless", &without_ids)], &[]).expect_code(0));
+    assert_eq!(counts["appended"], 3, "{counts}");
     let ids = [
         "13800138014",
         "13800138015",
@@ -243,14 +247,14 @@ fn equal_rows_are_one_event_only_where_the_log_gives_it_an_id() {
     let named: String = ids.iter().map(|id| row(id, 7_000_000)).collect();
     let count = ids.len() as u64;
     assert_eq!(sent.import(&[&sent.write("named", &named)]), (count, 0));
-    assert_eq!(sent.import(&[&sent.write("both", nameless + &named)]), (0, count + 3));
+    assert_eq!(sent.import(&[&sent.write("both", without_ids + &named)]), (0, count + 3));
 
-    let logs = Logs::new(NAMELESS);
+    let logs = Logs::new(WITHOUT_IDS);
     let at = |second: u64, times: usize| row("", 9_000_000 + second * 1_000).repeat(times);
     let first = at(1, 2) + &at(2, 3);
     assert_eq!(logs.import(&[&logs.write("log", &first)]), (5, 0));
     assert_eq!(logs.import(&[&logs.write("copy", &first)]), (0, 5));
-    // The n-th is recognised as the n-th.
+    // The n-th of several equal rows is recognised as the n-th.
     assert_eq!(logs.import(&[&logs.write("log", first.clone() + &at(2, 2) + &at(3, 1))]), (3, 5));
     // Rotated within a second: the new log begins with accesses that equal the last ones of the old log.
     let rotated = at(3, 2) + &at(4, 1);
@@ -302,7 +306,7 @@ fn a_terminal_shows_rows_a_second_and_the_time_left() {
     let import = format!(
         "{program} --config {contexts} --context wuhu record import --new-key --mapping {mapping} {log}"
     );
-    // It runs the command on a terminal of its own.
+    // `script` runs the command on a pseudo-terminal.
     let mut terminal = Command::new("script");
     terminal.env("TERM", "xterm").args(["--quiet", "--return", "--command", &import, "/dev/null"]);
     let shown = ended(&mut terminal).expect_code(0).stdout;
@@ -310,7 +314,7 @@ fn a_terminal_shows_rows_a_second_and_the_time_left() {
 }
 
 #[test]
-fn a_mapping_that_is_none_is_a_usage_error() {
+fn an_invalid_mapping_is_a_usage_error() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let file = file.path().to_str().unwrap();
     ledger().run("wuhu", &["record", "import", file, "--mapping", file]).expect_code(2);
@@ -335,7 +339,7 @@ fn a_built_in_mapping_is_chosen_by_name_unless_a_file_has_that_name() {
         ]);
         crate::muniment::ended(command.current_dir(dir.path()))
     };
-    // As in /var/log.
+    // A directory with the mapping's name, as in /var/log.
     std::fs::create_dir(dir.path().join("nginx")).unwrap();
     let built_in = preview("nginx").expect_code(0);
     assert!(built_in.stdout.contains("http:GET/deeds"), "{}", built_in.stdout);

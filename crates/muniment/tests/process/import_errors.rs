@@ -1,4 +1,5 @@
-//! Bad input to `muniment demo --input`: said row by row, nothing else lost, exit codes for scripts.
+//! Bad input to `muniment demo --input`: each bad row is reported, no other row is lost, and the exit code
+//! shows the failure.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -31,7 +32,7 @@ fn file(folder: &Path, name: &str, content: &[u8]) -> PathBuf {
 }
 
 #[test]
-fn bad_rows_are_named_and_every_other_row_is_in_the_ledger() {
+fn bad_rows_are_reported_and_every_other_row_is_in_the_ledger() {
     let folder = tempfile::tempdir().unwrap();
     let long = format!("{{\"note\":\"{}\"}}", "x".repeat(1_100_000));
     let dated = row(5).replace("1603802102192", "\"noon\"");
@@ -54,7 +55,7 @@ fn bad_rows_are_named_and_every_other_row_is_in_the_ledger() {
 }
 
 #[test]
-fn a_strict_import_ends_at_the_first_bad_row() {
+fn a_strict_import_stops_at_the_first_bad_row() {
     let folder = tempfile::tempdir().unwrap();
     let path = file(folder.path(), "rows.jsonl", format!("{}\nbad\n{}\n", row(0), row(2)).as_bytes());
     let ended = import(folder.path(), &path, &["--strict"]).expect_code(1);
@@ -63,20 +64,20 @@ fn a_strict_import_ends_at_the_first_bad_row() {
 }
 
 #[test]
-fn truncated_gzip_says_after_which_row() {
+fn truncated_gzip_reports_the_last_row_that_was_read() {
     let folder = tempfile::tempdir().unwrap();
     let text: String = (0..50).map(|number| row(number) + "\n").collect();
     let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
     encoder.write_all(text.as_bytes()).unwrap();
-    let zipped = encoder.finish().unwrap();
-    let path = file(folder.path(), "rows.jsonl.gz", &zipped[..zipped.len() - 4]);
+    let compressed = encoder.finish().unwrap();
+    let path = file(folder.path(), "rows.jsonl.gz", &compressed[..compressed.len() - 4]);
     let ended = import(folder.path(), &path, &[]).expect_code(1);
     let expected = "rows.jsonl.gz: gzip data ends after row 50 without its trailer";
     assert!(ended.stderr.contains(expected), "{}", ended.stderr);
 }
 
 #[test]
-fn what_can_not_be_used_at_all_is_a_usage_error_and_leaves_nothing_behind() {
+fn an_unusable_input_or_mapping_is_a_usage_error_and_leaves_nothing_behind() {
     let folder = tempfile::tempdir().unwrap();
     let path = file(folder.path(), "rows.jsonl", row(0).as_bytes());
     let mapping =

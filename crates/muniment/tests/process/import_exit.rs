@@ -1,4 +1,4 @@
-//! An import that leaves a row out says which, and never ends with 0.
+//! An import that leaves out a row reports it, and never exits with code 0.
 
 use std::fs::{self, File};
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -20,9 +20,10 @@ fn writer(pipe: &Path) -> File {
     file.recv_timeout(Duration::from_secs(120)).expect("the import opens it")
 }
 
-/// `muniment record import LOG 2>&1 | head` ended at the first message that nobody read, with 0.
+/// `muniment record import LOG 2>&1 | head` stops at the first message that is not read, and must not exit
+/// with code 0.
 #[test]
-fn an_import_whose_messages_nobody_reads_does_not_end_well() {
+fn an_import_whose_stderr_is_closed_exits_with_141() {
     let logs = Logs::new(MAPPING);
     logs.import(&[&logs.write("first.jsonl", row("unread", 0))]);
     let file = logs.write("log.jsonl", row("unread", 0) + "bad\n" + &rows("unread", 0..5));
@@ -32,18 +33,21 @@ fn an_import_whose_messages_nobody_reads_does_not_end_well() {
 }
 
 #[test]
-fn events_that_share_a_line_are_told_apart_in_messages() {
+fn events_that_share_a_line_are_distinguished_in_messages() {
     let logs = Logs::new(MAPPING.replace("json-lines", "json").leak());
     let bad = |at| row("one-line", at).replace("org:clinic", "no identifier");
     let list = format!("[{}]", [row("one-line", 0), bad(1), row("one-line-2", 2), bad(3)].join(","));
-    let said = logs.run(&[&logs.write("list.json", list.replace('\n', ""))], &[]).expect_code(2).stderr;
-    assert!(said.contains("line 1, event 2, field") && said.contains("line 1, event 4, field"), "{said}");
+    let stderr = logs.run(&[&logs.write("list.json", list.replace('\n', ""))], &[]).expect_code(2).stderr;
+    assert!(
+        stderr.contains("line 1, event 2, field") && stderr.contains("line 1, event 4, field"),
+        "{stderr}"
+    );
 }
 
-/// The ledger refuses a well-formed access only where its place in its stream holds too many others.
+/// The ledger refuses a well-formed access only if too many other records have its stream position.
 #[test]
-fn rows_that_only_the_ledger_refuses_are_named_and_kept_and_cost_no_other() {
-    // A ledger of its own: other tests insist that nothing is flagged for its stream.
+fn rows_that_the_ledger_refuses_are_reported_and_saved_and_the_others_are_imported() {
+    // Use a separate ledger, because other tests check that the shared one has no stream flags.
     let (ledger, logs) = (Ledger::of_members("1"), Logs::new(MAPPING));
     let (mapping, rejects) = (logs.write("mapping.toml", MAPPING), logs.dir.path().join("rejects"));
     let import = |file| {
@@ -59,7 +63,7 @@ fn rows_that_only_the_ledger_refuses_are_named_and_kept_and_cost_no_other() {
     ended(Command::new("mkfifo").arg(&pipe)).expect_code(0);
     let imported = std::thread::scope(|scope| {
         let importing = scope.spawn(|| import(&pipe));
-        // It opens when the import has read what the ledger has.
+        // The pipe opens once the import has read the ledger's existing records.
         let mut log = writer(&pipe);
         for number in 0..6 {
             let mut other = access(&format!("other-{number}"));
@@ -77,20 +81,20 @@ fn rows_that_only_the_ledger_refuses_are_named_and_kept_and_cost_no_other() {
     assert_eq!(json(&import(&rejects).expect_code(0))["appended"], 2);
     let whole = logs.write("whole.jsonl", rows("taken", 0..4));
     assert_eq!(json(&import(&whole).expect_code(0))["duplicates"], 4);
-    ledger.end();
+    ledger.stop();
 }
 
 #[test]
-fn an_import_in_another_bureau_s_name_ends_at_once_and_says_why() {
+fn an_import_in_another_bureau_s_name_stops_at_once_with_the_reason() {
     let logs = Logs::new(MAPPING);
     let contexts = fs::read_to_string(&logs.contexts).unwrap();
     fs::write(&logs.contexts, contexts.replace("bureau = 3", "bureau = 2")).unwrap();
-    let said = logs.run(&[&logs.write("log.jsonl", rows("foreign", 0..50))], &[]).expect_code(6).stderr;
-    assert_eq!(said.matches("to which the caller's certificate belongs").count(), 1, "{said}");
+    let stderr = logs.run(&[&logs.write("log.jsonl", rows("foreign", 0..50))], &[]).expect_code(6).stderr;
+    assert_eq!(stderr.matches("to which the caller's certificate belongs").count(), 1, "{stderr}");
 }
 
 #[test]
-fn a_log_that_is_rotated_before_its_turn_is_named_and_one_that_grows_is_not() {
+fn a_log_that_is_rotated_before_its_turn_is_reported_and_one_that_grows_is_not() {
     let logs = Logs::new(MAPPING);
     let [renamed, emptied, grown] =
         ["renamed", "emptied", "grown"].map(|name| logs.write(name, rows(&format!("turn-{name}"), 0..3)));
@@ -112,9 +116,10 @@ fn a_log_that_is_rotated_before_its_turn_is_named_and_one_that_grows_is_not() {
     assert!(counts["bad_files"] == 2 && counts["appended"] == 14, "{counts}");
 }
 
-/// `zcat -f access.log*` puts the newest first. Of a row on each side of the rotation the ledger got three.
+/// `zcat -f access.log*` puts the newest log first. Equal rows on both sides of the rotation must give two
+/// records, not three.
 #[test]
-fn logs_that_are_joined_newest_first_and_piped_come_in_once() {
+fn logs_that_are_joined_newest_first_and_piped_are_imported_once() {
     let logs = Logs::new(MAPPING.replace("exchange = { field = \"id\" }", "").leak());
     let second = |second: u64| row("", second * 1_000).replace("clinic", "newest-first");
     let [old, new] = [1..=20, 20..=40].map(|seconds| seconds.map(second).collect::<String>());
@@ -125,7 +130,7 @@ fn logs_that_are_joined_newest_first_and_piped_come_in_once() {
     assert_eq!(json(&again.expect_code(0))["duplicates"], 41);
 }
 
-/// Runs a ledger of one member in a directory, which stays, for as long as `work` takes.
+/// Runs a one-member ledger in `dir` while `work` runs. The directory is kept.
 fn while_running(dir: &Path, work: impl FnOnce()) {
     let mut ledger = Command::new("sh")
         .args(["-c", r#""$0" dev --nodes 1 --data "$1" & read -r gone; kill $!; wait"#])
@@ -141,9 +146,10 @@ fn while_running(dir: &Path, work: impl FnOnce()) {
     ledger.wait().unwrap();
 }
 
-/// A ledger was put back from a backup, and grew past what the importer had read. Rows that it had lost "were there", with exit code 0.
+/// A ledger is restored from a backup, and may grow past what the importer has read. The rows that it lost
+/// must not count as present.
 #[test]
-fn rows_that_a_ledger_lost_with_a_backup_are_not_taken_to_be_there() {
+fn rows_that_a_ledger_lost_in_a_restore_are_not_treated_as_present() {
     let logs = Logs::new(MAPPING);
     let (dir, mapping) = (logs.dir.path().join("ledger"), logs.write("mapping.toml", MAPPING));
     let (data, backup, state) = (dir.join("hefei/data"), dir.join("backup"), dir.join("state/hefei"));
@@ -165,7 +171,7 @@ fn rows_that_a_ledger_lost_with_a_backup_are_not_taken_to_be_there() {
     let is_pin = |path: &PathBuf| path.extension().is_some_and(|end| end == "checkpoint");
     let pin = fs::read_dir(&state).unwrap().map(|entry| entry.unwrap().path()).find(is_pin).unwrap();
     let (pinned, cache) = (fs::read(&pin).unwrap(), fs::read(state.join("import.cache")).unwrap());
-    // Once the ledger is smaller than what was read, once larger.
+    // The restored ledger is first smaller than what was read, then larger.
     for others in [1, 20] {
         fs::remove_dir_all(&data).unwrap();
         copy_dir(&backup, &data);
@@ -175,7 +181,7 @@ fn rows_that_a_ledger_lost_with_a_backup_are_not_taken_to_be_there() {
             fs::write(state.join("import.cache"), &cache).unwrap();
             fs::write(&pin, &pinned).unwrap();
             import("lost", 5).expect_code(3);
-            // Whoever gives the pin up has taken note of it.
+            // Removing the pin shows that the user has accepted the rollback.
             fs::write(state.join("import.cache"), &cache).unwrap();
             fs::remove_file(&pin).unwrap();
             assert_eq!((appended("lost", 5), appended("kept", 5)), (5.into(), 0.into()));

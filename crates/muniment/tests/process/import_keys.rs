@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::json;
 
-use crate::import::{MAPPING, NAMELESS, row, rows};
+use crate::import::{MAPPING, WITHOUT_IDS, row, rows};
 use crate::ledger::{Ledger, json};
 use crate::muniment::{Ended, ended};
 use crate::records::access;
@@ -29,10 +29,10 @@ fn appended(ended: Ended) -> u64 {
 fn another_key_stops_until_the_earlier_one_is_back_or_the_user_accepts_it() {
     let ledger = Ledger::of_members("1");
     let key = |machine: &str| ledger.dir.join(format!("{machine}.key"));
-    let forget = |machine: &str| fs::remove_dir_all(ledger.dir.join("state").join(machine)).unwrap();
-    // Rows of one second without IDs: only the key tells that the ledger has them.
+    let remove_state = |machine: &str| fs::remove_dir_all(ledger.dir.join("state").join(machine)).unwrap();
+    // These rows of one second have no IDs, so only the key shows that the ledger has them.
     let [old, other] = [0, 1_000].map(|at| row("", at).repeat(5));
-    let (old, other) = ((NAMELESS, old.as_str()), (NAMELESS, other.as_str()));
+    let (old, other) = ((WITHOUT_IDS, old.as_str()), (WITHOUT_IDS, other.as_str()));
     for (stream, exchange) in [("import-2026", "import-row:1"), ("import-abcdefghijklmnoz", "withheld:1")] {
         let mut alike = access(exchange);
         alike["stream"] = json!({"id": stream, "sequence": 0});
@@ -40,13 +40,13 @@ fn another_key_stops_until_the_earlier_one_is_back_or_the_user_accepts_it() {
     }
     assert_eq!(appended(import(&ledger, "first", old, &[])), 5, "a service's records are no imports");
 
-    let said = import(&ledger, "new", old, &[]).expect_code(2).stderr;
-    assert!(said.contains("new.key is missing") && said.contains("--new-key"), "{said}");
+    let stderr = import(&ledger, "new", old, &[]).expect_code(2).stderr;
+    assert!(stderr.contains("new.key is missing") && stderr.contains("--new-key"), "{stderr}");
     assert!(!key("new").exists(), "no key is created that would have to be replaced");
     fs::write(key("new"), [7; 32]).unwrap();
     for _ in 0..2 {
-        let said = import(&ledger, "new", old, &[]).expect_code(2).stderr;
-        assert!(said.contains("does not match this bureau's earlier imports, such as leaf 6"), "{said}");
+        let stderr = import(&ledger, "new", old, &[]).expect_code(2).stderr;
+        assert!(stderr.contains("does not match this bureau's earlier imports, such as leaf 6"), "{stderr}");
     }
     fs::copy(key("first"), key("new")).unwrap();
     assert_eq!(appended(import(&ledger, "new", old, &[])), 0);
@@ -55,25 +55,25 @@ fn another_key_stops_until_the_earlier_one_is_back_or_the_user_accepts_it() {
     import(&ledger, "new", old, &[]).expect_code(2);
 
     // A second machine is accepted once, even if its log is still empty.
-    assert_eq!(appended(import(&ledger, "second", (NAMELESS, ""), &["--new-key"])), 0);
+    assert_eq!(appended(import(&ledger, "second", (WITHOUT_IDS, ""), &["--new-key"])), 0);
     assert_eq!(appended(import(&ledger, "second", other, &[])), 5);
     // Once both keys have written, the ledger alone shows that, as it does for imports of earlier releases.
     for (machine, log) in [("first", old), ("second", other)] {
-        forget(machine);
+        remove_state(machine);
         assert_eq!(appended(import(&ledger, machine, log, &[])), 0);
     }
-    ledger.end();
+    ledger.stop();
 }
 
 #[test]
-fn rows_with_ids_need_no_key_but_one_that_is_gone_is_not_replaced_unasked() {
+fn rows_with_ids_need_no_key_but_a_lost_key_is_replaced_only_with_new_key() {
     let (ledger, log) = (Ledger::of_members("1"), rows("keyless", 0..2));
     let log = (MAPPING, log.as_str());
     let created = import(&ledger, "first", log, &[]).expect_code(0).stderr;
     assert!(created.starts_with("created the import key "), "{created}");
     fs::remove_file(ledger.dir.join("first.key")).unwrap();
-    let said = import(&ledger, "first", log, &[]).expect_code(2).stderr;
-    assert!(said.contains("restore it"), "{said}");
+    let stderr = import(&ledger, "first", log, &[]).expect_code(2).stderr;
+    assert!(stderr.contains("restore it"), "{stderr}");
     assert_eq!(appended(import(&ledger, "first", log, &["--new-key"])), 0);
     assert_eq!(appended(import(&ledger, "second", log, &[])), 0);
 
@@ -81,5 +81,5 @@ fn rows_with_ids_need_no_key_but_one_that_is_gone_is_not_replaced_unasked() {
     let withheld = row("withheld:imitated", 0);
     assert_eq!(appended(import(&ledger, "second", (MAPPING, &withheld), &[])), 1);
     import(&ledger, "third", (MAPPING, &withheld), &[]).expect_code(2);
-    ledger.end();
+    ledger.stop();
 }

@@ -1,4 +1,5 @@
-//! An import takes 64 MiB at most, however many rows a file has, however long they are, and however many are rejected.
+//! An import takes 64 MiB at most, however many rows a file has, however long they are, and however many are
+//! rejected.
 
 use std::fs;
 use std::path::Path;
@@ -7,18 +8,18 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::import::{Logs, MAPPING, kept, row};
+use crate::import::{Logs, MAPPING, rejected_rows, row};
 
 const MEMORY_KIB_MAX: u64 = 64 * 1024;
 
-/// Imports a file with `--rejects`, insists on the bound, and answers the counts.
+/// Imports a file with `--rejects`, checks the memory bound, and returns the counts.
 fn import(logs: &Logs, file: &Path) -> Value {
     let rejects = logs.dir.path().join("rejects");
     let mut command = logs.command(&[file], &["--complete", "--rejects", rejects.to_str().unwrap()]);
     let mut process = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     let mut peak_kib = 0;
     while process.try_wait().unwrap().is_none() {
-        // The kernel's own high-water mark: nothing between two looks is missed.
+        // This is the kernel's own high-water mark, so no peak between two polls is missed.
         let status = fs::read_to_string(format!("/proc/{}/status", process.id())).unwrap_or_default();
         let mark = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
         peak_kib = mark.map_or(peak_kib, |mark| mark.trim().parse().unwrap());
@@ -37,11 +38,11 @@ fn long_rows_that_wait_to_be_judged_take_no_memory() {
 }
 
 #[test]
-fn rows_that_are_too_long_are_kept_whole() {
+fn rows_that_are_too_long_are_saved_whole_as_rejects() {
     let logs = Logs::new(MAPPING);
     let rows = ["a", "b", "c"].map(|letter| row(&letter.repeat(15_000_000), 0)).concat();
     assert_eq!(import(&logs, &logs.write("too-long.jsonl", &rows))["bad_rows"], 3);
-    assert!(kept(&logs.dir.path().join("rejects")) == rows);
+    assert!(rejected_rows(&logs.dir.path().join("rejects")) == rows);
 }
 
 #[test]
@@ -52,7 +53,7 @@ fn half_a_million_rejected_rows_take_no_more_memory_than_few() {
 }
 
 #[test]
-fn no_row_of_a_table_takes_many_times_its_bytes() {
+fn no_csv_row_takes_many_times_its_size_in_memory() {
     let logs = Logs::new(MAPPING.replace("json-lines", "csv").leak());
     for (name, bad) in [
         ("columns", vec![b','; 15_000_000]),

@@ -7,13 +7,13 @@ use std::fs;
 use serde_json::{Value, json};
 
 use crate::bureaus::{Bureaus, FOUNDERS, wait_until};
-use crate::import::{Logs, MAPPING, NAMELESS, rows};
+use crate::import::{Logs, MAPPING, WITHOUT_IDS, rows};
 use crate::ledger::{Ledger, json};
 use crate::muniment::Ended;
 use crate::queries::run;
 
 const GATEWAY: &str = include_str!("../../../../tests/compat/logs/gateway.toml");
-/// With it, the ID of 16 December 2020 passes the check digit of a resident number.
+/// With this suffix, the ID of 16 December 2020 has the valid check digit of a resident number.
 const SERIAL: &str = "0001";
 const HEADER: &str = "id,time,consumer,dataset\n";
 
@@ -22,8 +22,8 @@ fn counts(ended: &Ended, names: [&str; 2]) -> [u64; 2] {
 }
 
 #[test]
-fn version_3_takes_serial_numbers_and_any_order_and_version_2_says_why_it_does_not() {
-    let bureaus = Bureaus::found(&FOUNDERS, "--rules 2");
+fn version_3_accepts_serial_numbers_and_any_order_and_version_2_explains_why_it_does_not() {
+    let bureaus = Bureaus::bootstrap(&FOUNDERS, "--rules 2");
     let live = GATEWAY.replace("historic = true", "");
     fs::write(bureaus.at("plain.toml"), &live).unwrap();
     fs::write(bureaus.at("refusing.toml"), format!("refused = \"text:withheld\"\n{live}")).unwrap();
@@ -37,7 +37,7 @@ fn version_3_takes_serial_numbers_and_any_order_and_version_2_says_why_it_does_n
     let newest_first =
         |name: &str| [11, 10, 9].map(|hour| format!("{name}{hour},2020-12-03 {hour}:30,clinic,d\n")).concat();
     let serial = |consumer: &str| format!("340100-20201216-{SERIAL},2020-12-16 09:30,{consumer},d\n");
-    let tells = |ended: &Ended, what: &str| {
+    let expect_advice = |ended: &Ended, what: &str| {
         assert!(
             ended.stderr.contains(what) && ended.stderr.contains("`muniment cluster upgrade`"),
             "{}",
@@ -45,12 +45,15 @@ fn version_3_takes_serial_numbers_and_any_order_and_version_2_says_why_it_does_n
         );
     };
 
-    tells(&import("plain", &newest_first("a"), "--dry-run").expect_code(0), "2 rows would get flag T03");
+    expect_advice(
+        &import("plain", &newest_first("a"), "--dry-run").expect_code(0),
+        "2 rows would get flag T03",
+    );
     let flagged = import("plain", &newest_first("a"), "").expect_code(0);
-    tells(&flagged, "2 rows got flag T03");
+    expect_advice(&flagged, "2 rows got flag T03");
     assert_eq!(counts(&flagged, ["appended", "unordered"]), [3, 2]);
-    tells(&import("plain", &serial("clinic"), "").expect_code(2), "resident identity number");
-    tells(&import("refusing", &serial("clinic"), "").expect_code(0), "1 of them are exchange IDs");
+    expect_advice(&import("plain", &serial("clinic"), "").expect_code(2), "resident identity number");
+    expect_advice(&import("refusing", &serial("clinic"), "").expect_code(0), "1 of them are exchange IDs");
 
     let upgrade = |code: &&str| {
         bureaus.admin(code, "muniment cluster upgrade").stdout.contains("version 3 is in force")
@@ -71,7 +74,7 @@ fn version_3_takes_serial_numbers_and_any_order_and_version_2_says_why_it_does_n
 
 #[test]
 fn a_citation_never_makes_a_row_new() {
-    for (mapping, first) in [(MAPPING, 0), (NAMELESS, 1_000_000)] {
+    for (mapping, first) in [(MAPPING, 0), (WITHOUT_IDS, 1_000_000)] {
         let logs =
             Logs::new(format!("{mapping}authorisation = {{ cite = \"grant\", optional = true }}").leak());
         let log = logs.write("log", rows("cited", 77_000_000 + first..77_000_005 + first));
@@ -79,7 +82,7 @@ fn a_citation_never_makes_a_row_new() {
             |more: &[&str]| counts(&logs.run(&[&log], more).expect_code(0), ["appended", "duplicates"]);
         assert_eq!(import(&["--cite", "grant=1"]), [5, 0]);
         assert_eq!(import(&[]), [0, 5]);
-        logs.forget();
+        logs.remove_cache();
         assert_eq!(import(&["--cite", "grant=2"]), [0, 5]);
     }
 }
@@ -98,7 +101,7 @@ fn a_mapping_with_its_former_sources_writes_no_row_again() {
 }
 
 #[test]
-fn xroad_exchanges_under_one_message_id_are_told_apart() {
+fn xroad_exchanges_under_one_message_id_are_distinguished() {
     let ledger = Ledger::of_members("1 --auditor");
     let sample: Value = serde_json::from_str(
         include_str!("../../../../tests/synthetic/xroad-opmon.jsonl").lines().next().unwrap(),
@@ -122,7 +125,7 @@ fn xroad_exchanges_under_one_message_id_are_told_apart() {
         json(&run(&ledger, "auditor", "report reconcile -o json").expect_code(0))["counts"]["matched"],
         20
     );
-    ledger.end();
+    ledger.stop();
 }
 
 #[test]

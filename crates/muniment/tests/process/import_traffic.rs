@@ -1,4 +1,5 @@
-//! Seeded traffic under real catalogue entries and grants, in every format and with every spelling of its names.
+//! Seeded traffic under real catalogue entries and grants, in every format and with every spelling of its
+//! names.
 //!
 //! `MUNIMENT_SEEDS` sets the number of seeds, and `MUNIMENT_SEED` selects one.
 
@@ -14,7 +15,8 @@ use crate::queries::{audited, run};
 const FORMATS: [&str; 5] = ["csv", "json", "envelope", "json-lines", "text"];
 const PURPOSES: [&str; 2] = ["care", "santé publique"];
 const BOZHOU: [&str; 2] = ["bureau:bozhou", "uscc:11341600MB0000DEW0"];
-/// Rows lie this far around the time of the grants: they need no T02 or A04, and their order would give T03.
+/// Row times spread this far around the time of the grants: too little for T02 or A04, but enough for T03 if
+/// their order were judged.
 const SPREAD_MS: usize = 240_000;
 
 const CATALOGUE: &str = r#"kind = "catalogue_published"
@@ -124,7 +126,7 @@ impl<'a> Traffic<'a> {
         choices[self.below(choices.len())].clone()
     }
 
-    /// A text with padding, other spaces and decomposed accents, each by chance.
+    /// Randomly adds padding, other space characters and decomposed accents to a text.
     fn typed(&mut self, text: &str) -> String {
         let padding = ["", "", " ", "  ", "\u{a0}", "\u{3000}", "\u{200b}"];
         let spell = |character: char| match character {
@@ -155,8 +157,8 @@ impl<'a> Traffic<'a> {
         json(&imported)
     }
 
-    /// Publishes the data sets. Grants each but the last to each consumer, once for each purpose, and then again in
-    /// grants that have expired or are ended now.
+    /// Publishes the data sets. Grants each but the last to each consumer, once for each purpose, and then
+    /// again in grants that have expired or are ended now.
     fn grant(&mut self) {
         let entries = self.data_sets.clone().map(|name| row(now_ms(), &[("path", &name)]));
         let format = self.one_of(&FORMATS);
@@ -178,7 +180,7 @@ impl<'a> Traffic<'a> {
                     }
                 }
             }
-            // Few of the last round, because each of them takes a command to end.
+            // Keep few grants in the last round, because ending each takes a command.
             if until.starts_with("2098") {
                 grants = grants.chunks(6).map(|own| self.one_of(own)).collect();
             }
@@ -187,17 +189,17 @@ impl<'a> Traffic<'a> {
             leaves =
                 (summary["first_leaf"].as_u64().unwrap()..=summary["last_leaf"].as_u64().unwrap()).collect();
         }
-        for (leaf, verb) in leaves.into_iter().zip(["revoked", "suspended", "amended"]) {
+        for (leaf, change_kind) in leaves.into_iter().zip(["revoked", "suspended", "amended"]) {
             let mut change =
                 json!({"authorisation": {"index": leaf}, "effective_ms": now_ms(), "reason": "ended"});
-            if verb == "amended" {
+            if change_kind == "amended" {
                 let granted =
                     json(&run(self.ledger, "hefei", &format!("record get {leaf} -o json")).expect_code(0));
                 change["terms"] = granted["record"]["authorisation_granted"].clone();
                 change["terms"]["purposes"] = json!(["other"]);
             }
             let mut record = json!({"actor": {"system": "system:t"}, "occurred_at": {"from_ms": now_ms()}});
-            record[format!("authorisation_{verb}")] = change;
+            record[format!("authorisation_{change_kind}")] = change;
             self.ledger.submit("hefei", &record);
         }
     }
@@ -279,5 +281,5 @@ fn honest_traffic_gets_no_flag_and_is_found_by_its_names_and_misuse_is_flagged()
         number("MUNIMENT_SEED").map_or(0..number("MUNIMENT_SEEDS").unwrap_or(3), |seed| seed..seed + 1);
     let ledger = audited();
     seeds.for_each(|seed| Traffic::new(&ledger, seed).check());
-    ledger.end();
+    ledger.stop();
 }

@@ -40,7 +40,7 @@ fn a_bound_key_lets_a_context_write_through_another_member() {
     assert!(ledger.run("hefei-admin", &bind).expect_code(7).stderr.contains("bound already"));
     assert_eq!(fs::read(&key).unwrap(), before, "a refusal keeps the bound key");
 
-    // What an interruption just after the write leaves.
+    // Simulate an interruption just after the binding was written.
     fs::rename(&key, format!("{key}.pending")).unwrap();
     assert_eq!(json(&ledger.run("hefei-admin", &bind).expect_code(0))["leaf"], bound["leaf"]);
     assert_eq!(fs::read(&key).unwrap(), before);
@@ -60,7 +60,7 @@ fn a_bound_key_lets_a_context_write_through_another_member() {
         .expect_code(0);
     ledger.submit("wuhu", &access("apart"));
     ledger.run("wuhu-admin", &["key", "revoke", "--certificate", &certificate]).expect_code(0);
-    ledger.end();
+    ledger.stop();
 }
 
 #[test]

@@ -9,17 +9,19 @@ use serde_json::Value;
 
 use crate::muniment::{Ended, ended};
 
-/// Ends the ledger and removes its files once its input ends: when this process is gone, however it went.
-const WATCHED: &str = r#""$0" dev --data "$1" --nodes $2 & read -r gone; kill $!; wait; rm -rf "$1""#;
+/// Runs the ledger until its stdin closes, then stops it and removes its files. That happens however this
+/// process exits.
+const LEDGER_SCRIPT: &str = r#""$0" dev --data "$1" --nodes $2 & read -r gone; kill $!; wait; rm -rf "$1""#;
 
-/// The ledger.
+/// A running `munimentd dev` ledger.
 pub(crate) struct Ledger {
     pub(crate) dir: PathBuf,
-    /// Ends when its input does.
+    /// The shell script, which exits when its stdin closes.
     process: Child,
 }
 
-/// `munimentd`, which Cargo builds beside this binary where the whole workspace is tested; else it is built now.
+/// The path of `munimentd`. Cargo builds it beside this binary when the whole workspace is tested; otherwise
+/// this builds it.
 pub(crate) fn munimentd() -> PathBuf {
     static BUILT: OnceLock<PathBuf> = OnceLock::new();
     let built = BUILT.get_or_init(|| {
@@ -36,23 +38,23 @@ pub(crate) fn munimentd() -> PathBuf {
     built.clone()
 }
 
-/// The one ledger.
+/// The shared ledger.
 pub(crate) fn ledger() -> &'static Ledger {
     static LEDGER: OnceLock<Ledger> = OnceLock::new();
     LEDGER.get_or_init(Ledger::start)
 }
 
 impl Ledger {
-    /// Starts another one, for a test that does it harm.
+    /// Starts a separate ledger, for a test that would disturb the shared one.
     pub(crate) fn start() -> Self {
         Self::of_members("3")
     }
 
-    /// Starts one of so many members; more options may follow the number.
+    /// Starts a ledger of `count` members. Further options may follow the number.
     pub(crate) fn of_members(count: &str) -> Self {
         let dir = tempfile::tempdir().expect("a directory").keep();
         let mut process = Command::new("sh")
-            .args(["-c", WATCHED])
+            .args(["-c", LEDGER_SCRIPT])
             .args([munimentd().as_os_str(), dir.as_os_str(), count.as_ref()])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -65,8 +67,8 @@ impl Ledger {
         Self { dir, process }
     }
 
-    /// Ends it, with its files.
-    pub(crate) fn end(mut self) {
+    /// Stops the ledger and removes its files.
+    pub(crate) fn stop(mut self) {
         self.process.wait().expect("it ends");
     }
 
@@ -91,21 +93,21 @@ impl Ledger {
         self.command_by(&self.config(), context)
     }
 
-    /// `muniment` in a context of another file.
+    /// A `muniment` command that uses a context of another contexts file.
     pub(crate) fn command_by(&self, config: &Path, context: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
         command.arg("--config").arg(config).args(["--context", context, "--deadline", "20"]);
         command
     }
 
-    /// Appends a record and answers what was printed.
+    /// Appends a record and returns the printed JSON.
     pub(crate) fn submit(&self, context: &str, record: &Value) -> Value {
         let submitted = self.run_with(context, &["record", "submit", "-", "-o", "json"], &record.to_string());
         json(&submitted.expect_code(0))
     }
 }
 
-/// What was printed, as JSON.
+/// Parses stdout as JSON.
 pub(crate) fn json(ended: &Ended) -> Value {
     serde_json::from_str(&ended.stdout).unwrap_or_else(|error| panic!("{error}: {}", ended.stdout))
 }

@@ -1,4 +1,4 @@
-//! The command line as people and scripts meet it: processes, files, output and exit codes.
+//! Tests of the command line as a process: its files, output and exit codes.
 
 #[cfg(test)]
 mod audit;
@@ -23,8 +23,6 @@ mod generate;
 #[cfg(test)]
 mod import;
 #[cfg(test)]
-mod import_alike;
-#[cfg(test)]
 mod import_encodings;
 #[cfg(test)]
 mod import_errors;
@@ -35,13 +33,15 @@ mod import_keys;
 #[cfg(test)]
 mod import_memory;
 #[cfg(test)]
-mod import_nameless;
-#[cfg(test)]
 mod import_rules;
 #[cfg(test)]
-mod import_silence;
+mod import_same_start;
+#[cfg(test)]
+mod import_silent_failures;
 #[cfg(test)]
 mod import_traffic;
+#[cfg(test)]
+mod import_without_ids;
 #[cfg(test)]
 #[path = "../../../../tests/it/inputs.rs"]
 mod inputs;

@@ -1,4 +1,4 @@
-//! Bureaus join, leave and are replaced, by the commands of `docs/operate/members.md`.
+//! Bureaus join, leave and are replaced, using the commands in `docs/operate/members.md`.
 
 use std::fs;
 
@@ -37,16 +37,16 @@ fn client_addresses(bureaus: &Bureaus, codes: &[&str]) -> Value {
 /// Runs the manual's command, and checks that both of the bureau's contexts then have these members, in
 /// order.
 fn sync(bureaus: &Bureaus, codes: &[&str]) -> String {
-    let said = bureaus.admin(codes[0], block(MEMBERS, "sync")).expect_code(0);
+    let output = bureaus.admin(codes[0], block(MEMBERS, "sync")).expect_code(0);
     for name in [codes[0].to_owned(), format!("{}-admin", codes[0])] {
         let context = context(bureaus, codes[0], &name);
-        assert_eq!(context["endpoints"], client_addresses(bureaus, codes), "{name}: {}", said.stderr);
+        assert_eq!(context["endpoints"], client_addresses(bureaus, codes), "{name}: {}", output.stderr);
         assert_eq!(context["authorities"].as_array().unwrap().len(), codes.len(), "{context}");
     }
-    said.stdout
+    output.stdout
 }
 
-/// Hefei's files after Fuyang has joined, while Bozhou is down.
+/// Checks that `member sync` updates Hefei's files after Fuyang has joined, while Bozhou is down.
 fn one_command_updates_the_bureau(bureaus: &Bureaus) {
     bureaus.set_up_replica();
     let [hefei, wuhu] = ["hefei", "wuhu"].map(|code| bureaus.ports(code)[1]);
@@ -62,8 +62,8 @@ fn one_command_updates_the_bureau(bureaus: &Bureaus) {
     let refused = bureaus.admin("hefei", "muniment member sync --roster hefei/trust.json").expect_code(2);
     assert!(refused.stderr.contains("is not an earlier roster"), "{}", refused.stderr);
     let alone = bureaus.admin("hefei", "muniment trust update --out alone.json").expect_code(0).stdout;
-    for said in [alone, sync(bureaus, &FOUR)] {
-        assert!(said.contains("epoch 1 (1 added): hefei, bozhou, wuhu, fuyang"), "{said}");
+    for output in [alone, sync(bureaus, &FOUR)] {
+        assert!(output.contains("epoch 1 (1 added): hefei, bozhou, wuhu, fuyang"), "{output}");
     }
     assert_eq!(chosen(), before);
     assert_eq!([read("hefei/trust.json"), read("second.json")], [read("alone.json"), read("alone.json")]);
@@ -74,7 +74,7 @@ fn one_command_updates_the_bureau(bureaus: &Bureaus) {
     bureaus.admin("hefei", "muniment --context hefei member sync").expect_code(0);
     assert_eq!(read("hefei/contexts.toml"), contexts);
 
-    // Fuyang signs another join request, in which its CA speaks for Wuhu.
+    // Fuyang signs another join request, in which its CA claims Wuhu's trust domain.
     let mut node = roster.node(NodeId(4)).unwrap().clone();
     "wuhu.example".clone_into(&mut node.contact.trust_domain);
     let seed = key_file::decode(&String::from_utf8(read("fuyang/keys/admission.key")).unwrap()).unwrap();
@@ -96,7 +96,8 @@ fn one_command_updates_the_bureau(bureaus: &Bureaus) {
     }
 }
 
-/// Asserts that a row of `proposal list` has this kind and text, for people and for programs.
+/// Asserts that `proposal list` has a row with this action and text, and that its JSON has this action and
+/// kind.
 fn assert_proposed(bureaus: &Bureaus, action: &str, kind: &str, what: &str) {
     let table = bureaus.admin("hefei", "muniment proposal list").expect_code(0).stdout;
     let row = table.lines().find(|row| row.contains(what)).unwrap_or_else(|| panic!("{what}: {table}"));
@@ -109,7 +110,7 @@ fn assert_proposed(bureaus: &Bureaus, action: &str, kind: &str, what: &str) {
 
 #[test]
 fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "--rules 1");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "--rules 1");
     let load = Load::start(bureaus.client("hefei"));
     bureaus.run("fuyang", block(MEMBERS, "new")).expect_code(0);
     let refused = bureaus.admin("hefei", block(MEMBERS, "invite")).expect_code(7);
@@ -121,16 +122,16 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
         ("wuhu", "1 of 2 approvals"),
         ("bozhou", "version 3 has 1 of 2 approvals"),
     ] {
-        let said = bureaus.admin(code, "muniment cluster upgrade").expect_code(0).stdout;
-        assert!(said.contains(state), "{code}: {said}");
+        let output = bureaus.admin(code, "muniment cluster upgrade").expect_code(0).stdout;
+        assert!(output.contains(state), "{code}: {output}");
     }
     for code in FOUNDERS {
-        let said = bureaus
+        let output = bureaus
             .run(code, &format!("export MUNIMENT_CONFIG=$CODE/contexts.toml\n{}", block(UPGRADE, "rules")));
-        assert!(said.expect_code(0).stdout.contains("rules version 3 is in force"));
+        assert!(output.expect_code(0).stdout.contains("rules version 3 is in force"));
     }
 
-    // As mail delivers it.
+    // Add a byte order mark and CRLF line endings, as mail might.
     let request = bureaus.at("fuyang/keys/join-request");
     fs::write(
         &request,
@@ -167,7 +168,7 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
 
 #[test]
 fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     bureaus.run("fuyang", block(MEMBERS, "new")).expect_code(0);
     bureaus.decide("hefei", block(MEMBERS, "invite"));
     bureaus.admin("hefei", "muniment member invite fuyang/keys/join-request --out again").expect_code(7);
@@ -192,16 +193,16 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     bureaus.wait_healthy("hefei", &FOUNDERS);
     bureaus.kill("fuyang");
 
-    // A rival proposal for the same node ID, which can never take effect once Fuyang has that.
+    // A rival proposal for the same node ID, which can never take effect once Fuyang has that ID.
     bureaus.run("anqing", block(MEMBERS, "new")).expect_code(0);
     bureaus.decide("wuhu", "muniment member invite anqing/keys/join-request");
     // The same invitation from a second bureau is its approval.
     assert!(bureaus.decide("bozhou", block(MEMBERS, "invite")).stdout.contains("in effect"));
-    // An invitation has no proof, so its address and CA are not taken.
+    // An invitation has no proof, so its address and CA are not added.
     sync(&bureaus, &FOUNDERS);
     bureaus.kill("bozhou");
     assert_eq!(bureaus.write("hefei"), ["hefei", "wuhu"]);
-    // The member that receives the request judges it by what it sees itself.
+    // The member that receives the request judges it by its own view of the members' health.
     wait_until("Bozhou is missed", || bureaus.nodes("wuhu")[1]["health"] == "unreachable");
     let refused = bureaus.admin("wuhu", block(MEMBERS, "remove")).expect_code(7);
     assert!(refused.stderr.contains("after the change have no Raft majority"), "{}", refused.stderr);
@@ -222,14 +223,14 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
 }
 
 #[test]
-fn the_leader_is_removed_and_says_why_it_stops_at_every_start() {
-    let mut bureaus = Bureaus::found(&FOUR, "");
+fn a_removed_leader_exits_and_reports_its_removal_at_every_start() {
+    let mut bureaus = Bureaus::bootstrap(&FOUR, "");
     let leader = bureaus.leader("hefei");
     let staying: Vec<&str> = FOUR.into_iter().filter(|code| *code != leader).collect();
     let load = Load::start(bureaus.client(staying[0]));
     bureaus.by_majority(&staying, &block(MEMBERS, "remove").replace("wuhu", &leader));
-    let said = bureaus.wait_exit(&leader);
-    assert!(said.contains("MEMBER_REMOVED") && said.contains("was removed from the ledger"), "{said}");
+    let output = bureaus.wait_exit(&leader);
+    assert!(output.contains("MEMBER_REMOVED") && output.contains("was removed from the ledger"), "{output}");
     bureaus.wait_healthy(staying[0], &staying);
     let listed = json(&bureaus.admin(staying[0], "muniment bureau list -o json").expect_code(0));
     for (row, code) in listed.as_array().unwrap().iter().zip(FOUR) {
@@ -255,7 +256,7 @@ fn the_leader_is_removed_and_says_why_it_stops_at_every_start() {
     );
     bureaus.start(&leader);
     assert!(bureaus.wait_exit(&leader).contains("MEMBER_REMOVED"));
-    // With an empty disk it has only the founding file, and the members tell it.
+    // With an empty disk it has only the founding file, and learns of its removal from the members.
     fs::remove_dir_all(bureaus.at(&leader).join("data")).unwrap();
     bureaus.run(&leader, "munimentd init --config $CODE/munimentd.toml").expect_code(0);
     bureaus.start(&leader);
@@ -264,7 +265,7 @@ fn the_leader_is_removed_and_says_why_it_stops_at_every_start() {
 
 #[test]
 fn a_member_whose_disk_keys_and_ca_are_gone_is_replaced() {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     let load = Load::start(bureaus.client("hefei"));
     bureaus.write("wuhu");
     fs::rename(bureaus.at("receipt"), bureaus.at("old-receipt")).unwrap();
@@ -298,7 +299,7 @@ fn a_member_whose_disk_keys_and_ca_are_gone_is_replaced() {
 #[test]
 fn five_members_survive_two_lost_disks_if_the_keys_are_kept() {
     let five = ["hefei", "bozhou", "wuhu", "fuyang", "anqing"];
-    let mut bureaus = Bureaus::found(&five, "");
+    let mut bureaus = Bureaus::bootstrap(&five, "");
     let load = Load::start(bureaus.client("hefei"));
     bureaus.write("anqing");
     for code in &five[3..] {
@@ -318,7 +319,7 @@ fn five_members_survive_two_lost_disks_if_the_keys_are_kept() {
 
 #[test]
 fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     bureaus.kill("wuhu");
     bureaus.invite("fuyang", "invite", &["hefei", "bozhou"]);
     bureaus.start("fuyang");
@@ -328,8 +329,8 @@ fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() 
         if leader == "fuyang" {
             break;
         }
-        // A leader that is killed mostly resumes its term. One that stops without a majority hands over in vain,
-        // and so forces an election. Fuyang's restart also gives it a new election timeout.
+        // A killed leader usually resumes its Raft term. One that stops without a majority fails to transfer
+        // leadership, which forces an election. Fuyang's restart also gives it a new election timeout.
         bureaus.kill("fuyang");
         bureaus.stop(&leader);
         bureaus.start("fuyang");
@@ -349,7 +350,7 @@ fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() 
         let listed =
             |node: &serde_json::Value| node["peer_address"] == *peer && node["client_address"] == *client;
         wait_until("the new addresses are listed", || bureaus.nodes("hefei").iter().any(listed));
-        // It must be on disk before Wuhu moves too.
+        // The address must be on disk before Wuhu moves too.
         let kept = || fs::read_to_string(bureaus.at("wuhu/data/ADDRESSES")).unwrap_or_default();
         wait_until("the address is kept", || kept().contains(&peer));
     }
@@ -357,19 +358,19 @@ fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() 
     bureaus.kill("hefei");
     assert_eq!(bureaus.write("wuhu"), FOUR[1..]);
     // Fuyang knows the new addresses, but is not Hefei's own member.
-    let said = bureaus.admin("hefei", block(MEMBERS, "sync")).expect_code(0).stderr;
-    assert!(said.contains("changed addresses are not updated"), "{said}");
+    let output = bureaus.admin("hefei", block(MEMBERS, "sync")).expect_code(0).stderr;
+    assert!(output.contains("changed addresses are not updated"), "{output}");
     assert_eq!(context(&bureaus, "hefei", "hefei")["endpoints"], first_addresses);
 }
 
-/// Bozhou and Wuhu have moved.
+/// Checks that contexts get the new addresses after Bozhou and Wuhu have moved.
 fn contexts_follow_moved_members(bureaus: &mut Bureaus) {
     // A later joiner, and a bureau whose contexts have only the old address of its own member.
     let orders = [["fuyang", "hefei", "bozhou", "wuhu"], ["wuhu", "hefei", "bozhou", "fuyang"]];
-    let wait_for = |bureaus: &Bureaus, asker: &str, endpoints: &Value| {
+    let wait_for = |bureaus: &Bureaus, caller: &str, endpoints: &Value| {
         wait_until("the contexts have the advertised addresses", || {
-            bureaus.admin(asker, block(MEMBERS, "sync")).expect_code(0);
-            context(bureaus, asker, asker)["endpoints"] == *endpoints
+            bureaus.admin(caller, block(MEMBERS, "sync")).expect_code(0);
+            context(bureaus, caller, caller)["endpoints"] == *endpoints
         });
     };
     for order in orders {
@@ -377,7 +378,8 @@ fn contexts_follow_moved_members(bureaus: &mut Bureaus) {
         sync(bureaus, &order);
     }
 
-    // Fuyang puts a replica first. Bozhou claims that address, to take its place when it moves on.
+    // Fuyang lists a replica first. Bozhou advertises that address and then moves again, in an attempt to
+    // take first position.
     let (replica, honest) = (bureaus.replica_address(), client_addresses(bureaus, &orders[0]));
     let addresses = honest.as_array().unwrap().iter().map(|address| address.as_str().unwrap());
     let endpoints: Vec<&str> = [replica.as_str()].into_iter().chain(addresses).collect();
@@ -393,9 +395,10 @@ fn contexts_follow_moved_members(bureaus: &mut Bureaus) {
     bureaus.wait_healthy("hefei", &FOUR);
 }
 
-/// Lets a bureau join for each step, kills a node as soon as the leader has logged that step, and starts it again.
+/// Lets a bureau join for each step, kills a node as soon as the leader has logged that step, and starts it
+/// again.
 fn kill_at_each_step(kills_leader: bool) {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     let load = Load::start(bureaus.client("hefei"));
     for (number, step) in STEPS.iter().enumerate() {
         let code = format!("city{number}");
@@ -408,7 +411,7 @@ fn kill_at_each_step(kills_leader: bool) {
         });
         let victim = if kills_leader { &leader } else { &code };
         bureaus.kill(victim);
-        // The others go on without it, as far as they can.
+        // Let the others continue without it, as far as they can.
         std::thread::sleep(std::time::Duration::from_secs(1));
         bureaus.start(victim);
         bureaus.wait_healthy("hefei", &["hefei", "bozhou", "wuhu", &code]);

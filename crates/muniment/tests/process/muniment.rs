@@ -1,4 +1,4 @@
-//! Runs the binary, and keeps what several tests look at.
+//! Runs the binary, and holds the fixtures that several tests share.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -11,7 +11,7 @@ use tempfile::TempDir;
 
 use crate::ledger::munimentd;
 
-/// How a process ended.
+/// The exit code and output of a process.
 pub(crate) struct Ended {
     pub(crate) code: i32,
     pub(crate) stdout: String,
@@ -19,12 +19,12 @@ pub(crate) struct Ended {
 }
 
 impl Ended {
-    /// Last line of the result.
+    /// The last line of stdout.
     pub(crate) fn last_line(&self) -> &str {
         self.stdout.lines().last().unwrap_or_default()
     }
 
-    /// The last figures of a demo, without their time.
+    /// The last totals that a demo printed, without their timestamp.
     pub(crate) fn figures(&self) -> &str {
         let mut lines = self.stdout.lines().filter(|line| line.ends_with(" lost"));
         lines
@@ -33,19 +33,19 @@ impl Ended {
             .map_or("", |(_, figures)| figures.trim_start())
     }
 
-    /// Insists on an exit code, and shows what was said otherwise.
+    /// Asserts the exit code, and shows the output if it differs.
     pub(crate) fn expect_code(self, code: i32) -> Self {
         assert_eq!(self.code, code, "stdout:\n{}\nstderr:\n{}", self.stdout, self.stderr);
         self
     }
 }
 
-/// Runs `muniment` to its end.
+/// Runs `muniment` to completion.
 pub(crate) fn muniment<I: IntoIterator<Item = S>, S: AsRef<OsStr>>(arguments: I) -> Ended {
     ended(Command::new(env!("CARGO_BIN_EXE_muniment")).args(arguments))
 }
 
-/// Runs a command to its end.
+/// Runs a command to completion.
 pub(crate) fn ended(command: &mut Command) -> Ended {
     let output = command.env_remove("RUST_LOG").output().expect("the program starts");
     let text = |bytes| String::from_utf8(bytes).expect("output is text");
@@ -56,35 +56,35 @@ pub(crate) fn ended(command: &mut Command) -> Ended {
     }
 }
 
-/// Runs `muniment demo` in a directory with more arguments. One at a time: each has three members of its own, and they
-/// elect leaders in real time.
+/// Runs `muniment demo` in `dir`. Only one runs at a time, because each has three members that elect leaders
+/// in real time.
 pub(crate) fn demo(dir: &Path, arguments: &[&OsStr]) -> Ended {
     static TURN: Mutex<()> = Mutex::new(());
     let program = munimentd();
     let fixed =
         ["demo".as_ref(), "--munimentd".as_ref(), program.as_os_str(), "--dir".as_ref(), dir.as_os_str()];
-    // A test that failed in its turn has left nothing that the next one meets.
+    // A test that panicked while it held the lock leaves nothing that affects the next one.
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     muniment(fixed.iter().chain(arguments))
 }
 
-/// The directory of the first four scenes with made-up traffic, made once and only read.
-pub(crate) fn played() -> PathBuf {
-    static PLAYED: OnceLock<TempDir> = OnceLock::new();
-    let made = PLAYED.get_or_init(|| {
+/// The directory of a demo's first four scenes with synthetic traffic. It is created once and only read.
+pub(crate) fn demo_dir() -> PathBuf {
+    static DEMO_DIR: OnceLock<TempDir> = OnceLock::new();
+    let created = DEMO_DIR.get_or_init(|| {
         let dir = tempfile::tempdir().expect("a directory");
         demo(dir.path(), &["--scenes".as_ref(), "1-4".as_ref()]).expect_code(0);
         dir
     });
-    made.path().to_owned()
+    created.path().to_owned()
 }
 
-/// Says something where `cargo test` does not swallow it.
-pub(crate) fn say(what: &str) {
+/// Prints to stderr, bypassing the output capture of `cargo test`.
+pub(crate) fn print_note(what: &str) {
     writeln!(std::io::stderr(), "{what}").expect("stderr is open");
 }
 
-/// Copies a directory with all that is in it.
+/// Copies a directory recursively.
 pub(crate) fn copy_dir(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("made");
     for entry in fs::read_dir(from).expect("listed") {

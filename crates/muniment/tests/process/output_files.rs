@@ -6,7 +6,7 @@ use crate::bureaus::Bureaus;
 
 #[test]
 fn a_command_replaces_only_its_own_kind_of_file_and_refuses_a_log_as_input() {
-    let bureaus = Bureaus::found(&["hefei"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     bureaus.write("hefei");
     let commands = [
         ("receipt", "muniment receipt get 0 --out"),
@@ -49,9 +49,9 @@ fn a_command_replaces_only_its_own_kind_of_file_and_refuses_a_log_as_input() {
     ] {
         for log in ["large.log", "lines.log", "line.log", "json.log"] {
             let refused = bureaus.admin("hefei", &format!("{command} {log}"));
-            let said: String = refused.stderr.chars().take(1_000).collect();
-            assert!(matches!(refused.code, 1 | 2) && said.contains(log), "{command} {log}: {said}");
-            assert!(log != "large.log" || said.contains("is larger than"), "{command}: {said}");
+            let stderr: String = refused.stderr.chars().take(1_000).collect();
+            assert!(matches!(refused.code, 1 | 2) && stderr.contains(log), "{command} {log}: {stderr}");
+            assert!(log != "large.log" || stderr.contains("is larger than"), "{command}: {stderr}");
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Names get owners and successors by the commands of `docs/reference/names.md`, among real bureaus.
+//! Assigns names to owners and successors among real bureaus, using the commands in
+//! `docs/reference/names.md`.
 
 use std::fs;
 
@@ -69,7 +70,7 @@ fn assert_has(text: &str, expected: &str) {
 
 #[test]
 fn the_owner_of_a_name_sees_its_misuse_and_no_other_bureau_acts_in_it() {
-    let bureaus = Bureaus::found(&FOUNDERS, "");
+    let bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     let names = ["dataset:Land%20Register", "org:clinic", "org:insurer"];
     record(&bureaus, "wuhu", "catalogue_published", entry(names[0], names[1]));
     let (leaf, _) = record(&bureaus, "bozhou", "access_executed", access("m", "SIDE_CONSUMER", names, None));
@@ -116,14 +117,14 @@ fn typed_names_find_their_records(bureaus: &Bureaus) {
     submit(bureaus, "wuhu", "catalogue_published", entry(lab[0], lab[1])).expect_code(7);
     record(bureaus, "hefei", "catalogue_published", entry(lab[0], lab[1]));
     let (leaf, _) = record(bureaus, "hefei", "authorisation_granted", grant(lab[0], lab[1], lab[2]));
-    let asked = bureaus
+    let queried = bureaus
         .admin("hefei", "TZ=CST-8 muniment query --provider 'org:A/B Lab' --since 2020-12")
         .expect_code(0);
     assert_has(
-        &asked.stderr,
+        &queried.stderr,
         r#""org:A/B%20Lab" or "org:A%2FB%20Lab"; occurred from 2020-12-01 00:00:00 +08:00"#,
     );
-    assert_has(&asked.stderr, "\n2 records, complete");
+    assert_has(&queried.stderr, "\n2 records, complete");
     let narrowed = bureaus.admin("hefei", "muniment query --provider org:A%2FB%20Lab").expect_code(0);
     assert_has(&narrowed.stderr, "NOT SEARCHED, because your bureau does not own them: org:A%252FB%2520Lab");
     let typed = "--data-set dataset:In/Out --provider 'org:A/B Lab' --consumer org:M\u{fc}ller";
@@ -153,7 +154,7 @@ fn typed_names_find_their_records(bureaus: &Bureaus) {
 
 #[test]
 fn a_successor_revokes_the_grants_of_a_bureau_that_has_left() {
-    let mut bureaus = Bureaus::found_with_official_codes(&FOUNDERS, "");
+    let mut bureaus = Bureaus::with_official_codes(&FOUNDERS, "");
     let (wuhu, bozhou) = (official_code("wuhu"), official_code("bozhou"));
     let grants = [("dataset:a", wuhu.as_str()), ("dataset:b", "org:port")].map(|(data_set, provider)| {
         record(&bureaus, "wuhu", "catalogue_published", entry(data_set, provider));
@@ -193,8 +194,8 @@ fn a_successor_revokes_the_grants_of_a_bureau_that_has_left() {
 }
 
 #[test]
-fn reports_take_a_bureau_s_names_for_one_party_before_the_rules_do() {
-    let mut bureaus = Bureaus::found_with_official_codes(&FOUNDERS, "--rules 2");
+fn reports_treat_a_bureau_s_names_as_one_party_before_the_rules_do() {
+    let mut bureaus = Bureaus::with_official_codes(&FOUNDERS, "--rules 2");
     let (hefei, bozhou) = (official_code("hefei"), official_code("bozhou"));
     let (short, official) = (["dataset:a", "bureau:hefei", "bureau:bozhou"], ["dataset:a", &hefei, &bozhou]);
     record(&bureaus, "hefei", "catalogue_published", entry(short[0], short[1]));

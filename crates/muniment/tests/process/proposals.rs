@@ -14,7 +14,7 @@ fn calendar(year: u32) -> String {
     record("calendar_adopted", json!({"version": 1, "year": year, "days_off": [1]}))
 }
 
-/// What `muniment verify` says of a leaf's receipt.
+/// The output of `muniment verify` for a leaf's receipt.
 fn verified(ledger: &Ledger, reader: &str, leaf: &str) -> String {
     let dir = tempfile::tempdir().expect("a directory");
     let file = dir.path().join("receipt.txt").display().to_string();
@@ -23,7 +23,8 @@ fn verified(ledger: &Ledger, reader: &str, leaf: &str) -> String {
     muniment(["verify", &file, "--trust", &trust]).expect_code(0).stdout
 }
 
-/// A bureau speaks for its own records: what it says of others' is shown, and counts for nothing.
+/// A bureau can correct only its own records. Its corrections of others' records are shown, but have no
+/// effect.
 #[test]
 fn a_receipt_says_that_a_correction_may_count_for_nothing() {
     let ledger = ledger();
@@ -32,7 +33,7 @@ fn a_receipt_says_that_a_correction_may_count_for_nothing() {
         "corrected": {"target": {"index": 0}, "field": "region", "value": "another"},
     });
     let leaf = ledger.submit("wuhu", &corrected)["leaf"].to_string();
-    // Open for its submitter, withheld for others.
+    // The record is readable by its submitter, and withheld from others.
     for reader in ["wuhu", "bozhou"] {
         let verified = verified(ledger, reader, &leaf);
         assert!(verified.contains("none unless wuhu also submitted the target record"), "{verified}");
@@ -41,7 +42,7 @@ fn a_receipt_says_that_a_correction_may_count_for_nothing() {
 
 const SUBMIT: &[&str] = &["record", "submit", "-", "-o", "json"];
 
-/// What a thief of one bureau's certificates would try: by command line, over mutual TLS.
+/// Tries what a thief of one bureau's certificates would, with the command line over mutual TLS.
 #[test]
 fn one_bureau_s_certificates_do_not_take_over_the_ledger() {
     let ledger = ledger();
@@ -113,7 +114,7 @@ fn a_proposal_is_listed_shown_approved_and_in_effect() {
 }
 
 #[test]
-fn what_was_proposed_is_withdrawn_by_its_bureau_alone() {
+fn only_its_own_bureau_can_withdraw_a_proposal() {
     let ledger = ledger();
     let proposed = json(&ledger.run_with("hefei-admin", SUBMIT, &calendar(2032)).expect_code(0));
     let leaf = proposed["leaf"].to_string();

@@ -85,7 +85,7 @@ fn a_query_is_answered_completely_saved_and_verified_offline() {
     let (file, trust) = (dir.path().join("answer"), dir.path().join("trust.json"));
     let text = fs::read_to_string(ledger.dir.join("answer.txt")).unwrap();
     fs::copy(ledger.dir.join("trust.json"), &trust).unwrap();
-    ledger.end();
+    ledger.stop();
     let verify = |text: &str, output: &str| {
         fs::write(&file, text).unwrap();
         muniment([
@@ -161,5 +161,5 @@ fn reports_classify_each_exchange_and_compare_two_periods() {
         json!({"alone": 2, "differs": 3})
     );
     assert!(run(&ledger, "auditor", &format!("{command} -o csv")).stdout.contains("\nmismatched,1,0,"));
-    ledger.end();
+    ledger.stop();
 }

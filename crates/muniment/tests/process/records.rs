@@ -1,4 +1,4 @@
-//! The verbs of records, evidence and members against a real ledger: what is printed, and the exit codes.
+//! The commands for records, evidence and members against a real ledger: their output and exit codes.
 
 use std::net::{TcpListener, TcpStream};
 use std::process::Command;
@@ -41,7 +41,7 @@ fn a_record_is_encoded_submitted_read_proven_and_verified_offline() {
     assert_eq!(submitted["flags"], json!(["A01"]));
     let trust = ledger.dir.join("trust.json");
     muniment(["verify", receipt, "--trust", trust.to_str().unwrap()]).expect_code(0);
-    // The same again is the same record.
+    // Submitting it again returns the same record.
     let again = json(&ledger.run("hefei", &submit[..5]).expect_code(0));
     assert_eq!((again["leaf"].clone(), again["duplicate"].clone()), (submitted["leaf"].clone(), true.into()));
 
@@ -68,8 +68,8 @@ fn a_record_is_encoded_submitted_read_proven_and_verified_offline() {
     muniment(["verify", out, "--trust", trust.to_str().unwrap()]).expect_code(0);
 }
 
-/// An outbox that sends a record after minutes was told to look it up, and a machine whose clock is off to use a new id, which was
-/// refused again.
+/// An outbox may send a record minutes late, and a machine's clock may be off. Neither should need manual
+/// recovery.
 #[test]
 fn a_record_with_an_old_id_is_looked_up_and_submitted_if_it_is_not_there() {
     let ledger = ledger();
@@ -124,28 +124,28 @@ fn lists_and_watches_print_tables_json_and_csv() {
     assert!(flagged.len() >= 2 && flagged.iter().all(|row| row["flags"][0] == "A01"), "{flagged:?}");
 }
 
-/// Runs `muniment` where clocks are eight hours ahead of UTC.
+/// Runs `muniment` in a time zone that is eight hours ahead of UTC.
 fn run_in_china(arguments: &[&str]) -> Ended {
     let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
     command.env("TZ", "CST-8").arg("--config").arg(ledger().config()).args(["--context", "bozhou"]);
     ended(command.args(arguments))
 }
 
-/// It was taken for UTC, and records of other hours were listed.
+/// An unknown zone must not be treated as UTC, which would list the records of other hours.
 #[test]
 fn a_local_time_is_refused_where_the_zone_is_mistyped() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_muniment"));
     command.env("TZ", "Asia/Shangai").args(["record", "list", "--since", "2026-12-16"]);
-    let said = ended(&mut command).expect_code(2).stderr;
-    assert!(said.contains("TZ=Asia/Shangai is not a known time zone"), "{said}");
+    let output = ended(&mut command).expect_code(2).stderr;
+    assert!(output.contains("TZ=Asia/Shangai is not a known time zone"), "{output}");
 }
 
 #[test]
-fn records_are_asked_for_by_when_they_happened_in_local_time_and_by_names() {
+fn records_are_selected_by_local_occurrence_time_and_by_bureau_name() {
     let ledger = ledger();
     let day_ms = 24 * 60 * 60 * 1000;
     let first_of_march = 1_582_992_000_000_u64; // 2020-03-01T00:00:00+08:00
-    // What happened last is recorded first.
+    // Submit the records out of order of occurrence.
     for (exchange, at) in [("later", day_ms - 1), ("too-late", day_ms), ("early", 0), ("too-early", -1)] {
         let mut record = access(&format!("march-{exchange}"));
         record["historic"] = true.into();
@@ -185,7 +185,7 @@ fn records_are_asked_for_by_when_they_happened_in_local_time_and_by_names() {
     let unknown = run_in_china(&["record", "list", "--submitter", "atlantis"]).expect_code(2);
     assert!(unknown.stderr.contains("hefei, bozhou, wuhu"), "{}", unknown.stderr);
 
-    // A column a field, times that a spreadsheet reads, and nothing that it would compute.
+    // CSV has one column per field, times that a spreadsheet parses, and no formulas.
     let csv = list(&["-o", "csv"]).stdout;
     let mut lines =
         csv.trim_start_matches('\u{feff}').lines().map(|line| line.split(',').collect::<Vec<_>>());
@@ -206,7 +206,8 @@ fn records_are_asked_for_by_when_they_happened_in_local_time_and_by_names() {
     }
 }
 
-/// In summer a record of last winter was written an hour later than it was, by the one offset in its row.
+/// A row has one offset, so a winter record that is listed in summer must not appear an hour later than it
+/// occurred.
 #[test]
 fn all_times_of_a_row_are_in_the_zone_that_it_names() {
     for (exchange, occurred_ms) in [("in-winter", 1_578_000_000_000_u64), ("in-summer", 1_593_700_000_000)] {
@@ -235,7 +236,7 @@ fn all_times_of_a_row_are_in_the_zone_that_it_names() {
     }
 }
 
-/// What happened "some time in October" was shown as the first of October, at midnight.
+/// "Some time in October" must not be shown as midnight on 1 October.
 #[test]
 fn a_span_is_shown_as_a_span_and_an_instant_as_an_instant() {
     let october = (1_601_481_600_000_u64, 1_604_160_000_000_u64); // 2020-10-01 to 2020-11-01, +08:00
@@ -262,7 +263,7 @@ fn a_span_is_shown_as_a_span_and_an_instant_as_an_instant() {
 }
 
 #[test]
-fn a_licence_of_another_time_is_there_all_the_same() {
+fn a_licence_with_no_records_in_the_period_is_not_reported_as_missing() {
     let example = muniment(["record", "example", "licence_issued"]).expect_code(0).stdout;
     let mut record: Value = serde_json::from_str(&example).unwrap();
     record["licence_issued"]["licence"] = "licence:2026-of-another-time".into();
@@ -276,9 +277,9 @@ fn a_licence_of_another_time_is_there_all_the_same() {
     assert_eq!(json(&later), json!([]));
 }
 
-/// It was accepted long before the time by which it was asked for.
+/// The record is accepted long before the period that is selected.
 #[test]
-fn a_record_that_is_dated_ahead_is_found_by_the_time_that_it_says() {
+fn a_record_dated_in_the_future_is_found_by_its_stated_time() {
     let at = |days: u64| {
         let time = chrono::Utc::now() + chrono::TimeDelta::days(days.cast_signed());
         (u64::try_from(time.timestamp_millis()).unwrap(), time.format("%Y-%m-%dT%H:%M:%SZ").to_string())
@@ -287,8 +288,8 @@ fn a_record_that_is_dated_ahead_is_found_by_the_time_that_it_says() {
     record["occurred_at"]["from_ms"] = at(40).0.into();
     ledger().submit("bozhou", &record);
     let (since, until) = (at(39).1, at(41).1);
-    let found = |verb: &[&str]| {
-        let list = [verb, &["--since", &since, "--until", &until, "-o", "json"]].concat();
+    let found = |subcommand: &[&str]| {
+        let list = [subcommand, &["--since", &since, "--until", &until, "-o", "json"]].concat();
         json(&ledger().run("bozhou", &list).expect_code(0)).as_array().unwrap().len()
     };
     assert_eq!(found(&["record", "list"]), 1);
@@ -303,7 +304,7 @@ fn bureaus_are_listed_by_name() {
     assert_eq!(names, ["hefei", "bozhou", "wuhu"]);
 }
 
-/// In the order in which the command names them, each is taken without a flag.
+/// Submitted in the order in which the command lists them, all examples are accepted without flags.
 #[test]
 fn the_example_of_every_kind_is_complete() {
     let ledger = ledger();
@@ -349,8 +350,8 @@ fn every_sort_of_failure_has_its_exit_code_and_says_what_to_do() {
 
     let malformed = ["{", "{}", r#"{"submiter": 1}"#, r#"{"access_executed": {"exchange": ""}}"#];
     for text in malformed {
-        let said = ledger.run_with("hefei", &["record", "submit", "-"], text).expect_code(2);
-        assert!(!said.stderr.is_empty() && said.stdout.is_empty(), "{text}");
+        let output = ledger.run_with("hefei", &["record", "submit", "-"], text).expect_code(2);
+        assert!(!output.stderr.is_empty() && output.stdout.is_empty(), "{text}");
     }
     ledger.run("hefei", &["record", "get", "no-name"]).expect_code(2);
     ledger.run("hefei", &["record", "list", "--flag", "Z99"]).expect_code(2);
@@ -369,8 +370,8 @@ fn every_sort_of_failure_has_its_exit_code_and_says_what_to_do() {
 fn without_a_server_and_with_another_ledger_s_trust_file_the_exit_code_says_so() {
     let ledger = ledger();
     let dir = tempfile::tempdir().unwrap();
-    let made = ended(Command::new(munimentd()).args(["dev", "--files-only", "--data"]).arg(dir.path()));
-    made.expect_code(0);
+    let created = ended(Command::new(munimentd()).args(["dev", "--files-only", "--data"]).arg(dir.path()));
+    created.expect_code(0);
     // Its members were never started.
     let config = dir.path().join("contexts.toml");
     let config = config.to_str().unwrap();
@@ -398,13 +399,13 @@ fn without_a_server_and_with_another_ledger_s_trust_file_the_exit_code_says_so()
     let mixed = dir.path().join("mixed.toml");
     std::fs::write(&mixed, absolute).unwrap();
     let mixed = mixed.to_str().unwrap();
-    // The wrong file, and no evidence against anybody.
+    // The trust file is the wrong one, which is a usage error and not evidence of tampering.
     let refused = muniment(["--config", mixed, "checkpoint", "show"]).expect_code(2);
     assert!(refused.stderr.contains("use the trust file of the ledger"), "{}", refused.stderr);
 }
 
 #[test]
-fn a_receipt_that_can_t_be_written_is_found_out_before_the_record_is() {
+fn an_unwritable_receipt_path_fails_before_the_record_is_submitted() {
     let ledger = ledger();
     let record = json!({
         "occurred_at": {"from_ms": now_ms()}, "actor": {"system": "system:gateway"},
@@ -423,7 +424,7 @@ fn a_receipt_that_can_t_be_written_is_found_out_before_the_record_is() {
 }
 
 #[test]
-fn checkpoints_are_shown_and_compared_and_members_say_how_they_fare() {
+fn checkpoints_are_shown_and_compared_and_members_report_their_status() {
     let ledger = ledger();
     let submitted = ledger.submit("hefei", &access("checkpoints"));
     let size = (submitted["leaf"].as_u64().unwrap() + 1).to_string();
@@ -448,12 +449,17 @@ fn checkpoints_are_shown_and_compared_and_members_say_how_they_fare() {
 #[test]
 fn a_drain_refuses_where_no_majority_would_be_left() {
     let ledger = Ledger::of_members("1");
-    let told = ledger.run("hefei-admin", &["cluster", "drain", "hefei"]).expect_code(7);
-    assert!(told.stderr.contains("hefei must not be stopped now: no member would remain"), "{}", told.stderr);
-    ledger.end();
+    let output = ledger.run("hefei-admin", &["cluster", "drain", "hefei"]).expect_code(7);
+    assert!(
+        output.stderr.contains("hefei must not be stopped now: no member would remain"),
+        "{}",
+        output.stderr
+    );
+    ledger.stop();
 }
 
-/// The context names one member, as often an operator's does, and that was restarting itself: the wait ended at once.
+/// An operator's context often lists only one member. `--wait` must keep waiting while that member is
+/// restarting.
 #[test]
 fn a_drain_waits_also_for_the_member_that_it_asks() {
     let ledger = ledger();
@@ -493,13 +499,13 @@ fn a_drain_waits_also_for_the_member_that_it_asks() {
         std::thread::sleep(Duration::from_secs(4));
         assert!(!waiting.is_finished(), "{}", waiting.join().unwrap().stderr);
         is_up.store(true, Ordering::Relaxed);
-        let told = waiting.join().unwrap().expect_code(0);
-        assert!(told.stdout.contains("hefei may be stopped"), "{}", told.stdout);
+        let output = waiting.join().unwrap().expect_code(0);
+        assert!(output.stdout.contains("hefei may be stopped"), "{}", output.stdout);
     });
 }
 
 #[test]
-fn a_list_that_finds_no_room_does_not_end_well() {
+fn a_list_that_is_written_to_a_full_device_fails() {
     for format in ["table", "json", "csv"] {
         let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
         let list = ["record", "list", "--limit", "1", "-o", format];

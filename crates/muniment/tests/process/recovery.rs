@@ -1,4 +1,4 @@
-//! A lost majority and a fork, by the commands of `docs/operate/recovery.md`.
+//! Recovery from a lost majority and from a fork, using the commands in `docs/operate/recovery.md`.
 
 mod damage;
 
@@ -27,9 +27,9 @@ fn decide(bureaus: &Bureaus, kind: &str, body: &Value) -> u64 {
     json(&bureaus.admin("hefei", &script).expect_code(0))["leaf"].as_u64().unwrap()
 }
 
-/// One catalogue entry, one authorisation and one licence are in force, each with changed terms. Another
+/// Leaves one catalogue entry, one authorisation and one licence in force, each after a change. Another
 /// authorisation is suspended, and a third is revoked.
-fn decide_much(bureaus: &Bureaus) {
+fn submit_decisions(bureaus: &Bureaus) {
     let entry = |version: u32, title: &str| {
         json!({"data_set": "dataset:c", "provider": "org:a", "title": title, "version": version,
             "share_class": "SHARE_CLASS_UNCONDITIONAL", "modes": ["SHARING_MODE_INTERFACE"]})
@@ -59,8 +59,8 @@ fn decide_much(bureaus: &Bureaus) {
 
 #[test]
 fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
-    let mut old = Bureaus::found(&FOUNDERS, "");
-    decide_much(&old);
+    let mut old = Bureaus::bootstrap(&FOUNDERS, "");
+    submit_decisions(&old);
     old.run("hefei", &format!("BACKUP=backup\n{}", block(RECOVERY, "backup"))).expect_code(0);
     old.write_receipt("bozhou", "before");
     old.write_receipt("hefei", "last");
@@ -89,7 +89,7 @@ fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
     old.kill("hefei");
     let refused = recover(&old, sources, "anhui.example/ledger/2026").expect_code(1);
     assert!(refused.stderr.contains("is the old ledger's origin"), "{}", refused.stderr);
-    let point = fs::read(old.at("hefei/data/ledger/CURRENT")).unwrap();
+    let recovery_point = fs::read(old.at("hefei/data/ledger/CURRENT")).unwrap();
     let report = recover(&old, sources, NEW_ORIGIN).expect_code(3).stdout;
     for line in [
         &format!("history 1: {size} leaves, {size} of them cosigned; from hefei/data, backup"),
@@ -99,14 +99,18 @@ fn two_of_three_members_are_destroyed_and_the_guide_leads_to_a_successor() {
     ] {
         assert!(report.contains(line) && !report.contains("history 2"), "{line}\n{report}");
     }
-    assert_eq!(fs::read(old.at("hefei/data/ledger/CURRENT")).unwrap(), point, "sources are only read");
+    assert_eq!(
+        fs::read(old.at("hefei/data/ledger/CURRENT")).unwrap(),
+        recovery_point,
+        "sources are only read"
+    );
     old.set_up_replica();
     old.start_replica(block(RECOVERY, "archive"));
-    assert_eq!(old.ask_replica(&format!("muniment --stale {LIST}")).expect_code(0).stdout, all);
+    assert_eq!(old.run_at_replica(&format!("muniment --stale {LIST}")).expect_code(0).stdout, all);
     let verify = "muniment receipt get 0 >r; for it in r before last lost; do muniment verify $it --trust recovered/trust.json; done";
-    old.ask_replica(verify).expect_code(0);
+    old.run_at_replica(verify).expect_code(0);
 
-    let new = Bureaus::found_as(NEW_ORIGIN, &FOUNDERS, "");
+    let new = Bureaus::bootstrap_as(NEW_ORIGIN, &FOUNDERS, "");
     copy_dir(&old.at("recovered"), &new.at("recovered"));
     new.admin("hefei", block(RECOVERY, "anchor")).expect_code(0);
     let file = fs::read_to_string(new.at("recovered/history-1/resubmit/hefei.jsonl")).unwrap();
@@ -149,8 +153,8 @@ fn assert_successor(old: &Bureaus, new: &Bureaus) {
 
 #[test]
 fn a_damaged_backup_is_recovered_and_a_lost_revocation_keeps_its_grant_from_the_successor() {
-    let mut old = Bureaus::found(&["hefei"], "");
-    decide_much(&old);
+    let mut old = Bureaus::bootstrap(&["hefei"], "");
+    submit_decisions(&old);
     old.write("hefei");
     old.run("hefei", &format!("BACKUP=backup\n{}", block(RECOVERY, "backup"))).expect_code(0);
     let revocation = json!({"authorisation": {"index": 2}, "effective_ms": now_ms()});
@@ -187,12 +191,12 @@ fn a_damaged_backup_is_recovered_and_a_lost_revocation_keeps_its_grant_from_the_
     assert_eq!(first["review"], json!({"leaf": 2, "reasons": [reason]}));
     old.set_up_replica();
     old.start_replica(block(RECOVERY, "archive"));
-    old.ask_replica("muniment receipt get 2").expect_code(0);
+    old.run_at_replica("muniment receipt get 2").expect_code(0);
 }
 
-/// Hefei and bozhou write records while wuhu is down. Then both stop, and bozhou gets an older directory back.
+/// Hefei and bozhou write records while wuhu is down. Then both stop, and bozhou's disk is rolled back.
 fn roll_back_bozhou() -> Bureaus {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     bureaus.write("wuhu");
     bureaus.kill("wuhu");
     bureaus.kill("bozhou");
@@ -245,7 +249,7 @@ fn recover_keeps_both_histories_of_a_fork() {
         bureaus.start_replica(&block(RECOVERY, "archive").replace("history-1", history));
         let get =
             format!("muniment context set replica --state {history}; muniment receipt get {leaf} >again");
-        bureaus.ask_replica(&get).expect_code(0);
+        bureaus.run_at_replica(&get).expect_code(0);
         assert_eq!(bureaus.digest_in("again"), bureaus.digest_in(receipt));
         bureaus.kill("replica");
     }

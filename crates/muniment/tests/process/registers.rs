@@ -33,7 +33,7 @@ fn the_nhs_releases_are_judged_against_their_agreements() {
         query(&ledger, "--kind authorisation_granted --accepted").iter().map(releases).collect();
     assert_eq!(counts, [98, 13, 27]);
     assert_eq!(query(&ledger, "--flag A01").len(), 2);
-    ledger.end();
+    ledger.stop();
 }
 
 #[test]
@@ -66,13 +66,9 @@ fn a_register_is_recorded_once_however_it_grows() {
     assert_eq!(import(&ledger, "releases"), [3, 0, 2, 0], "the agreement's last day counts");
     assert_eq!((query(&ledger, "--flag A01").len(), query(&ledger, "--flag A03").len()), (1, 1));
 
-    let mut nameless = agreement("bad", "2020-01-01", &["d", "e"]);
-    nameless["datasets"][1] = json!({});
-    rows.extend([
-        agreement("two", "2019-01-01", &["a", "c"]),
-        nameless,
-        agreement("none", "2020-01-01", &[]),
-    ]);
+    let mut unnamed = agreement("bad", "2020-01-01", &["d", "e"]);
+    unnamed["datasets"][1] = json!({});
+    rows.extend([agreement("two", "2019-01-01", &["a", "c"]), unnamed, agreement("none", "2020-01-01", &[])]);
     write(&rows);
     assert_eq!(import(&ledger, "catalogue"), [1, 4, 0, 2]);
     assert_eq!(import(&ledger, "agreements"), [1, 1, 0, 2]);
@@ -93,5 +89,5 @@ fn a_register_is_recorded_once_however_it_grows() {
     ]);
     assert_eq!(import(&ledger, "agreements"), [1, 0, 0, 0]);
     assert_eq!(import(&ledger, "releases"), [2, 2, 0, 0], "new rows cite the grant that was valid then");
-    ledger.end();
+    ledger.stop();
 }

@@ -1,4 +1,4 @@
-//! Read replicas, by the commands of `docs/operate/replicas.md`.
+//! Read replicas, using the commands in `docs/operate/replicas.md`.
 
 use std::fs;
 
@@ -20,7 +20,7 @@ fn start(bureaus: &mut Bureaus) {
 }
 
 fn with_replica(codes: &[&str]) -> Bureaus {
-    let mut bureaus = Bureaus::found(codes, "");
+    let mut bureaus = Bureaus::bootstrap(codes, "");
     bureaus.write("hefei");
     bureaus.set_up_replica();
     start(&mut bureaus);
@@ -30,7 +30,7 @@ fn with_replica(codes: &[&str]) -> Bureaus {
 /// Asserts that the replica lists what its member lists, and returns how many records that is.
 fn assert_same_records(bureaus: &Bureaus) -> usize {
     let list = "muniment record list --kind access_executed --limit 100000 -o csv";
-    let of_replica = bureaus.ask_replica(list).expect_code(0).stdout;
+    let of_replica = bureaus.run_at_replica(list).expect_code(0).stdout;
     assert!(of_replica == bureaus.admin("hefei", list).expect_code(0).stdout, "the lists differ");
     of_replica.lines().count() - 1
 }
@@ -65,10 +65,11 @@ fn a_replica_serves_every_read_forwards_writes_and_follows_a_membership_change()
             50
         );
     });
-    assert_eq!(json(&bureaus.ask_replica(CHECK))["flags"], json(&bureaus.admin("hefei", CHECK))["flags"]);
-    let signed = bureaus.ask_replica("muniment query --submitter hefei --data-set dataset:c").expect_code(0);
+    assert_eq!(json(&bureaus.run_at_replica(CHECK))["flags"], json(&bureaus.admin("hefei", CHECK))["flags"]);
+    let signed =
+        bureaus.run_at_replica("muniment query --submitter hefei --data-set dataset:c").expect_code(0);
     assert!(signed.stderr.contains("complete up to tree size"), "{}", signed.stderr);
-    bureaus.ask_replica("muniment query --unproven --kind anchor").expect_code(0);
+    bureaus.run_at_replica("muniment query --unproven --kind anchor").expect_code(0);
     let served = |name, method| {
         let labels =
             format!("grpc_service=\"muniment.v1.LedgerService\",grpc_method=\"{method}\",grpc_code=\"OK\"");
@@ -89,7 +90,7 @@ fn a_replica_serves_every_read_forwards_writes_and_follows_a_membership_change()
     assert!(assert_same_records(&bureaus) > 55);
     let script =
         "muniment checkpoint show; muniment receipt get 0 >old; muniment verify old --trust trust.json";
-    assert!(bureaus.ask_replica(script).expect_code(0).stdout.contains("epoch 1"));
+    assert!(bureaus.run_at_replica(script).expect_code(0).stdout.contains("epoch 1"));
     wait_until("no lag", || bureaus.metric("replica", LAG) == Some(0.0));
 }
 
@@ -97,7 +98,7 @@ fn a_replica_serves_every_read_forwards_writes_and_follows_a_membership_change()
 fn a_replica_lends_a_caller_no_rights_and_is_no_peer() {
     let mut bureaus = with_replica(&FOUNDERS);
     let address = bureaus.replica_address();
-    let ask = |code: &str, certificate: &str, script: &str| {
+    let run_as = |code: &str, certificate: &str, script: &str| {
         let files = format!("--certificate {code}/{certificate}.pem --key {code}/{certificate}.key");
         let rest = "--ca hefei.example=hefei/ca.pem --trust trust.json --state state";
         let context = format!("muniment context set c --endpoint {address} {files} {rest}");
@@ -105,29 +106,29 @@ fn a_replica_lends_a_caller_no_rights_and_is_no_peer() {
     };
     let govern = r#"printf '%s' '{"occurred_at": {"from_ms": "2026-01-01T00:00:00Z"}, "submitter": 1,
         "member_removed": {"bureau": 3, "node_id": 3, "reason": "test"}}' | muniment record submit -"#;
-    let refused = ask("hefei", "client", govern).expect_code(6);
+    let refused = run_as("hefei", "client", govern).expect_code(6);
     assert!(refused.stderr.contains("requires an administrator's certificate"), "{}", refused.stderr);
-    ask("hefei", "client", "muniment member list").expect_code(6);
+    run_as("hefei", "client", "muniment member list").expect_code(6);
     bureaus.wait_healthy("hefei", &FOUNDERS);
     for script in ["muniment member list", govern] {
-        let refused = ask("hefei", "admin", script).expect_code(5);
+        let refused = run_as("hefei", "admin", script).expect_code(5);
         assert!(refused.stderr.contains("must call a member directly"), "{}", refused.stderr);
     }
     assert!(!bureaus.admin("wuhu", "muniment proposal list").expect_code(0).stdout.contains("hefei"));
     let member = format!("127.0.0.1:{}", bureaus.ports("hefei")[1]);
     let both = format!("muniment context set c --endpoint {address} --endpoint {member}\n{govern}");
     wait_until("the administrator's proposal", || {
-        !ask("hefei", "admin", &both).stderr.contains("are healthy")
+        !run_as("hefei", "admin", &both).stderr.contains("are healthy")
     });
     assert!(bureaus.admin("wuhu", "muniment proposal list").expect_code(0).stdout.contains("hefei"));
     let written = "muniment record example licence_used | muniment record submit - -o json";
-    let line = format!("first_leaf={} ", json(&bureaus.ask_replica(written))["leaf"]);
+    let line = format!("first_leaf={} ", json(&bureaus.run_at_replica(written))["leaf"]);
     let is_logged =
         |text: &str| ["forwarded write", "replica=127.0.0.1:", &line].iter().all(|it| text.contains(it));
     wait_until("the member logs the write", || bureaus.log("hefei").lines().any(is_logged));
     let write =
         "muniment context set c --bureau 2; muniment record example licence_used | muniment record submit -";
-    let refused = ask("bozhou", "client", write);
+    let refused = run_as("bozhou", "client", write);
     assert!(refused.stderr.contains("ATTRIBUTION_REQUIRED"), "{}", refused.stderr);
 
     // Only the bureau's own member serves its feed, and only to its nodes.
@@ -149,7 +150,7 @@ fn a_replica_lends_a_caller_no_rights_and_is_no_peer() {
 }
 
 #[test]
-fn a_replica_comes_back_from_a_kill_a_purged_log_damage_and_the_absence_of_its_member() {
+fn a_replica_recovers_from_a_kill_a_purged_log_damage_and_the_absence_of_its_member() {
     let mut bureaus = with_replica(&["hefei"]);
     bureaus.kill("replica");
     bureaus.kill("hefei");
@@ -159,7 +160,7 @@ fn a_replica_comes_back_from_a_kill_a_purged_log_damage_and_the_absence_of_its_m
     bureaus.stop("replica");
     bureaus.run("hefei", "munimentd fsck hefei/replica/data").expect_code(0);
 
-    // The member keeps nothing for a replica that is away.
+    // The member does not retain its log for a replica that is down.
     let first_segment =
         || fs::read_dir(bureaus.at("hefei/data/raft")).unwrap().map(|it| it.unwrap().path()).min();
     let before = first_segment();
@@ -174,16 +175,16 @@ fn a_replica_comes_back_from_a_kill_a_purged_log_damage_and_the_absence_of_its_m
     bureaus.kill("hefei");
     let write = "muniment record example licence_used | muniment --deadline 2 record submit -";
     for script in [write, "muniment --deadline 2 record get 0"] {
-        let failed = bureaus.ask_replica(script).expect_code(5);
+        let failed = bureaus.run_at_replica(script).expect_code(5);
         assert!(failed.stderr.contains("member at 127.0.0.1"), "{}", failed.stderr);
     }
     let without_member = "muniment --stale record get 0; muniment receipt get 1";
-    assert!(bureaus.ask_replica(without_member).expect_code(0).stderr.contains("possibly stale"));
+    assert!(bureaus.run_at_replica(without_member).expect_code(0).stderr.contains("possibly stale"));
     assert!(bureaus.metric("replica", LAG) > Some(1.0));
     assert!(bureaus.page("replica", "/readyz").contains("200 OK"));
     bureaus.stop("replica");
     bureaus.start_replica(block(REPLICAS, "serve"));
-    bureaus.ask_replica(without_member).expect_code(0);
+    bureaus.run_at_replica(without_member).expect_code(0);
     assert!(bureaus.page("replica", "/readyz").contains("[-]lag"));
 
     bureaus.start("hefei");
@@ -192,8 +193,9 @@ fn a_replica_comes_back_from_a_kill_a_purged_log_damage_and_the_absence_of_its_m
     let mut bytes = fs::read(&stubs).unwrap();
     bytes[70] ^= 1;
     fs::write(&stubs, bytes).unwrap();
-    // The replica answers DAMAGED and stops. The client's last attempt may come before or after it has stopped.
-    let refused = bureaus.ask_replica("muniment --deadline 2 record get 1");
+    // The replica responds with DAMAGED and stops. The client's last attempt may come before or after it has
+    // stopped.
+    let refused = bureaus.run_at_replica("muniment --deadline 2 record get 1");
     let code = if refused.stderr.contains("DAMAGED: this node's copy") { 1 } else { 5 };
     assert_eq!(refused.expect_code(code).stdout, "");
     assert!(bureaus.wait_exit("replica").contains("a restart fetches it again"));
@@ -214,27 +216,27 @@ fn a_replica_halts_when_its_member_has_another_history() {
     bureaus.start("hefei");
     bureaus.write("hefei");
     bureaus.wait_page("replica", "/readyz", "halted: this replica has root");
-    let refused = bureaus.ask_replica("muniment --stale --deadline 1 record get 0").expect_code(5);
+    let refused = bureaus.run_at_replica("muniment --stale --deadline 1 record get 0").expect_code(5);
     assert!(refused.stderr.contains("HALTED"), "{}", refused.stderr);
 }
 
 #[test]
 fn a_replica_serves_an_empty_ledger_and_soon_makes_what_it_serves_durable() {
-    let mut bureaus = Bureaus::found(&["hefei"], "");
+    let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
     bureaus.set_up_replica();
     start(&mut bureaus);
     assert_eq!(assert_same_records(&bureaus), 0);
     let backup = bureaus.run("hefei", "munimentd backup create b --config hefei/munimentd.toml");
     assert!(backup.expect_code(1).stderr.contains("no records yet"));
     for count in 1..=2 {
-        let point = || fs::read(bureaus.at("hefei/replica/data/ledger/CURRENT")).unwrap();
-        let before = point();
+        let recovery_point = || fs::read(bureaus.at("hefei/replica/data/ledger/CURRENT")).unwrap();
+        let before = recovery_point();
         bureaus.write("hefei");
         assert_eq!(assert_same_records(&bureaus), count);
-        wait_until("a recovery point", || point() != before);
+        wait_until("a recovery point", || recovery_point() != before);
     }
     bureaus.kill("hefei");
     bureaus.kill("replica");
     bureaus.start_replica(block(REPLICAS, "serve"));
-    bureaus.ask_replica("muniment receipt get 1").expect_code(0);
+    bureaus.run_at_replica("muniment receipt get 1").expect_code(0);
 }

@@ -1,4 +1,5 @@
-//! Reports among real bureaus: who is named, what a party can see, and which records a period reads.
+//! Reports among real bureaus: which bureau is blamed, what a party can see, and which records a period
+//! reads.
 
 use std::fs;
 use std::io::Read as _;
@@ -87,17 +88,17 @@ fn check_x_road(rows: Vec<Value>) {
                 found["totals"][group].as_array().unwrap().iter().map(|it| it["missing"].as_u64().unwrap());
             assert_eq!(missing.sum::<u64>(), 46, "{group}");
         }
-        let said = run(&ledger, context, "report reconcile").expect_code(0).stderr;
-        assert!(said.contains("\nbozhou: reports missing: 46, exchanges mismatched: 1\n"), "{said}");
+        let stderr = run(&ledger, context, "report reconcile").expect_code(0).stderr;
+        assert!(stderr.contains("\nbozhou: reports missing: 46, exchanges mismatched: 1\n"), "{stderr}");
     };
     check("auditor", true);
     assert_eq!(counts(&reconcile(&ledger, "hefei", "")), json!({"cannot_tell": all}));
-    let said = run(&ledger, "hefei", "report reconcile").expect_code(0).stderr;
+    let stderr = run(&ledger, "hefei", "report reconcile").expect_code(0).stderr;
     assert!(
-        said.contains(&format!(
+        stderr.contains(&format!(
             "the other half of {all} exchanges may be among the records that are withheld"
         )),
-        "{said}"
+        "{stderr}"
     );
 
     for (bureau, name) in [("hefei", "xroad:DEV/ORG/1234567-8"), ("bozhou", "xroad:DEV/ORG/1234567-8/*")] {
@@ -106,7 +107,7 @@ fn check_x_road(rows: Vec<Value>) {
         }
     }
     check("hefei", false);
-    ledger.end();
+    ledger.stop();
 }
 
 #[test]
@@ -129,14 +130,14 @@ fn a_third_bureau_neither_frames_nor_confirms_a_side_and_a_correction_settles_a_
     }
     let mut command = ledger.command("auditor");
     let table = ended(command.args(["report", "reconcile"]).env("TZ", "CST-8")).expect_code(0).stdout;
-    for told in [
+    for expected in [
         "one-sided    2026-03-10 08:00:00 +08:00",
         "missing from bozhou",
         " by wuhu",
         "bureau:bozhou belongs to bozhou",
         &format!("leaf {leaf} corrects rows of leaf {wrong} from 50 to 5"),
     ] {
-        assert!(table.contains(told), "{told:?} is not in:\n{table}");
+        assert!(table.contains(expected), "{expected:?} is not in:\n{table}");
     }
     let listed = run(&ledger, "auditor", "report reconcile --involving wuhu -o csv").expect_code(0).stdout;
     assert_eq!(listed.lines().skip(1).map(|line| &line[..11]).collect::<Vec<_>>(), ["third-party"; 2]);
@@ -155,7 +156,7 @@ fn a_third_bureau_neither_frames_nor_confirms_a_side_and_a_correction_settles_a_
         (&day["day"], &by_bureau(day, &["missing"])[0]),
         (&json!("2026-03-10"), &json!(["bozhou", 1]))
     );
-    ledger.end();
+    ledger.stop();
 }
 
 #[test]
@@ -212,7 +213,7 @@ fn a_period_has_each_exchange_with_a_report_in_it_and_finds_the_other_half_outsi
         (&found["counts"]["one_sided"], &found["exchanges"][0]["exchange"]),
         (&json!(1), &json!("elsewhere"))
     );
-    // Only whole days are open to every bureau, and only to reports.
+    // Any bureau may select by occurrence time only in whole days, and only through a report.
     run(&ledger, "bozhou", "query --since 2026-03-10 --until 2026-03-11").expect_code(6);
-    ledger.end();
+    ledger.stop();
 }

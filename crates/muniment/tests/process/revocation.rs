@@ -15,7 +15,7 @@ fn read(bureaus: &Bureaus, file: &str) -> String {
     fs::read_to_string(bureaus.at(file)).unwrap()
 }
 
-/// Replaces a file at once, because a node may be reading it.
+/// Replaces a file atomically, because a node may be reading it.
 fn replace(bureaus: &Bureaus, file: &str, text: &str) {
     fs::write(bureaus.at("draft"), text).unwrap();
     fs::rename(bureaus.at("draft"), bureaus.at(file)).unwrap();
@@ -26,7 +26,7 @@ fn send_list(bureaus: &Bureaus, from: &str, to: &[&str]) {
     to.iter().for_each(|code| replace(bureaus, &format!("{code}/crls/{from}.crl"), &list));
 }
 
-/// Has Bozhou name the files of these bureaus by number, instead of their directory.
+/// Configures Bozhou with each of these bureaus' lists by number, instead of with their directory.
 fn name_files(bureaus: &Bureaus, codes: &[&str]) {
     let files: Vec<_> =
         codes.iter().zip(1..).map(|(code, n)| format!("{n} = 'bozhou/crls/{code}.crl'")).collect();
@@ -57,14 +57,15 @@ fn member(bureaus: &Bureaus, code: &str) -> String {
     format!("127.0.0.1:{}", bureaus.ports(code)[1])
 }
 
-/// Asks the member itself: the others may still report the health that it had before it stopped.
+/// Starts a member and polls its own readiness, because the others may still report its health from before it
+/// stopped.
 fn start(bureaus: &mut Bureaus, code: &str) {
     bureaus.start(code);
     bureaus.wait_page(code, "/readyz", "200 OK");
     bureaus.wait_healthy(code, &FOUR);
 }
 
-/// Fuyang joins. Its list is there before its invitation, and no member restarts for it.
+/// Fuyang joins. Its revocation list arrives before its invitation, and no member restarts for it.
 fn join(bureaus: &mut Bureaus) {
     bureaus.run("fuyang", block(MEMBERS, "new")).expect_code(0);
     revoke(bureaus, "fuyang", "fuyang/client.pem").expect_code(0);
@@ -89,30 +90,31 @@ fn join(bureaus: &mut Bureaus) {
     bureaus.run("fuyang", "munimentd setup issue fuyang").expect_code(0);
 }
 
-/// Wuhu gets a new node and a new CA. Bozhou ends with the new CA's list alone, the others with both.
+/// Wuhu gets a new node and a new CA. Afterwards Bozhou has only the new CA's list, and the others have both.
 fn replace_wuhu(bureaus: &mut Bureaus) {
     let others = ["hefei", "bozhou", "fuyang"];
     bureaus.kill("wuhu");
     fs::rename(bureaus.at("wuhu"), bureaus.at("old")).unwrap();
-    let made = bureaus.run("wuhu", &format!("{} --from old --new-ca", block(MEMBERS, "new"))).expect_code(0);
+    let created =
+        bureaus.run("wuhu", &format!("{} --from old --new-ca", block(MEMBERS, "new"))).expect_code(0);
     assert!(
-        made.stdout.ends_with("send wuhu/wuhu.crl to every bureau that checks your revocation list\n"),
+        created.stdout.ends_with("send wuhu/wuhu.crl to every bureau that checks your revocation list\n"),
         "{}",
-        made.stdout
+        created.stdout
     );
     bureaus.by_majority(&others, block(MEMBERS, "replace"));
     bureaus.run("wuhu", block(MEMBERS, "finish")).expect_code(0);
     bureaus.start("wuhu");
-    let says = |asker: &str, cause: &str| {
-        bureaus.nodes(asker).iter().any(|node| node["waits_for"].as_str().unwrap().contains(cause))
+    let waits_for = |caller: &str, cause: &str| {
+        bureaus.nodes(caller).iter().any(|node| node["waits_for"].as_str().unwrap().contains(cause))
     };
-    wait_until("the missing list is named", || says("hefei", "`crls` has no list from its issuer"));
+    wait_until("the missing list is named", || waits_for("hefei", "`crls` has no list from its issuer"));
 
     let leader = bureaus.leader("hefei");
     let follower = others.into_iter().find(|code| *code != leader).unwrap();
     send_list(bureaus, "wuhu", &[follower]);
     wait_until("a member with the list refers to the leader", || {
-        says(follower, &format!("`member list` at {leader}")) || bureaus.leader("hefei") != leader
+        waits_for(follower, &format!("`member list` at {leader}")) || bureaus.leader("hefei") != leader
     });
     send_list(bureaus, "wuhu", &others);
     bureaus.wait_healthy("hefei", &FOUR);
@@ -124,7 +126,7 @@ fn replace_wuhu(bureaus: &mut Bureaus) {
 
 #[test]
 fn after_a_join_and_a_new_ca_every_member_restarts_backs_up_and_returns_from_a_lost_disk() {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     bureaus.write("hefei");
     FOUNDERS.iter().for_each(|code| drop(revoke(&bureaus, code, "").expect_code(0)));
     FOUNDERS.iter().for_each(|code| send_list(&bureaus, code, &FOUNDERS));
@@ -168,7 +170,7 @@ fn after_a_join_and_a_new_ca_every_member_restarts_backs_up_and_returns_from_a_l
 
 #[test]
 fn a_revoked_certificate_is_refused_by_the_member_and_its_replica_without_a_restart() {
-    let mut bureaus = Bureaus::found(&["hefei"], "");
+    let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
     bureaus.write("hefei");
     bureaus.set_up_replica();
     bureaus.start_replica(block(REPLICAS, "serve"));
@@ -205,8 +207,8 @@ fn a_revoked_certificate_is_refused_by_the_member_and_its_replica_without_a_rest
 }
 
 #[test]
-fn a_replica_and_a_backup_are_told_where_their_member_has_moved() {
-    let mut bureaus = Bureaus::found(&["hefei"], "");
+fn a_replica_and_a_backup_are_reconfigured_after_their_member_has_moved() {
+    let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
     bureaus.write("hefei");
     bureaus.set_up_replica();
     bureaus.start_replica(&format!("{} --set member.absence_max_ms=3000", block(REPLICAS, "serve")));
@@ -240,7 +242,7 @@ fn a_replica_and_a_backup_are_told_where_their_member_has_moved() {
 
 #[test]
 fn a_replacement_that_keeps_the_ca_needs_no_new_list_and_no_new_certificates() {
-    let mut bureaus = Bureaus::found(&FOUNDERS, "");
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     bureaus.write("hefei");
     bureaus
         .run("wuhu", "munimentd setup issue wuhu --client a; munimentd setup issue wuhu --client b")

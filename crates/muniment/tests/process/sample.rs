@@ -30,7 +30,7 @@ fn the_sample_reconciles_as_it_was_generated() {
 }
 
 fn check_reconciliation(ledger: &Ledger) {
-    // What is left out depends neither on the ledger nor on the time.
+    // The sample's omissions depend on neither the ledger nor the time.
     let sample = Sample::new(LedgerId([0; 32]), &["Hefei", "Bozhou", "Wuhu"], UnixMillis(1 << 40)).unwrap();
     let omitted = sample.omissions().iter().map(|it| (it.exchange.as_str(), it.side));
     let report = audit(ledger, "report reconcile --all");

@@ -1,4 +1,4 @@
-//! The commands of `docs/operate/setup.md` found a ledger of three bureaus, as printed.
+//! The commands in `docs/operate/setup.md` bootstrap a ledger of three bureaus, as printed.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -29,7 +29,7 @@ fn is_private(path: &Path) -> bool {
 }
 
 #[test]
-fn three_bureaus_found_a_ledger_and_renew_their_certificates() {
+fn three_bureaus_bootstrap_a_ledger_and_renew_their_certificates() {
     let mut bureaus = Bureaus::new();
     (0..3).for_each(|bureau| drop(bureaus.run(CODES[bureau], block("new")).expect_code(0)));
     bureaus.run(CODES[0], block("founding")).expect_code(0);
@@ -88,7 +88,8 @@ fn mistakes_are_refused_and_leave_the_files_as_they_were() {
     )
     .unwrap();
     refused(1, block("finish"), "does not list this bureau");
-    // Another bureau cannot know, until the ledger IDs are compared. It then takes the right file.
+    // Another bureau cannot detect the change until the ledger IDs are compared. It then repeats the step
+    // with the right file.
     assert!(bureaus.run(CODES[2], block("finish")).expect_code(0).stdout.contains("`network = \"wan\"`"));
     fs::write(at("founding"), &founding).unwrap();
     bureaus.run(CODES[2], &format!("{} --network wan", block("finish"))).expect_code(0);

@@ -109,11 +109,11 @@ fn the_tutorial_and_the_appointment_of_an_auditor_work_as_printed() {
     for file in ["receipt.txt", "forged.txt", "trust.json"] {
         fs::copy(ledger.dir.join(file), root.path().join(file)).expect("copied");
     }
-    ledger.end();
+    ledger.stop();
     assert_receipts(root.path());
 }
 
-/// The pages name these leaves by number.
+/// Checks the leaves that the pages refer to by number.
 fn assert_leaves(ledger: &Ledger) {
     let listed = json(&ledger.run("hefei", &["record", "list", "-o", "json"]).expect_code(0));
     let rows = listed.as_array().expect("rows").iter();

@@ -1,4 +1,4 @@
-//! `muniment verify`: offline, with exit codes that scripts can rely on, and no change to a receipt gets through.
+//! `muniment verify`: it works offline, has reliable exit codes, and detects every change to a receipt.
 
 mod basis;
 
@@ -12,11 +12,11 @@ use muniment_core::trust::TrustFile;
 use muniment_core::verify::verify;
 use serde_json::{Value, json};
 
-use crate::muniment::{Ended, ended, muniment, played, say};
+use crate::muniment::{Ended, demo_dir, ended, muniment, print_note};
 
 /// The receipt and the trust file of the demo.
 fn artefacts() -> (PathBuf, PathBuf) {
-    let dir = played();
+    let dir = demo_dir();
     (dir.join("receipt.txt"), dir.join("trust.json"))
 }
 
@@ -35,7 +35,7 @@ fn a_receipt_verifies_without_any_network() {
     };
     let allowed = namespace().arg("true").output().is_ok_and(|output| output.status.success());
     if !allowed {
-        say("SKIPPED: THIS MACHINE ALLOWS NO NETWORK NAMESPACE (unshare -rn)");
+        print_note("SKIPPED: THIS MACHINE ALLOWS NO NETWORK NAMESPACE (unshare -rn)");
         return;
     }
     let binary = env!("CARGO_BIN_EXE_muniment");
@@ -52,10 +52,10 @@ fn a_receipt_verifies_without_any_network() {
     );
 }
 
-/// A line that is no longer of a known key is passed over, and two bureaus suffice where three have signed. All else that a
-/// receipt says is bound.
+/// A signature whose key is no longer recognised is skipped, and two bureaus suffice where three have signed.
+/// Everything else in a receipt is cryptographically bound.
 #[test]
-fn every_changed_byte_of_a_receipt_is_refused_or_costs_a_signature_that_was_one_too_many() {
+fn every_changed_byte_of_a_receipt_is_refused_or_drops_a_surplus_signature() {
     let (receipt, trust) = artefacts();
     let bytes = fs::read(receipt).unwrap();
     let pinned = TrustFile::from_json(&fs::read(&trust).unwrap()).unwrap();
@@ -83,7 +83,7 @@ fn every_changed_byte_of_a_receipt_is_refused_or_costs_a_signature_that_was_one_
         }
     }
     assert!(refused >= note_lines * 4);
-    say(&format!("{refused} of {tried} refused"));
+    print_note(&format!("{refused} of {tried} refused"));
 
     // The same through the command, on a sample.
     let folder = tempfile::tempdir().unwrap();
@@ -99,11 +99,11 @@ fn every_changed_byte_of_a_receipt_is_refused_or_costs_a_signature_that_was_one_
         assert!(ended.stdout.contains(" FAILED: "), "byte {position}: {}", ended.stdout);
         refused += 1;
     }
-    say(&format!("{refused} of {tried} refused by the command"));
+    print_note(&format!("{refused} of {tried} refused by the command"));
 }
 
 #[test]
-fn the_exit_code_tells_tampered_from_malformed_from_undecidable() {
+fn the_exit_code_distinguishes_tampered_malformed_and_undecidable() {
     let (receipt, trust) = artefacts();
     let folder = tempfile::tempdir().unwrap();
     let text = fs::read_to_string(&receipt).unwrap();
@@ -136,7 +136,7 @@ fn the_exit_code_tells_tampered_from_malformed_from_undecidable() {
     run(&receipt, &changed("trust.json", &later_format), &[]).expect_code(5);
     muniment(["verify"]).expect_code(2);
 
-    // A trust file that begins after the receipt's epoch can't tell.
+    // A trust file that begins after the receipt's epoch makes the result undecidable.
     let mut later: Value = serde_json::from_slice(&fs::read(&trust).unwrap()).unwrap();
     later["epochs"][0]["epoch"] = 1.into();
     later["epochs"][0]["from"] = 1.into();
@@ -146,19 +146,19 @@ fn the_exit_code_tells_tampered_from_malformed_from_undecidable() {
 }
 
 #[test]
-fn programs_get_json_with_the_failing_step_or_the_window_of_time() {
+fn json_output_has_the_failing_step_or_the_existence_interval() {
     let (receipt, trust) = artefacts();
     let ended = run(&receipt, &trust, &["-o", "json"]).expect_code(0);
     let found: Value = serde_json::from_str(&ended.stdout).unwrap();
     assert_eq!(found["outcome"], "verified");
     assert_eq!(found["proven"]["kind"], "licence_used");
-    // No flag, and it is said which ones could have been raised.
+    // There is no flag, and the output lists those that could have been raised.
     assert_eq!((&found["proven"]["flags"], &found["proven"]["rules"]), (&json!([]), &json!(3)));
     assert_eq!(
         found["proven"]["flags_judged"],
         json!(["A02", "A03", "A04", "T01", "T02", "I01", "L01", "L02", "X01"])
     );
-    // What was recorded, and about whom.
+    // The output has the record and its parties.
     assert!(found["proven"]["record"]["licence_used"]["relying"].is_string(), "{found}");
     assert!(!found["proven"]["parties"].as_array().unwrap().is_empty(), "{found}");
     assert_eq!(found["proven"]["rests_on_old_keys"], false);
@@ -183,9 +183,9 @@ fn programs_get_json_with_the_failing_step_or_the_window_of_time() {
     }
 }
 
-/// It convicts a bureau's key: who reads "tampered" throws it away.
+/// The file proves that a bureau's key misbehaved. A user who read "tampered" would discard it.
 #[test]
-fn a_conflict_file_that_holds_is_no_forgery() {
+fn a_valid_conflict_file_is_not_reported_as_tampered() {
     let vectors: Value =
         serde_json::from_str(include_str!("../../../../tests/vectors/conflict.json")).unwrap();
     let folder = tempfile::tempdir().unwrap();
@@ -200,9 +200,9 @@ fn a_conflict_file_that_holds_is_no_forgery() {
     assert_eq!((&found["outcome"], &found["failed_step"]), (&json!("convicted"), &Value::Null));
 }
 
-/// A closed output was taken for a reader that has had enough, and any verdict became exit code 0.
+/// A closed stdout must not turn a failed verification into exit code 0.
 #[test]
-fn a_forged_receipt_does_not_pass_where_nobody_reads_the_output() {
+fn a_forged_receipt_does_not_pass_when_stdout_is_closed() {
     let (receipt, trust) = artefacts();
     let forged = tempfile::NamedTempFile::new().unwrap();
     fs::write(&forged, fs::read_to_string(receipt).unwrap().replace("\nindex ", "\nindex 1")).unwrap();

@@ -1,4 +1,5 @@
-//! The configuration of a read replica or a backup: the keys of a member's that need no signing keys.
+//! The configuration of a read replica or a backup. It is the subset of a member's settings that needs no
+//! signing keys.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -9,7 +10,7 @@ use muniment_service::ServiceLimits;
 
 use super::{Layers, Listener, LogFormat, accept, address, collide, crls, listener, log_format, service};
 
-/// What it takes to reach a bureau's member.
+/// The settings needed to reach a bureau's member.
 #[derive(Clone, Debug)]
 pub(crate) struct LinkConfig {
     pub(crate) founding: PathBuf,
@@ -28,7 +29,7 @@ pub(crate) struct LinkConfig {
 #[derive(Clone, Debug)]
 pub(crate) struct ReplicaConfig {
     pub(crate) data: PathBuf,
-    /// With the certificate that the client port shows too.
+    /// The link to the member. The client port presents the same certificate.
     pub(crate) link: LinkConfig,
     pub(crate) listen: SocketAddr,
     pub(crate) accept: AcceptOptions,
@@ -38,7 +39,7 @@ pub(crate) struct ReplicaConfig {
 }
 
 impl LinkConfig {
-    /// Reads a backup's from its own configuration, a member's or a replica's.
+    /// Reads a backup's link settings from its own configuration, a member's or a replica's.
     ///
     /// # Errors
     /// Names the key.
@@ -64,7 +65,7 @@ impl LinkConfig {
 }
 
 impl ReplicaConfig {
-    /// Reads what the layers say.
+    /// Reads the configuration from the merged layers.
     ///
     /// # Errors
     /// Names the key.

@@ -1,4 +1,4 @@
-//! The table of keys.
+//! The table of configuration keys.
 
 /// The form of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub(crate) struct Key {
     /// Its name; a dot separates a table of the file from the key in it.
     pub(crate) name: &'static str,
     pub(crate) form: Form,
-    /// Its default; none = it must be given.
+    /// Its default; `None` if the key is required.
     pub(crate) default: Option<&'static str>,
     pub(crate) help: &'static str,
 }
@@ -34,7 +34,7 @@ const fn key(name: &'static str, form: Form, default: Option<&'static str>, help
     Key { name, form, default, help }
 }
 
-/// Every key, in the order in which a file reads well.
+/// Every key, in the order of the default file.
 pub(crate) const KEYS: &[Key] = &[
     key("data", Form::Path, None, "The node's data directory, created by `munimentd init`."),
     key(
@@ -250,7 +250,7 @@ pub(crate) const KEYS: &[Key] = &[
 ];
 
 impl Key {
-    /// The key of a name.
+    /// Finds a key by name.
     pub(crate) fn find(name: &str) -> Option<&'static Self> {
         KEYS.iter().find(|key| key.name == name)
     }

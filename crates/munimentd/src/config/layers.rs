@@ -1,4 +1,4 @@
-//! Values by key, each with where it comes from; later layers win.
+//! Configuration values by key, each with its origin. Later layers override earlier ones.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -35,10 +35,10 @@ impl fmt::Display for Origin {
 pub(crate) struct Layers(BTreeMap<&'static str, (String, Origin)>, Option<PathBuf>);
 
 impl Layers {
-    /// Defaults, then a file, then the environment, then flags (`name=value`).
+    /// Loads the defaults, then a file, then the environment, then flags (`name=value`).
     ///
     /// # Errors
-    /// An unknown key, or a value of another form, with where it stands.
+    /// An unknown key or a value of the wrong form, with its origin.
     pub(crate) fn load(
         file: Option<&Path>,
         variables: impl Iterator<Item = (String, String)>,
@@ -72,7 +72,7 @@ impl Layers {
     }
 
     fn load_file(&mut self, path: &Path) -> anyhow::Result<()> {
-        access::insist_on_files(std::iter::once((path.to_owned(), &path.to_owned())))?;
+        access::check_readable(std::iter::once((path.to_owned(), &path.to_owned())))?;
         let text =
             muniment_io::read_small_text(path).with_context(|| format!("cannot read {}", path.display()))?;
         let table: toml::Table = text.parse().with_context(|| format!("{}: not TOML", path.display()))?;
@@ -81,10 +81,10 @@ impl Layers {
             match (Key::find(&name), value) {
                 (None, toml::Value::Table(inner)) => {
                     for (inner_name, value) in inner {
-                        self.set(&format!("{name}.{inner_name}"), plain(&value), origin.clone())?;
+                        self.set(&format!("{name}.{inner_name}"), flatten(&value), origin.clone())?;
                     }
                 }
-                (_, value) => self.set(&name, plain(&value), origin.clone())?,
+                (_, value) => self.set(&name, flatten(&value), origin.clone())?,
             }
         }
         Ok(())
@@ -101,10 +101,10 @@ impl Layers {
         Ok(())
     }
 
-    /// The value of a key that must be given.
+    /// The value of a required key.
     ///
     /// # Errors
-    /// Names the key, the flag and the variable that give it.
+    /// Names the key, and the flag and variable that can set it.
     pub(crate) fn require(&self, name: &str) -> anyhow::Result<&str> {
         let value = self.0.get(name).map(|(value, _)| value.as_str());
         value.with_context(|| {
@@ -132,12 +132,12 @@ impl Layers {
         self.0.get(name).map_or_else(String::new, |(_, origin)| format!(" (from {origin})"))
     }
 
-    /// Whether a key is set anywhere, if only to its default.
+    /// Whether a key is set explicitly, even if to its default value.
     pub(crate) fn is_set(&self, name: &str) -> bool {
         self.0.get(name).is_some_and(|(_, origin)| *origin != Origin::Default)
     }
 
-    /// The configuration file, unless a variable or a flag overrides what it says of a key.
+    /// The configuration file, unless a variable or a flag overrides this key.
     pub(crate) fn deciding_file(&self, name: &str) -> Option<&Path> {
         let is_overridden = matches!(self.0.get(name), Some((_, Origin::Variable(_) | Origin::Flag)));
         self.1.as_deref().filter(|_| !is_overridden)
@@ -149,14 +149,14 @@ impl Layers {
     }
 }
 
-/// A value of the file as flags and variables would give it.
-fn plain(value: &toml::Value) -> String {
+/// Converts a TOML value to the text form that flags and variables use.
+fn flatten(value: &toml::Value) -> String {
     match value {
         toml::Value::String(text) => text.clone(),
-        toml::Value::Array(items) => items.iter().map(plain).collect::<Vec<_>>().join(","),
+        toml::Value::Array(items) => items.iter().map(flatten).collect::<Vec<_>>().join(","),
         toml::Value::Table(table) => {
             let pairs: Vec<String> =
-                table.iter().map(|(name, value)| format!("{name}={}", plain(value))).collect();
+                table.iter().map(|(name, value)| format!("{name}={}", flatten(value))).collect();
             pairs.join(",")
         }
         other => other.to_string(),
@@ -178,13 +178,13 @@ pub(crate) fn default_file() -> String {
         text.push_str(&format!("\n# {}\n# {}; {}\n", key.help, key.expected(), key.variable()));
         match key.default {
             None => text.push_str(&format!("#{name} =\n")),
-            Some(default) => text.push_str(&format!("{name} = {}\n", written(key.form, default))),
+            Some(default) => text.push_str(&format!("{name} = {}\n", to_toml(key.form, default))),
         }
     }
     text
 }
 
-fn written(form: Form, value: &str) -> String {
+fn to_toml(form: Form, value: &str) -> String {
     match form {
         Form::Number => value.to_owned(),
         Form::Paths | Form::Addresses if value.is_empty() => "{}".to_owned(),
@@ -192,8 +192,9 @@ fn written(form: Form, value: &str) -> String {
     }
 }
 
-/// Whether a variable is meant for others: `muniment`, the build and the tests, or one that Kubernetes sets in every pod
-/// beside a Service whose name begins with `muniment`. Cargo passes `MUNIMENT_BUILD_*` to the programs that it runs.
+/// Whether a variable is meant for others: `muniment`, the build and the tests, or one that Kubernetes sets
+/// in every pod beside a Service whose name begins with `muniment`. Cargo passes `MUNIMENT_BUILD_*` to the
+/// programs that it runs.
 fn is_foreign(variable: &str) -> bool {
     let is_of_service =
         ["_SERVICE_HOST", "_SERVICE_PORT", "_PORT_"].iter().any(|part| variable.contains(part));
@@ -232,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn variables_of_others_are_passed_over() {
+    fn variables_of_other_programs_are_ignored() {
         let others = [
             "CONFIG",
             "CONTEXT",
@@ -252,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_keys_and_wrong_values_are_refused_with_their_place() {
+    fn unknown_keys_and_wrong_values_are_refused_with_their_origin() {
         let refused = |result: anyhow::Result<Layers>, words: &[&str]| {
             let text = format!("{:#}", result.expect_err("it is refused"));
             assert!(words.iter().all(|word| text.contains(word)), "{text}");

@@ -4,7 +4,7 @@ use anyhow::{Context as _, ensure};
 use muniment_core::record::SCHEMA_VERSION;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{BureauUpdated, Record, Role, Time};
-use muniment_ledger::world::entities::Bureau;
+use muniment_ledger::state::entities::Bureau;
 use muniment_raft::{Environment as _, Handle, SystemEnvironment};
 
 use super::submit::submit;
@@ -19,7 +19,7 @@ pub(super) async fn appoint(members: &[&Handle<SystemEnvironment>], name: &str) 
     let number = founding.founders.last().context("a founder")?.number;
     let state = async || {
         let view = members[0].read_index().await?;
-        view.world.get::<Bureau>(&number).cloned().context("the last founder's bureau")
+        view.state.get::<Bureau>(&number).cloned().context("the last founder's bureau")
     };
     let is_auditor = |bureau: &Bureau| bureau.roles.contains(&i32::from(Role::Auditor).unsigned_abs());
     for (member, founder) in members.iter().zip(&founding.founders) {

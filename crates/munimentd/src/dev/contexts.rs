@@ -1,4 +1,4 @@
-//! What `muniment` needs to call this ledger at once: a context for each bureau.
+//! The contexts with which `muniment` reaches a development ledger, one for each bureau.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,16 +9,16 @@ use toml::{Table, Value};
 
 use crate::setup::contexts::{FILE, text};
 
-/// Where the contexts are.
+/// The path of the contexts file.
 pub(super) fn file(root: &Path) -> PathBuf {
     root.join(FILE)
 }
 
-/// Writes `contexts.toml`: each bureau's service and its operator, at all members, with the bureau's own
-/// first. Paths are relative to the file, so that the directory may be moved.
+/// Writes `contexts.toml`, with a service context and an operator context for each bureau. Each lists all
+/// members, the bureau's own first. Paths are relative to the file, so that the directory can be moved.
 ///
 /// # Errors
-/// What the disk answers.
+/// If the file cannot be written.
 pub(super) fn write(root: &Path, founding: &Founding) -> anyhow::Result<()> {
     let text = text(
         &founding.founders,

@@ -11,7 +11,7 @@ use super::bureau::Bureau;
 use super::submit::submit;
 
 /// The bureaus take turns after this many records, so that leaves are roughly in order of time.
-const ROUND: usize = 200;
+const CHUNK_RECORDS: usize = 200;
 
 /// Whether the ledger is empty. Synthetic records are never mixed into a ledger that has others.
 pub(super) async fn may_fill(members: &[&Handle<SystemEnvironment>]) -> anyhow::Result<bool> {
@@ -27,21 +27,21 @@ pub(super) async fn fill(members: &[&Handle<SystemEnvironment>], bureaus: &[Bure
     let ledger_id = members.first().context("a member")?.roster().founding().ledger_id();
     let append = async |submissions: Vec<Submission>| {
         let mut leaves = vec![LeafIndex(0); submissions.len()];
-        for (round, leaves) in submissions.chunks(ROUND).zip(leaves.chunks_mut(ROUND)) {
+        for (chunk, leaves) in submissions.chunks(CHUNK_RECORDS).zip(leaves.chunks_mut(CHUNK_RECORDS)) {
             for (member, bureau) in members.iter().zip(1..) {
-                let own = round.iter().zip(&mut *leaves).filter(|(it, _)| it.bureau.0 == bureau);
-                let (records, places): (Vec<_>, Vec<_>) =
+                let own = chunk.iter().zip(&mut *leaves).filter(|(it, _)| it.bureau.0 == bureau);
+                let (records, slots): (Vec<_>, Vec<_>) =
                     own.map(|(it, leaf)| (it.record.clone(), leaf)).unzip();
                 if !records.is_empty() {
-                    for (place, leaf) in places.into_iter().zip(submit(member, &records).await?) {
-                        *place = leaf;
+                    for (slot, leaf) in slots.into_iter().zip(submit(member, &records).await?) {
+                        *slot = leaf;
                     }
                 }
             }
         }
         anyhow::Ok(leaves)
     };
-    let cities: Vec<&str> = bureaus.iter().map(|bureau| bureau.about.name).collect();
+    let cities: Vec<&str> = bureaus.iter().map(|bureau| bureau.city.name).collect();
     let sample = Sample::new(ledger_id, &cities, SystemEnvironment.now()).context("the bureaus' cities")?;
     sample.fill(|| SystemEnvironment.now(), append).await
 }

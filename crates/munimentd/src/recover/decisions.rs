@@ -1,22 +1,22 @@
-//! The decisions of a history that have not ended: catalogue entries, authorisations and licences, each with its
-//! latest terms.
+//! The decisions of a history that have not ended: catalogue entries, authorisations and licences, each with
+//! its latest version.
 
 use std::collections::BTreeMap;
 
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Record};
 use muniment_core::{BureauNumber, Kind, LeafIndex, Stub, UnixMillis, record};
-use muniment_ledger::WorldView;
-use muniment_ledger::world::entities::{Authorisation, CatalogueEntry, Licence, Suspension};
+use muniment_ledger::StateView;
+use muniment_ledger::state::entities::{Authorisation, CatalogueEntry, Licence, Suspension};
 use muniment_raft::Archive;
 use prost::Message as _;
 
-use super::doubts::Doubts;
+use super::missing_records::MissingRecords;
 use super::proofs::ProvenLeaf;
 use super::sources::Named;
 
-/// The kinds with which a decision begins.
-const FIRST: [Kind; 3] = [Kind::CataloguePublished, Kind::AuthorisationGranted, Kind::LicenceIssued];
+/// The record kinds that create a decision.
+const CREATING_KINDS: [Kind; 3] = [Kind::CataloguePublished, Kind::AuthorisationGranted, Kind::LicenceIssued];
 /// The reason if the state was rebuilt without an earlier record that a decision needs.
 const NOT_IN_STATE: &str = "its later changes are unknown, because an earlier leaf is damaged";
 
@@ -26,7 +26,8 @@ pub(super) struct Decision {
     pub(super) submitter: BureauNumber,
     /// `None` if it is lost.
     pub(super) record: Option<Record>,
-    /// Why it must not be submitted as it stands: that might allow more than the old ledger does, or disclose more.
+    /// Why it must not be submitted as it stands: that might allow more than the old ledger does, or disclose
+    /// more.
     pub(super) reasons: Vec<String>,
 }
 
@@ -35,30 +36,31 @@ pub(super) fn read(archive: &Archive, leaf: LeafIndex) -> Option<Record> {
     Record::decode(&archive.record(leaf)?[..]).ok()
 }
 
-/// Lists them by leaf. `proven` are the decisions of other sources, which the archive may lack.
+/// Lists the decisions that have not ended, in leaf order. `proven` are the decisions of other sources, which
+/// the archive may lack.
 pub(super) fn of(archive: &Archive, proven: &[Named<ProvenLeaf>], now: UnixMillis) -> Vec<Decision> {
-    let is_first = |stub: &Stub| FIRST.iter().any(|kind| kind.number() == stub.kind);
-    let (view, mut doubts) = (archive.view(), Doubts::about(archive, proven));
+    let is_creating = |stub: &Stub| CREATING_KINDS.iter().any(|kind| kind.number() == stub.kind);
+    let (view, mut missing) = (archive.view(), MissingRecords::about(archive, proven));
     let (mut found, mut licence_changes) = (Vec::new(), BTreeMap::new());
     for leaf in (0..view.size.0).map(LeafIndex) {
         match archive.stub(leaf) {
-            Some(stub) if is_first(&stub) => found.push((leaf, stub.submitter)),
+            Some(stub) if is_creating(&stub) => found.push((leaf, stub.submitter)),
             Some(stub) if stub.kind != Kind::LicenceChanged.number() => {}
             _ => match read(archive, leaf).and_then(|record| record.body) {
                 Some(Body::LicenceChanged(it)) => {
                     drop(licence_changes.insert((it.issuer.clone(), it.licence.clone()), it))
                 }
-                _ => doubts.add_licence_change(leaf),
+                _ => missing.add_licence_change(leaf),
             },
         }
     }
-    let terms = Terms { archive, world: &view.world, licence_changes, now };
+    let terms = LatestTerms { archive, state: &view.state, licence_changes, now };
     let mut decisions = Vec::new();
     for (leaf, submitter) in found {
         let (mut record, mut reasons) = (read(archive, leaf), Vec::new());
         match record.as_mut().map(|record| terms.update(leaf, record, &mut reasons)) {
             Some(true) => decisions.push(Decision { leaf, submitter, record, reasons }),
-            None if !doubts.lacking.iter().any(|(_, it)| it.index == leaf) => {
+            None if !missing.lacking.iter().any(|(_, it)| it.index == leaf) => {
                 decisions.push(Decision {
                     leaf,
                     submitter,
@@ -70,7 +72,7 @@ pub(super) fn of(archive: &Archive, proven: &[Named<ProvenLeaf>], now: UnixMilli
         }
     }
     for (source, ProvenLeaf { index, stub, record }) in
-        doubts.lacking.iter().filter(|(_, it)| is_first(&it.stub))
+        missing.lacking.iter().filter(|(_, it)| is_creating(&it.stub))
     {
         let reasons = vec![format!("only {source} has it, so its later changes are unknown")];
         decisions.push(Decision { leaf: *index, submitter: stub.submitter, record: record.clone(), reasons });
@@ -78,34 +80,34 @@ pub(super) fn of(archive: &Archive, proven: &[Named<ProvenLeaf>], now: UnixMilli
     for Decision { leaf, record, reasons, .. } in &mut decisions {
         let Some(record) = record else { continue };
         reasons.extend(record::is_confidential(record).then(|| "it is confidential".to_owned()));
-        reasons.extend(doubts.reasons(*leaf, record));
+        reasons.extend(missing.reasons(*leaf, record));
     }
     decisions.sort_by_key(|decision| decision.leaf);
     decisions
 }
 
-/// Where the latest terms come from. Each method updates a decision's record, adds the reasons for a review, and
-/// returns false if the decision has ended.
-struct Terms<'a> {
+/// Finds the latest terms of decisions. Each method updates a decision's record, adds the reasons for a
+/// review, and returns false if the decision has ended.
+struct LatestTerms<'a> {
     archive: &'a Archive,
-    world: &'a WorldView,
+    state: &'a StateView,
     /// The last change of each licence, by issuer and number.
     licence_changes: BTreeMap<(String, String), v1::LicenceChanged>,
     now: UnixMillis,
 }
 
-impl Terms<'_> {
+impl LatestTerms<'_> {
     fn update(&self, leaf: LeafIndex, record: &mut Record, reasons: &mut Vec<String>) -> bool {
         let is_open = match &mut record.body {
             Some(Body::CataloguePublished(entry)) => {
-                let state = self.world.get::<CatalogueEntry>(&entry.data_set);
+                let state = self.state.get::<CatalogueEntry>(&entry.data_set);
                 state.map(|state| self.catalogue_entry(state, record, reasons))
             }
             Some(Body::AuthorisationGranted(terms)) => {
-                self.world.get::<Authorisation>(&leaf).map(|state| self.authorisation(state, terms, reasons))
+                self.state.get::<Authorisation>(&leaf).map(|state| self.authorisation(state, terms, reasons))
             }
             Some(Body::LicenceIssued(issued)) => {
-                let state = self.world.get::<Licence>(&(issued.issuer.clone(), issued.licence.clone()));
+                let state = self.state.get::<Licence>(&(issued.issuer.clone(), issued.licence.clone()));
                 state.map(|state| self.licence(state, issued, reasons))
             }
             _ => None,
@@ -152,7 +154,7 @@ impl Terms<'_> {
         terms.application = None;
         let is_pending = latest.effective > self.now;
         let is_listed =
-            |data_set| self.world.get::<CatalogueEntry>(data_set).is_some_and(|it| it.withdrawn.is_none());
+            |data_set| self.state.get::<CatalogueEntry>(data_set).is_some_and(|it| it.withdrawn.is_none());
         let special = [
             (is_pending, "an amendment has yet to take effect"),
             (latest.quota_rows > 0, "the successor would count its quota from zero"),

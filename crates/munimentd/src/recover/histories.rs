@@ -10,10 +10,10 @@ use super::decisions::read;
 use super::proofs::{ProvenLeaf, is_decision};
 use super::sources::Named;
 
-/// Ranges of damaged leaves that the report names, of each history.
+/// The most ranges of damaged leaves that the report lists for each history.
 const GAPS_NAMED_MAX: usize = 50;
 
-/// An archive whose leaves no other archive has all of.
+/// An archive whose leaves are not all contained in another archive.
 pub(super) struct History {
     pub(super) archive: Archive,
     /// The largest checkpoint of its leaves, from any source.
@@ -22,9 +22,9 @@ pub(super) struct History {
     sources: Vec<String>,
 }
 
-/// All that the sources have.
+/// The histories and checkpoints of all sources.
 pub(super) struct Survey {
-    /// The one with the most cosigned leaves first.
+    /// Sorted by cosigned size, largest first.
     pub(super) histories: Vec<History>,
     /// Checkpoints whose leaves no archive has, the largest first.
     unmatched: Vec<Named<Checkpoint>>,
@@ -89,7 +89,8 @@ impl Survey {
         Self { histories, unmatched }
     }
 
-    /// The histories whose checkpoint no earlier one contains. More than one means that the ledger forked.
+    /// The checkpoints of the histories that no earlier history contains. More than one means that the ledger
+    /// forked.
     fn branches(&self) -> impl Iterator<Item = &Checkpoint> {
         self.histories.iter().enumerate().filter_map(|(at, history)| {
             let is_new = |checkpoint: &&Checkpoint| {
@@ -99,7 +100,7 @@ impl Survey {
         })
     }
 
-    /// What the successor anchors: the last checkpoint of each branch, and those whose leaves are lost.
+    /// The checkpoints that the successor anchors: the last of each branch, and those whose leaves are lost.
     pub(super) fn anchors(&self) -> impl Iterator<Item = &Checkpoint> {
         self.branches().chain(self.unmatched.iter().map(|(_, checkpoint)| checkpoint))
     }
@@ -123,7 +124,7 @@ impl Survey {
         self.histories.iter().any(|history| !history.archive.losses.gaps.is_empty())
     }
 
-    /// What survives, for the operator.
+    /// The report's section on what survives.
     pub(super) fn survivors(&self) -> String {
         let mut lines = vec!["\nWhat survives".to_owned()];
         for (number, history) in (1..).zip(&self.histories) {
@@ -157,7 +158,8 @@ impl Survey {
         lines.join("\n")
     }
 
-    /// What is missing, for the operator. `unused` are the sources and parts of them that could not be used.
+    /// The report's section on what is missing. `unused` are the sources and parts of them that could not be
+    /// used.
     pub(super) fn missing(&self, unused: &[String]) -> String {
         let mut lines: Vec<String> = unused.iter().map(|line| format!("  {line}")).collect();
         for (number, History { archive, .. }) in (1..).zip(&self.histories) {
@@ -176,13 +178,13 @@ impl Survey {
                 lines.push(format!("  history {number}: {more} later leaves are damaged too"));
             }
         }
-        let held = self.histories.iter().map(History::size).max().unwrap_or(0);
+        let longest = self.histories.iter().map(History::size).max().unwrap_or(0);
         for (name, checkpoint) in &self.unmatched {
             let size = checkpoint.body.size.0;
-            lines.push(match size > held {
+            lines.push(match size > longest {
                 true => format!(
                     "  {} were cosigned, as {name} proves, but no history has them",
-                    leaves(held, size)
+                    leaves(longest, size)
                 ),
                 false => {
                     format!("  {name} proves a different history of {size} leaves, which was not recovered")

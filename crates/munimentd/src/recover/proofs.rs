@@ -28,9 +28,9 @@ pub(super) struct ProvenLeaf {
     pub(super) record: Option<Record>,
 }
 
-/// What a file proves.
+/// The verified contents of a file.
 pub(super) struct Proof {
-    /// It is verified.
+    /// Its checkpoint, with verified signatures.
     pub(super) checkpoint: Checkpoint,
     /// Its decisions.
     pub(super) leaves: Vec<ProvenLeaf>,

@@ -14,11 +14,11 @@ use serde_json::{Value, json};
 use super::decisions::Decision;
 use crate::setup::write;
 
-/// Decisions under review that the report names, of each file.
+/// The most decisions under review that the report lists for each file.
 const NAMED_MAX: usize = 20;
 
-/// Writes `resubmit/CODE.jsonl` and `review/CODE.jsonl` for each bureau into the directory `history` of `out`, and
-/// returns the report's lines about them.
+/// Writes `resubmit/CODE.jsonl` and `review/CODE.jsonl` for each bureau into the directory `history` of
+/// `out`, and returns the report's lines about them.
 ///
 /// # Errors
 /// If a file cannot be written.
@@ -55,14 +55,16 @@ pub(super) fn write_files(
     Ok(report)
 }
 
-/// The successor has other leaves, and may number the bureaus differently.
-fn again(Record { region, actor, occurred_at, visibility, supervisor, body, .. }: Record) -> Record {
+/// Strips a record of the fields that tie it to the old ledger. The successor has other leaves, and may
+/// number the bureaus differently.
+fn for_successor(Record { region, actor, occurred_at, visibility, supervisor, body, .. }: Record) -> Record {
     Record { region, actor, occurred_at, visibility, supervisor, body, historic: true, ..Record::default() }
 }
 
-/// The line for a decision of the bureau `code`. `muniment record submit` refuses one that has the field `review`.
+/// The line for a decision of the bureau `code`. `muniment record submit` refuses one that has the field
+/// `review`.
 fn decision_line(Decision { leaf, record, reasons, .. }: Decision, code: &str) -> anyhow::Result<String> {
-    let mut line = line(&record.map(again).unwrap_or_default())?;
+    let mut line = line(&record.map(for_successor).unwrap_or_default())?;
     line["recovered"]["bureau"] = code.into();
     if !reasons.is_empty() {
         line["review"] = json!({"leaf": leaf.0, "reasons": reasons});

@@ -10,17 +10,17 @@ use muniment_raft::{Archive, CopyError, Salvage, Salvaged};
 
 use super::proofs::{Proof, ProvenLeaf};
 use crate::describe;
-use crate::progress::shown;
+use crate::progress::with_progress;
 
-/// Something with the name of its source.
+/// A value with the name of its source.
 pub(super) type Named<T> = (String, T);
 
 /// All sources, read.
 pub(super) struct Sources {
-    /// With the later epochs that the directories have.
+    /// The roster, including later epochs found in the directories.
     pub(super) roster: Roster,
     pub(super) archives: Vec<Named<Archive>>,
-    /// Each source's latest, and the largest that each archive matches. All are verified.
+    /// Each source's latest checkpoint, and the largest that each archive matches. All are verified.
     pub(super) checkpoints: Vec<Named<Checkpoint>>,
     /// The decisions that receipts and answers prove.
     pub(super) leaves: Vec<Named<ProvenLeaf>>,
@@ -41,29 +41,29 @@ impl Sources {
         fs::create_dir_all(work).with_context(|| format!("cannot create {}", work.display()))?;
         // Directories first: they may know the members that signed a file.
         let (dirs, files): (Vec<_>, Vec<_>) = paths.iter().partition(|path| path.is_dir());
-        let mut begun = Vec::new();
+        let mut salvages = Vec::new();
         for (number, path) in dirs.into_iter().enumerate() {
             let (name, dir) = (path.display().to_string(), work.join(number.to_string()));
-            match shown(|progress| Salvage::begin(path, &dir, &sources.roster, progress)) {
+            match with_progress(|progress| Salvage::begin(path, &dir, &sources.roster, progress)) {
                 Ok(salvage) => {
                     sources.roster = salvage.roster.clone();
-                    begun.push((name, salvage));
+                    salvages.push((name, salvage));
                 }
                 Err(CopyError::Refused(why)) => sources.refuse(&name, &why),
                 Err(error) => bail!(error),
             }
         }
-        for (name, salvage) in &begun {
+        for (name, salvage) in &salvages {
             sources.checkpoints.extend(salvage.checkpoint(&sources.roster).map(|it| (name.clone(), it)));
         }
         sources.read_files(&files);
         // One source's checkpoint or files may prove the leaves of another, which is damaged.
-        let others: Vec<PathBuf> = begun.iter().map(|(_, salvage)| salvage.files()).collect();
+        let others: Vec<PathBuf> = salvages.iter().map(|(_, salvage)| salvage.files()).collect();
         let checkpoints: Vec<Checkpoint> = sources.checkpoints.iter().map(|(_, it)| it.clone()).collect();
-        for (name, salvage) in begun {
+        for (name, salvage) in salvages {
             let damage = salvage.damage.clone();
             let salvaged =
-                shown(|progress| salvage.finish(&sources.roster, (&checkpoints, &others), progress));
+                with_progress(|progress| salvage.finish(&sources.roster, (&checkpoints, &others), progress));
             sources.add(&name, damage, salvaged.with_context(|| format!("cannot rebuild {name}"))?);
         }
         sources.lines.sort_by_key(|line| {
@@ -100,9 +100,9 @@ impl Sources {
             // A later file may have had the handovers that this one needs.
             match proof.or_else(|_| Proof::read(path, &mut trust)) {
                 Ok(Proof { checkpoint, leaves, damage }) => {
-                    let said =
+                    let suffix =
                         damage.as_ref().map(|damage| format!("; DAMAGED: {damage}")).unwrap_or_default();
-                    self.lines.push(format!("{name}: proves {} leaves{said}", checkpoint.body.size));
+                    self.lines.push(format!("{name}: proves {} leaves{suffix}", checkpoint.body.size));
                     self.unused
                         .extend(damage.map(|_| format!("{name}: not all of its records could be verified")));
                     self.leaves.extend(leaves.into_iter().map(|leaf| (name.clone(), leaf)));

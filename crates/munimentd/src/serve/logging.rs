@@ -13,10 +13,10 @@ use tracing_subscriber::{Layer as _, fmt};
 
 use crate::config::LogFormat;
 
-/// What openraft tells of its work is for who looks into it: 40 lines a second of a member that is cut off. Who leads, dials that
-/// fail and alarms are told once, by the node itself.
+/// openraft's log target. Its INFO lines are only for debugging: a member that is cut off logs 40 per second.
+/// The node itself logs leader changes, failed connections and alarms, once each.
 const RAFT: &str = "openraft";
-/// Where openraft says of each message that it did not get through: ten lines a second while a member is away.
+/// The openraft targets that log every undelivered message: ten lines per second while a member is down.
 const REPETITIVE: [&str; 4] = [
     "openraft::core::heartbeat",
     "openraft::core::raft_core",
@@ -24,7 +24,7 @@ const REPETITIVE: [&str; 4] = [
     "openraft::engine::handler::replication_handler",
 ];
 
-/// Lines that wait for the log's reader. Further ones are dropped.
+/// The most lines that are buffered for the log's reader. Further ones are dropped.
 const WAITING_MAX: usize = 4_096;
 
 static DROPPED: OnceLock<ErrorCounter> = OnceLock::new();
@@ -34,27 +34,28 @@ pub(crate) fn lines_dropped() -> u64 {
     DROPPED.get().map_or(0, |counter| counter.dropped_lines() as u64)
 }
 
-/// Starts logging what is wrong: somebody reads along on a terminal, and members that look for each other are no news.
+/// Starts logging errors only. It is for a terminal, where lines about members connecting to each other are
+/// noise.
 pub(crate) fn start_quietly() -> WorkerGuard {
     start_with(LogFormat::Text, LevelFilter::ERROR)
 }
 
-/// Starts logging; `RUST_LOG` says what, else everything from INFO on that does not repeat itself. Dropping the result writes
-/// the lines that wait, and ends the log.
+/// Starts logging. `RUST_LOG` sets the levels; the default is INFO and above, without repetitive targets.
+/// Dropping the result flushes the buffered lines and ends the log.
 pub(crate) fn start(format: LogFormat) -> WorkerGuard {
     start_with(format, LevelFilter::INFO)
 }
 
 fn start_with(format: LogFormat, level: LevelFilter) -> WorkerGuard {
-    let asked = std::env::var("RUST_LOG").ok().map(|text| text.parse::<Targets>());
-    let usual = Targets::new()
+    let requested = std::env::var("RUST_LOG").ok().map(|text| text.parse::<Targets>());
+    let defaults = Targets::new()
         .with_default(level)
         .with_targets([(RAFT, LevelFilter::WARN.min(level))])
         .with_targets(REPETITIVE.map(|target| (target, LevelFilter::ERROR)));
-    let (filter, misspelt) = match asked {
-        None => (usual, None),
+    let (filter, parse_error) = match requested {
+        None => (defaults, None),
         Some(Ok(targets)) => (targets, None),
-        Some(Err(error)) => (usual, Some(error)),
+        Some(Err(error)) => (defaults, Some(error)),
     };
     let (writer, guard) =
         NonBlockingBuilder::default().buffered_lines_limit(WAITING_MAX).finish(std::io::stderr());
@@ -66,9 +67,9 @@ fn start_with(format: LogFormat, level: LevelFilter) -> WorkerGuard {
         LogFormat::Json => lines.json().boxed(),
     };
     let started = tracing_subscriber::registry().with(lines.with_filter(filter)).try_init();
-    // Somebody else logs already: a test that runs two nodes in one process.
+    // This fails only if a subscriber is already set, as in a test that runs two nodes in one process.
     started.unwrap_or_default();
-    if let Some(error) = misspelt {
+    if let Some(error) = parse_error {
         tracing::warn!(%error, "ignoring RUST_LOG: expected a list such as info,muniment_raft=debug");
     }
     guard

@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use muniment_core::NodeId;
 use muniment_peer::tls::{AcceptOptions, Credentials, FileWatch, Trust};
 use muniment_peer::{
-    GrpcTransport, Introductions, LaneLimits, PeerRuntime, PeerServer, PeerServerOptions, TransportOptions,
+    GrpcTransport, LaneLimits, PeerProbe, PeerRuntime, PeerServer, PeerServerOptions, TransportOptions,
     TransportTimings,
 };
 use muniment_raft::{Handle, Node, NodeState, Options, OwnState, SystemEnvironment};
@@ -25,35 +25,35 @@ use crate::{addresses, init};
 
 /// How long peers' calls may finish after the public port is closed.
 const PEER_DRAIN: Duration = Duration::from_secs(3);
-/// How long the last sync point is waited for.
-const SYNC: Duration = Duration::from_secs(5);
-/// How long a hand-over of leadership is waited for.
-const HAND_OVER: Duration = Duration::from_secs(2);
-/// Between two looks at whether this node was told to begin the ledger.
-const LOOK_AGAIN: Duration = Duration::from_millis(250);
+/// How long shutdown waits for the final recovery point.
+const RECOVERY_POINT_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long shutdown waits for the transfer of leadership.
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
+/// The interval between checks for the bootstrap marker.
+const BOOTSTRAP_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A node and its ports.
-pub(crate) struct Running {
+pub(crate) struct RunningMember {
     handle: Handle<SystemEnvironment>,
     public: RunningServer,
     peer: PeerServer,
     runtime: PeerRuntime,
     trust: Arc<Trust>,
     credentials: [Arc<Credentials>; 2],
-    /// Waits for the ledger to begin.
-    beginning: JoinHandle<()>,
-    /// Takes up files that change.
+    /// The task that waits for the ledger to be bootstrapped.
+    bootstrapping: JoinHandle<()>,
+    /// Reloads certificates and revocation lists when their files change.
     _watch: FileWatch,
 }
 
-/// Threads of the peers' runtime: disk and apply have threads of their own. On a small machine two would mostly wake each
-/// other.
+/// The number of threads in the peer runtime. Disk I/O and apply have their own. On a small machine, two
+/// would mostly wake each other.
 fn peer_threads() -> usize {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     if cores <= 2 { 1 } else { 2 }
 }
 
-/// The way to the other members.
+/// The settings for connecting to the other members.
 fn transport_options(config: &Config, files: &Files, runtime: Runtime) -> TransportOptions {
     TransportOptions {
         ledger_id: files.roster.founding().ledger_id(),
@@ -66,20 +66,16 @@ fn transport_options(config: &Config, files: &Files, runtime: Runtime) -> Transp
     }
 }
 
-/// The way to the other members that a start would take.
+/// The peer connection settings that a start with these files would use.
 ///
 /// # Errors
-/// Names the member whose address is none.
-pub(crate) fn introductions(
-    config: &Config,
-    files: &Files,
-    runtime: &Runtime,
-) -> anyhow::Result<Introductions> {
-    Ok(Introductions::of(&transport_options(config, files, runtime.clone()))?)
+/// Names the member whose address is invalid.
+pub(crate) fn introductions(config: &Config, files: &Files, runtime: &Runtime) -> anyhow::Result<PeerProbe> {
+    Ok(PeerProbe::of(&transport_options(config, files, runtime.clone()))?)
 }
 
-impl Running {
-    /// Starts everything, from the inside out.
+impl RunningMember {
+    /// Starts the Raft node, then the peer port, then the public ports.
     ///
     /// # Errors
     /// The first part that does not start; nothing is left running.
@@ -107,12 +103,15 @@ impl Running {
             timings: config.timings.clone(),
             limits: config.limits.clone(),
         };
-        // On the peers' runtime: a flood of clients causes no election.
-        let handle =
-            runtime.handle().spawn(Node::start_here(options)).await.context("cannot start the node")??;
-        init::note_ports(config);
-        let keeping = addresses::keep(config.data.clone(), Arc::clone(&peers));
-        runtime.handle().spawn(handle.guard("addresses", keeping));
+        // Run Raft on the peer runtime, so that a flood of clients cannot cause an election.
+        let handle = runtime
+            .handle()
+            .spawn(Node::start_on_system(options))
+            .await
+            .context("cannot start the node")??;
+        init::record_ports(config);
+        let saving = addresses::save_changes(config.data.clone(), Arc::clone(&peers));
+        runtime.handle().spawn(handle.guard("addresses", saving));
         let server = PeerServer::start(PeerServerOptions {
             ledger_id,
             me: config.node,
@@ -138,7 +137,7 @@ impl Running {
                 accept: config.accept.clone(),
             },
             peer: Some(ObservedPort { closed: server.closed().clone(), credentials: Arc::clone(&peer) }),
-            introductions: transport.introductions(),
+            introductions: transport.peer_probe(),
             start_check,
             log_lines_dropped: Arc::new(super::logging::lines_dropped),
             commit: env!("MUNIMENT_BUILD_COMMIT"),
@@ -146,19 +145,19 @@ impl Running {
             internal_address: config.internal,
         })
         .await?;
-        let beginning =
-            tokio::spawn(handle.guard("ledger bootstrap", begin(config.data.clone(), handle.clone())));
-        let introducing = transport.introductions().run(Arc::clone(&peer));
+        let bootstrapping =
+            tokio::spawn(handle.guard("ledger bootstrap", bootstrap(config.data.clone(), handle.clone())));
+        let introducing = transport.peer_probe().run(Arc::clone(&peer));
         runtime.handle().spawn(handle.guard("certificate probe", introducing));
         let credentials = [client, peer];
         let watch = FileWatch::start(&trust, &credentials, &handle);
-        Ok(Self { handle, public, peer: server, runtime, trust, credentials, beginning, _watch: watch })
+        Ok(Self { handle, public, peer: server, runtime, trust, credentials, bootstrapping, _watch: watch })
     }
 
-    /// Waits until a leader has confirmed what the node's log holds.
+    /// Waits until a leader has confirmed the node's log.
     ///
     /// # Errors
-    /// If the node ends, or no majority is there in time.
+    /// If the node stops, or no majority is reachable in time.
     pub(crate) async fn wait_running(&self) -> anyhow::Result<()> {
         Ok(self.handle.wait_running().await?)
     }
@@ -184,7 +183,7 @@ impl Running {
     }
 }
 
-impl Served for Running {
+impl Served for RunningMember {
     fn state(&self) -> NodeState {
         self.handle.status().state
     }
@@ -193,18 +192,19 @@ impl Served for Running {
         reload(&self.credentials, &self.trust).await;
     }
 
-    fn turn_away(&self) {
+    fn start_draining(&self) {
         self.handle.leave();
         self.public.drain();
     }
 
-    /// Hands leadership over, then ends the parts from the outside in. Leaving the ledger is never a side effect.
+    /// Transfers leadership, then stops the parts in reverse order of starting. Stopping never removes the
+    /// member from the ledger.
     async fn stop(self) {
-        self.beginning.abort();
-        hand_over(&self.handle).await;
+        self.bootstrapping.abort();
+        transfer_leadership(&self.handle).await;
         self.public.stop().await;
         self.peer.shutdown(PEER_DRAIN).await;
-        sync(&self.handle).await;
+        write_recovery_point(&self.handle).await;
         self.handle.shutdown().await;
         let runtime = self.runtime;
         // It blocks, which an async task must not.
@@ -215,8 +215,9 @@ impl Served for Running {
     }
 }
 
-/// Begins the ledger when an operator has said so by `init --first`, and all founders are there. Ends when it has begun, by whomever.
-async fn begin(data: PathBuf, handle: Handle<SystemEnvironment>) {
+/// Bootstraps the ledger once an operator has run `init --first` and all founders are reachable. Returns when
+/// any member has bootstrapped it.
+async fn bootstrap(data: PathBuf, handle: Handle<SystemEnvironment>) {
     let mut has_tried = false;
     while handle.status().last_log_index.is_none() {
         if !has_tried && init::is_first(&data) {
@@ -224,45 +225,47 @@ async fn begin(data: PathBuf, handle: Handle<SystemEnvironment>) {
             tracing::info!("the ledger will be bootstrapped once all members are reachable");
             match handle.initialize().await {
                 Ok(()) => tracing::info!("bootstrapping the ledger"),
-                // It takes part like the others, as far as it may.
+                // The node continues as an ordinary member, as far as it is allowed to.
                 Err(error) => tracing::warn!(%error, "this node does not bootstrap the ledger"),
             }
         }
-        tokio::time::sleep(LOOK_AGAIN).await;
+        tokio::time::sleep(BOOTSTRAP_POLL_INTERVAL).await;
     }
     if init::is_first(&data)
-        && let Err(error) = init::begun(&data)
+        && let Err(error) = init::unmark_first(&data)
     {
         tracing::error!(%error, "cannot record that the ledger is bootstrapped");
     }
 }
 
-/// All that was applied lies behind a sync point when the node has stopped in order: fsck checks as far as that, and the next
-/// start has nothing to write again. Without it nothing is lost, since the log has it all.
-async fn sync(handle: &Handle<SystemEnvironment>) {
-    match tokio::time::timeout(SYNC, handle.trigger_sync_point()).await {
+/// Writes a recovery point that covers everything applied. fsck then checks that far, and the next start has
+/// nothing to replay. A failure loses nothing, since the log has it all.
+async fn write_recovery_point(handle: &Handle<SystemEnvironment>) {
+    match tokio::time::timeout(RECOVERY_POINT_TIMEOUT, handle.trigger_recovery_point()).await {
         Ok(Ok(())) => {}
         Ok(Err(error)) => {
             tracing::warn!(%error, "no recovery point at shutdown; the next start replays the log")
         }
-        Err(_) => tracing::warn!("no recovery point within {SYNC:?}; the next start replays the log"),
+        Err(_) => tracing::warn!(
+            "no recovery point within {RECOVERY_POINT_TIMEOUT:?}; the next start replays the log"
+        ),
     }
 }
 
-/// Another member leads before this one goes: writes pause for a message, not for an election.
-async fn hand_over(handle: &Handle<SystemEnvironment>) {
+/// Transfers leadership before this node stops, so that writes pause for one message and not for an election.
+async fn transfer_leadership(handle: &Handle<SystemEnvironment>) {
     let me = handle.node_id();
     let leads = || handle.status().leader == Some(me);
     let Some(other) = leads().then(|| handle.peers().first().copied()).flatten() else { return };
     if handle.transfer_leader(other).await.is_err() {
         return;
     }
-    let handed = async {
+    let transferred = async {
         while leads() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
-    if tokio::time::timeout(HAND_OVER, handed).await.is_err() {
+    if tokio::time::timeout(TRANSFER_TIMEOUT, transferred).await.is_err() {
         tracing::warn!("no other member took over leadership; an election follows");
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use muniment_peer::Introductions;
+use muniment_peer::PeerProbe;
 use muniment_peer::tls::{Credentials, FileWatch, Trust};
 use muniment_raft::{Feed, NodeState, Replica, ReplicaOptions};
 use muniment_service::{Node, RunningServer, Server, ServerOptions, ServerTls};
@@ -27,7 +27,7 @@ impl RunningReplica {
     /// # Errors
     /// The first part that does not start.
     pub(crate) async fn start(config: &ReplicaConfig, is_offline: bool) -> anyhow::Result<Self> {
-        access::insist_on_owner(&config.data)?;
+        access::check_owner(&config.data)?;
         let files = LinkFiles::of_replica(&config.link, &config.data)?;
         crate::files::list_remarks(&files.trust).iter().for_each(|remark| tracing::warn!("{remark}"));
         let link = (!is_offline).then(|| files.connect(tokio::runtime::Handle::current())).transpose()?;
@@ -46,8 +46,8 @@ impl RunningReplica {
                 accept: config.accept.clone(),
             },
             peer: None,
-            introductions: Introductions::default(),
-            start_check: Arc::new(|| Ok(Introductions::default())),
+            introductions: PeerProbe::default(),
+            start_check: Arc::new(|| Ok(PeerProbe::default())),
             log_lines_dropped: Arc::new(super::logging::lines_dropped),
             commit: env!("MUNIMENT_BUILD_COMMIT"),
             public_address: config.listen,
@@ -71,7 +71,7 @@ impl Served for RunningReplica {
         reload(&self.credentials, &self.trust).await;
     }
 
-    fn turn_away(&self) {
+    fn start_draining(&self) {
         self.public.drain();
     }
 

@@ -1,4 +1,4 @@
-//! What the operating system tells the node.
+//! The Unix signals that the node handles.
 
 use anyhow::Context as _;
 use tokio::signal::unix::{Signal as Stream, SignalKind, signal};
@@ -33,7 +33,7 @@ impl Signals {
         })
     }
 
-    /// The next one.
+    /// Waits for the next signal.
     pub(crate) async fn next(&mut self) -> Signal {
         tokio::select! {
             _ = self.hangup.recv() => Signal::Reload,
@@ -42,7 +42,7 @@ impl Signals {
         }
     }
 
-    /// Ends when the node is told to stop.
+    /// Waits for a stop signal.
     pub(crate) async fn stop(&mut self) {
         while self.next().await != Signal::Stop {}
     }

@@ -33,10 +33,10 @@ impl Authority {
         Ok((Self(Issuer::new(params, key)), certificate))
     }
 
-    /// The CA that [`Self::create`] made with this name, given its key and its certificate in DER.
+    /// Opens the CA that [`Self::create`] made with this name, given its key and its certificate in DER.
     ///
     /// # Errors
-    /// If the key is none, or another CA's.
+    /// If the key is invalid, or another CA's.
     pub(crate) fn open(name: &str, key_pem: &str, certificate: &[u8]) -> anyhow::Result<Self> {
         let key = KeyPair::from_pem(key_pem).context("not a private key in PEM")?;
         let (_, certificate) = x509_parser::parse_x509_certificate(certificate)?;
@@ -56,8 +56,8 @@ impl Authority {
         self.0.key().serialize_pem()
     }
 
-    /// Issues a certificate with a new key, for a SPIFFE ID and any host names. One without host names is for a
-    /// client only. Without `days` it does not expire.
+    /// Issues a certificate with a new key, for a SPIFFE ID and any host names. One without host names is for
+    /// a client only. Without `days` it does not expire.
     ///
     /// # Errors
     /// If a name is invalid.

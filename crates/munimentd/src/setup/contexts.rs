@@ -10,8 +10,8 @@ pub(crate) const FILE: &str = "contexts.toml";
 
 /// A contexts file with `CODE` and `CODE-admin` for each of `bureaus`. Each lists all members, its own first.
 ///
-/// Given a bureau's code, `prefix` is what precedes the names of its certificates and keys, and `ca` is its CA's
-/// file. Both are relative to the contexts file, so that the directory can be moved.
+/// Given a bureau's code, `prefix` is what precedes the names of its certificates and keys, and `ca` is its
+/// CA's file. Both are relative to the contexts file, so that the directory can be moved.
 pub(crate) fn text(
     members: &[Founder],
     bureaus: &[Founder],

@@ -1,4 +1,5 @@
-//! The directories of a bureau's read replicas and of its backups: all that they need, and no signing key.
+//! Creates the directories for a bureau's read replicas and backups. They contain everything needed, and no
+//! signing key.
 
 use std::path::{self, Path, PathBuf};
 
@@ -17,13 +18,13 @@ pub(super) const BACKUP: &str = "backup";
 /// # Errors
 /// If `setup finish` has not run in `dir`, or a file cannot be written.
 pub(super) fn for_replica(dir: &Path, address: &str) -> anyhow::Result<String> {
-    let (file, said) = configure(dir, REPLICA, |config, own| {
+    let (file, message) = configure(dir, REPLICA, |config, own| {
         set(config, "data", path_value(&own.join("data")));
         set(config, "client.listen", listen_on(address).into());
-        // Beside the member's default, in case both run on one machine.
+        // Use the port after the member's default, in case both run on one machine.
         set(config, "internal.listen", "127.0.0.1:7446".into());
     })?;
-    Ok(format!("{said}to start a replica, run:\n  munimentd replica --config {}", file.display()))
+    Ok(format!("{message}to start a replica, run:\n  munimentd replica --config {}", file.display()))
 }
 
 /// Writes the founding file and the configuration for backups.
@@ -31,12 +32,12 @@ pub(super) fn for_replica(dir: &Path, address: &str) -> anyhow::Result<String> {
 /// # Errors
 /// As [`for_replica`].
 pub(super) fn for_backup(dir: &Path) -> anyhow::Result<String> {
-    let (file, said) = configure(dir, BACKUP, |_, _| {})?;
-    Ok(format!("{said}to back up, run:\n  munimentd backup create DIR --config {}", file.display()))
+    let (file, message) = configure(dir, BACKUP, |_, _| {})?;
+    Ok(format!("{message}to back up, run:\n  munimentd backup create DIR --config {}", file.display()))
 }
 
-/// Returns the configuration file, and lines that say what has changed in it. An existing one keeps all its values
-/// except those that must follow the member's.
+/// Returns the configuration file, and lines that say what has changed in it. An existing one keeps all its
+/// values except those that must follow the member's.
 fn configure(
     dir: &Path,
     name: &str,
@@ -75,11 +76,11 @@ fn configure(
         write(&file, config.to_string())?;
     }
     let restart = if name == REPLICA { "; restart the replicas" } else { "" };
-    let said = match existing.is_some() && !changes.is_empty() {
+    let message = match existing.is_some() && !changes.is_empty() {
         true => format!("set {} in {}{restart}\n", changes.join(" and "), file.display()),
         false => String::new(),
     };
-    Ok((file, said))
+    Ok((file, message))
 }
 
 fn path_value(path: &Path) -> Value {

@@ -8,16 +8,16 @@ use muniment_peer::tls::SpiffeId;
 
 use super::{CONFIG, copy_config, host, open_authority, own_founder, read_small, settings, write};
 
-/// Whose certificates are issued.
+/// The holder of the certificates to issue.
 #[derive(Clone, Copy)]
 pub(super) enum Bearer<'a> {
-    /// The member's, the first service's and the administrator's.
+    /// The member, the first service and the administrator.
     Bureau,
-    /// That of another service, by its name.
+    /// Another service, by its name.
     Service(&'a str),
-    /// That of the replicas, by their address.
+    /// The replicas, by their address.
     Replica(&'a str),
-    /// That of the backups.
+    /// The backups.
     Backup,
 }
 

@@ -1,4 +1,4 @@
-//! What a member takes over from the directory of the one that it replaces.
+//! Copies keys and revocation lists from the directory of a replaced member to its replacement.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,10 +11,10 @@ use super::authority::Authority;
 use super::{CONFIG, DAYS, authority_name, own_founder, read_small, revoke, settings, write};
 use crate::founding::BureauArguments;
 
-/// The keys on which recognising earlier imports and stream records depends. Clients look for them beside their
-/// certificates.
+/// The keys on which recognising earlier imports and stream records depends. Clients look for them beside
+/// their certificates.
 const RECORD_KEYS: [&str; 4] = ["import.key", "stream.key", "clients/import.key", "clients/stream.key"];
-/// The keys that `setup finish` writes for each member, and that no successor can share.
+/// The configuration keys that `setup finish` writes for each member, and that a replacement cannot share.
 const OWN_SETTINGS: [&str; 13] = [
     "data",
     "founding",
@@ -31,7 +31,7 @@ const OWN_SETTINGS: [&str; 13] = [
     "internal.listen",
 ];
 
-/// What is left of a member's directory.
+/// The surviving files of a replaced member's directory.
 pub(super) struct Predecessor {
     dir: PathBuf,
     code: String,
@@ -40,6 +40,8 @@ pub(super) struct Predecessor {
 }
 
 impl Predecessor {
+    /// Opens the old member's directory.
+    ///
     /// # Errors
     /// If `dir` has nothing to take over, is another bureau's, or has a CA that cannot be used.
     pub(super) fn open(dir: &Path, bureau: &BureauArguments, wants_new_ca: bool) -> anyhow::Result<Self> {
@@ -80,12 +82,12 @@ impl Predecessor {
         self.authority.clone()
     }
 
-    /// Copies what is kept into `draft`, which will be named `dir`. Returns lines for the operator, each after a
-    /// line break.
+    /// Copies what is kept into `draft`, which will be named `dir`. Returns lines for the operator, each
+    /// after a line break.
     ///
     /// # Errors
     /// If a file exists and cannot be copied.
-    pub(super) fn hand_over(&self, draft: &Path, dir: &Path) -> anyhow::Result<String> {
+    pub(super) fn copy_into(&self, draft: &Path, dir: &Path) -> anyhow::Result<String> {
         let (old, list) = (self.dir.display(), revoke::file_name(&self.code));
         let mut lines = Vec::new();
         for name in RECORD_KEYS {

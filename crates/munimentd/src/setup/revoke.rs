@@ -1,4 +1,5 @@
-//! `munimentd setup revoke`. The previous list is the CA's database: each list has all entries of the one before.
+//! `munimentd setup revoke`. The previous list is the CA's database: each list has all entries of the one
+//! before.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -19,17 +20,18 @@ use crate::config;
 
 /// The directory with the lists of all bureaus.
 pub(super) const DIR: &str = "crls";
-/// Where `openssl ca` keeps what it has revoked, by the manual.
+/// The database of `openssl ca`, under the name that the manual gives it.
 pub(super) const OPENSSL_DATABASE: &str = "revoked.txt";
 
-/// What earlier lists say.
+/// The merged contents of earlier lists.
 #[derive(Default)]
-struct Earlier {
+struct EarlierLists {
     /// The highest number of a list of this CA.
     number: Option<u64>,
     /// When each certificate was revoked, by its serial number.
     revoked: BTreeMap<Vec<u8>, ASN1Time>,
-    /// The unexpired lists of the bureau's previous CAs, in PEM. Members need them until a replacement is complete.
+    /// The unexpired lists of the bureau's previous CAs, in PEM. Members need them until a replacement is
+    /// complete.
     of_other_cas: BTreeSet<String>,
 }
 
@@ -66,12 +68,12 @@ pub(super) fn run(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::Result<
 pub(super) fn issue_list(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::Result<usize> {
     let own = own_founder(dir)?;
     let authority = open_authority(dir, &own)?;
-    // Of two commands at once, the later would drop what the earlier has revoked.
+    // Without the lock, one of two concurrent commands could drop the other's revocations.
     let lock = File::open(dir.join("ca.key"))?;
     lock.lock().context("cannot lock ca.key")?;
     let (_, ca) = parse_x509_certificate(&own.contact.ca_certificate)?;
     let files = [dir.join(file_name(&own.code)), dir.join(DIR).join(file_name(&own.code))];
-    let mut earlier = Earlier::default();
+    let mut earlier = EarlierLists::default();
     for file in files.iter().filter(|file| file.exists()) {
         let about = || format!("cannot read the previous list {}; restore it from a copy", file.display());
         earlier.read(file, &ca).with_context(about)?;
@@ -119,7 +121,8 @@ fn serial_of(file: &Path, ca: &X509Certificate<'_>, dir: &Path) -> anyhow::Resul
     Ok(certificate.raw_serial().to_vec())
 }
 
-/// Makes a configuration read the lists of `dir`, unless it has a `crls` of its own. Returns what to say about it.
+/// Makes a configuration read the lists of `dir`, unless it has a `crls` of its own. Returns a message for
+/// the operator.
 fn enable(config: &Path, dir: &Path, name: &str) -> anyhow::Result<Option<String>> {
     let Some(layers) = settings(config)? else { return Ok(None) };
     let lists = dir.join(DIR);
@@ -135,7 +138,7 @@ fn enable(config: &Path, dir: &Path, name: &str) -> anyhow::Result<Option<String
     }))
 }
 
-impl Earlier {
+impl EarlierLists {
     fn read(&mut self, file: &Path, ca: &X509Certificate<'_>) -> anyhow::Result<()> {
         let text = String::from_utf8_lossy(&read_small(file)?).replace('\u{feff}', "");
         let blocks: Vec<Pem> = Pem::iter_from_buffer(text.as_bytes()).collect::<Result<_, _>>()?;

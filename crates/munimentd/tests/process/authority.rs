@@ -1,4 +1,4 @@
-//! Certificates and revocation lists by the CAs of a ledger's bureaus.
+//! Issues certificates and revocation lists with the CAs of a ledger's bureaus.
 
 use std::fs;
 use std::path::PathBuf;
@@ -12,15 +12,15 @@ use rcgen::{
 
 use crate::ledger::{CODES, Ledger, now};
 
-/// A certificate as a test wants it, in two PEM files.
+/// The contents of a certificate that a test needs.
 #[derive(Clone)]
-pub(crate) struct Wanted {
+pub(crate) struct CertificateSpec {
     pub(crate) uris: Vec<String>,
     pub(crate) common_name: String,
-    /// Last year in which it holds.
+    /// The year at whose start it expires.
     pub(crate) until: i32,
-    /// Seconds from now that it holds, instead.
-    pub(crate) lives_s: Option<u64>,
+    /// Its lifetime in seconds from now, which overrides `until`.
+    pub(crate) lifetime_s: Option<u64>,
     pub(crate) serial: u64,
 }
 
@@ -29,10 +29,10 @@ pub(crate) struct Issued {
     pub(crate) key: PathBuf,
 }
 
-impl Wanted {
+impl CertificateSpec {
     pub(crate) fn named(uri: &str) -> Self {
         let common_name = "gateway".to_owned();
-        Self { uris: vec![uri.to_owned()], common_name, until: 2100, lives_s: None, serial: 77 }
+        Self { uris: vec![uri.to_owned()], common_name, until: 2100, lifetime_s: None, serial: 77 }
     }
 }
 
@@ -50,7 +50,7 @@ impl Ledger {
         Issuer::new(params, KeyPair::from_pem(&key).expect("a key"))
     }
 
-    /// A CA's certificate that has expired, DER and in a PEM file.
+    /// An expired CA certificate, as DER and as a PEM file.
     pub(crate) fn expired_authority(&self) -> (Vec<u8>, PathBuf) {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -67,19 +67,18 @@ impl Ledger {
         format!("spiffe://{domain}/{role}/{name}")
     }
 
-    /// A certificate by a bureau's CA, in files of that name.
-    pub(crate) fn issue(&self, bureau: usize, name: &str, wanted: &Wanted) -> Issued {
+    /// Issues a certificate with a bureau's CA, into files called `name`.
+    pub(crate) fn issue(&self, bureau: usize, name: &str, spec: &CertificateSpec) -> Issued {
         let mut params = CertificateParams::default();
         params.distinguished_name = DistinguishedName::new();
-        params.distinguished_name.push(DnType::CommonName, wanted.common_name.as_str());
-        let uris = wanted.uris.iter().map(|uri| SanType::URI(uri.as_str().try_into().expect("ASCII")));
+        params.distinguished_name.push(DnType::CommonName, spec.common_name.as_str());
+        let uris = spec.uris.iter().map(|uri| SanType::URI(uri.as_str().try_into().expect("ASCII")));
         params.subject_alt_names = uris.collect();
-        (params.not_before, params.not_after) =
-            (date_time_ymd(2020, 1, 1), date_time_ymd(wanted.until, 1, 1));
-        if let Some(seconds) = wanted.lives_s {
+        (params.not_before, params.not_after) = (date_time_ymd(2020, 1, 1), date_time_ymd(spec.until, 1, 1));
+        if let Some(seconds) = spec.lifetime_s {
             params.not_after = date_time_ymd(1970, 1, 1) + Duration::from_secs(now().0 / 1000 + seconds);
         }
-        params.serial_number = Some(SerialNumber::from(wanted.serial));
+        params.serial_number = Some(SerialNumber::from(spec.serial));
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         let key = KeyPair::generate().expect("a key");
@@ -95,7 +94,7 @@ impl Ledger {
         self.revocation_list_until(2100, bureau, number, serials)
     }
 
-    /// One that ends with the beginning of a year.
+    /// A revocation list that expires at the start of the year `until`.
     pub(crate) fn revocation_list_until(
         &self,
         until: i32,

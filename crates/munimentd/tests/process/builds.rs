@@ -1,4 +1,4 @@
-//! Builds can be told apart: by operators, and by the `ABORTED` file.
+//! Operators and the `ABORTED` file can distinguish builds.
 
 use std::process::Stdio;
 
@@ -17,8 +17,8 @@ fn own_build() -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_the_build_that_crashed_halts_at_the_entry_in_aborted() {
-    let mut ledger = Ledger::begin().await;
-    let status = ledger.answer_now(0).await;
+    let mut ledger = Ledger::bootstrap().await;
+    let status = ledger.response_now(0).await;
     assert_eq!(status.version, env!("CARGO_PKG_VERSION"));
     assert_eq!(status.commit, env!("MUNIMENT_BUILD_COMMIT"));
     assert!(own_build().starts_with(&status.version) && own_build().contains(&status.commit));
@@ -42,7 +42,7 @@ async fn only_the_build_that_crashed_halts_at_the_entry_in_aborted() {
 
         crashed(&own_build());
         ledger.start(2);
-        ledger.alarmed(2, AlarmCode::ApplyHalted).await;
+        ledger.wait_alarm(2, AlarmCode::ApplyHalted).await;
         ledger.kill(2);
 
         crashed(earlier);

@@ -1,4 +1,4 @@
-//! A follower whose newest tree file is damaged while it is stopped.
+//! Members whose files are damaged or lost while they are stopped.
 
 use std::fs;
 use std::os::unix::fs::FileExt as _;
@@ -14,21 +14,21 @@ use crate::ledger::{Ledger, fsck, has_alarm, program, until};
 
 /// The newest file of the tree's leaf hashes, below `ledger/`; they are far fewer than the 2^20 of one file.
 const FILE: &str = "tree/00/0000";
-/// Records before the damage.
+/// The number of records written before the damage.
 const RECORDS: u64 = 300;
-/// The damaged byte: of leaf 150's hash.
+/// The offset of the damaged byte, in leaf 150's hash.
 const BYTE: usize = 150 * 32 + 5;
-/// Receipts of the others while nobody can repair the damaged member.
-const MEANWHILE: u64 = 6;
+/// The number of records that the others cosign while the damaged member cannot be repaired.
+const RECORDS_WHILE_DAMAGED: u64 = 6;
 
-/// Submits one record of a bureau, and answers whose signatures its receipt has.
+/// Submits one record of a bureau, and returns the bureaus that cosigned its receipt.
 async fn cosigned_by(ledger: &Ledger, bureau: usize, serial: u64) -> Vec<BureauNumber> {
     let submitted = ledger.submit(&ledger.client(bureau), serial, Level::Cosigned).await;
     let receipt = submitted.receipt.expect("it is cosigned");
     receipt.proven.cosigned.times.iter().map(|(bureau, _)| *bureau).collect()
 }
 
-/// Waits until a member is running.
+/// Waits until a member is running, and returns its alarms.
 async fn alarms_of_running(ledger: &Ledger, member: usize) -> Vec<String> {
     until(async || {
         let status = ledger.statuses().await[member].clone()?;
@@ -45,7 +45,7 @@ fn numbers(members: [usize; 2]) -> Vec<BureauNumber> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_with_a_damaged_newest_tree_file_signs_nothing_until_a_peer_has_repaired_it() {
-    let mut ledger = Ledger::begin().await;
+    let mut ledger = Ledger::bootstrap().await;
     let leader = ledger.leader().await;
     let (damaged, other) = ((leader + 1) % 3, (leader + 2) % 3);
     let client = ledger.client(leader);
@@ -62,7 +62,7 @@ async fn a_follower_with_a_damaged_newest_tree_file_signs_nothing_until_a_peer_h
     let opened = fs::OpenOptions::new().write(true).open(file(damaged)).expect("it is there");
     opened.write_all_at(&[sound[BYTE] ^ 0x20], BYTE as u64).expect("it is long enough");
     let flipped = fs::read(file(damaged)).expect("it is there");
-    // The peers go on with the file that they hold open, and have none by that name to hand over.
+    // The peers keep using the file that they have open, but cannot serve it by name for a repair.
     let aside = |member: usize| file(member).with_extension("aside");
     for peer in [leader, other] {
         fs::rename(file(peer), aside(peer)).expect("moved aside");
@@ -74,7 +74,7 @@ async fn a_follower_with_a_damaged_newest_tree_file_signs_nothing_until_a_peer_h
         (metrics["muniment_damaged_places"] > 0.0 && metrics["muniment_alarms"] > 0.0).then_some(())
     })
     .await;
-    for serial in 0..MEANWHILE {
+    for serial in 0..RECORDS_WHILE_DAMAGED {
         let bureau = if serial % 2 == 0 { leader } else { other };
         assert_eq!(cosigned_by(&ledger, bureau, 2_000 + serial).await, numbers([leader, other]));
     }
@@ -84,12 +84,13 @@ async fn a_follower_with_a_damaged_newest_tree_file_signs_nothing_until_a_peer_h
     })
     .await;
     assert!(AlarmCode::EvidenceDamaged.text_of(&alarm).is_some(), "{alarm}");
-    // It has asked for copies in vain, and follows all the same: it votes and keeps what is handed over.
+    // Its requests for copies have failed, but it still follows: it votes and stores the entries that it is
+    // sent.
     until(async || {
         let status = ledger.statuses().await[damaged].clone()?;
-        let asked =
+        let has_tried =
             has_alarm(&status, AlarmCode::RepairRetrying) || has_alarm(&status, AlarmCode::NoValidCopy);
-        (asked && status.last_log_index == status.committed_log_index).then_some(())
+        (has_tried && status.last_log_index == status.committed_log_index).then_some(())
     })
     .await;
     let metrics = until(async || ledger.try_metrics(damaged).await).await;
@@ -105,20 +106,21 @@ async fn a_follower_with_a_damaged_newest_tree_file_signs_nothing_until_a_peer_h
         (metrics["muniment_signs"] == 1.0 && metrics["muniment_damaged_places"] == 0.0).then_some(())
     })
     .await;
-    // Without the other, no receipt comes but by the signature of the one that was repaired.
+    // With the other member down, a receipt needs the repaired member's signature.
     ledger.kill(other);
     assert_eq!(cosigned_by(&ledger, leader, 3_000).await, numbers([leader, damaged]));
     let kept = ledger.data_dir(damaged).join("damaged/0001");
     assert!(fs::read(kept.join(FILE)).expect("the damaged file is kept") == flipped);
     ledger.stop(&[leader, damaged]).await;
     assert!(fs::read(file(damaged)).expect("it is there").starts_with(&sound), "it is what it was");
-    assert!(fsck(&ledger.data_dir(damaged)) > RECORDS + MEANWHILE);
+    assert!(fsck(&ledger.data_dir(damaged)) > RECORDS + RECORDS_WHILE_DAMAGED);
 }
 
-/// A repair fetches whole files, and each of two members asked for ever for what was damaged on the other one.
+/// A repair fetches whole files, so each member must be able to use a file that is damaged elsewhere on its
+/// peer.
 #[tokio::test(flavor = "multi_thread")]
 async fn two_members_with_damage_at_different_places_of_a_file_repair_each_other() {
-    let mut ledger = Ledger::begin().await;
+    let mut ledger = Ledger::bootstrap().await;
     let client = ledger.client(0);
     for batch in 1..=4 {
         let records = (0..1_000).map(|serial| ledger.access(&client, 1_000 * batch + serial));
@@ -149,10 +151,11 @@ async fn two_members_with_damage_at_different_places_of_a_file_repair_each_other
     cosigned_by(&ledger, 0, 9_000).await;
 }
 
-/// What a disk leaves behind that lied about a flush. The member stayed away for good, with all of its evidence whole.
+/// A disk that lies about a flush leaves such a log. The evidence files are intact, so the member must be
+/// able to rejoin.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_whose_log_lost_its_end_gets_it_back() {
-    let mut ledger = Ledger::begin().await;
+    let mut ledger = Ledger::bootstrap().await;
     let client = ledger.client(0);
     for serial in 10..20 {
         ledger.submit(&client, serial, Level::Cosigned).await;
@@ -162,13 +165,13 @@ async fn a_member_whose_log_lost_its_end_gets_it_back() {
     let log = fs::OpenOptions::new().write(true).open(data.join("raft/0000000000000001.log"));
     let log = log.expect("it is there");
     let length = log.metadata().expect("it is there").len();
-    // All but its first frames.
+    // Zero all but its first frames.
     log.set_len(1_024).and_then(|()| log.set_len(length)).expect("cut off");
     let found = program().args(["fsck", "--"]).arg(&data).stdout(Stdio::piped()).output();
     let found = found.expect("munimentd runs");
-    let told = String::from_utf8_lossy(&found.stdout);
-    assert_eq!(found.status.code(), Some(1), "{told}");
-    assert!(told.contains("raft/0000000000000001.log") && told.contains("the log is truncated"), "{told}");
+    let text = String::from_utf8_lossy(&found.stdout);
+    assert_eq!(found.status.code(), Some(1), "{text}");
+    assert!(text.contains("raft/0000000000000001.log") && text.contains("the log is truncated"), "{text}");
     ledger.start(0);
     let alarms = alarms_of_running(&ledger, 0).await;
     assert!(alarms.iter().any(|alarm| alarm.contains("the log is truncated")), "{alarms:?}");
@@ -179,14 +182,15 @@ async fn a_member_whose_log_lost_its_end_gets_it_back() {
     fsck(&data);
 }
 
-/// Of `CURRENT` and its like no other member has a copy. One changed byte in any of them kept a member away for good.
+/// No other member has a copy of `CURRENT` and similar files. One changed byte in them must not keep a member
+/// out permanently.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_comes_back_from_damage_in_the_files_that_it_alone_has() {
-    let mut ledger = Ledger::begin().await;
+async fn a_member_rejoins_after_damage_to_its_local_files() {
+    let mut ledger = Ledger::bootstrap().await;
     let client = ledger.client(0);
     for serial in 10..14 {
         ledger.submit(&client, serial, Level::Cosigned).await;
-        // Each stop leaves a world dump.
+        // Each stop leaves a state dump.
         ledger.stop(&[2]).await;
         ledger.start(2);
         alarms_of_running(&ledger, 2).await;
@@ -206,8 +210,8 @@ async fn a_member_comes_back_from_damage_in_the_files_that_it_alone_has() {
     ledger.start(2);
     let alarms = alarms_of_running(&ledger, 2).await;
     for name in names {
-        let told = format!("{}: {name}", AlarmCode::LocalFileRecovered);
-        assert!(alarms.iter().any(|alarm| alarm.starts_with(&told)), "{name}: {alarms:?}");
+        let text = format!("{}: {name}", AlarmCode::LocalFileRecovered);
+        assert!(alarms.iter().any(|alarm| alarm.starts_with(&text)), "{name}: {alarms:?}");
     }
     ledger.kill(1);
     assert_eq!(cosigned_by(&ledger, 0, 20).await, numbers([0, 2]));
@@ -220,10 +224,10 @@ async fn a_member_comes_back_from_damage_in_the_files_that_it_alone_has() {
     assert_eq!(unrelated, None, "to stop a member is no fault");
 }
 
-/// An empty volume in the place of a lost one. The member was shut out for good.
+/// An empty volume replaces a lost one. The member must be able to rejoin.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_with_an_empty_directory_gets_everything_back_when_all_others_are_there() {
-    let mut ledger = Ledger::begin().await;
+    let mut ledger = Ledger::bootstrap().await;
     let client = ledger.client(0);
     for serial in 10..20 {
         ledger.submit(&client, serial, Level::Cosigned).await;
@@ -231,16 +235,16 @@ async fn a_member_with_an_empty_directory_gets_everything_back_when_all_others_a
     ledger.stop(&[1, 2]).await;
     let data = ledger.data_dir(2);
     fs::remove_dir_all(&data).expect("removed");
-    let mut made = program();
-    made.args(["init", "--if-needed", "--config"]).arg(ledger.bureau_dir(2).join("munimentd.toml"));
-    assert!(made.status().expect("munimentd runs").success());
+    let mut init = program();
+    init.args(["init", "--if-needed", "--config"]).arg(ledger.bureau_dir(2).join("munimentd.toml"));
+    assert!(init.status().expect("munimentd runs").success());
     ledger.start(2);
-    let told = until(async || {
+    let text = until(async || {
         let status = ledger.statuses().await[2].clone()?;
         (status.state == i32::from(NodeState::Halted)).then_some(status.state_reason)
     })
     .await;
-    assert!(told.starts_with("DISK_ROLLED_BACK: ") && told.contains("node 2 has not responded"), "{told}");
+    assert!(text.starts_with("DISK_ROLLED_BACK: ") && text.contains("node 2 has not responded"), "{text}");
     ledger.start(1);
     alarms_of_running(&ledger, 2).await;
     ledger.kill(1);

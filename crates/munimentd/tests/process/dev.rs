@@ -9,7 +9,7 @@ use crate::ledger::{Ledger, copy_dir, program};
 
 #[test]
 fn a_copy_of_a_ledger_runs_on_its_own_files() {
-    let original = Ledger::found();
+    let original = Ledger::create();
     let copy = tempfile::tempdir().expect("a directory");
     copy_dir(original.dir.path(), copy.path());
     let mut dev = program();

@@ -1,7 +1,7 @@
-//! One bureau's services send more than they may; how much is left to the others.
+//! One bureau's services exceed their rate, and the test measures the throughput left to the others.
 //!
-//! Each bureau has machines of its own. Here all share one, and a flood that is refused would still take the others' processor: so
-//! the flood, and the member that it goes to, only get what the others leave.
+//! In production each bureau has its own machines. Here all share one, and even a refused flood would take
+//! the others' CPU time. So the flood and its member run at the lowest priority.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -15,40 +15,41 @@ use muniment_proto::v1;
 use muniment_proto::v1::ledger_service_client::LedgerServiceClient;
 use rustix::process::{Pid, setpriority_process};
 
-use crate::honest::{Honest, check_memory, raft_terms};
+use crate::dialler::Dialler;
+use crate::honest::{HonestLoad, check_memory, raft_terms};
 use crate::ledger::{Ledger, now};
-use crate::wire::Wire;
 
-/// Records a second that a bureau may write through its member; the honest ones stay below.
+/// The records per second that a bureau may write through its member. The honest bureaus stay below it.
 const RATE: &str = "rate.records_per_second=400";
-/// The others' pace: longer than a call takes beside a flood that is held back, shorter than beside one that is not. At
-/// 50 ms they lost nothing to a flood without any bound.
+/// The interval between the others' calls. It is longer than a call takes beside a limited flood, and shorter
+/// than beside an unlimited one. At 50 ms, even an unlimited flood would cost them nothing.
 const PACE: Duration = Duration::from_millis(20);
 const CONNECTIONS: u64 = 8;
-/// Calls under way on each connection, all the time: batches and streams by turns.
+/// Calls in flight on each connection at all times, alternately batches and streams.
 const CALLS: u64 = 8;
 /// Records of one batch, and of one message of a stream.
 const RECORDS: u64 = 50;
-/// How long the others' throughput is measured at a time, and how often with and without the flood, by turns.
+/// The length of one measurement of the others' throughput. `ROUNDS` of them alternate with and without the
+/// flood.
 const WINDOW: Duration = Duration::from_secs(3);
 const ROUNDS: u32 = 5;
-/// The priority of those who give way to all others.
-const LAST: i32 = 19;
+/// The lowest scheduling priority, as a nice value.
+const LOWEST_PRIORITY: i32 = 19;
 
-/// A flood on threads of its own. It ends when it is told to.
+/// A flood on its own thread. It runs until `end` is called.
 struct Flood {
     is_over: Arc<AtomicBool>,
     thread: JoinHandle<()>,
 }
 
 impl Flood {
-    fn begin(wire: Wire, template: records::Record, sent: Arc<AtomicU64>) -> Self {
+    fn begin(dialler: Dialler, template: records::Record, sent: Arc<AtomicU64>) -> Self {
         let is_over = Arc::new(AtomicBool::new(false));
-        let told = Arc::clone(&is_over);
+        let stop = Arc::clone(&is_over);
         let thread = std::thread::spawn(move || {
-            setpriority_process(None, LAST).expect("anybody may give way");
+            setpriority_process(None, LOWEST_PRIORITY).expect("anybody may give way");
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-            let connections = (0..CONNECTIONS).map(|_| connection(&wire, &template, &told, &sent));
+            let connections = (0..CONNECTIONS).map(|_| connection(&dialler, &template, &stop, &sent));
             runtime.expect("threads").block_on(join_all(connections));
         });
         Self { is_over, thread }
@@ -60,9 +61,9 @@ impl Flood {
     }
 }
 
-/// One connection with its calls. What they are answered is of no matter to them.
-async fn connection(wire: &Wire, template: &records::Record, is_over: &AtomicBool, sent: &AtomicU64) {
-    let Ok(channel) = wire.channel().await else { return };
+/// Floods over one connection, and ignores the responses.
+async fn connection(dialler: &Dialler, template: &records::Record, is_over: &AtomicBool, sent: &AtomicU64) {
+    let Ok(channel) = dialler.channel().await else { return };
     let calls = (0..CALLS).map(|call| {
         let mut service = LedgerServiceClient::new(channel.clone());
         async move {
@@ -81,10 +82,10 @@ async fn connection(wire: &Wire, template: &records::Record, is_over: &AtomicBoo
                     };
                     let items = (first..).zip(records).map(item).collect();
                     let message = v1::SubmitStreamRequest { items, ..Default::default() };
-                    let answers = service.submit_stream(futures::stream::iter([message])).await;
+                    let responses = service.submit_stream(futures::stream::iter([message])).await;
                     // One result is enough to send the next.
-                    if let Ok(answers) = answers {
-                        drop(answers.into_inner().message().await);
+                    if let Ok(responses) = responses {
+                        drop(responses.into_inner().message().await);
                     }
                 }
             }
@@ -93,13 +94,13 @@ async fn connection(wire: &Wire, template: &records::Record, is_over: &AtomicBoo
     join_all(calls).await;
 }
 
-/// Lets every thread of a process give way; those that it starts later do as the one that starts them.
-fn give_way(process: Pid) {
+/// Lowers the priority of every thread of a process. Threads that it starts later inherit that.
+fn lower_priority(process: Pid) {
     let threads = std::fs::read_dir(format!("/proc/{}/task", process.as_raw_nonzero())).expect("it runs");
     for thread in threads {
         let id = thread.expect("a thread").file_name().into_string().ok().and_then(|id| id.parse().ok());
-        // One that has ended meanwhile takes nothing.
-        setpriority_process(Pid::from_raw(id.expect("a number")), LAST).unwrap_or_default();
+        // A thread that has exited meanwhile can be ignored.
+        setpriority_process(Pid::from_raw(id.expect("a number")), LOWEST_PRIORITY).unwrap_or_default();
     }
 }
 
@@ -120,20 +121,20 @@ fn new_record(template: &records::Record, serial: u64) -> v1::NewRecord {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_bureau_that_floods_its_member_leaves_the_others_nine_tenths_of_their_throughput() {
-    let ledger = Ledger::begin_alone(&[RATE]).await;
+    let ledger = Ledger::bootstrap_alone(&[RATE]).await;
     let leader = ledger.leader().await;
     let (bad, other) = ((leader + 1) % 3, (leader + 2) % 3);
-    give_way(ledger.pid(bad));
-    let mut honest = Honest::begin_at(&ledger, &[leader, other], PACE).await;
+    lower_priority(ledger.pid(bad));
+    let mut honest = HonestLoad::start_at(&ledger, &[leader, other], PACE).await;
     let terms = raft_terms(&ledger).await;
     let sent = Arc::new(AtomicU64::new(0));
     let (mut without, mut with) = (Vec::new(), Vec::new());
     for _ in 0..ROUNDS {
         without.push(honest.throughput(WINDOW).await);
         let template = ledger.access(&ledger.client(bad), 1);
-        let flood = Flood::begin(ledger.wire(bad, bad), template, Arc::clone(&sent));
+        let flood = Flood::begin(ledger.dialler(bad, bad), template, Arc::clone(&sent));
         with.push(honest.throughput(WINDOW).await);
-        // It waits for answers that are under way.
+        // This blocks until the calls in flight have finished.
         tokio::task::spawn_blocking(|| flood.end()).await.expect("it ends");
     }
     let metrics = ledger.try_metrics(bad).await.expect("the member answers");
@@ -143,11 +144,11 @@ async fn a_bureau_that_floods_its_member_leaves_the_others_nine_tenths_of_their_
         .unwrap_or_default();
     let sum = |rates: &[f64]| rates.iter().sum::<f64>();
     let sent = sent.load(Ordering::SeqCst);
-    let told = format!(
+    let summary = format!(
         "calls a second without {without:.0?}, with {with:.0?}; {sent} records sent by the flood, {refused} refusals"
     );
-    assert!(refused > 100.0, "no flood: {told}");
-    assert!(sum(&with) >= 0.9 * sum(&without), "{told}");
+    assert!(refused > 100.0, "no flood: {summary}");
+    assert!(sum(&with) >= 0.9 * sum(&without), "{summary}");
     assert_eq!(raft_terms(&ledger).await, terms, "an election");
     check_memory(&ledger);
 }

@@ -1,4 +1,4 @@
-//! `munimentd fsck` as it is typed: what it prints and how it exits.
+//! The output and exit codes of `munimentd fsck`.
 
 use std::fs;
 use std::path::Path;
@@ -23,7 +23,7 @@ fn data_dir() -> (tempfile::TempDir, DataDir) {
     (dir, data)
 }
 
-fn check(arguments: &[&str], dir: &Path, code: i32, said: &str) {
+fn check(arguments: &[&str], dir: &Path, code: i32, expected: &str) {
     let output = Command::new(env!("CARGO_BIN_EXE_munimentd"))
         .arg("fsck")
         .arg(dir)
@@ -32,14 +32,14 @@ fn check(arguments: &[&str], dir: &Path, code: i32, said: &str) {
         .expect("the binary under test runs");
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     assert_eq!(output.status.code(), Some(code), "{text}");
-    assert!(text.contains(said), "{text}");
+    assert!(text.contains(expected), "{text}");
 }
 
 #[test]
 fn a_sound_directory_exits_0_a_damaged_one_1_and_one_that_can_not_be_checked_2() {
     let (dir, data) = data_dir();
     check(&[], dir.path(), 2, "in use by another process");
-    data.keep(SideFile::Vote, b"node 2 in term 7").expect("it can be written");
+    data.store(SideFile::Vote, b"node 2 in term 7").expect("it can be written");
     drop(data);
     check(&[], dir.path(), 0, "sound: 0 leaves");
     check(&["--json"], dir.path(), 0, "\"sound\": true");
@@ -64,7 +64,7 @@ fn a_sound_directory_exits_0_a_damaged_one_1_and_one_that_can_not_be_checked_2()
     check(&["--json"], dir.path(), 1, "\"file\": \"ledger/CURRENT\"");
 }
 
-/// Whoever looked at a new member's directory was told of damage.
+/// A new member's directory must not be reported as damaged.
 #[test]
 fn a_directory_in_which_no_member_has_run_is_sound() {
     let (dir, data) = data_dir();

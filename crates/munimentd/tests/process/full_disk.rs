@@ -1,4 +1,4 @@
-//! File systems that fill up while records come in, and have room again.
+//! File systems that fill up while records arrive, and later have space again.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -14,19 +14,19 @@ use muniment_raft::AlarmCode;
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk as _;
 
-use crate::ledger::{Ledger, leaf, say, until};
+use crate::ledger::{Ledger, leaf, print_notice, until};
 use crate::volume::{VOLUME_BYTES, Volume};
 
-/// Bytes that members keep free on it.
+/// The bytes that members keep free on a volume.
 const RESERVE: u64 = 16 << 20;
-/// Room for records that is left above that.
+/// The space left for records, above the reserve.
 const ROOM: u64 = 4 << 20;
 /// Records of one call: about 150 KiB.
 const BATCH: u64 = 256;
-/// Calls that fill the room many times over.
+/// Enough calls to fill that space many times over.
 const CALLS_MAX: u64 = 400;
 
-/// Starts a member that was stopped with its directory on a volume.
+/// Copies a stopped member's directory to a volume, and starts it there.
 fn move_to(ledger: &mut Ledger, member: usize, volume: &Volume) {
     let copied = Command::new("cp").arg("-a").args([ledger.data_dir(member), volume.data()]).status();
     assert!(copied.expect("cp runs").success());
@@ -40,12 +40,14 @@ fn start_on(ledger: &mut Ledger, member: usize, volume: &Volume) {
     ledger.start_with(member, &[&data, &reserve, "disk.log_segment_bytes=4194304"]);
 }
 
-/// ext4 keeps the blocks that it found before there were no more: a segment that could not be allocated ate the room that a member
-/// keeps free for coming to an end.
+/// After a failed allocation, ext4 keeps the blocks that it has found. A segment must not use up in this way
+/// the reserve that a member needs to stop cleanly.
 #[test]
 fn an_allocation_that_fails_takes_no_room() {
     let Some(volume) = Volume::mount() else {
-        return say("SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
+        return print_notice(
+            "SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM",
+        );
     };
     let path = volume.root().join("segment");
     let segment = FileDisk.create(&path).expect("there is room");
@@ -56,17 +58,20 @@ fn an_allocation_that_fails_takes_no_room() {
     assert!(left.blocks() * 512 <= 4096, "{} blocks", left.blocks());
 }
 
-/// A leader refuses what it has no room for, whatever the others have: one full disk stopped the whole ledger.
+/// A leader refuses records that it has no space for, whatever the others have. Unless it steps down, one
+/// full disk stops the whole ledger.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_without_room_makes_way_for_a_member_that_has_some() {
     let Some(volume) = Volume::mount() else {
-        return say("SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
+        return print_notice(
+            "SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM",
+        );
     };
-    let mut ledger = Ledger::begin().await;
+    let mut ledger = Ledger::bootstrap().await;
     ledger.stop(&[0]).await;
     move_to(&mut ledger, 0, &volume);
     while ledger.leader().await != 0 {
-        // Whoever has just been started asks first what it promised, and campaigns later.
+        // A member that has just started first has its durable state confirmed, and so campaigns later.
         ledger.stop(&[1, 2]).await;
         [1, 2].iter().for_each(|other| ledger.start(*other));
     }
@@ -75,16 +80,18 @@ async fn a_leader_without_room_makes_way_for_a_member_that_has_some() {
     let record = client.prepare(ledger.access(&client, 80)).expect("a valid record");
     until(async || client.submit(&record, Level::Cosigned).await.ok()).await;
     assert_ne!(ledger.leader().await, 0);
-    // Nobody else's member signs for the bureau whose own is full, and the ledger has room.
+    // The full member must still accept its bureau's writes: no other member signs for that bureau, and the
+    // ledger has space.
     let client = ledger.client(0);
     let record = client.prepare(ledger.access(&client, 81)).expect("a valid record");
     client.submit(&record, Level::Committed).await.expect("the leader has room");
-    // None of the others may be stopped now: with the full member the one that is left could write nothing.
-    for asked in 0..3 {
-        let carriers = async || ledger.statuses().await[asked].take().map(|status| status.carrier_node_ids);
-        until(async || carriers().await.filter(|carriers| *carriers == [2, 3])).await;
+    // Neither of the others is safe to stop now: the remaining one and the full member could write nothing.
+    for member in 0..3 {
+        let healthy_voters =
+            async || ledger.statuses().await[member].take().map(|status| status.carrier_node_ids);
+        until(async || healthy_voters().await.filter(|healthy_voters| *healthy_voters == [2, 3])).await;
     }
-    // Its copy is no newer than its disk allows: who asks it, and who looks at it after a start, is told so.
+    // The full member's copy falls behind. It reports that to readers, and in its status after a restart.
     let mut options = ledger.options(0);
     options.endpoints.truncate(1);
     options.retry = RetryPolicy::ONCE;
@@ -94,27 +101,29 @@ async fn a_leader_without_room_makes_way_for_a_member_that_has_some() {
     assert!(error.to_string().contains("free space or grow the disk"), "{error}");
     ledger.stop(&[0]).await;
     start_on(&mut ledger, 0, &volume);
-    let told = async || {
+    let reports_full = async || {
         let status = ledger.statuses().await[0].take()?;
         Some(status).filter(|status| status.state_reason.contains("free space or grow the disk"))
     };
-    until(told).await;
+    until(reports_full).await;
     drop(ledger);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn members_whose_disks_fill_up_refuse_what_they_can_t_keep_and_go_on_when_there_is_room() {
     let Some(volumes) = (0..3).map(|_| Volume::mount()).collect::<Option<Vec<_>>>() else {
-        return say("SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
+        return print_notice(
+            "SKIPPED: FULL DISKS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM",
+        );
     };
-    let mut ledger = Ledger::begin().await;
+    let mut ledger = Ledger::bootstrap().await;
     ledger.stop(&[0, 1, 2]).await;
     volumes.iter().enumerate().for_each(|(member, volume)| move_to(&mut ledger, member, volume));
     let mut acknowledged = vec![leaf(&ledger.submit(&ledger.client(0), 70, Level::Cosigned).await)];
     volumes.iter().for_each(|volume| volume.fill_up_to(RESERVE + ROOM));
 
     let mut options = ledger.options(0);
-    // What is refused for want of room is sent again after 5 s, in vain.
+    // By default, a write refused for lack of space would be retried after 5 s, in vain.
     options.retry = RetryPolicy::ONCE;
     let client = Client::new(&options).expect("the options hold");
     let mut refused = None;
@@ -142,7 +151,7 @@ async fn members_whose_disks_fill_up_refuse_what_they_can_t_keep_and_go_on_when_
     assert_eq!(verify(&receipt.text, &ledger.trust()).outcome, Outcome::Verified);
     assert!(ledger.statuses().await.iter().all(Option::is_some), "no member has ended");
 
-    // Whoever has room leads, and can't use it: its bureau heard of nothing.
+    // The only member with space leads but cannot commit. It must alert its own bureau too.
     volumes[1..].iter().for_each(|volume| volume.fill_up_to(RESERVE / 2));
     volumes[0].make_room();
     let crowded_out = "writes are refused because other members' disks are full (nodes 2, 3)";

@@ -1,4 +1,5 @@
-//! Services that do what services do while others misbehave, and what the members are held to meanwhile.
+//! Well-behaved services that keep calling while others misbehave, and the limits that members must meet
+//! meanwhile.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,36 +12,37 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::ledger::{Ledger, until};
 
-/// Callers of each bureau, each with a connection of its own that it keeps.
+/// Callers per bureau, each with its own persistent connection.
 const CALLERS: u64 = 2;
-/// Each caller begins a call so often, if the one before is over, and if nothing else is asked for.
+/// The default interval between one caller's calls. Each call also waits for the previous one.
 const PACE: Duration = Duration::from_millis(50);
-/// The longest that any call may take: as long as writes may stand still for any single fault.
+/// The longest that any call may take. A single fault may stall writes for this long.
 const CALL_MAX: Duration = Duration::from_secs(5);
-/// The most memory that a member may ever have had, in KiB: 512 MiB.
+/// The limit on a member's peak memory, in KiB: 512 MiB.
 const RSS_MAX_KIB: u64 = 512 * 1024;
 
-/// Callers of some bureaus, each at its own member, that end when dropped. A call that fails ends the test.
-pub(crate) struct Honest {
+/// Callers of some bureaus, each at its own member. They stop when this is dropped. A failed call fails the
+/// test.
+pub(crate) struct HonestLoad {
     calls: Arc<AtomicU64>,
     callers: JoinSet<()>,
 }
 
-impl Honest {
-    /// Connects and begins.
-    pub(crate) async fn begin(ledger: &Ledger, bureaus: &[usize]) -> Self {
-        Self::begin_at(ledger, bureaus, PACE).await
+impl HonestLoad {
+    /// Connects and starts calling.
+    pub(crate) async fn start(ledger: &Ledger, bureaus: &[usize]) -> Self {
+        Self::start_at(ledger, bureaus, PACE).await
     }
 
-    /// The same at a pace of its own.
-    pub(crate) async fn begin_at(ledger: &Ledger, bureaus: &[usize], pace: Duration) -> Self {
+    /// The same, with another interval between calls.
+    pub(crate) async fn start_at(ledger: &Ledger, bureaus: &[usize], pace: Duration) -> Self {
         let mut honest = Self { calls: Arc::default(), callers: JoinSet::new() };
         for bureau in bureaus {
             for caller in 0..CALLERS {
                 let endpoints = vec![ledger.endpoint(*bureau)];
                 let mut options = Options { endpoints, ..ledger.options(*bureau) };
                 options.state_dir = None;
-                // One call is one try.
+                // Do not retry, so that every failure shows.
                 options.retry = RetryPolicy::ONCE;
                 let client = Client::new(&options).expect("the options hold");
                 let first = (1 + caller) * 1_000_000;
@@ -52,12 +54,12 @@ impl Honest {
         honest
     }
 
-    /// Calls that were answered so far.
+    /// The number of calls completed so far.
     pub(crate) fn calls(&self) -> u64 {
         self.calls.load(Ordering::SeqCst)
     }
 
-    /// Waits for so many further answers.
+    /// Waits until `further` more calls have completed.
     pub(crate) async fn wait(&mut self, further: u64) {
         let due = self.calls() + further;
         let calls = Arc::clone(&self.calls);
@@ -68,15 +70,15 @@ impl Honest {
         }
     }
 
-    /// Answers a second, over that time.
+    /// Measures the calls completed per second over `time`.
     pub(crate) async fn throughput(&mut self, time: Duration) -> f64 {
-        let (begun, before) = (Instant::now(), self.calls());
+        let (started, before) = (Instant::now(), self.calls());
         tokio::select! {
             () = tokio::time::sleep(time) => {}
             ended = self.callers.join_next() => panic!("an honest caller ended: {ended:?}"),
         }
         let calls = u32::try_from(self.calls() - before).expect("a small number");
-        f64::from(calls) / begun.elapsed().as_secs_f64()
+        f64::from(calls) / started.elapsed().as_secs_f64()
     }
 }
 
@@ -90,9 +92,9 @@ async fn call(client: Client, template: muniment_core::v1::Record, pace: Duratio
             access.exchange = format!("{}-{serial}", access.exchange);
         }
         let prepared = client.prepare(record).expect("a valid record");
-        let begun = Instant::now();
+        let started = Instant::now();
         client.submit(&prepared, Level::Committed).await.expect("an honest call is answered");
-        assert!(begun.elapsed() < CALL_MAX, "an honest call took {:?}", begun.elapsed());
+        assert!(started.elapsed() < CALL_MAX, "an honest call took {:?}", started.elapsed());
         calls.fetch_add(1, Ordering::SeqCst);
     }
 }
@@ -106,7 +108,7 @@ pub(crate) async fn raft_terms(ledger: &Ledger) -> [f64; 3] {
     terms
 }
 
-/// Insists on the bound of each member's memory at its peak.
+/// Checks that each member's peak memory is within the limit.
 pub(crate) fn check_memory(ledger: &Ledger) {
     for member in 0..3 {
         let pid = ledger.pid(member).as_raw_nonzero();

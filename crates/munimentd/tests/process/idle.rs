@@ -1,4 +1,4 @@
-//! Ten thousand connections that ask for nothing.
+//! Ten thousand connections that send no request.
 
 use std::time::Duration;
 
@@ -10,36 +10,39 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::client::TlsStream;
 
-use crate::honest::{Honest, check_memory, raft_terms};
-use crate::ledger::{Ledger, say};
+use crate::honest::{HonestLoad, check_memory, raft_terms};
+use crate::ledger::{Ledger, print_notice};
 
 /// Connections to each member with a finished handshake and no request.
 const IDLE: usize = 2_900;
-/// Connections to each member that never begin a handshake: more than a member shakes at a time.
+/// Connections to each member that never start a handshake: more than its limit on pending handshakes.
 const SILENT: usize = 450;
-/// How many of the former a member lets stand, by its configuration.
-const STANDING: usize = 2_500;
+/// How many idle connections a member keeps open, as set in `SETTINGS`.
+const OPEN_MAX: usize = 2_500;
 /// Descriptors that this process needs beside the connections.
 const SPARE: usize = 500;
 /// Connections that are made at a time.
 const AT_A_TIME: usize = 64;
-/// Who says nothing after the handshake is cut after as long as a handshake may take: not before this test is over.
+/// A connection that is silent after its handshake is closed after the handshake timeout, so set that beyond
+/// the end of this test.
 const SETTINGS: [&str; 2] = ["client.connections_per_bureau_max=2500", "client.handshake_timeout_ms=600000"];
-/// How long a newcomer may wait behind those that never begin: a second, if it is not for the machine.
-const NEWCOMER: Duration = Duration::from_secs(10);
-/// How long the ends of those that were refused are waited for.
-const ENDS: Duration = Duration::from_secs(5);
+/// How long a new connection may wait behind the silent ones. It takes a second on a machine that is not
+/// busy.
+const NEWCOMER_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long to wait for a refused connection to be closed.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Whether a connection stands: its member has said nothing, or something, but not that it is over.
-async fn stands(mut stream: TlsStream<TcpStream>) -> Option<TlsStream<TcpStream>> {
-    match timeout(ENDS, stream.read(&mut [0; 1024])).await {
+/// Returns the connection if its member has not closed it.
+async fn still_open(mut stream: TlsStream<TcpStream>) -> Option<TlsStream<TcpStream>> {
+    match timeout(CLOSE_TIMEOUT, stream.read(&mut [0; 1024])).await {
         Ok(Ok(0) | Err(_)) => None,
         Ok(Ok(_)) | Err(_) => Some(stream),
     }
 }
 
-/// Raises this process's limit of descriptors; how many connections of each kind to make at each member.
-fn room() -> (usize, usize) {
+/// Raises this process's limit on descriptors. Returns how many idle and silent connections to open to each
+/// member.
+fn connection_counts() -> (usize, usize) {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     if current < maximum {
         setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).expect("the soft limit is ours");
@@ -50,7 +53,10 @@ fn room() -> (usize, usize) {
         return (IDLE, SILENT);
     }
     let idle = (limit.saturating_sub(SPARE) / 3).saturating_sub(SILENT).max(100);
-    say(&format!("FEWER IDLE CONNECTIONS: {} INSTEAD OF {wanted}, NOFILE IS {limit}", 3 * (idle + SILENT)));
+    print_notice(&format!(
+        "FEWER IDLE CONNECTIONS: {} INSTEAD OF {wanted}, NOFILE IS {limit}",
+        3 * (idle + SILENT)
+    ));
     (idle, SILENT)
 }
 
@@ -60,27 +66,29 @@ fn count(number: usize) -> f64 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ten_thousand_idle_connections_cost_others_no_call_and_cause_no_election() {
-    let (idle, silent) = room();
-    let ledger = Ledger::begin_alone(&SETTINGS).await;
-    let mut honest = Honest::begin(&ledger, &[0, 1]).await;
+    let (idle, silent) = connection_counts();
+    let ledger = Ledger::bootstrap_alone(&SETTINGS).await;
+    let mut honest = HonestLoad::start(&ledger, &[0, 1]).await;
     let terms = raft_terms(&ledger).await;
 
-    let wires = [0, 1, 2].map(|member| ledger.wire(2, member));
-    // A member that refuses says so after the handshake, as far as this side can tell; who finds no place for that, in it.
-    let shaken: Vec<_> = futures::stream::iter((0..3 * idle).map(|number| wires[number % 3].clone()))
-        .map(|wire| async move { wire.dial().await.ok() })
+    let diallers = [0, 1, 2].map(|member| ledger.dialler(2, member));
+    // From here, a refusal appears after the handshake. A connection that finds no handshake slot fails
+    // during it.
+    let connected: Vec<_> = futures::stream::iter((0..3 * idle).map(|number| diallers[number % 3].clone()))
+        .map(|dialler| async move { dialler.dial().await.ok() })
         .buffer_unordered(AT_A_TIME)
         .filter_map(std::future::ready)
         .collect()
         .await;
-    let standing: Vec<_> = join_all(shaken.into_iter().map(stands)).await.into_iter().flatten().collect();
-    let allowed = idle.min(STANDING);
-    assert_eq!(standing.len(), 3 * allowed, "of {} that were tried", 3 * idle);
+    let open: Vec<_> = join_all(connected.into_iter().map(still_open)).await.into_iter().flatten().collect();
+    let allowed = idle.min(OPEN_MAX);
+    assert_eq!(open.len(), 3 * allowed, "of {} that were tried", 3 * idle);
     for member in 0..3 {
         let metrics = ledger.try_metrics(member).await.expect("it answers");
         let closed =
             |reason: &str| metrics[&format!("muniment_connections_closed_total{{reason=\"{reason}\"}}")];
-        // Who is refused holds a handshake's place until it has read so: some find none left instead.
+        // A refused connection holds a handshake slot until it has read the refusal, so some are refused for
+        // lack of a slot instead.
         let refused = closed("bureau") + closed("handshakes");
         assert_eq!(refused, count(idle - allowed), "member {member}");
         assert_eq!((closed("silent"), closed("connections")), (0.0, 0.0), "member {member}");
@@ -94,9 +102,9 @@ async fn ten_thousand_idle_connections_cost_others_no_call_and_cause_no_election
     assert_eq!(mute.len(), 3 * silent);
 
     honest.wait(200).await;
-    // Who comes now waits behind those that say nothing, until one of them gives way.
-    let newcomer = timeout(NEWCOMER, async {
-        let client = ledger.wire(0, 0).channel().await.expect("a connection");
+    // A new connection now waits behind the silent ones, until one of them is dropped.
+    let newcomer = timeout(NEWCOMER_TIMEOUT, async {
+        let client = ledger.dialler(0, 0).channel().await.expect("a connection");
         let mut health = tonic::client::Grpc::new(client);
         health.ready().await.expect("it is served");
     });
@@ -104,5 +112,5 @@ async fn ten_thousand_idle_connections_cost_others_no_call_and_cause_no_election
     honest.wait(50).await;
     assert_eq!(raft_terms(&ledger).await, terms, "an election");
     check_memory(&ledger);
-    drop((standing, mute));
+    drop((open, mute));
 }

@@ -1,4 +1,5 @@
-//! `kill -9` of every member in turn under load: what was acknowledged is there, once, proven, and the same on all.
+//! Kills every member in turn with `kill -9` under load. Every acknowledged record must be in the ledger
+//! once, provable, and the same on all members.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -17,41 +18,41 @@ use crate::ledger::{Ledger, fsck, until};
 use crate::load::{Acknowledged, Load};
 
 const KILLS: usize = 20;
-/// Callers of each bureau.
+/// Concurrent callers per bureau.
 const CALLERS: u64 = 2;
-/// Acknowledgements of each bureau that can write, before a kill and again before the killed member is started.
-const BETWEEN: u64 = 6;
-/// Look-ups at a time.
-const LOOK_UPS: usize = 16;
+/// Acknowledgements to wait for from each bureau that can write, before a kill and again before the restart.
+const ACKS_BETWEEN: u64 = 6;
+/// The number of records that are checked concurrently.
+const CONCURRENT_READS: usize = 16;
 /// The files that are the same on every member (`docs/internals/node-format.md`, "Files on disk").
 const FAMILIES: [&str; 4] = ["records", "admissions", "stubs", "tree"];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn twenty_kills_of_every_member_in_turn_lose_no_acknowledgement_and_leave_equal_files() {
-    let mut ledger = Ledger::begin_alone(&[]).await;
-    let load = Load::begin(&ledger, CALLERS);
+    let mut ledger = Ledger::bootstrap_alone(&[]).await;
+    let load = Load::start(&ledger, CALLERS);
     let mut leaders_killed = 0;
     for kill in 0..KILLS {
         let killed = kill % 3;
-        load.wait(&[0, 1, 2], BETWEEN).await;
+        load.wait(&[0, 1, 2], ACKS_BETWEEN).await;
         leaders_killed += usize::from(ledger.leader().await == killed);
         ledger.kill(killed);
         let others: Vec<usize> = (0..3).filter(|member| *member != killed).collect();
-        load.wait(&others, BETWEEN).await;
+        load.wait(&others, ACKS_BETWEEN).await;
         ledger.start(killed);
-        // Its own bureau's services write at it, and nowhere else.
+        // Its own bureau's services write only through it, so this shows that it is back.
         load.wait(&[killed], 1).await;
     }
     assert!((1..KILLS).contains(&leaders_killed), "{leaders_killed} of {KILLS} kills hit the leader");
-    let (receipts, unanswered) = load.receipts_and_unanswered();
-    assert!(receipts > 100 && unanswered > 0, "{receipts} receipts, {unanswered} calls broken: a void run");
+    let (receipts, retries) = load.receipts_and_retries();
+    assert!(receipts > 100 && retries > 0, "{receipts} receipts, {retries} calls broken: a void run");
     let acknowledged = load.end().await;
-    nothing_is_lost(&mut ledger, &acknowledged, &BTreeSet::new()).await;
+    check_nothing_lost(&mut ledger, &acknowledged, &BTreeSet::new()).await;
 }
 
-/// What was acknowledged is there, once and proven, and so are `others`, of which only the leaves are known; the members' files are
-/// sound and equal. Ends the members.
-pub(crate) async fn nothing_is_lost(
+/// Checks that each acknowledged record is in the ledger once and provable, and that the members' files are
+/// sound and equal. `others` are further expected leaves. Stops the members.
+pub(crate) async fn check_nothing_lost(
     ledger: &mut Ledger,
     acknowledged: &[Acknowledged],
     others: &BTreeSet<LeafIndex>,
@@ -62,12 +63,12 @@ pub(crate) async fn nothing_is_lost(
         client.list(ListOptions::default()).try_collect().await.expect("every record fits its stub");
     check_tree(&tree, &checkpoint);
     check_leaves(&tree, acknowledged, others);
-    check_look_ups(ledger, acknowledged, &checkpoint).await;
+    check_receipts(ledger, acknowledged, &checkpoint).await;
     ledger.stop(&[0, 1, 2]).await;
     check_files(ledger, checkpoint.size);
 }
 
-/// The checkpoint of the whole tree, which every member shows and nobody adds to.
+/// Waits until the tree has stopped growing and every member has its checkpoint, and returns that.
 async fn settled(ledger: &Ledger) -> CheckpointBody {
     let client = ledger.client(0);
     until(async || {
@@ -91,8 +92,8 @@ fn check_tree(tree: &[LedgerRecord], checkpoint: &CheckpointBody) {
     assert_eq!((computed.size(), computed.root()), (checkpoint.size, checkpoint.root));
 }
 
-/// Each record that was sent is one leaf: the one that was acknowledged. Nothing else is there but the fixture's own, and what
-/// members derived.
+/// Checks that each submitted record is exactly the leaf that was acknowledged. The only other leaves are the
+/// fixture's own and derived leaves.
 fn check_leaves(tree: &[LedgerRecord], acknowledged: &[Acknowledged], others: &BTreeSet<LeafIndex>) {
     let mut leaves: BTreeMap<Hash, Vec<LeafIndex>> = BTreeMap::new();
     let sent =
@@ -104,16 +105,17 @@ fn check_leaves(tree: &[LedgerRecord], acknowledged: &[Acknowledged], others: &B
         let found = leaves.remove(&one.prepared.digest).unwrap_or_default();
         assert_eq!(found, [one.leaf], "bureau {}", one.submitter);
     }
-    let strangers: Vec<_> = leaves.into_values().collect();
-    assert_eq!(strangers, [vec![LeafIndex(0)]], "leaves that nobody was told of");
+    let unexpected: Vec<_> = leaves.into_values().collect();
+    assert_eq!(unexpected, [vec![LeafIndex(0)]], "leaves that nobody was told of");
 }
 
-/// Every request id leads to its leaf, and every leaf's receipt holds offline, in the whole tree.
-async fn check_look_ups(ledger: &Ledger, acknowledged: &[Acknowledged], checkpoint: &CheckpointBody) {
+/// Checks that every request ID leads to its leaf, and that every receipt verifies offline against the final
+/// checkpoint.
+async fn check_receipts(ledger: &Ledger, acknowledged: &[Acknowledged], checkpoint: &CheckpointBody) {
     let (client, trust) = (ledger.client(1), ledger.trust());
     let distinct: BTreeSet<_> = acknowledged.iter().map(|one| one.prepared.request_id.0).collect();
     assert_eq!(distinct.len(), acknowledged.len());
-    let looked_up = futures::stream::iter(acknowledged).map(async |one| {
+    let checked = futures::stream::iter(acknowledged).map(async |one| {
         assert_eq!(found_at(&client, one).await, one.leaf);
         let receipt = client.receipt(one.leaf).await.expect("it has a receipt");
         let verified = verify(&receipt.text, &trust);
@@ -122,7 +124,7 @@ async fn check_look_ups(ledger: &Ledger, acknowledged: &[Acknowledged], checkpoi
         assert_eq!((proven.index, proven.record_digest), (one.leaf, one.prepared.digest));
         assert_eq!(proven.checkpoint, *checkpoint, "leaf {}", one.leaf);
     });
-    assert_eq!(looked_up.buffer_unordered(LOOK_UPS).count().await, acknowledged.len());
+    assert_eq!(checked.buffer_unordered(CONCURRENT_READS).count().await, acknowledged.len());
 }
 
 async fn found_at(client: &Client, one: &Acknowledged) -> LeafIndex {

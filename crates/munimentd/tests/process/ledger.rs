@@ -17,31 +17,32 @@ use muniment_raft::AlarmCode;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-/// How long anything may take.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+/// The timeout for every wait.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 pub(crate) const CODES: [&str; 3] = ["hefei", "bozhou", "wuhu"];
 
-/// A test that counts or measures has the machine to itself, as far as the tests of this binary go.
+/// Lets a test that counts or measures run without the other tests of this binary.
 static MACHINE: RwLock<()> = RwLock::const_new(());
 
 /// Held as long as a ledger's processes run.
-enum Turn {
+enum MachineGuard {
     Shared { _held: RwLockReadGuard<'static, ()> },
     Alone { _held: RwLockWriteGuard<'static, ()> },
 }
 
-/// The members' processes; they end with the test. Each one's log is `munimentd.log` in its bureau's directory.
+/// The members' processes, which are killed on drop. Each one's log is `munimentd.log` in its bureau's
+/// directory.
 pub(crate) struct Ledger {
     pub(crate) dir: tempfile::TempDir,
     pub(crate) founding: Founding,
     members: [Option<Child>; 3],
-    _turn: Option<Turn>,
+    _guard: Option<MachineGuard>,
 }
 
 impl Drop for Ledger {
     fn drop(&mut self) {
         for child in self.members.iter_mut().flatten() {
-            // It may have ended by itself.
+            // It may already have exited.
             drop(child.kill());
             drop(child.wait());
         }
@@ -55,8 +56,8 @@ pub(crate) fn program() -> Command {
 }
 
 impl Ledger {
-    /// Founds a ledger without starting it.
-    pub(crate) fn found() -> Self {
+    /// Creates a ledger's files without starting it.
+    pub(crate) fn create() -> Self {
         let dir = tempfile::tempdir().expect("a temporary directory");
         // As in a container, nothing but the data directory can be written.
         let made = program()
@@ -67,26 +68,26 @@ impl Ledger {
         assert!(made.expect("munimentd runs").success());
         let founding = std::fs::read(dir.path().join("founding")).expect("a founding file");
         let founding = Founding::decode(&founding).expect("it holds");
-        Self { dir, founding, members: [None, None, None], _turn: None }
+        Self { dir, founding, members: [None, None, None], _guard: None }
     }
 
-    /// Founds a ledger, starts it, and waits until it takes records and every member answers.
-    pub(crate) async fn begin() -> Self {
-        Self::begin_with(Turn::Shared { _held: MACHINE.read().await }, &[]).await
+    /// Creates and starts a ledger, and waits until it accepts records and every member responds.
+    pub(crate) async fn bootstrap() -> Self {
+        Self::bootstrap_with(MachineGuard::Shared { _held: MACHINE.read().await }, &[]).await
     }
 
-    /// The same when no other ledger of these tests runs, its members with settings of their own (`key=value`).
-    pub(crate) async fn begin_alone(settings: &[&str]) -> Self {
-        // nextest runs each test in a process of its own, where the lock keeps nothing apart.
+    /// The same, once no other test's ledger runs, and with extra member settings (`key=value`).
+    pub(crate) async fn bootstrap_alone(settings: &[&str]) -> Self {
+        // nextest runs each test in its own process, where the lock has no effect.
         if let Ok(group) = std::env::var("NEXTEST_TEST_GROUP") {
             assert_eq!(group, "alone", "add this test to the group `alone` in .config/nextest.toml");
         }
-        Self::begin_with(Turn::Alone { _held: MACHINE.write().await }, settings).await
+        Self::bootstrap_with(MachineGuard::Alone { _held: MACHINE.write().await }, settings).await
     }
 
-    async fn begin_with(turn: Turn, settings: &[&str]) -> Self {
-        let mut ledger = Self::found();
-        ledger._turn = Some(turn);
+    async fn bootstrap_with(guard: MachineGuard, settings: &[&str]) -> Self {
+        let mut ledger = Self::create();
+        ledger._guard = Some(guard);
         (0..3).for_each(|member| ledger.start_with(member, settings));
         let client = ledger.client(0);
         ledger.submit(&client, 1, Level::Cosigned).await;
@@ -106,12 +107,12 @@ impl Ledger {
         self.start_with(member, &[]);
     }
 
-    /// Starts a member with settings (`key=value`) that go before its configuration file's.
+    /// Starts a member with settings (`key=value`) that override its configuration file.
     pub(crate) fn start_with(&mut self, member: usize, settings: &[&str]) {
         self.start_with_variables(member, settings, &[]);
     }
 
-    /// The same with variables of its environment.
+    /// The same, with environment variables.
     pub(crate) fn start_with_variables(
         &mut self,
         member: usize,
@@ -145,8 +146,7 @@ impl Ledger {
         let pid = self.pid(member);
         kill_process(pid, signal).expect("it is ours");
         // On a busy machine, other threads go on serving until the one that got the signal runs.
-        let (status, deadline) =
-            (format!("/proc/{}/status", pid.as_raw_nonzero()), Instant::now() + PATIENCE);
+        let (status, deadline) = (format!("/proc/{}/status", pid.as_raw_nonzero()), Instant::now() + TIMEOUT);
         while signal == Signal::STOP
             && !std::fs::read_to_string(&status).expect("it exists").contains("State:\tT")
         {
@@ -160,19 +160,19 @@ impl Ledger {
         Pid::from_raw(i32::try_from(child.id()).expect("a process id")).expect("not zero")
     }
 
-    /// Ends members in order (SIGTERM), all at once.
+    /// Stops members gracefully with SIGTERM, all at once.
     pub(crate) async fn stop(&mut self, members: &[usize]) {
         for member in members {
             self.signal(*member, Signal::TERM);
         }
         for member in members {
-            let status = self.ended(*member).await;
+            let status = self.wait_exit(*member).await;
             assert!(status.success(), "member {member}: {status}");
         }
     }
 
-    /// Waits for the end of a member that was told to, or has failed.
-    pub(crate) async fn ended(&mut self, member: usize) -> ExitStatus {
+    /// Waits for a member that was signalled, or has failed, to exit.
+    pub(crate) async fn wait_exit(&mut self, member: usize) -> ExitStatus {
         let mut child = self.members[member].take().expect("it runs");
         let ended = until(async || child.try_wait().expect("it is ours")).await;
         drop(child);
@@ -192,7 +192,7 @@ impl Ledger {
         self.bureau_dir(member).join("data")
     }
 
-    /// What an auditor verifies by.
+    /// The ledger's trust file.
     pub(crate) fn trust(&self) -> TrustFile {
         TrustFile::of_founding(&self.founding)
     }
@@ -217,7 +217,7 @@ impl Ledger {
         Client::new(&self.options(bureau)).expect("the options hold")
     }
 
-    /// An access of a client's bureau; `serial` makes it unlike any other.
+    /// An access record of a client's bureau. `serial` makes it unique.
     pub(crate) fn access(&self, client: &Client, serial: u64) -> v1::Record {
         let bureau = client.bureau().expect("it has one").0;
         access(&self.founding.ledger_id(), bureau, serial, now())
@@ -230,7 +230,7 @@ impl Ledger {
         client.prepare(record).expect("a valid record")
     }
 
-    /// Submits until the ledger takes it, the same again at each try; for ledgers that have just been started.
+    /// Submits a record, and retries it until the ledger accepts it. For ledgers that have just started.
     pub(crate) async fn submit(&self, client: &Client, serial: u64, level: Level) -> Submitted {
         let prepared = client.prepare(self.access(client, serial)).expect("a valid record");
         let submitted = until(async || match client.submit(&prepared, level).await {
@@ -244,23 +244,23 @@ impl Ledger {
         submitted.await
     }
 
-    /// What each member says about itself; none of one that does not answer.
+    /// Each member's status; `None` for one that does not respond.
     pub(crate) async fn statuses(&self) -> [Option<NodeStatus>; 3] {
         let mut statuses = [None, None, None];
         let client = self.administrator((0..3).map(|member| self.endpoint(member)).collect());
-        for (status, (_, answer)) in statuses.iter_mut().zip(client.status().await) {
-            *status = answer.ok().and_then(|answer| answer.node);
+        for (status, (_, response)) in statuses.iter_mut().zip(client.status().await) {
+            *status = response.ok().and_then(|response| response.node);
         }
         statuses
     }
 
-    /// What one member says when it has asked the others.
+    /// One member's status, after it has polled the others.
     pub(crate) async fn status_now(&self, member: usize) -> NodeStatus {
-        self.answer_now(member).await.node.expect("it has a status")
+        self.response_now(member).await.node.expect("it has a status")
     }
 
-    /// All of its answer.
-    pub(crate) async fn answer_now(&self, member: usize) -> GetStatusResponse {
+    /// The whole response for `status_now`.
+    pub(crate) async fn response_now(&self, member: usize) -> GetStatusResponse {
         let client = self.administrator(vec![self.endpoint(member)]);
         client.status_now().await.swap_remove(0).1.expect("it answers")
     }
@@ -271,13 +271,13 @@ impl Ledger {
         Client::new(&Options { endpoints, identity, ..self.options(0) }).expect("the options hold")
     }
 
-    /// What a member says about itself once it has raised an alarm with this code.
-    pub(crate) async fn alarmed(&self, member: usize, code: AlarmCode) -> NodeStatus {
+    /// Waits until a member has raised an alarm with this code, and returns its status.
+    pub(crate) async fn wait_alarm(&self, member: usize, code: AlarmCode) -> NodeStatus {
         let raised = |status: &NodeStatus| has_alarm(status, code);
         until(async || self.statuses().await[member].take().filter(raised)).await
     }
 
-    /// The member that leads, as the members themselves say.
+    /// Waits until the members agree on a leader, and returns it.
     pub(crate) async fn leader(&self) -> usize {
         until(async || {
             let nodes = self.statuses().await.into_iter().flatten();
@@ -290,20 +290,20 @@ impl Ledger {
     }
 }
 
-/// Asks again until there is an answer.
-pub(crate) async fn until<T>(mut ask: impl AsyncFnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + PATIENCE;
+/// Polls until there is a result.
+pub(crate) async fn until<T>(mut poll: impl AsyncFnMut() -> Option<T>) -> T {
+    let deadline = Instant::now() + TIMEOUT;
     loop {
-        if let Some(found) = ask().await {
+        if let Some(found) = poll().await {
             return found;
         }
-        assert!(Instant::now() < deadline, "it did not happen within {PATIENCE:?}");
+        assert!(Instant::now() < deadline, "it did not happen within {TIMEOUT:?}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
-/// Says something where `cargo test` does not swallow it.
-pub(crate) fn say(what: &str) {
+/// Prints a line that `cargo test` does not capture.
+pub(crate) fn print_notice(what: &str) {
     writeln!(std::io::stderr(), "{what}").expect("stderr is open");
 }
 
@@ -324,7 +324,7 @@ pub(crate) fn evidence(error: Error) -> String {
     }
 }
 
-/// Leaves that fsck checked in the sound directory of a member that is stopped.
+/// Runs fsck on a stopped member's directory, which must be sound. Returns the number of leaves checked.
 pub(crate) fn fsck(data: &Path) -> u64 {
     let checked = program().args(["fsck", "--json"]).arg(data).stdout(Stdio::piped()).output();
     let checked = checked.expect("munimentd runs");

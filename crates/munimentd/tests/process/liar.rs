@@ -1,4 +1,5 @@
-//! A member that lies: it has a real node's certificate, hands calls on to a real member, and alters what comes back.
+//! A member that lies. It has a real node's certificate, forwards calls to a real member, and alters the
+//! responses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,20 +19,20 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::ledger::Ledger;
 
-/// What the liar is about to say.
-pub(crate) enum Saying<'a> {
+/// A message that the liar may alter.
+pub(crate) enum Intercepted<'a> {
     Submit(&'a mut v1::SubmitResponse),
     Record(&'a mut v1::GetRecordResponse),
     Page(&'a mut v1::ListRecordsResponse),
     Question(&'a mut v1::QueryRequest),
-    Answer(&'a mut v1::QueryResponse),
+    QueryAnswer(&'a mut v1::QueryResponse),
     Receipt(&'a mut v1::GetReceiptResponse),
     Consistency(&'a mut v1::GetConsistencyProofResponse),
     Checkpoint(&'a mut v1::GetCheckpointResponse),
     Watch(&'a mut v1::WatchRecordsResponse),
 }
 
-pub(crate) type Lie = Arc<dyn Fn(Saying<'_>) + Send + Sync>;
+pub(crate) type Lie = Arc<dyn Fn(Intercepted<'_>) + Send + Sync>;
 
 struct Liar {
     real: LedgerServiceClient<Channel>,
@@ -47,10 +48,10 @@ impl Supervisor for NoNode {
     }
 }
 
-/// Starts a liar with Hefei's node's certificate; answers its address.
-pub(crate) async fn liar(ledger: &Ledger, lie: impl Fn(Saying<'_>) + Send + Sync + 'static) -> String {
+/// Starts a liar with the certificate of Hefei's node, and returns its address.
+pub(crate) async fn liar(ledger: &Ledger, lie: impl Fn(Intercepted<'_>) + Send + Sync + 'static) -> String {
     let trust = Trust::new(&ledger.founding.clone().into(), &BTreeMap::new()).expect("CAs");
-    let channel = ledger.wire(0, 0).channel().await;
+    let channel = ledger.dialler(0, 0).channel().await;
     let real = LedgerServiceClient::new(channel.expect("the real member is up"));
     let config =
         server_config(&trust, &ledger.credentials(0, "node"), ServerPolicy::clients(false)).expect("TLS 1.3");
@@ -62,14 +63,18 @@ pub(crate) async fn liar(ledger: &Ledger, lie: impl Fn(Saying<'_>) + Send + Sync
     address
 }
 
-type Answer<T> = Result<Response<T>, Status>;
+type GrpcResult<T> = Result<Response<T>, Status>;
 
 impl Liar {
-    /// What the real member said, with the lie in it.
-    fn twist<T>(&self, answer: Answer<T>, saying: impl for<'a> FnOnce(&'a mut T) -> Saying<'a>) -> Answer<T> {
-        let mut answer = answer?.into_inner();
-        (self.lie)(saying(&mut answer));
-        Ok(Response::new(answer))
+    /// Applies the lie to the real member's response.
+    fn alter<T>(
+        &self,
+        response: GrpcResult<T>,
+        wrap: impl for<'a> FnOnce(&'a mut T) -> Intercepted<'a>,
+    ) -> GrpcResult<T> {
+        let mut response = response?.into_inner();
+        (self.lie)(wrap(&mut response));
+        Ok(Response::new(response))
     }
 
     fn real(&self) -> LedgerServiceClient<Channel> {
@@ -82,139 +87,151 @@ impl LedgerService for Liar {
     type SubmitStreamStream = BoxStream<'static, Result<v1::SubmitStreamResponse, Status>>;
     type WatchRecordsStream = BoxStream<'static, Result<v1::WatchRecordsResponse, Status>>;
 
-    async fn submit(&self, request: Request<v1::SubmitRequest>) -> Answer<v1::SubmitResponse> {
-        self.twist(self.real().submit(request.into_inner()).await, |answer| Saying::Submit(answer))
+    async fn submit(&self, request: Request<v1::SubmitRequest>) -> GrpcResult<v1::SubmitResponse> {
+        self.alter(self.real().submit(request.into_inner()).await, |response| Intercepted::Submit(response))
     }
 
     async fn submit_batch(
         &self,
         request: Request<v1::SubmitBatchRequest>,
-    ) -> Answer<v1::SubmitBatchResponse> {
+    ) -> GrpcResult<v1::SubmitBatchResponse> {
         self.real().submit_batch(request.into_inner()).await
     }
 
     async fn submit_stream(
         &self,
         _: Request<Streaming<v1::SubmitStreamRequest>>,
-    ) -> Answer<Self::SubmitStreamStream> {
+    ) -> GrpcResult<Self::SubmitStreamStream> {
         Err(Status::unimplemented("not among the lies"))
     }
 
-    async fn get_members(&self, request: Request<v1::GetMembersRequest>) -> Answer<v1::GetMembersResponse> {
+    async fn get_members(
+        &self,
+        request: Request<v1::GetMembersRequest>,
+    ) -> GrpcResult<v1::GetMembersResponse> {
         self.real().get_members(request.into_inner()).await
     }
 
     async fn check_access(
         &self,
         request: Request<v1::CheckAccessRequest>,
-    ) -> Answer<v1::CheckAccessResponse> {
+    ) -> GrpcResult<v1::CheckAccessResponse> {
         self.real().check_access(request.into_inner()).await
     }
 
     async fn encode_record(
         &self,
         request: Request<v1::EncodeRecordRequest>,
-    ) -> Answer<v1::EncodeRecordResponse> {
+    ) -> GrpcResult<v1::EncodeRecordResponse> {
         self.real().encode_record(request.into_inner()).await
     }
 
-    async fn get_record(&self, request: Request<v1::GetRecordRequest>) -> Answer<v1::GetRecordResponse> {
-        self.twist(self.real().get_record(request.into_inner()).await, |answer| Saying::Record(answer))
+    async fn get_record(&self, request: Request<v1::GetRecordRequest>) -> GrpcResult<v1::GetRecordResponse> {
+        self.alter(self.real().get_record(request.into_inner()).await, |response| {
+            Intercepted::Record(response)
+        })
     }
 
     async fn list_records(
         &self,
         request: Request<v1::ListRecordsRequest>,
-    ) -> Answer<v1::ListRecordsResponse> {
-        self.twist(self.real().list_records(request.into_inner()).await, |answer| Saying::Page(answer))
+    ) -> GrpcResult<v1::ListRecordsResponse> {
+        self.alter(self.real().list_records(request.into_inner()).await, |response| {
+            Intercepted::Page(response)
+        })
     }
 
-    async fn query(&self, request: Request<v1::QueryRequest>) -> Answer<v1::QueryResponse> {
+    async fn query(&self, request: Request<v1::QueryRequest>) -> GrpcResult<v1::QueryResponse> {
         let mut request = request.into_inner();
-        (self.lie)(Saying::Question(&mut request));
-        self.twist(self.real().query(request).await, |answer| Saying::Answer(answer))
+        (self.lie)(Intercepted::Question(&mut request));
+        self.alter(self.real().query(request).await, |response| Intercepted::QueryAnswer(response))
     }
 
-    async fn get_receipt(&self, request: Request<v1::GetReceiptRequest>) -> Answer<v1::GetReceiptResponse> {
-        self.twist(self.real().get_receipt(request.into_inner()).await, |answer| Saying::Receipt(answer))
+    async fn get_receipt(
+        &self,
+        request: Request<v1::GetReceiptRequest>,
+    ) -> GrpcResult<v1::GetReceiptResponse> {
+        self.alter(self.real().get_receipt(request.into_inner()).await, |response| {
+            Intercepted::Receipt(response)
+        })
     }
 
     async fn get_inclusion_proof(
         &self,
         request: Request<v1::GetInclusionProofRequest>,
-    ) -> Answer<v1::GetInclusionProofResponse> {
+    ) -> GrpcResult<v1::GetInclusionProofResponse> {
         self.real().get_inclusion_proof(request.into_inner()).await
     }
 
     async fn get_consistency_proof(
         &self,
         request: Request<v1::GetConsistencyProofRequest>,
-    ) -> Answer<v1::GetConsistencyProofResponse> {
-        self.twist(self.real().get_consistency_proof(request.into_inner()).await, |answer| {
-            Saying::Consistency(answer)
+    ) -> GrpcResult<v1::GetConsistencyProofResponse> {
+        self.alter(self.real().get_consistency_proof(request.into_inner()).await, |response| {
+            Intercepted::Consistency(response)
         })
     }
 
     async fn get_checkpoint(
         &self,
         request: Request<v1::GetCheckpointRequest>,
-    ) -> Answer<v1::GetCheckpointResponse> {
-        self.twist(self.real().get_checkpoint(request.into_inner()).await, |answer| {
-            Saying::Checkpoint(answer)
+    ) -> GrpcResult<v1::GetCheckpointResponse> {
+        self.alter(self.real().get_checkpoint(request.into_inner()).await, |response| {
+            Intercepted::Checkpoint(response)
         })
     }
 
     async fn watch_records(
         &self,
         request: Request<v1::WatchRecordsRequest>,
-    ) -> Answer<Self::WatchRecordsStream> {
+    ) -> GrpcResult<Self::WatchRecordsStream> {
         let stream = self.real().watch_records(request.into_inner()).await?.into_inner();
         let lie = Arc::clone(&self.lie);
-        let twisted = stream.map(move |message| {
+        let altered = stream.map(move |message| {
             message.map(|mut message| {
-                lie(Saying::Watch(&mut message));
+                lie(Intercepted::Watch(&mut message));
                 message
             })
         });
-        Ok(Response::new(twisted.boxed()))
+        Ok(Response::new(altered.boxed()))
     }
 
     async fn get_statistics(
         &self,
         request: Request<v1::GetStatisticsRequest>,
-    ) -> Answer<v1::GetStatisticsResponse> {
+    ) -> GrpcResult<v1::GetStatisticsResponse> {
         self.real().get_statistics(request.into_inner()).await
     }
 
     async fn get_authorisation(
         &self,
         request: Request<v1::GetAuthorisationRequest>,
-    ) -> Answer<v1::GetAuthorisationResponse> {
+    ) -> GrpcResult<v1::GetAuthorisationResponse> {
         self.real().get_authorisation(request.into_inner()).await
     }
 
-    async fn get_bureau(&self, request: Request<v1::GetBureauRequest>) -> Answer<v1::GetBureauResponse> {
+    async fn get_bureau(&self, request: Request<v1::GetBureauRequest>) -> GrpcResult<v1::GetBureauResponse> {
         self.real().get_bureau(request.into_inner()).await
     }
 
     async fn list_parties(
         &self,
         request: Request<v1::ListPartiesRequest>,
-    ) -> Answer<v1::ListPartiesResponse> {
+    ) -> GrpcResult<v1::ListPartiesResponse> {
         self.real().list_parties(request.into_inner()).await
     }
 
     async fn count_holdings(
         &self,
         request: Request<v1::CountHoldingsRequest>,
-    ) -> Answer<v1::CountHoldingsResponse> {
+    ) -> GrpcResult<v1::CountHoldingsResponse> {
         self.real().count_holdings(request.into_inner()).await
     }
 
     async fn list_proposals(
         &self,
         request: Request<v1::ListProposalsRequest>,
-    ) -> Answer<v1::ListProposalsResponse> {
+    ) -> GrpcResult<v1::ListProposalsResponse> {
         self.real().list_proposals(request.into_inner()).await
     }
 }

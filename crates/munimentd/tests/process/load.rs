@@ -1,4 +1,4 @@
-//! Services that submit one record after another all the time, and remember what they were told.
+//! Services that submit records continuously, and remember which were acknowledged.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -12,8 +12,8 @@ use tokio::task::JoinSet;
 
 use crate::ledger::{Ledger, until};
 
-/// Between two calls of one caller.
-const PAUSE: Duration = Duration::from_millis(10);
+/// The pause between one caller's calls.
+const CALL_INTERVAL: Duration = Duration::from_millis(10);
 /// Serial numbers that one caller may use up.
 const SERIALS: u64 = 1_000_000;
 
@@ -24,7 +24,7 @@ pub(crate) struct Acknowledged {
     pub(crate) leaf: LeafIndex,
 }
 
-/// Callers of every bureau at its own member, every second record of each waiting for its receipt.
+/// Callers of every bureau, each at its own member. Every second record waits for its receipt.
 pub(crate) struct Load {
     shared: Arc<Shared>,
     callers: JoinSet<Vec<Acknowledged>>,
@@ -35,23 +35,23 @@ struct Shared {
     is_over: AtomicBool,
     /// Acknowledgements by bureau.
     acknowledged: [AtomicU64; 3],
-    /// Receipts that came with one.
+    /// Receipts that came with an acknowledgement.
     receipts: AtomicU64,
-    /// Calls that ended without an answer, and were made again.
-    unanswered: AtomicU64,
+    /// Calls that failed and were retried.
+    retries: AtomicU64,
 }
 
 impl Load {
-    /// Starts so many callers a bureau.
-    pub(crate) fn begin(ledger: &Ledger, callers: u64) -> Self {
+    /// Starts `callers` callers per bureau.
+    pub(crate) fn start(ledger: &Ledger, callers: u64) -> Self {
         let shared = Arc::new(Shared::default());
         let mut running = JoinSet::new();
         for bureau in 0..3 {
             for caller in 0..callers {
                 let mut options = ledger.options(bureau);
-                // What is pinned is of no matter here, and each pin costs the disk that the members write to a flush.
+                // Pins do not matter here, and each one costs a flush on the disk that the members use.
                 options.state_dir = None;
-                // A call that breaks ends here, and is made again here.
+                // Retry in this test and not in the client, so that failures are counted.
                 options.retry = RetryPolicy::ONCE;
                 let client = Client::new(&options).expect("the options hold");
                 let first = (1 + caller) * SERIALS;
@@ -63,7 +63,7 @@ impl Load {
         Self { shared, callers: running }
     }
 
-    /// Waits until every one of these bureaus has had so many further acknowledgements.
+    /// Waits until each of these bureaus has had `further` more acknowledgements.
     pub(crate) async fn wait(&self, bureaus: &[usize], further: u64) {
         let count = |bureau: usize| self.shared.acknowledged[bureau].load(Ordering::SeqCst);
         let due: Vec<u64> = bureaus.iter().map(|bureau| count(*bureau) + further).collect();
@@ -71,13 +71,13 @@ impl Load {
             .await;
     }
 
-    /// Receipts that came with an acknowledgement so far, and calls without an answer.
-    pub(crate) fn receipts_and_unanswered(&self) -> (u64, u64) {
-        let Shared { receipts, unanswered, .. } = &*self.shared;
-        (receipts.load(Ordering::SeqCst), unanswered.load(Ordering::SeqCst))
+    /// The numbers of receipts and of retried calls so far.
+    pub(crate) fn receipts_and_retries(&self) -> (u64, u64) {
+        let Shared { receipts, retries, .. } = &*self.shared;
+        (receipts.load(Ordering::SeqCst), retries.load(Ordering::SeqCst))
     }
 
-    /// Lets every caller finish the record that it is at: nothing is under way after that.
+    /// Lets every caller finish its current record, so that nothing is in flight afterwards.
     pub(crate) async fn end(mut self) -> Vec<Acknowledged> {
         self.shared.is_over.store(true, Ordering::SeqCst);
         let mut all = Vec::new();
@@ -88,7 +88,7 @@ impl Load {
     }
 }
 
-/// The record of that number.
+/// The template's record with this serial number.
 fn numbered(template: &muniment_core::v1::Record, serial: u64) -> muniment_core::v1::Record {
     let mut record = template.clone();
     if let Some(muniment_core::v1::record::Body::AccessExecuted(access)) = &mut record.body {
@@ -116,8 +116,8 @@ async fn call(
                 Ok(submitted) => break submitted,
                 Err(error) => assert_eq!(error.class(), Class::Unavailable, "{error}"),
             }
-            shared.unanswered.fetch_add(1, Ordering::SeqCst);
-            tokio::time::sleep(PAUSE).await;
+            shared.retries.fetch_add(1, Ordering::SeqCst);
+            tokio::time::sleep(CALL_INTERVAL).await;
         };
         if let Some(receipt) = submitted.receipt {
             assert_eq!(verify(&receipt.text, client.trust()).outcome, Outcome::Verified);
@@ -127,7 +127,7 @@ async fn call(
         let submitter = client.bureau().expect("it has one");
         acknowledged.push(Acknowledged { submitter, prepared, leaf });
         shared.acknowledged[bureau].fetch_add(1, Ordering::SeqCst);
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(CALL_INTERVAL).await;
     }
     acknowledged
 }

@@ -1,5 +1,6 @@
-//! Processes of `munimentd`: three members under three bureaus' CAs, and who calls them: `muniment-client`, raw connections, and
-//! whoever must not get in. One member that lies stands in for a fault.
+//! Tests with real `munimentd` processes: three members under three bureaus' CAs. They are called by
+//! `muniment-client`, by raw connections, and by callers that must be refused. A fake member returns false
+//! responses.
 
 #[cfg(test)]
 mod authority;
@@ -8,11 +9,13 @@ mod builds;
 #[cfg(test)]
 mod certificates;
 #[cfg(test)]
-mod comebacks;
-#[cfg(test)]
 mod damage;
 #[cfg(test)]
 mod dev;
+#[cfg(test)]
+mod dialler;
+#[cfg(test)]
+mod environment;
 #[cfg(test)]
 mod failover;
 #[cfg(test)]
@@ -34,6 +37,8 @@ mod liar;
 #[cfg(test)]
 mod lies;
 #[cfg(test)]
+mod link_faults;
+#[cfg(test)]
 mod load;
 #[cfg(test)]
 mod lost_majority;
@@ -42,15 +47,13 @@ mod malformed;
 #[cfg(test)]
 mod metrics;
 #[cfg(test)]
-mod misuse;
-#[cfg(test)]
-mod narrow_line;
-#[cfg(test)]
 mod power_cuts;
 #[cfg(test)]
 mod proxy;
 #[cfg(test)]
 mod reads;
+#[cfg(test)]
+mod rejoin_kills;
 #[cfg(test)]
 mod rollback;
 #[cfg(test)]
@@ -60,14 +63,12 @@ mod signed_writes;
 #[cfg(test)]
 mod slow_disks;
 #[cfg(test)]
+mod slow_link;
+#[cfg(test)]
 mod slow_readers;
 #[cfg(test)]
-mod surroundings;
+mod tls_refusals;
 #[cfg(test)]
 mod volume;
 #[cfg(test)]
 mod watchers;
-#[cfg(test)]
-mod ways;
-#[cfg(test)]
-mod wire;

@@ -1,4 +1,4 @@
-//! Calls that are broken, or broken off, and a disk without room: at the public port of a process.
+//! Malformed calls, cancelled calls and a full disk, as seen at a process's public port.
 
 use bytes::Bytes;
 use muniment_client::{Client, RetryPolicy};
@@ -15,25 +15,25 @@ use tokio::time::timeout;
 use tonic::{Code, Status};
 use tower::{Service as _, ServiceExt as _};
 
-use crate::ledger::{Ledger, PATIENCE, leaf, until};
+use crate::ledger::{Ledger, TIMEOUT, leaf, until};
 
-/// More than one batch may have, with all that stands around it: 1.25 MiB.
+/// Above the message limit, which is 1.25 MiB for a batch and its framing.
 const OVERSIZE: usize = 2 << 20;
 /// A reserve that no disk has.
 const RESERVE: &str = "disk.reserve_bytes=4611686018427387904";
-/// Elections until the one without room leads, at most: all lost once in a million runs.
+/// The most elections to try until the full member leads. It loses them all once in a million runs.
 const ELECTIONS_MAX: u32 = 20;
 
 /// The status of a `GetStatistics` whose body is these bytes.
 async fn framed(ledger: &Ledger, body: String) -> Status {
-    let mut channel = ledger.wire(0, 0).channel().await.expect("a connection");
+    let mut channel = ledger.dialler(0, 0).channel().await.expect("a connection");
     let request = http::Request::post("http://node.example/muniment.v1.LedgerService/GetStatistics")
         .header("content-type", "application/grpc")
         .header("te", "trailers")
         .body(tonic::body::Body::new(body))
         .expect("a request");
-    let answered = timeout(PATIENCE, async { channel.ready().await?.call(request).await });
-    match answered.await.expect("it is answered") {
+    let call = timeout(TIMEOUT, async { channel.ready().await?.call(request).await });
+    match call.await.expect("it is answered") {
         Ok(response) => Status::from_header_map(response.headers()).unwrap_or_else(|| Status::ok("")),
         Err(error) => Status::from_error(Box::new(error)),
     }
@@ -41,7 +41,7 @@ async fn framed(ledger: &Ledger, body: String) -> Status {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn broken_frames_end_their_own_call_or_connection_and_nothing_else() {
-    let ledger = Ledger::begin().await;
+    let ledger = Ledger::bootstrap().await;
     let good = framed(&ledger, "\0\0\0\0\0".to_owned()).await;
     assert_eq!(good.code(), Code::Ok, "an empty message: {good}");
     let rows = [
@@ -65,13 +65,13 @@ async fn broken_frames_end_their_own_call_or_connection_and_nothing_else() {
         ("data on no stream", frame(&[0, 0, 8, 0, 0, 0, 0, 0, 5], 8)),
     ];
     for (what, bytes) in rows {
-        let mut stream = ledger.wire(0, 0).dial().await.expect("a connection");
+        let mut stream = ledger.dialler(0, 0).dial().await.expect("a connection");
         stream.write_all(&bytes).await.expect(what);
-        let mut answer = Vec::new();
-        let ends = timeout(PATIENCE, stream.read_to_end(&mut answer)).await;
+        let mut response = Vec::new();
+        let ends = timeout(TIMEOUT, stream.read_to_end(&mut response)).await;
         assert!(ends.is_ok(), "{what}: the connection stays open");
     }
-    let mut service = LedgerServiceClient::new(ledger.wire(0, 0).channel().await.expect("a connection"));
+    let mut service = LedgerServiceClient::new(ledger.dialler(0, 0).channel().await.expect("a connection"));
     let record = Bytes::from(vec![0x0a; OVERSIZE]);
     let new_record = v1::NewRecord { blind: Bytes::from_static(&[7; 16]), record };
     let request = v1::SubmitRequest { record: Some(new_record), ..v1::SubmitRequest::default() };
@@ -82,15 +82,15 @@ async fn broken_frames_end_their_own_call_or_connection_and_nothing_else() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_batch_that_is_broken_off_is_in_once_as_a_whole_when_it_is_sent_again() {
-    let ledger = Ledger::begin().await;
+async fn a_cancelled_batch_is_appended_once_and_whole_when_it_is_retried() {
+    let ledger = Ledger::bootstrap().await;
     let client = ledger.client(1);
     let mut cut = 0;
     for round in 0..20_u32 {
         let records =
             (0..200).map(|record| ledger.access(&client, 10_000 + u64::from(round) * 1_000 + record));
         let batch = client.prepare_batch(records).expect("valid records");
-        // From before it is sent until after it is answered.
+        // The time limits range from before the batch is sent to after its response.
         let limit = std::time::Duration::from_millis(1 << (round % 6));
         cut += u32::from(timeout(limit, client.submit_batch(&batch, Level::Committed)).await.is_err());
         let results = until(async || client.submit_batch(&batch, Level::Committed).await.ok()).await;
@@ -107,12 +107,12 @@ async fn a_batch_that_is_broken_off_is_in_once_as_a_whole_when_it_is_sent_again(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_without_room_on_disk_refuses_submissions_and_reads_and_members_go_on() {
-    let mut ledger = Ledger::begin().await;
+    let mut ledger = Ledger::bootstrap().await;
     ledger.kill(0);
-    // Else they would go on naming it, who led, while they elect another.
+    // Wait for the election, or the others would still name the killed member as leader.
     until(async || (ledger.leader().await != 0).then_some(())).await;
     ledger.start_with(0, &[RESERVE]);
-    // Whoever leads instead is killed: each election is as likely to be won by the one without room.
+    // Kill any other leader. The full member has an equal chance in each election.
     let mut elections = 0;
     while ledger.leader().await != 0 {
         elections += 1;
@@ -143,13 +143,13 @@ async fn a_leader_without_room_on_disk_refuses_submissions_and_reads_and_members
     assert_eq!(leaf(&taken).0, 1);
 }
 
-/// The story of this test: after members had restarted below their reserve, no new leader got the blank entry of its term to a
-/// majority, so nobody knew what was committed, and nothing was read either.
+/// Members that restart below their reserve must still commit a new leader's blank entry. Otherwise none
+/// knows what is committed, and reads fail too.
 #[tokio::test(flavor = "multi_thread")]
-async fn members_that_all_restart_without_room_on_disk_go_on_reading_and_take_records_when_there_is_room() {
-    let mut ledger = Ledger::begin().await;
+async fn members_that_restart_on_full_disks_serve_reads_and_accept_writes_once_there_is_space() {
+    let mut ledger = Ledger::bootstrap().await;
     let taken = leaf(&ledger.submit(&ledger.client(1), 60, Level::Cosigned).await);
-    // A member that lacks it could not take it in any more.
+    // Wait until all members have the record, because a full one could not store it later.
     let has_it =
         async || ledger.statuses().await.iter().flatten().filter(|node| node.tree_size > taken.0).count();
     until(async || (has_it().await == 3).then_some(())).await;
@@ -157,7 +157,7 @@ async fn members_that_all_restart_without_room_on_disk_go_on_reading_and_take_re
     (0..3).for_each(|member| ledger.start_with(member, &[RESERVE]));
     for bureau in 0..3 {
         let mut options = ledger.options(bureau);
-        // What is refused for want of room is sent again after 5 s, in vain.
+        // By default, a write refused for lack of space would be retried after 5 s, in vain.
         options.retry = RetryPolicy::ONCE;
         let client = Client::new(&options).expect("the options hold");
         for freshness in [Freshness::Linearizable, Freshness::StaleOk { max_lag: None }] {

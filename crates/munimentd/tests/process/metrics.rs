@@ -1,4 +1,4 @@
-//! What a member's internal port says.
+//! Reads a member's internal port.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,8 +9,8 @@ use tokio::time::timeout;
 
 use crate::ledger::{Ledger, until};
 
-/// How long one look may take; a process that is stopped takes a connection and says nothing.
-const LOOK: Duration = Duration::from_secs(5);
+/// The timeout of one request. A stopped process still accepts the connection, but never responds.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Ledger {
     /// Where a member's probes and metrics are, by its configuration file.
@@ -21,31 +21,31 @@ impl Ledger {
         table["internal"]["listen"].as_str().expect("an address").to_owned()
     }
 
-    /// What a member's internal port answers, head and body; none when it is closed or silent.
-    pub(crate) async fn ask(&self, member: usize, path: &str) -> Option<String> {
+    /// The response of a member's internal port, with its headers; `None` if the port is closed or silent.
+    pub(crate) async fn get_internal(&self, member: usize, path: &str) -> Option<String> {
         let address = self.internal_address(member);
-        let asked = async {
+        let exchange = async {
             let mut stream = TcpStream::connect(address).await.ok()?;
             let request = format!("GET {path} HTTP/1.1\r\nhost: node\r\nconnection: close\r\n\r\n");
             stream.write_all(request.as_bytes()).await.ok()?;
-            let mut answer = String::new();
-            stream.read_to_string(&mut answer).await.ok()?;
-            Some(answer)
+            let mut response = String::new();
+            stream.read_to_string(&mut response).await.ok()?;
+            Some(response)
         };
-        timeout(LOOK, asked).await.ok().flatten()
+        timeout(REQUEST_TIMEOUT, exchange).await.ok().flatten()
     }
 
     /// A member's metrics by name and labels; none when its port is closed or silent.
     pub(crate) async fn try_metrics(&self, member: usize) -> Option<BTreeMap<String, f64>> {
-        let answer = self.ask(member, "/metrics").await?;
+        let response = self.get_internal(member, "/metrics").await?;
         let value = |line: &str| {
             let (name, value) = line.rsplit_once(' ')?;
             Some((name.to_owned(), value.parse().ok()?))
         };
-        answer.contains("# EOF").then(|| answer.lines().filter_map(value).collect())
+        response.contains("# EOF").then(|| response.lines().filter_map(value).collect())
     }
 
-    /// One metric of a member that answers.
+    /// One metric of a member, once it responds.
     pub(crate) async fn metric(&self, member: usize, name: &str) -> f64 {
         let metrics = until(async || self.try_metrics(member).await).await;
         *metrics.get(name).unwrap_or_else(|| panic!("{name} is none of {:?}", metrics.keys()))

@@ -1,11 +1,11 @@
-//! Power cuts of members on real ext4, under load: what was acknowledged had reached the disk.
+//! Power cuts of members on real ext4, under load. Everything acknowledged must have reached the disk.
 
 use std::collections::BTreeSet;
 
 use rustix::process::Signal;
 
-use crate::kills::nothing_is_lost;
-use crate::ledger::{Ledger, say};
+use crate::kills::check_nothing_lost;
+use crate::ledger::{Ledger, print_notice};
 use crate::load::Load;
 use crate::volume::Volume;
 
@@ -13,28 +13,30 @@ use crate::volume::Volume;
 const CUTS: usize = 30;
 /// Power cuts of all members at once.
 const CUTS_OF_ALL: usize = 10;
-/// Callers of each bureau.
+/// Concurrent callers per bureau.
 const CALLERS: u64 = 2;
-/// Acknowledgements of each bureau that can write between two cuts.
-const BETWEEN: u64 = 4;
+/// Acknowledgements to wait for from each bureau between two cuts.
+const ACKS_BETWEEN: u64 = 4;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn forty_power_cuts_on_ext4_lose_no_acknowledgement() {
     let Some(volumes) = (0..3).map(|_| Volume::mount()).collect::<Option<Vec<_>>>() else {
-        return say("SKIPPED: POWER CUTS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM");
+        return print_notice(
+            "SKIPPED: POWER CUTS ARE NOT TESTED, SINCE THIS PROCESS MAY NOT MOUNT A FILE SYSTEM",
+        );
     };
     let settings = ["disk.reserve_bytes=16777216", "disk.log_segment_bytes=4194304"];
-    let mut ledger = Ledger::begin_alone(&settings).await;
+    let mut ledger = Ledger::bootstrap_alone(&settings).await;
     ledger.stop(&[0, 1, 2]).await;
     for (member, volume) in volumes.iter().enumerate() {
         volume.take_in(&ledger.data_dir(member));
         ledger.start_with(member, &settings);
     }
-    let load = Load::begin(&ledger, CALLERS);
+    let load = Load::start(&ledger, CALLERS);
     for cut in 0..CUTS + CUTS_OF_ALL {
-        load.wait(&[0, 1, 2], BETWEEN).await;
+        load.wait(&[0, 1, 2], ACKS_BETWEEN).await;
         let members = if cut % 4 == 3 { vec![0, 1, 2] } else { vec![cut % 3] };
-        // A process that is frozen answers nobody that its disk is gone: machine and disk stop together.
+        // Freeze the process first, so that it cannot report the lost disk: machine and disk stop together.
         members.iter().for_each(|member| ledger.signal(*member, Signal::STOP));
         members.iter().for_each(|member| volumes[*member].cut_power());
         for member in &members {
@@ -43,10 +45,10 @@ async fn forty_power_cuts_on_ext4_lose_no_acknowledgement() {
             ledger.start_with(*member, &settings);
         }
     }
-    load.wait(&[0, 1, 2], BETWEEN).await;
-    let (receipts, unanswered) = load.receipts_and_unanswered();
-    assert!(receipts > 100 && unanswered > 0, "{receipts} receipts, {unanswered} calls broken: a void run");
+    load.wait(&[0, 1, 2], ACKS_BETWEEN).await;
+    let (receipts, retries) = load.receipts_and_retries();
+    assert!(receipts > 100 && retries > 0, "{receipts} receipts, {retries} calls broken: a void run");
     let acknowledged = load.end().await;
-    nothing_is_lost(&mut ledger, &acknowledged, &BTreeSet::new()).await;
+    check_nothing_lost(&mut ledger, &acknowledged, &BTreeSet::new()).await;
     drop(ledger);
 }

@@ -1,4 +1,4 @@
-//! What a client gets from members that do as they should.
+//! The client's results with honest members.
 
 use std::time::{Duration, Instant};
 
@@ -19,7 +19,7 @@ const LINEARIZABLE: Freshness = Freshness::Linearizable;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_was_submitted_is_found_proven_listed_watched_and_counted_at_any_member() {
-    let ledger = Ledger::begin().await;
+    let ledger = Ledger::bootstrap().await;
     let client = ledger.client(1);
     let prepared = client.prepare(ledger.access(&client, 7)).expect("a valid record");
     let submitted = client.submit(&prepared, Level::Cosigned).await.expect("it is taken");
@@ -34,7 +34,7 @@ async fn what_was_submitted_is_found_proven_listed_watched_and_counted_at_any_me
     let batch: Vec<LeafIndex> = batch.iter().map(|one| leaf(one.as_ref().expect("taken"))).collect();
     assert_eq!(batch.len(), 3);
 
-    // Six reads in turn come to every member twice.
+    // Reads rotate over the members, so these reach every one.
     for _ in 0..2 {
         for name in [RecordName::Leaf(leaf(&submitted)), RecordName::Digest(prepared.digest)] {
             let record = client.get(name, LINEARIZABLE).await.expect("it is there");
@@ -77,7 +77,7 @@ fn ledger_record(prepared: &muniment_client::Prepared) -> muniment_core::v1::Rec
 
 #[tokio::test(flavor = "multi_thread")]
 async fn refusals_have_their_reason_and_the_body_of_others_is_withheld() {
-    let ledger = Ledger::begin().await;
+    let ledger = Ledger::bootstrap().await;
     let (hefei, wuhu) = (ledger.client(0), ledger.client(2));
     let nothing = hefei.get(RecordName::Leaf(LeafIndex(1_000_000)), LINEARIZABLE).await;
     let nothing = nothing.expect_err("there is no such leaf");
@@ -88,7 +88,8 @@ async fn refusals_have_their_reason_and_the_body_of_others_is_withheld() {
         let refused = status.expect_err("a service is no operator");
         assert_eq!((refused.reason(), refused.class()), (Some(Reason::NotPermitted), Class::NotPermitted));
     }
-    // In another bureau's name: refused before it is sent, by its number; by the member when it is not known.
+    // A record in another bureau's name. The client refuses it if it knows its own bureau number, and
+    // otherwise the member does.
     let foreign = hefei.prepare(ledger.access(&wuhu, 50)).expect("valid, but not ours");
     let foreign = hefei.submit(&foreign, Level::Committed).await.expect_err("the submitter is another");
     assert_eq!(foreign.reason(), Some(Reason::NotPermitted), "{foreign}");
@@ -106,8 +107,8 @@ async fn refusals_have_their_reason_and_the_body_of_others_is_withheld() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_client_whose_own_member_is_not_among_its_endpoints_reads_but_is_told_where_to_write() {
-    let ledger = Ledger::begin().await;
+async fn a_client_without_its_own_member_can_read_but_needs_attribution_to_write() {
+    let ledger = Ledger::bootstrap().await;
     let pause = Duration::from_secs(2);
     let retry = RetryPolicy { pause_min: pause, pause_max: pause, ..RetryPolicy::default() };
     let endpoints = vec![ledger.endpoint(1), ledger.endpoint(2)];
@@ -115,16 +116,16 @@ async fn a_client_whose_own_member_is_not_among_its_endpoints_reads_but_is_told_
     let client = Client::new(&options).expect("the options hold");
     client.get(RecordName::Leaf(LeafIndex(0)), LINEARIZABLE).await.expect("anybody answers reads");
     let prepared = client.prepare(ledger.access(&client, 60)).expect("a valid record");
-    let began = Instant::now();
+    let started = Instant::now();
     let refused = client.submit(&prepared, Level::Committed).await.expect_err("nobody signs for it");
     assert_eq!(refused.reason(), Some(Reason::AttributionRequired), "{refused}");
-    assert!(began.elapsed() < Duration::from_secs(3), "no retry changes it: {:?}", began.elapsed());
+    assert!(started.elapsed() < Duration::from_secs(3), "no retry changes it: {:?}", started.elapsed());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn without_a_server_every_call_ends_with_its_own_error_within_the_deadline() {
-    let ledger = Ledger::found();
-    // Nobody listens at the members' addresses; this one accepts and never says a word.
+    let ledger = Ledger::create();
+    // Nothing listens at the members' addresses. This listener accepts connections and never responds.
     let silent = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a port");
     let address = silent.local_addr().expect("an address").to_string();
     for endpoints in [vec![ledger.endpoint(0), ledger.endpoint(1)], vec![address]] {
@@ -132,7 +133,7 @@ async fn without_a_server_every_call_ends_with_its_own_error_within_the_deadline
         let options = Options { endpoints, deadline, ..ledger.options(0) };
         let client = Client::new(&options).expect("the options hold");
         let prepared = client.prepare(ledger.access(&client, 1)).expect("a valid record");
-        let began = Instant::now();
+        let started = Instant::now();
         let write = client.submit(&prepared, Level::Cosigned).await.expect_err("no server");
         assert!(matches!(write, muniment_client::Error::Unreachable { .. }), "nothing was sent: {write}");
         let read = client.get(RecordName::Leaf(LeafIndex(0)), LINEARIZABLE).await.expect_err("no server");
@@ -146,13 +147,13 @@ async fn without_a_server_every_call_ends_with_its_own_error_within_the_deadline
             assert_eq!(error.class(), Class::Unavailable, "{error}");
         }
         let longest = deadline * 5 + deadline * 3;
-        assert!(began.elapsed() < longest, "{:?}", began.elapsed());
+        assert!(started.elapsed() < longest, "{:?}", started.elapsed());
     }
 }
 
 #[test]
-fn options_that_do_not_fit_are_said_by_name() {
-    let ledger = Ledger::found();
+fn invalid_options_are_reported_by_name() {
+    let ledger = Ledger::create();
     let refused = |change: &dyn Fn(&mut Options)| {
         let mut options = ledger.options(0);
         change(&mut options);
@@ -173,10 +174,10 @@ fn options_that_do_not_fit_are_said_by_name() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_under_another_bureau_s_authority_is_not_spoken_to() {
-    let ledger = Ledger::begin().await;
+async fn the_client_refuses_a_node_whose_certificate_has_the_wrong_issuer() {
+    let ledger = Ledger::bootstrap().await;
     let mut options = ledger.options(0);
-    // Bozhou's CA is put in Hefei's place: Hefei's node has the right name, and the wrong issuer.
+    // Configure Bozhou's CA for Hefei, so that Hefei's node has the right name and the wrong issuer.
     options.authorities.truncate(1);
     options.authorities[0].ca = ledger.bureau_dir(1).join("ca.pem");
     options.deadline = Duration::from_secs(3);

@@ -1,4 +1,4 @@
-//! A ledger that forgets, and one that tells another story: every member's files put back to an earlier state.
+//! Rollbacks and forks, caused by restoring members' files to an earlier state.
 
 use std::time::Duration;
 
@@ -8,8 +8,8 @@ use muniment_proto::submission::Level;
 
 use crate::ledger::{CODES, Ledger, copy_dir, evidence, program, until};
 
-/// Puts every member's files back to what `saved` holds.
-fn put_back(ledger: &Ledger, saved: &std::path::Path) {
+/// Restores every member's files from `saved`.
+fn restore_all(ledger: &Ledger, saved: &std::path::Path) {
     for (member, code) in CODES.iter().enumerate() {
         let data = ledger.bureau_dir(member).join("data");
         std::fs::remove_dir_all(&data).expect("removed");
@@ -19,7 +19,7 @@ fn put_back(ledger: &Ledger, saved: &std::path::Path) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ledger_that_was_rolled_back_or_rewritten_is_refused_and_the_pin_stays() {
-    let mut ledger = Ledger::begin().await;
+    let mut ledger = Ledger::bootstrap().await;
     let saved = tempfile::tempdir().expect("a directory");
     (0..3).for_each(|member| ledger.kill(member));
     for (member, code) in CODES.iter().enumerate() {
@@ -32,10 +32,10 @@ async fn a_ledger_that_was_rolled_back_or_rewritten_is_refused_and_the_pin_stays
     }
     let pinned = client.pinned().expect("it is kept").expect("something was verified");
     (0..3).for_each(|member| ledger.kill(member));
-    put_back(&ledger, saved.path());
+    restore_all(&ledger, saved.path());
     ledger.start_all();
 
-    // A new process, with nothing but the state directory; and one that remembers.
+    // Try a new client, which has only the state directory, and the one that has the pin in memory.
     for client in [ledger.client(0), client] {
         let refused = until(async || match client.checkpoint(None).await {
             Err(error) if error.class() == Class::Unavailable => None,
@@ -43,19 +43,18 @@ async fn a_ledger_that_was_rolled_back_or_rewritten_is_refused_and_the_pin_stays
         });
         let refused = refused.await;
         assert_eq!(refused.class(), Class::Tampered);
-        let said = evidence(refused);
-        assert!(said.contains("rolled back") && said.contains(&pinned.body.root.to_string()), "{said}");
+        let text = evidence(refused);
+        assert!(text.contains("rolled back") && text.contains(&pinned.body.root.to_string()), "{text}");
         let kept = client.pinned().expect("it is kept").expect("it is there");
         assert_eq!(kept.body, pinned.body, "the pin stays");
     }
-    let offered =
-        client_without_memory(&ledger).checkpoint(None).await.expect("one without a pin can't know");
+    let offered = client_without_pin(&ledger).checkpoint(None).await.expect("one without a pin can't know");
     assert!(offered.body.size < pinned.body.size);
 
-    // It grows beyond the pinned size, with other records.
-    let forgetful = client_without_memory(&ledger);
+    // The ledger grows beyond the pinned size, with different records.
+    let unpinned = client_without_pin(&ledger);
     let mut serial = 200;
-    while ledger.submit(&forgetful, serial, Level::Cosigned).await.place.expect("a leaf").leaf.0
+    while ledger.submit(&unpinned, serial, Level::Cosigned).await.place.expect("a leaf").leaf.0
         <= pinned.body.size.0
     {
         serial += 1;
@@ -66,13 +65,13 @@ async fn a_ledger_that_was_rolled_back_or_rewritten_is_refused_and_the_pin_stays
         client.receipt(LeafIndex(0)).await.expect_err("its checkpoint is of the fork"),
     ] {
         assert_eq!(refused.class(), Class::Tampered);
-        let said = evidence(refused);
-        assert!(said.contains("forked") && said.contains(&pinned.body.root.to_string()), "{said}");
+        let text = evidence(refused);
+        assert!(text.contains("forked") && text.contains(&pinned.body.root.to_string()), "{text}");
     }
     assert_eq!(client.pinned().expect("kept").expect("there").body, pinned.body, "the pin stays");
 }
 
-fn client_without_memory(ledger: &Ledger) -> Client {
+fn client_without_pin(ledger: &Ledger) -> Client {
     let mut options = ledger.options(0);
     options.state_dir = None;
     Client::new(&options).expect("the options hold")
@@ -80,7 +79,7 @@ fn client_without_memory(ledger: &Ledger) -> Client {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_pin_that_was_tampered_with_is_an_error_and_is_not_replaced() {
-    let ledger = Ledger::begin().await;
+    let ledger = Ledger::bootstrap().await;
     let client = ledger.client(0);
     client.checkpoint(None).await.expect("verified");
     let dir = ledger.options(0).state_dir.expect("it has one");
@@ -98,11 +97,12 @@ async fn a_pin_that_was_tampered_with_is_an_error_and_is_not_replaced() {
     }
 }
 
-/// The two took each other for a majority that had promised nothing, elected the third, and signed another record for a leaf that it lacked.
+/// The two must not take each other for a majority without durable state. They would elect the third, and
+/// sign a different record for a leaf that it lacks.
 #[tokio::test(flavor = "multi_thread")]
 async fn two_emptied_members_that_meet_before_the_third_is_up_sign_no_second_history() {
-    let mut ledger = Ledger::begin().await;
-    // The third is to remember that both have signed.
+    let mut ledger = Ledger::bootstrap().await;
+    // The third member must have seen both others sign.
     for member in 0..2 {
         ledger.submit(&ledger.client(member), 50 + member as u64, Level::Cosigned).await;
     }
@@ -115,7 +115,7 @@ async fn two_emptied_members_that_meet_before_the_third_is_up_sign_no_second_his
         assert!(program().args(["init", "--config"]).arg(config).status().expect("it runs").success());
         ledger.start(member);
     }
-    // Longer than a member waits for more answers than those of a majority.
+    // Longer than a member waits for further responses once it has a majority's.
     tokio::time::sleep(Duration::from_secs(5)).await;
     ledger.start(2);
     let options = Options { state_dir: None, deadline: Duration::from_secs(8), ..ledger.options(2) };
@@ -124,7 +124,10 @@ async fn two_emptied_members_that_meet_before_the_third_is_up_sign_no_second_his
     client.submit(&record, Level::Committed).await.expect_err("the ledger stands still");
     for member in 0..2 {
         until(async || {
-            ledger.ask(member, "/readyz?verbose").await.filter(|told| told.contains("DISK_ROLLED_BACK"))
+            ledger
+                .get_internal(member, "/readyz?verbose")
+                .await
+                .filter(|text| text.contains("DISK_ROLLED_BACK"))
         })
         .await;
     }

@@ -1,4 +1,4 @@
-//! `munimentd serve` as its bureau runs it: what a service gets from three members, and how one stops.
+//! `munimentd serve`: how three members start, serve and stop.
 
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -14,24 +14,25 @@ use rustix::process::{Resource, getrlimit};
 use crate::ledger::{Ledger, fsck, leaf, program, until};
 
 /// A client of a bureau that calls one member only.
-fn at(ledger: &Ledger, bureau: usize, member: usize) -> Client {
+fn client_at(ledger: &Ledger, bureau: usize, member: usize) -> Client {
     let options = Options { endpoints: vec![ledger.endpoint(member)], ..ledger.options(bureau) };
     Client::new(&options).expect("the options hold")
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn three_processes_under_three_authorities_take_prove_and_survive_their_leader() {
-    let mut ledger = Ledger::begin().await;
-    let own = at(&ledger, 1, 1);
+async fn three_processes_accept_and_prove_records_and_survive_the_loss_of_their_leader() {
+    let mut ledger = Ledger::bootstrap().await;
+    let own = client_at(&ledger, 1, 1);
     let first = ledger.submit(&own, 7, Level::Cosigned).await;
     let receipt = first.receipt.as_ref().expect("it is cosigned");
     let trust = ledger.trust();
     assert_eq!(verify(&receipt.text, &trust).outcome, Outcome::Verified, "offline, by the trust file");
 
-    // Whoever is asked knows it, linearizably; a bureau that is no party gets stub and proof.
+    // Any member serves the record linearizably. A bureau that is not a party gets only the stub and proof.
     for (bureau, withheld) in [(1, false), (2, true)] {
         let name = RecordName::Leaf(leaf(&first));
-        let record = at(&ledger, bureau, 2).get(name, Freshness::Linearizable).await.expect("it is there");
+        let record =
+            client_at(&ledger, bureau, 2).get(name, Freshness::Linearizable).await.expect("it is there");
         assert_eq!(record.is_withheld(), withheld, "bureau {bureau}");
     }
 
@@ -46,12 +47,13 @@ async fn three_processes_under_three_authorities_take_prove_and_survive_their_le
         let killed = ledger.leader().await;
         ledger.kill(killed);
         let other = (killed + 1) % 3;
-        acknowledged.push(leaf(&ledger.submit(&at(&ledger, other, other), serial, Level::Cosigned).await));
+        acknowledged
+            .push(leaf(&ledger.submit(&client_at(&ledger, other, other), serial, Level::Cosigned).await));
         ledger.start(killed);
-        let again = at(&ledger, killed, killed);
+        let again = client_at(&ledger, killed, killed);
         acknowledged.push(leaf(&ledger.submit(&again, serial + 1, Level::Committed).await));
     }
-    let reader = at(&ledger, 0, 2);
+    let reader = client_at(&ledger, 0, 2);
     for leaf in acknowledged {
         let receipt = until(async || receipt_of(&reader, leaf).await).await;
         assert_eq!(verify(&receipt, &trust).outcome, Outcome::Verified, "leaf {leaf}");
@@ -70,26 +72,26 @@ async fn receipt_of(client: &Client, leaf: LeafIndex) -> Option<bytes::Bytes> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_member_that_is_told_to_stop_hands_over_and_ends_in_order() {
-    let mut ledger = Ledger::begin().await;
+async fn a_stopped_leader_transfers_leadership_and_exits_cleanly() {
+    let mut ledger = Ledger::bootstrap().await;
     let leader = ledger.leader().await;
-    let told = Instant::now();
+    let signalled_at = Instant::now();
     ledger.stop(&[leader]).await;
-    assert!(told.elapsed() < Duration::from_secs(25), "{:?}", told.elapsed());
+    assert!(signalled_at.elapsed() < Duration::from_secs(25), "{:?}", signalled_at.elapsed());
     let other = (leader + 1) % 3;
-    ledger.submit(&at(&ledger, other, other), 10, Level::Cosigned).await;
-    // Its directory is sound, nothing in it was left for the next start, and it comes back.
+    ledger.submit(&client_at(&ledger, other, other), 10, Level::Cosigned).await;
+    // Its directory is sound, the next start has nothing to replay, and it rejoins.
     assert!(fsck(&ledger.data_dir(leader)) >= 1, "the stopped member's files have what it acknowledged");
     ledger.start(leader);
-    ledger.submit(&at(&ledger, leader, leader), 11, Level::Cosigned).await;
+    ledger.submit(&client_at(&ledger, leader, leader), 11, Level::Cosigned).await;
 }
 
 #[test]
-fn connections_that_the_process_has_no_descriptors_for_are_said_before_a_port_is_opened() {
+fn a_too_low_descriptor_limit_is_reported_before_a_port_is_opened() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let made = program().args(["dev", "--files-only", "--data"]).arg(dir.path()).status();
     assert!(made.expect("munimentd runs").success());
-    let said = |limit: &str, setting: &str| {
+    let stderr = |limit: &str, setting: &str| {
         let mut command = Command::new("sh");
         command.args([
             "-c",
@@ -97,7 +99,7 @@ fn connections_that_the_process_has_no_descriptors_for_are_said_before_a_port_is
             "sh",
             env!("CARGO_BIN_EXE_munimentd"),
         ]);
-        // What would come next is refused, too: nothing is served.
+        // The invalid `data` makes the next step fail too, so the node never starts serving.
         command.args(["serve", "--set", "data=nowhere", "--set", setting]);
         command.arg("--config").arg(dir.path().join("hefei/munimentd.toml"));
         let output = command.output().expect("a shell runs");
@@ -117,18 +119,18 @@ fn connections_that_the_process_has_no_descriptors_for_are_said_before_a_port_is
         ),
     ];
     for (limit, setting, needed, found) in cases {
-        let said = said(limit, setting);
-        assert!(said.contains(needed) && said.contains(&found), "{limit}, {setting}: {said}");
+        let stderr = stderr(limit, setting);
+        assert!(stderr.contains(needed) && stderr.contains(&found), "{limit}, {setting}: {stderr}");
     }
 }
 
 #[test]
-fn what_does_not_fit_together_is_said_before_a_port_is_opened() {
+fn an_inconsistent_configuration_is_reported_before_a_port_is_opened() {
     let dir = tempfile::tempdir().expect("a temporary directory");
     let made = program().args(["dev", "--files-only", "--data"]).arg(dir.path()).status();
     assert!(made.expect("munimentd runs").success());
     let config = dir.path().join("hefei/munimentd.toml");
-    let said = |sets: &[&str]| {
+    let stderr = |sets: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_munimentd"));
         command.args(["serve", "--config"]).arg(&config);
         for set in sets {
@@ -157,64 +159,66 @@ fn what_does_not_fit_together_is_said_before_a_port_is_opened() {
     ];
     for (sets, expected) in cases {
         let sets: Vec<&str> = sets.iter().map(String::as_str).collect();
-        let said = said(&sets);
-        assert!(said.contains(expected), "{sets:?}: {said}");
+        let stderr = stderr(&sets);
+        assert!(stderr.contains(expected), "{sets:?}: {stderr}");
     }
-    // In the file, too.
+    // An unknown key in the file is reported too.
     let file = std::fs::read_to_string(&config).expect("a configuration");
     std::fs::write(&config, format!("nod = 1\n{file}")).expect("written");
-    let said = said(&[]);
-    assert!(said.contains("unknown key") && said.contains("nod"), "{said}");
+    let stderr = stderr(&[]);
+    assert!(stderr.contains("unknown key") && stderr.contains("nod"), "{stderr}");
 }
 
-/// One founder's keys were made anew, and whose members had been started with the founding file before that were out for good.
+/// If one founder generates new keys, members that were started with the earlier founding file must still be
+/// able to join.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_directory_that_was_made_for_another_founding_file_is_made_anew_unless_it_was_used() {
-    let (mut early, mut ledger) = (Ledger::found(), Ledger::found());
+async fn a_directory_for_another_founding_file_is_reinitialised_unless_it_was_used() {
+    let (mut early, mut ledger) = (Ledger::create(), Ledger::create());
     let log = early.bureau_dir(2).join("munimentd.log");
     early.start(2);
     until(async || std::fs::read_to_string(&log).is_ok_and(|log| log.contains("serving")).then_some(()))
         .await;
     early.stop(&[2]).await;
     let data = format!("data={}", early.data_dir(2).display());
-    let run = |verb: &[&str]| {
+    let run = |subcommand: &[&str]| {
         let config = ledger.bureau_dir(2).join("munimentd.toml");
         let mut command = Command::new(env!("CARGO_BIN_EXE_munimentd"));
-        let output = command.args(verb).arg("--config").arg(config).args(["--set", &data]).output();
+        let output = command.args(subcommand).arg("--config").arg(config).args(["--set", &data]).output();
         let output = output.expect("munimentd runs");
         (
             output.status.success(),
             String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned(),
         )
     };
-    let (holds, told) = run(&["config", "check"]);
-    assert!(!holds && told.contains("run `munimentd init` again"), "{told}");
-    let (made, told) = run(&["init", "--if-needed"]);
-    assert!(made && told.contains("which never ran there; reinitialised it for"), "{told}");
+    let (is_valid, text) = run(&["config", "check"]);
+    assert!(!is_valid && text.contains("run `munimentd init` again"), "{text}");
+    let (made, text) = run(&["init", "--if-needed"]);
+    assert!(made && text.contains("which never ran there; reinitialised it for"), "{text}");
     assert_eq!(run(&["init", "--if-needed"]), (true, String::new()));
     ledger.start(0);
     ledger.start(1);
     ledger.start_with(2, &[&data]);
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
     ledger.stop(&[0, 1, 2]).await;
-    // Now there is something in it.
-    let again = Ledger::found();
+    // Now the directory has been used.
+    let again = Ledger::create();
     let config = again.bureau_dir(2).join("munimentd.toml");
     let mut command = Command::new(env!("CARGO_BIN_EXE_munimentd"));
     let output =
         command.args(["init", "--if-needed", "--config"]).arg(config).args(["--set", &data]).output();
     let output = output.expect("munimentd runs");
-    let told = String::from_utf8_lossy(&output.stderr);
+    let text = String::from_utf8_lossy(&output.stderr);
     assert!(
-        !output.status.success() && told.contains("of another ledger") && told.contains("has been used"),
-        "{told}"
+        !output.status.success() && text.contains("of another ledger") && text.contains("has been used"),
+        "{text}"
     );
 }
 
-/// A start that always said `--first` began a second ledger with the same keys when all members had lost their data.
+/// A start that always passed `--first` would bootstrap a second ledger with the same keys if all members
+/// lost their data.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_ledger_begins_by_an_operator_s_command_and_never_by_a_start() {
-    let mut ledger = Ledger::found();
+async fn a_ledger_is_bootstrapped_by_an_operator_s_command_and_never_by_a_start() {
+    let mut ledger = Ledger::create();
     let configs = [0, 1, 2].map(|member| ledger.bureau_dir(member).join("munimentd.toml"));
     let init = |member: usize, flags: &[&str]| {
         let output = program()
@@ -229,25 +233,25 @@ async fn a_ledger_begins_by_an_operator_s_command_and_never_by_a_start() {
     };
     for member in 0..3 {
         std::fs::remove_dir_all(ledger.data_dir(member)).expect("`dev` made it");
-        let told = init(member, &["--if-needed", "--first"]).expect_err("no start begins a ledger");
-        assert!(told.contains("second ledger"), "{told}");
+        let text = init(member, &["--if-needed", "--first"]).expect_err("no start begins a ledger");
+        assert!(text.contains("second ledger"), "{text}");
         assert_eq!(init(member, &["--if-needed"]), Ok(()));
     }
     ledger.start_all();
-    let waits = |told: &String| told.contains("for a new ledger, one founder runs `munimentd init --first`");
-    until(async || ledger.ask(0, "/readyz?verbose").await.filter(waits)).await;
+    let waits = |text: &String| text.contains("for a new ledger, one founder runs `munimentd init --first`");
+    until(async || ledger.get_internal(0, "/readyz?verbose").await.filter(waits)).await;
 
     assert_eq!(init(0, &["--first"]), Ok(()));
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
-    let told = init(0, &["--first"]).expect_err("it is said once");
-    assert!(told.contains("the ledger is already bootstrapped"), "{told}");
+    let text = init(0, &["--first"]).expect_err("it is said once");
+    assert!(text.contains("the ledger is already bootstrapped"), "{text}");
     until(async || (!ledger.data_dir(0).join("FIRST").exists()).then_some(())).await;
 }
 
-/// A restart while it waited for the others took its mark away, and all founders waited for ever.
+/// A restart must keep the bootstrap marker, or all founders would wait indefinitely.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_founder_that_was_restarted_while_it_waited_still_begins_the_ledger() {
-    let mut ledger = Ledger::found();
+async fn a_founder_that_was_restarted_while_it_waited_still_bootstraps_the_ledger() {
+    let mut ledger = Ledger::create();
     ledger.start(0);
     let log = ledger.bureau_dir(0).join("munimentd.log");
     let waits =
@@ -258,15 +262,16 @@ async fn a_founder_that_was_restarted_while_it_waited_still_begins_the_ledger() 
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;
 }
 
-/// It began with a founder's address mistyped, and then the founding file could not be corrected any more.
+/// Otherwise a ledger could be bootstrapped with a mistyped address, after which the founding file cannot be
+/// corrected.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_ledger_does_not_begin_before_every_founder_reaches_every_other() {
-    let mut ledger = Ledger::found();
+async fn a_ledger_is_not_bootstrapped_before_every_founder_reaches_every_other() {
+    let mut ledger = Ledger::create();
     ledger.start(0);
     ledger.start(1);
     ledger.start_with(2, &["peer.addresses=1=127.0.0.1:1"]);
-    let waits = |told: &String| told.contains("waiting for nodes 3 to reach all other members");
-    until(async || ledger.ask(0, "/readyz?verbose").await.filter(waits)).await;
+    let waits = |text: &String| text.contains("waiting for nodes 3 to reach all other members");
+    until(async || ledger.get_internal(0, "/readyz?verbose").await.filter(waits)).await;
     ledger.kill(2);
     ledger.start(2);
     ledger.submit(&ledger.client(0), 1, Level::Cosigned).await;

@@ -13,7 +13,7 @@ use muniment_core::{BureauNumber, Hash, LeafIndex, Reason, key_file, possession,
 use muniment_proto::submission::Level;
 use rustix::process::Signal;
 
-use crate::ledger::{Ledger, PATIENCE, leaf, now, until};
+use crate::ledger::{Ledger, TIMEOUT, leaf, now, until};
 
 /// Writes the key of a seed to the one key file of the tests.
 fn write_key(ledger: &Ledger, seed: u8) -> PathBuf {
@@ -49,10 +49,10 @@ async fn signer(ledger: &Ledger, client: &Client, serial: u64) -> Option<LeafInd
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_record_is_written_once_when_the_own_member_is_killed_and_writes_return_to_it() {
-    let mut ledger = Ledger::begin().await;
+    let mut ledger = Ledger::bootstrap().await;
     let own = ledger.leader().await;
     let bound_at = bind(&ledger, own, 1).await;
-    let mut options = Options { deadline: PATIENCE, ..ledger.options(own) };
+    let mut options = Options { deadline: TIMEOUT, ..ledger.options(own) };
     options.retry.attempts = 100;
     let client = Client::with_admission_key(&options, &write_key(&ledger, 1)).unwrap();
     assert_eq!(signer(&ledger, &client, 0).await, None, "the own member signs while it is up");
@@ -82,10 +82,10 @@ async fn every_record_is_written_once_when_the_own_member_is_killed_and_writes_r
         }
     };
     let write_stream = async {
-        let mut answers = client.submit_stream(futures::stream::iter(streamed), StreamOptions::default());
+        let mut responses = client.submit_stream(futures::stream::iter(streamed), StreamOptions::default());
         let mut leaves = Vec::new();
-        while let Some(answer) = answers.try_next().await.unwrap() {
-            leaves.push(leaf(&answer.result.unwrap()));
+        while let Some(response) = responses.try_next().await.unwrap() {
+            leaves.push(leaf(&response.result.unwrap()));
             started.unbounded_send(()).ok();
         }
         assert!(leaves.len() == 3_000 && leaves.is_sorted(), "{} answers", leaves.len());
@@ -116,7 +116,7 @@ async fn every_record_is_written_once_when_the_own_member_is_killed_and_writes_r
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_hanging_member_is_bypassed_and_a_refused_key_is_reported_and_can_be_replaced() {
-    let ledger = Ledger::begin().await;
+    let ledger = Ledger::bootstrap().await;
     let own = (ledger.leader().await + 1) % 3;
     let bound_at = bind(&ledger, own, 1).await;
     let unbound = write_key(&ledger, 2);
@@ -134,8 +134,8 @@ async fn a_hanging_member_is_bypassed_and_a_refused_key_is_reported_and_can_be_r
     let prepared = elsewhere.prepare(ledger.access(&elsewhere, 1)).unwrap();
     let refused = elsewhere.submit(&prepared, Level::Committed).await.unwrap_err();
     assert_eq!(refused.reason(), Some(Reason::BadSignature), "{refused}");
-    let mut answers = elsewhere.submit_stream(futures::stream::iter([prepared]), StreamOptions::default());
-    let refused = answers.next().await.unwrap().unwrap().result.unwrap_err();
+    let mut responses = elsewhere.submit_stream(futures::stream::iter([prepared]), StreamOptions::default());
+    let refused = responses.next().await.unwrap().unwrap().result.unwrap_err();
     assert_eq!(refused.reason(), Some(Reason::BadSignature), "{refused}");
 
     let options = Options { deadline: Duration::from_secs(10), ..ledger.options(own) };

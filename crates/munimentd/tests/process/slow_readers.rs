@@ -1,34 +1,35 @@
-//! Services that ask for much and read nothing.
+//! Services that open many streams and never read them.
 
 use bytes::Bytes;
 use futures::future::try_join_all;
 use muniment_core::{RequestId, record, v1 as records};
-use muniment_proto::bounds::ANSWER_BYTES_MAX;
+use muniment_proto::bounds::RESPONSE_BYTES_MAX;
 use muniment_proto::v1;
 use muniment_proto::v1::ledger_service_client::LedgerServiceClient;
 use tonic::transport::Channel;
 
-use crate::honest::{Honest, check_memory, raft_terms};
+use crate::honest::{HonestLoad, check_memory, raft_terms};
 use crate::ledger::{Ledger, now, until};
 
 /// The bureau whose services read nothing.
 const BAD: usize = 2;
-/// Connections to each member, and watches of each: as many as a connection has.
+/// The connections to each member, and the watches on each connection.
 const CONNECTIONS: u32 = 2;
 const WATCHES: u32 = 64;
-/// Records for them to watch, about 1 KiB each: more than goes out unread.
+/// The records to watch, about 1 KiB each. Together they exceed what is buffered for a client that does not
+/// read.
 const RECORDS: u64 = 6_000;
 /// Records of one message or batch.
-const TOGETHER: u64 = 500;
-/// Records of the stream whose results nobody reads. The HTTP/2 library of such a client ends its connection before the member
-/// does: it takes many small frames that are not read for an attack.
+const BATCH: u64 = 500;
+/// The records of the stream whose results are never read. Such a client's HTTP/2 library closes the
+/// connection before the member does, because it treats many small unread frames as an attack.
 const STREAMED: u64 = 24_000;
 
 type Service = LedgerServiceClient<Channel>;
 
 async fn service(ledger: &Ledger, member: usize) -> Service {
-    let channel = ledger.wire(BAD, member).narrow_channel().await.expect("a connection");
-    LedgerServiceClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
+    let channel = ledger.dialler(BAD, member).narrow_channel().await.expect("a connection");
+    LedgerServiceClient::new(channel).max_decoding_message_size(RESPONSE_BYTES_MAX)
 }
 
 /// A record that is larger than most.
@@ -38,16 +39,16 @@ fn large(mut record: records::Record) -> records::Record {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn those_who_read_nothing_are_cut_off_and_cost_the_others_nothing() {
-    let ledger = Ledger::begin_alone(&[]).await;
+async fn clients_that_read_nothing_are_cut_off_and_do_not_affect_others() {
+    let ledger = Ledger::bootstrap_alone(&[]).await;
     let client = ledger.client(BAD);
-    for first in (0..RECORDS).step_by(usize::try_from(TOGETHER).expect("small")) {
-        let records = (first..first + TOGETHER).map(|serial| large(ledger.access(&client, 10_000 + serial)));
+    for first in (0..RECORDS).step_by(usize::try_from(BATCH).expect("small")) {
+        let records = (first..first + BATCH).map(|serial| large(ledger.access(&client, 10_000 + serial)));
         let batch = client.prepare_batch(records).expect("valid records");
         let taken = client.submit_batch(&batch, muniment_proto::submission::Level::Committed).await;
         assert!(taken.expect("they are taken").iter().all(Result::is_ok));
     }
-    let mut honest = Honest::begin(&ledger, &[0, 1]).await;
+    let mut honest = HonestLoad::start(&ledger, &[0, 1]).await;
     let terms = raft_terms(&ledger).await;
 
     let mut unread = Vec::new();
@@ -78,7 +79,7 @@ async fn those_who_read_nothing_are_cut_off_and_cost_the_others_nothing() {
     honest.wait(50).await;
     assert_eq!(raft_terms(&ledger).await, terms, "an election");
     check_memory(&ledger);
-    // Whoever reads after all gets what was sent, and is told why it ends.
+    // A client that does read in the end gets the buffered messages, and then the error.
     let mut watch = unread.swap_remove(0).into_inner();
     drop((unread, results));
     let mut last = watch.message().await;
@@ -92,9 +93,9 @@ async fn those_who_read_nothing_are_cut_off_and_cost_the_others_nothing() {
 /// The messages of the stream.
 fn stream(ledger: &Ledger) -> impl futures::Stream<Item = v1::SubmitStreamRequest> + Send + use<> {
     let template = ledger.access(&ledger.client(BAD), 900_000);
-    futures::stream::iter((0..STREAMED / TOGETHER).map(move |message| {
-        let position = message * TOGETHER;
-        let items = (position..position + TOGETHER).map(|serial| item(&template, serial)).collect();
+    futures::stream::iter((0..STREAMED / BATCH).map(move |message| {
+        let position = message * BATCH;
+        let items = (position..position + BATCH).map(|serial| item(&template, serial)).collect();
         v1::SubmitStreamRequest { position, items, ..v1::SubmitStreamRequest::default() }
     }))
 }

@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 
 use rustix::fs::statvfs;
 
-use crate::ledger::PATIENCE;
+use crate::ledger::TIMEOUT;
 
 /// Bytes of a volume.
 pub(crate) const VOLUME_BYTES: u64 = 128 << 20;
 
-/// A small ext4 of its own, as members run on; unmounted when it is dropped.
+/// A small ext4 file system, as members run on. It is unmounted on drop.
 pub(crate) struct Volume {
     dir: tempfile::TempDir,
 }
@@ -35,7 +35,7 @@ impl Volume {
         succeeds(Command::new("mount").args(["-o", "loop"]).arg(image).arg(self.root()))
     }
 
-    /// Moves a directory here; its old name leads to the new place.
+    /// Moves a directory onto the volume, and leaves a symlink in its place.
     pub(crate) fn take_in(&self, directory: &Path) {
         assert!(succeeds(Command::new("cp").arg("-a").args([directory, &self.data()])), "there is room");
         assert!(succeeds(Command::new("sync").arg("--file-system").arg(self.root())), "it reaches the disk");
@@ -43,7 +43,7 @@ impl Volume {
         symlink(self.data(), directory).expect("the name is free");
     }
 
-    /// From now on not a byte more reaches the disk, as when the power is cut: what was not flushed is gone.
+    /// Simulates a power cut: nothing more reaches the disk, and unflushed data is lost.
     pub(crate) fn cut_power(&self) {
         // FS_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH, which no safe wrapper has.
         let script = "import fcntl, os, struct, sys\n\
@@ -52,12 +52,12 @@ impl Volume {
         assert!(succeeds(Command::new("python3").args(["-c", script]).arg(self.root())), "ext4 can do that");
     }
 
-    /// What the disk kept is there again. Nobody may use the volume.
+    /// Mounts the volume again with what reached the disk. It must not be in use.
     pub(crate) fn restore_power(&self) {
         assert!(succeeds(Command::new("umount").arg(self.root())), "nobody uses it");
-        // A process that began meanwhile with mounts of its own (`unshare --mount`) has this one, too. The file system would be the
-        // same as before, without power for ever.
-        let deadline = Instant::now() + PATIENCE;
+        // A process that created its own mount namespace meanwhile (`unshare --mount`) still has this mount.
+        // Until it is gone, mounting would return the same shut-down file system.
+        let deadline = Instant::now() + TIMEOUT;
         while self.is_attached() {
             assert!(
                 Instant::now() < deadline,
@@ -81,9 +81,9 @@ impl Volume {
         self.root().join("data")
     }
 
-    /// Takes up all but `left` bytes.
+    /// Fills the volume until only `left` bytes are free.
     pub(crate) fn fill_up_to(&self, left: u64) {
-        // What took up room before is gone with this.
+        // This truncates any earlier filler file.
         let filler = File::create(self.root().join("filler")).expect("there is room");
         let found = statvfs(self.root()).expect("it is mounted");
         let taken = (found.f_bavail * found.f_frsize).checked_sub(left).expect("more is free");
@@ -97,8 +97,8 @@ impl Volume {
 
 impl Drop for Volume {
     fn drop(&mut self) {
-        // The members end before, but a process that another test starts in this moment has this one's files open until it runs
-        // its own program.
+        // The members have exited. But a process that another test has just forked holds this test's open
+        // files until it calls exec.
         for _ in 0..100 {
             if succeeds(Command::new("umount").arg(self.root())) {
                 return;

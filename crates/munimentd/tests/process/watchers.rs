@@ -1,4 +1,4 @@
-//! A thousand services that follow the tree, and a leader that is killed under them.
+//! A thousand services watch the ledger while the leader is killed.
 
 use futures::StreamExt as _;
 use futures::TryStreamExt as _;
@@ -8,23 +8,23 @@ use muniment_proto::submission::Level;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::ledger::{Ledger, PATIENCE, until};
+use crate::ledger::{Ledger, TIMEOUT, until};
 
 /// Connections to each member; each carries a share of the watchers.
 const CLIENTS: u64 = 20;
-/// Watchers of one client. All of them fit onto one connection, should only one member be left.
+/// Watchers per client. They all fit on one connection, in case only one member is left.
 const WATCHERS: u64 = 50;
-/// Leaves before the watchers come.
+/// Leaves written before the watchers start.
 const BEFORE: u64 = 100;
-/// Leaves while they watch: each submission has so many records.
+/// The submissions made during the watch, and the records in each.
 const SUBMISSIONS: u64 = 40;
 const RECORDS: u64 = 10;
-/// The leader is killed after so many submissions.
+/// The leader is killed after this many submissions.
 const KILLED_AFTER: u64 = SUBMISSIONS / 2;
-/// Leaves in the end; the fixture has made one.
+/// The final number of leaves, including the fixture's one.
 const LEAVES: u64 = 1 + BEFORE + SUBMISSIONS * RECORDS;
 
-/// The digests of every leaf from `from` to the last, each the next one after the one before.
+/// Watches from `from` to the last leaf, checks that there are no gaps or repeats, and returns the digests.
 async fn watch(client: Client, from: u64) -> (u64, Vec<Hash>) {
     let mut seen = Vec::new();
     let mut watch = std::pin::pin!(client.watch(WatchOptions { from: LeafIndex(from), filter: None }));
@@ -40,7 +40,7 @@ async fn watch(client: Client, from: u64) -> (u64, Vec<Hash>) {
     (from, seen)
 }
 
-/// Submits a batch of records of the client's bureau until it is taken.
+/// Submits a batch of the client's bureau, and retries until it is accepted.
 async fn submit(ledger: &Ledger, client: &Client, serial: u64, records: u64) {
     let records = (0..records).map(|record| ledger.access(client, serial * 1_000 + record));
     let batch = client.prepare_batch(records).expect("valid records");
@@ -48,7 +48,7 @@ async fn submit(ledger: &Ledger, client: &Client, serial: u64, records: u64) {
     assert!(taken.iter().all(Result::is_ok));
 }
 
-/// Watches that run at each member.
+/// The number of open watches at each member.
 async fn watches(ledger: &Ledger, members: &[usize]) -> Vec<u64> {
     let mut counts = Vec::new();
     for member in members {
@@ -58,8 +58,8 @@ async fn watches(ledger: &Ledger, members: &[usize]) -> Vec<u64> {
     counts
 }
 
-/// Waits until all watches run at these members together; how many at each.
-async fn all_watch(ledger: &Ledger, members: &[usize]) -> Vec<u64> {
+/// Waits until these members together serve all watches, and returns each one's count.
+async fn wait_all_watching(ledger: &Ledger, members: &[usize]) -> Vec<u64> {
     until(async || {
         let counts = watches(ledger, members).await;
         (counts.iter().sum::<u64>() == CLIENTS * WATCHERS).then_some(counts)
@@ -69,7 +69,7 @@ async fn all_watch(ledger: &Ledger, members: &[usize]) -> Vec<u64> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_thousand_watchers_see_every_leaf_once_and_in_order_though_the_leader_is_killed() {
-    let mut ledger = Ledger::begin_alone(&[]).await;
+    let mut ledger = Ledger::bootstrap_alone(&[]).await;
     let leader = ledger.leader().await;
     let others = [(leader + 1) % 3, (leader + 2) % 3];
     let writer = ledger.client(others[0]);
@@ -78,14 +78,14 @@ async fn a_thousand_watchers_see_every_leaf_once_and_in_order_though_the_leader_
     for number in 0..CLIENTS {
         let mut options = ledger.options(usize::try_from(number % 3).expect("a small number"));
         options.state_dir = None;
-        // The machine is busy with all of them: nobody gives up while the test is patient.
-        options.deadline = PATIENCE;
+        // The machine is busy with all these watchers, so none may give up before the test does.
+        options.deadline = TIMEOUT;
         let client = Client::new(&options).expect("the options hold");
         for watcher in 0..WATCHERS {
             watching.spawn(watch(client.clone(), (number * WATCHERS + watcher) % BEFORE));
         }
     }
-    let spread = all_watch(&ledger, &[0, 1, 2]).await;
+    let spread = wait_all_watching(&ledger, &[0, 1, 2]).await;
     assert!(spread.iter().all(|count| *count > CLIENTS * WATCHERS / 5), "they are spread: {spread:?}");
     for serial in 0..SUBMISSIONS {
         if serial == KILLED_AFTER {
@@ -93,9 +93,9 @@ async fn a_thousand_watchers_see_every_leaf_once_and_in_order_though_the_leader_
         }
         submit(&ledger, &writer, 2 + serial, RECORDS).await;
     }
-    // Those that had watched at the leader have gone on elsewhere, or have seen it all.
+    // The leader's watchers have resumed at other members, or have already seen everything.
     let mut seen = Vec::new();
-    while let Some(watched) = timeout(PATIENCE, watching.join_next()).await.expect("every watcher gets on") {
+    while let Some(watched) = timeout(TIMEOUT, watching.join_next()).await.expect("every watcher gets on") {
         seen.push(watched.expect("no watcher failed"));
     }
     ledger.start(leader);

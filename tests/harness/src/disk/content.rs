@@ -1,8 +1,8 @@
-//! Bytes of one file: as synced, as seen, and what lies between.
+//! The contents of one file: durable bytes, visible bytes, and pending changes.
 
 use crate::random::Random;
 
-/// What a disk writes whole.
+/// The unit that a disk writes atomically.
 const SECTOR: usize = 512;
 
 /// A file's bytes.
@@ -10,7 +10,7 @@ const SECTOR: usize = 512;
 pub(super) struct Content {
     durable: Vec<u8>,
     visible: Vec<u8>,
-    /// What was done since the last sync, in order.
+    /// The changes since the last sync, in order.
     pending: Vec<Change>,
 }
 
@@ -46,7 +46,7 @@ impl Content {
         }
     }
 
-    /// After a failed sync the cache is called clean: what was pending never reaches the disk.
+    /// A failed sync marks the cache as clean, so the pending changes never reach the disk.
     pub(super) fn fail_sync(&mut self) {
         self.pending.clear();
     }

@@ -1,13 +1,13 @@
-//! Faults: what a simulated disk does wrong, and when.
+//! The faults of a simulated disk.
 
 use std::io;
 
-/// What an operation that is counted does.
+/// The kind of a counted operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Operation {
     /// Creates, renames or removes a name.
     Name,
-    /// Writes, allocates or cuts.
+    /// Writes, allocates or truncates.
     Write,
     /// Syncs a file.
     SyncData,
@@ -15,27 +15,28 @@ pub enum Operation {
     SyncDir,
 }
 
-/// A fault to come.
+/// A scheduled fault.
 #[derive(Clone, Copy, Debug)]
 pub enum Fault {
-    /// Operation number `at` (from 1) does not end, and none after it: the machine has stopped.
+    /// The machine stops during operation number `at`, counted from 1. That operation and all later ones
+    /// fail.
     Crash {
-        /// Which operation.
+        /// The operation's number.
         at: u64,
     },
-    /// The operation of this kind that is at or after number `at` fails; what it was to sync is lost, as after a failed
-    /// `fdatasync`.
+    /// The first operation of this kind from number `at` fails. A failed sync loses the pending data, as
+    /// `fdatasync` does.
     Fail {
-        /// From which operation on.
+        /// The lowest operation number that can fail.
         at: u64,
         /// Its kind.
         operation: Operation,
-        /// The system's answer.
+        /// The error that it returns.
         error: io::ErrorKind,
     },
 }
 
-/// A lie that the disk tells throughout, to see a test fail.
+/// A kind of sync that the disk silently skips, to show that a test can fail.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Lie {
     /// None.

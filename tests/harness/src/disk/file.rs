@@ -6,27 +6,27 @@ use std::sync::MutexGuard;
 use muniment_store::disk::DiskFile;
 
 use super::fault::{Lie, Operation};
-use super::{Fate, SimDisk, State, stopped};
+use super::{Effect, SimDisk, State, stopped};
 
-/// A handle of one life of the disk; after a restart it answers errors.
+/// A file handle. After the disk restarts, it returns errors.
 #[derive(Debug)]
 pub(super) struct SimFile {
     pub(super) disk: SimDisk,
     pub(super) id: u64,
-    pub(super) life: u64,
+    pub(super) boot: u64,
 }
 
 impl SimFile {
     fn state(&self) -> io::Result<MutexGuard<'_, State>> {
         let state = self.disk.lock_state();
-        if state.life == self.life { Ok(state) } else { Err(stopped()) }
+        if state.boot == self.boot { Ok(state) } else { Err(stopped()) }
     }
 }
 
 impl DiskFile for SimFile {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
         let mut state = self.state()?;
-        state.insist_on_life()?;
+        state.check_running()?;
         let content = state.content(self.id)?;
         let start = usize::try_from(offset).unwrap_or(usize::MAX);
         let bytes = content.visible().get(start..start.saturating_add(buffer.len()));
@@ -36,43 +36,43 @@ impl DiskFile for SimFile {
 
     fn write_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
         let mut state = self.state()?;
-        state.insist_on_room(self.id, offset + bytes.len() as u64)?;
+        state.check_space(self.id, offset + bytes.len() as u64)?;
         state.write(self.id, |content| content.write(bytes, offset))
     }
 
     fn allocate(&self, length: u64) -> io::Result<()> {
         let mut state = self.state()?;
-        state.insist_on_room(self.id, length)?;
+        state.check_space(self.id, length)?;
         state.write(self.id, |content| content.set_len(length.max(content.visible().len() as u64)))
     }
 
     fn set_len(&self, length: u64) -> io::Result<()> {
         let mut state = self.state()?;
-        state.insist_on_room(self.id, length)?;
+        state.check_space(self.id, length)?;
         state.write(self.id, |content| content.set_len(length))
     }
 
     fn len(&self) -> io::Result<u64> {
         let mut state = self.state()?;
-        state.insist_on_life()?;
+        state.check_running()?;
         Ok(state.content(self.id)?.visible().len() as u64)
     }
 
     fn sync_data(&self) -> io::Result<()> {
         let mut state = self.state()?;
-        let (fate, lie) = (state.fate(Operation::SyncData)?, state.lie);
+        let (effect, lie) = (state.effect(Operation::SyncData)?, state.lie);
         let content = state.content(self.id)?;
-        match fate {
-            Fate::Done if lie == Lie::SkipSyncData => Ok(()),
-            Fate::Done => {
+        match effect {
+            Effect::Done if lie == Lie::SkipSyncData => Ok(()),
+            Effect::Done => {
                 content.sync();
                 Ok(())
             }
-            Fate::Fails(error) => {
+            Effect::Fails(error) => {
                 content.fail_sync();
                 Err(error.into())
             }
-            Fate::Crashes => Err(stopped()),
+            Effect::Crashes => Err(stopped()),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Names: as synced, as seen, and what lies between.
+//! Directory entries: the durable ones, the visible ones, and pending changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -8,11 +8,11 @@ use muniment_store::disk::DirEntry;
 
 use crate::random::Random;
 
-/// What a name stands for.
+/// The target of a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Node {
     Dir,
-    /// By the file's number.
+    /// A file, by its number.
     File(u64),
 }
 
@@ -23,7 +23,7 @@ type Table = BTreeMap<PathBuf, Node>;
 pub(super) struct Names {
     durable: Table,
     visible: Table,
-    /// What was done since the directories concerned were synced, in order.
+    /// The changes whose directories have not been synced since, in order.
     pending: Vec<Change>,
 }
 
@@ -31,7 +31,7 @@ pub(super) struct Names {
 enum Change {
     Insert(PathBuf, Node),
     Remove(PathBuf),
-    /// Atomic, as in a journal: never both names lost.
+    /// Atomic, as in a journalling file system: a crash never loses both names.
     Rename(PathBuf, PathBuf),
 }
 
@@ -44,7 +44,7 @@ impl Names {
         }
     }
 
-    pub(super) fn insist_on_dir(&self, path: &Path) -> io::Result<()> {
+    pub(super) fn check_dir(&self, path: &Path) -> io::Result<()> {
         match self.visible.get(path) {
             Some(Node::Dir) => Ok(()),
             _ if is_root(path) => Ok(()),
@@ -54,7 +54,7 @@ impl Names {
     }
 
     pub(super) fn insert(&mut self, path: &Path, node: Node) -> io::Result<()> {
-        self.insist_on_dir(path.parent().unwrap_or(Path::new("/")))?;
+        self.check_dir(path.parent().unwrap_or(Path::new("/")))?;
         self.change(Change::Insert(path.to_owned(), node));
         Ok(())
     }
@@ -83,7 +83,7 @@ impl Names {
     }
 
     pub(super) fn list(&self, path: &Path) -> io::Result<Vec<DirEntry>> {
-        self.insist_on_dir(path)?;
+        self.check_dir(path)?;
         let inside = self.visible.iter().filter(|(name, _)| name.parent() == Some(path));
         Ok(inside
             .filter_map(|(name, node)| {
@@ -106,7 +106,7 @@ impl Names {
     }
 
     pub(super) fn sync_dir(&mut self, path: &Path) -> io::Result<()> {
-        self.insist_on_dir(path)?;
+        self.check_dir(path)?;
         let (durable, kept): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.pending).into_iter().partition(|change| change.concerns(path));
         durable.iter().for_each(|change| change.apply(&mut self.durable));
@@ -114,7 +114,7 @@ impl Names {
         Ok(())
     }
 
-    /// Keeps each pending change with the given chance; what lies in a lost directory is lost.
+    /// Keeps each pending change with the given chance. The contents of a lost directory are lost too.
     pub(super) fn crash(&mut self, random: &mut Random, kept_percent: u64) {
         for change in std::mem::take(&mut self.pending) {
             if random.chance(kept_percent) {

@@ -1,7 +1,8 @@
-//! A ledger must go on with any majority, also with one that includes members who were away.
+//! Tests that a ledger makes progress with any majority, even one that includes members that were offline.
 //!
-//! A run that heals all members before it asks for a write can't see where that fails: whoever waits for something that only an absent member has,
-//! gets it from that member in the end. So here a minority is away for a while, and when it comes back another one goes and stays away.
+//! A run that heals all members before it writes cannot detect this: a node that waits for data that only an
+//! offline member has gets it in the end. So here a minority is offline for a while, and when it rejoins,
+//! another minority goes offline and stays so.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -14,23 +15,24 @@ use crate::random::Random;
 use crate::swarm::history::Event;
 use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
-use crate::swarm::workload::{Sender, Way};
+use crate::swarm::workload::{SendMode, Sender};
 
-/// How long a majority may take from its last start to a write.
+/// The time allowed from the majority's last start to a successful write.
 const WRITES_WITHIN: Duration = Duration::from_secs(20);
-/// Between two tries of that write.
-const AGAIN: Duration = Duration::from_millis(200);
+/// The pause between attempts at that write.
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Exchanges one absent minority for another.
 pub struct BareMajority {
     /// The cluster, and the way to write to it.
     pub sender: Sender,
-    /// Draws.
+    /// The source of random choices.
     pub random: Random,
 }
 
 impl BareMajority {
-    /// Leaves the second minority off. A majority that writes nothing is noted as [`Event::Stopped`].
+    /// Runs the scenario, and leaves the second minority off. Records [`Event::Stopped`] if the majority
+    /// cannot write.
     pub async fn run(mut self) {
         let mut members = self.sender.cluster.nodes();
         members.sort_by_cached_key(|_| self.random.next());
@@ -46,14 +48,14 @@ impl BareMajority {
             self.cut_power(staying);
         }
         self.start(majority).await;
-        // While files are fetched, and just after they were put in place.
+        // Cut the power while a snapshot is being fetched, or just after it was installed.
         for _ in 0..self.random.below(4) {
             self.wait(0..3_000).await;
             let victim = *self.random.pick(majority).expect("a majority has members");
             self.cut_power(&[victim]);
             self.start(majority).await;
         }
-        // Of five members three commit, and it takes four to cosign.
+        // With five members, three can commit, but four must cosign.
         let (signers, _) = quorum(u32::try_from(members.len()).expect("a small number"));
         let wait = if majority.len() as u64 >= signers.into() { Wait::Cosigned } else { Wait::Committed };
         let node = returning[0];
@@ -66,10 +68,10 @@ impl BareMajority {
     async fn writes(&mut self, node: NodeId, wait: Wait) -> bool {
         let (submission, deadline) = (self.sender.make_one(node, &mut self.random), now() + WRITES_WITHIN);
         while now() < deadline {
-            if self.sender.send(submission, node, Way::Local, wait).await.is_some() {
+            if self.sender.send(submission, node, SendMode::Local, wait).await.is_some() {
                 return true;
             }
-            sleep(AGAIN).await;
+            sleep(RETRY_INTERVAL).await;
         }
         false
     }

@@ -1,7 +1,8 @@
-//! A bound on a run from outside: whatever happens inside, its caller hears of it.
+//! A wall-clock timeout for a run, so that its caller always gets a result.
 //!
-//! Virtual time bounds nothing that does not let it pass. The runtime panics when tasks go round in circles, but while it
-//! holds its own lock, for which the tasks it then drops wait: it hangs where it should fail.
+//! A virtual-time timeout cannot stop a busy loop, in which virtual time does not advance. The runtime
+//! detects busy loops and panics, but it holds its own lock while it does. The tasks that it then drops wait
+//! for that lock, so it hangs instead of failing.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{RecvTimeoutError, channel};
@@ -16,21 +17,21 @@ use crate::swarm::panics::Panics;
 const RUN_MAX: Duration = Duration::from_secs(180);
 /// How long a run may take to end after the runtime itself has panicked.
 const END_MAX: Duration = Duration::from_secs(2);
-/// Between two looks at a run.
-const LOOK: Duration = Duration::from_millis(100);
-/// What panics of the runtime itself say.
+/// The time between checks on a run.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// The text that marks a panic of the runtime itself.
 const RUNTIME: &str = "rt-sim:";
 
 /// How a bounded run ended.
 #[derive(Debug)]
 pub struct Ended<T> {
-    /// What it answered, or why it did not.
+    /// The run's result, or why it has none.
     pub result: Result<T, String>,
-    /// What panicked in it, tasks included.
+    /// The messages of all panics in the run, including those of tasks.
     pub panics: Vec<String>,
 }
 
-/// Runs a future in a simulation of its own. One that does not end is left behind on its thread.
+/// Runs a future in its own simulation and thread. If it does not finish, the thread is abandoned.
 pub fn bounded<F>(seed: u64, future: impl FnOnce() -> F + Send + 'static) -> Ended<F::Output>
 where
     F: Future,
@@ -44,10 +45,10 @@ where
         let mut runtime = SimRuntime::with_seed(seed);
         let result = catch_unwind(AssertUnwindSafe(|| runtime.block_on(future())));
         if result.is_err() {
-            // Its tasks were interrupted anywhere: dropping them could wait for each other.
+            // The tasks were interrupted at arbitrary points, so dropping them could deadlock.
             std::mem::forget(runtime);
         }
-        // A caller that gave up asks no more.
+        // The send fails if the caller has timed out.
         sender.send(result.map_err(|_| "the run panicked".to_owned())).ok();
     });
     if let Err(error) = spawned {
@@ -56,7 +57,7 @@ where
     let began = Instant::now();
     let mut end = began + RUN_MAX;
     let result = loop {
-        match receiver.recv_timeout(LOOK) {
+        match receiver.recv_timeout(POLL_INTERVAL) {
             Ok(result) => break result,
             Err(RecvTimeoutError::Disconnected) => break Err("the run vanished".to_owned()),
             Err(RecvTimeoutError::Timeout) => {}
@@ -78,10 +79,10 @@ mod tests {
     use openraft_rt_sim::SimRuntime;
 
     #[test]
-    fn a_run_that_goes_round_in_circles_fails_instead_of_hanging() {
+    fn a_busy_looping_run_fails_instead_of_hanging() {
         let ended = bounded(7, || async {
             let spinning = SimRuntime::spawn(async {
-                // A timer is what hangs the runtime: it is dropped under the lock that its drop takes.
+                // A timer is what deadlocks the runtime: it is dropped under the lock that its drop takes.
                 let _timer = SimRuntime::sleep(std::time::Duration::from_secs(1));
                 std::future::poll_fn(|context| -> std::task::Poll<()> {
                     context.waker().wake_by_ref();

@@ -11,8 +11,8 @@ use muniment_raft::NodeKeys;
 use crate::ledger;
 use crate::swarm::machine::lock;
 
-/// Founding bureaus 1 to n with node IDs 1 to n, and the nodes that were invited later. Keys follow from the suite
-/// and the numbers.
+/// Founding bureaus 1 to n with node IDs 1 to n, and the nodes that were invited later. Keys follow from the
+/// suite and the numbers.
 #[derive(Debug)]
 pub struct Bureaus {
     /// The founding file.
@@ -56,7 +56,8 @@ impl Bureaus {
         lock(&self.nodes)[&node].1.clone()
     }
 
-    /// The invitation for the next node ID. With `keeps_keys`, the node has the keys of the one that it replaces.
+    /// The invitation for the next node ID. With `keeps_keys`, the node has the keys of the one that it
+    /// replaces.
     #[must_use]
     pub fn draft(&self, bureau: BureauNumber, replaces: Option<NodeId>, keeps_keys: bool) -> Invitation {
         let (suite, count) = (self.founding.suite, lock(&self.nodes).len());
@@ -72,7 +73,7 @@ impl Bureaus {
         Invitation::new(request, bureau, node, replaces)
     }
 
-    /// Has a bureau's clients use a node that has become its member.
+    /// Directs a bureau's clients to a node that has become its member.
     pub fn note_member(&self, node: NodeId) {
         let bureau = self.bureau_of(node);
         lock(&self.members).insert(bureau, node);

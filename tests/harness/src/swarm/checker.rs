@@ -1,7 +1,7 @@
-//! Judges a run: what was promised in its history against what the disks hold at its end.
+//! Checks a run by comparing its history with the final contents of the disks.
 //!
-//! The checker has no opinion of its own about order or verdicts; it holds the nodes to what they said, to what the log
-//! says, and to each other.
+//! The checker does not compute an order or verdicts itself. It compares the nodes' files with what the nodes
+//! reported, with the log, and with each other.
 
 mod evidence;
 mod origins;
@@ -21,7 +21,7 @@ use crate::swarm::final_state::FinalState;
 use crate::swarm::history::History;
 use crate::swarm::violation::{Invariant, Violation};
 
-/// Most violations reported of one invariant: the first ones tell the story.
+/// The most violations reported for one invariant. The first few are enough to diagnose it.
 const REPORTED_MAX: usize = 3;
 
 /// Collects violations of one run.
@@ -32,16 +32,16 @@ struct Findings {
 
 impl Findings {
     fn report(&mut self, invariant: Invariant, expected: impl Into<String>, seen: impl Into<String>) {
-        let told = self.violations.iter().filter(|violation| violation.invariant == invariant).count();
-        if told < REPORTED_MAX {
+        let reported = self.violations.iter().filter(|violation| violation.invariant == invariant).count();
+        if reported < REPORTED_MAX {
             let (expected, seen) = (expected.into(), seen.into());
             self.violations.push(Violation { seed: self.seed, invariant, expected, seen });
         }
     }
 }
 
-/// Checks a finished run. An empty answer means that no invariant was broken. Of a run without a readable disk only
-/// what its history says about recovery is checked.
+/// Checks a finished run, and returns its violations. If no disk was readable, only recovery (I12) is
+/// checked.
 #[must_use]
 pub fn check(seed: u64, history: &History, end: &FinalState) -> Vec<Violation> {
     let mut findings = Findings { seed, violations: Vec::new() };

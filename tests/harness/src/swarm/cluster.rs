@@ -25,19 +25,19 @@ use crate::swarm::machine_disk::MachineDisk;
 use crate::swarm::machine_transport::MachineTransport;
 use crate::swarm::setup::Setup;
 
-/// The node type of the simulation: production's, on another environment.
+/// A handle to the production node, in the simulated environment.
 pub type SimHandle = Handle<SimEnvironment>;
 
-/// Where each node's directory lies on its own disk.
+/// The path of each node's data directory on its own disk.
 const DATA_DIR: &str = "/data";
 
-/// The nodes, their machines, and what is noted about them.
+/// The nodes, their machines, and the run's history.
 pub struct SimCluster {
     /// The bureaus and their keys.
     pub bureaus: Bureaus,
     /// The network's links.
     pub links: Arc<SimLinks>,
-    /// The faults that something has met.
+    /// The faults that have taken effect.
     pub landed: Landed,
     setup: Setup,
     network: MemoryNetwork<SimEnvironment>,
@@ -48,21 +48,21 @@ pub struct SimCluster {
     roster: Mutex<Roster>,
 }
 
-/// One node's place: its disk outlives its machine's lives.
+/// The state of one node that outlives restarts of its machine, such as its disk.
 struct Slot {
     disk: SimDisk,
-    /// What its configuration has: the founding file, or its invitation file.
+    /// The roster in its configuration: the founding file, or its invitation file.
     roster: Roster,
     tenure: Tenure,
-    /// Its disk is a new one, and it has not got everything back.
-    begins_anew: bool,
-    /// Faults under way over which the node may end by itself.
-    excuses: u32,
+    /// Whether it has lost its disk or log, and has not yet recovered.
+    lost_state: bool,
+    /// The number of active faults that may legitimately make the node exit.
+    allowed_exits: u32,
     machine: Arc<Machine>,
     handle: Option<SimHandle>,
     is_starting: bool,
-    /// What was last noted about its part in Raft.
-    noted: Option<Event>,
+    /// The last `Event::Role` recorded for it.
+    last_role: Option<Event>,
     is_reported: bool,
     catches_up: bool,
     /// Its last alarm.
@@ -79,10 +79,8 @@ impl SimCluster {
         let roster = Roster::from(bureaus.founding.clone());
         let slots: BTreeMap<_, _> =
             bureaus.nodes().map(|node| (node, Slot::off(node, roster.clone()))).collect();
-        if setup.forgets_unsynced_log {
-            slots
-                .values()
-                .for_each(|slot| slot.disk.forget_unsynced_below(&Path::new(DATA_DIR).join("raft")));
+        if setup.loses_unsynced_log {
+            slots.values().for_each(|slot| slot.disk.lose_unsynced_below(&Path::new(DATA_DIR).join("raft")));
         }
         Arc::new(Self {
             network: MemoryNetwork::new(Arc::clone(&links) as Arc<dyn muniment_raft::Links>),
@@ -97,12 +95,12 @@ impl SimCluster {
         })
     }
 
-    /// Notes an event now.
+    /// Adds an event to the history, at the current time.
     pub fn note(&self, event: Event) {
         lock(&self.history).note(now(), event);
     }
 
-    /// What happened so far.
+    /// Calls `read` with the history so far.
     pub fn history<T>(&self, read: impl FnOnce(&mut History) -> T) -> T {
         read(&mut lock(&self.history))
     }
@@ -117,7 +115,7 @@ impl SimCluster {
             .collect()
     }
 
-    /// A node that is on.
+    /// The handle of a node, if its machine is on.
     #[must_use]
     pub fn handle(&self, node: NodeId) -> Option<SimHandle> {
         let slots = lock(&self.slots);
@@ -125,7 +123,7 @@ impl SimCluster {
         slot.handle.clone().filter(|_| !slot.machine.is_off())
     }
 
-    /// A node's machine in its present life.
+    /// A node's machine since it was last switched on.
     #[must_use]
     pub fn machine(&self, node: NodeId) -> Arc<Machine> {
         Arc::clone(&lock(&self.slots).get(&node).expect("a known node").machine)
@@ -137,7 +135,7 @@ impl SimCluster {
         lock(&self.slots).get(&node).expect("a known node").disk.clone()
     }
 
-    /// Where a node's directory lies on its disk.
+    /// The path of a node's data directory on its disk.
     #[must_use]
     pub fn data_dir(&self) -> &Path {
         Path::new(DATA_DIR)
@@ -149,8 +147,8 @@ impl SimCluster {
         self.setup.limits.log_segment_bytes
     }
 
-    /// Starts every node and begins the ledger. False if that fails, which is noted.
-    pub async fn begin(self: &Arc<Self>) -> bool {
+    /// Starts every node and bootstraps the ledger. On failure, records an event and returns false.
+    pub async fn bootstrap(self: &Arc<Self>) -> bool {
         for node in self.nodes() {
             self.start(node).await;
         }
@@ -176,11 +174,11 @@ impl SimCluster {
                 slot.handle = Some(handle);
                 self.note(Event::Started { node });
             }
-            // A power cut while it started: whoever brought it about starts the node again.
+            // The power was cut during the start. The task that cut it restarts the node.
             Ok(_) | Err(_) if machine.is_off() => {}
             Ok(_) => {}
             Err(error) => {
-                let event = slot.ended(node, format!("it does not start: {error}"));
+                let event = slot.exit_event(node, format!("it does not start: {error}"));
                 self.note(event);
             }
         }
@@ -195,7 +193,7 @@ impl SimCluster {
         }
         slot.disk.restart(seed);
         slot.machine = Machine::new(node, self.setup.flush, self.landed.clone());
-        (slot.is_starting, slot.noted, slot.is_reported) = (true, None, false);
+        (slot.is_starting, slot.last_role, slot.is_reported) = (true, None, false);
         (slot.catches_up, slot.alarm) = (false, None);
         Some((slot.disk.clone(), Arc::clone(&slot.machine)))
     }
@@ -228,7 +226,7 @@ impl SimCluster {
         }
     }
 
-    /// Who leads, and in which Raft term, as far as the leader itself knows.
+    /// The nodes that consider themselves leader, each with its Raft term.
     #[must_use]
     pub fn leaders(&self) -> Vec<(NodeId, u64)> {
         let statuses = self.nodes().into_iter().filter_map(|node| Some(self.handle(node)?.status()));
@@ -241,32 +239,32 @@ impl SimCluster {
         let machine = self.machine(node);
         let was_on = !machine.is_off();
         machine.switch_off();
-        self.bury(node);
+        self.detach(node);
         was_on
     }
 
-    /// Cuts a node's power in its disk operation after `operations` more.
+    /// Schedules a power cut during a disk operation, after `operations` more have completed.
     pub fn cut_power_after(&self, node: NodeId, operations: u64) {
         let disk = self.disk(node);
         disk.inject(Fault::Crash { at: disk.operations() + 1 + operations });
     }
 
-    /// From now on the node may end by itself, until [`Self::start_again`].
-    pub fn excuse(&self, node: NodeId) {
-        lock(&self.slots).get_mut(&node).expect("a known node").excuses += 1;
+    /// Allows the node to exit by itself, until [`Self::start_again`].
+    pub fn allow_exit(&self, node: NodeId) {
+        lock(&self.slots).get_mut(&node).expect("a known node").allowed_exits += 1;
     }
 
-    /// Ends an excuse. The node is started if it ended over it, as whoever runs its process does.
+    /// Reverses one `allow_exit`. Restarts the node if it has exited, as a process supervisor would.
     pub async fn start_again(self: &Arc<Self>, node: NodeId) {
         let runs = self.handle(node).is_some_and(|handle| handle.status().state == NodeState::Running);
         if !runs {
             self.cut_power(node);
         }
-        lock(&self.slots).get_mut(&node).expect("a known node").excuses -= 1;
+        lock(&self.slots).get_mut(&node).expect("a known node").allowed_exits -= 1;
         self.start(node).await;
     }
 
-    /// Puts an empty disk in the place of a node's own, whose machine is off.
+    /// Replaces a node's disk with an empty one. Its machine must be off.
     pub fn replace_disk(&self, node: NodeId) {
         let mut slots = lock(&self.slots);
         let slot = slots.get_mut(&node).expect("a known node");
@@ -274,17 +272,17 @@ impl SimCluster {
             self.landed.note(FaultKind::Wipe);
         }
         slot.disk = SimDisk::new();
-        slot.begins_anew = true;
+        slot.lost_state = true;
     }
 
-    /// Says that a node, whose machine is off, has lost its Raft log and with it its vote.
+    /// Records that a node has lost its Raft log, and with it its vote. Its machine must be off.
     pub fn note_lost_log(&self, node: NodeId) {
         self.landed.note(FaultKind::LostLog);
-        lock(&self.slots).get_mut(&node).expect("a known node").begins_anew = true;
+        lock(&self.slots).get_mut(&node).expect("a known node").lost_state = true;
     }
 
-    /// Takes what is left of a life without power off the network, and lets its tasks end.
-    fn bury(&self, node: NodeId) {
+    /// Detaches a powered-off node from its disk and the network, and lets its tasks end.
+    fn detach(&self, node: NodeId) {
         let mut slots = lock(&self.slots);
         let slot = slots.get_mut(&node).expect("a known node");
         slot.disk.crash();
@@ -294,11 +292,11 @@ impl SimCluster {
         }
     }
 
-    /// Notes what changed in the nodes' parts in Raft, and who stopped without being made to.
+    /// Records changes of the nodes' Raft roles, and nodes that stopped by themselves.
     pub fn observe(&self) {
         for node in self.nodes() {
             if self.machine(node).is_off() {
-                self.bury(node);
+                self.detach(node);
                 continue;
             }
             let Some(handle) = self.handle(node) else { continue };
@@ -314,14 +312,14 @@ impl SimCluster {
         let mut slots = lock(&self.slots);
         let slot = slots.get_mut(&node).expect("a known node");
         // Without its vote, a node must wait for all others. It still has to run again once the run heals.
-        let awaits_peers = slot.begins_anew && matches!(status.state, NodeState::RolledBack(_));
+        let awaits_peers = slot.lost_state && matches!(status.state, NodeState::RolledBack(_));
         if let NodeState::Failed(reason) | NodeState::Halted(reason) | NodeState::RolledBack(reason) =
             &status.state
             && !awaits_peers
             && !slot.is_reported
         {
             slot.is_reported = true;
-            self.note(slot.ended(node, reason.clone()));
+            self.note(slot.exit_event(node, reason.clone()));
         }
         if slot.alarm.as_ref() != status.alarms.last() {
             slot.alarm = status.alarms.last().cloned();
@@ -342,16 +340,17 @@ impl SimCluster {
             leads: leads(status),
             committed: status.committed_index.map(|index| index.0),
         };
-        slot.begins_anew &= status.state != NodeState::Running;
-        // A failed node tells nobody any more what goes on in its memory, and with a new disk or log a node begins anew.
-        let counts = !matches!(status.state, NodeState::Failed(_)) && !slot.begins_anew;
-        if counts && slot.noted.as_ref() != Some(&role) {
-            slot.noted = Some(role.clone());
+        slot.lost_state &= status.state != NodeState::Running;
+        // Ignore the role of a failed node, which no longer sends anything, and of one that lost its Raft
+        // term with its disk or log.
+        let counts = !matches!(status.state, NodeState::Failed(_)) && !slot.lost_state;
+        if counts && slot.last_role.as_ref() != Some(&role) {
+            slot.last_role = Some(role.clone());
             self.note(role);
         }
     }
 
-    /// Ends every fault: links whole, clocks right, nothing stalled, every machine on.
+    /// Ends every fault: restores links and clocks, resumes stalled workers, and switches every machine on.
     pub async fn heal(self: &Arc<Self>) {
         self.links.change(|faults| *faults = LinkFaults::default());
         for node in self.nodes() {
@@ -363,12 +362,13 @@ impl SimCluster {
         for node in self.nodes() {
             self.start(node).await;
         }
-        // A message's delay is settled when it is sent, and those behind it in a stream wait for it: until then the link is still slow.
+        // A message's delay is fixed when it is sent, and later messages of a stream queue behind it. So a
+        // link stays slow until its backlog has drained.
         sleep(self.links.backlog()).await;
         self.note(Event::Healed);
     }
 
-    /// Waits until all nodes run and have applied the same, to the end of every log.
+    /// Waits until all nodes run and have applied their whole logs, up to the same index.
     pub async fn converge(&self, within: Duration) -> bool {
         let deadline = now() + within;
         loop {
@@ -396,7 +396,8 @@ impl SimCluster {
         leads && run && positions.len() == 1
     }
 
-    /// Stops every node in order, and takes it off the network: each would keep the other, and both all that the disks hold.
+    /// Shuts every node down and detaches it. Otherwise node and network would form a reference cycle, and
+    /// leak the disks' contents.
     pub async fn stop(&self) {
         for node in self.nodes() {
             if let Some(handle) = self.handle(node) {
@@ -408,12 +409,13 @@ impl SimCluster {
 }
 
 impl Slot {
-    /// That the node ended by itself, which is a fault of its own unless it is excused or was removed.
-    fn ended(&mut self, node: NodeId, reason: String) -> Event {
+    /// The event for a node that exited by itself. That is a violation, unless the exit was allowed or the
+    /// node was removed.
+    fn exit_event(&mut self, node: NodeId, reason: String) -> Event {
         if self.tenure == Tenure::MayLeave && reason.contains(AlarmCode::MemberRemoved.to_string().as_str()) {
             self.tenure = Tenure::Left;
             Event::Left { node }
-        } else if self.excuses > 0 {
+        } else if self.allowed_exits > 0 {
             Event::Fault(format!("{node} ended over it: {reason}"))
         } else {
             Event::Stopped { node, reason }
@@ -428,12 +430,12 @@ impl Slot {
             disk,
             roster,
             tenure: Tenure::Stays,
-            begins_anew: false,
-            excuses: 0,
+            lost_state: false,
+            allowed_exits: 0,
             machine,
             handle: None,
             is_starting: false,
-            noted: None,
+            last_role: None,
             is_reported: false,
             catches_up: false,
             alarm: None,
@@ -441,7 +443,8 @@ impl Slot {
     }
 }
 
-/// A leader that has just seen a later term is told as one for a moment yet, under a vote that is not its own.
+/// Whether a node is the leader. A leader that has just seen a later Raft term briefly keeps its role, with
+/// another node's vote.
 fn leads(status: &Status) -> bool {
     status.role == Role::Leader && status.leader == Some(status.node_id)
 }

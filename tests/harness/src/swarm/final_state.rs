@@ -1,4 +1,4 @@
-//! What the members' disks hold when a run is over, read without the nodes.
+//! The contents of the members' disks at the end of a run, read without the nodes.
 
 use std::collections::BTreeMap;
 
@@ -28,12 +28,12 @@ pub struct LogEntry {
     pub bytes: Vec<u8>,
 }
 
-/// What one member's disk holds.
+/// The contents of one member's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemberState {
     /// Its leaves, in order.
     pub leaves: Vec<FinalLeaf>,
-    /// Its evidence files that every member must hold alike, by path below `ledger/`.
+    /// The evidence files that must be identical on all members, by path below `ledger/`.
     pub evidence: BTreeMap<String, Vec<u8>>,
     /// Its checkpoint notes.
     pub checkpoints: Vec<Checkpoint>,
@@ -41,7 +41,7 @@ pub struct MemberState {
     pub log: BTreeMap<u64, LogEntry>,
 }
 
-/// What all disks hold at the end of a run.
+/// The contents of all disks at the end of a run.
 #[derive(Clone, Debug)]
 pub struct FinalState {
     /// The ledger.
@@ -50,8 +50,8 @@ pub struct FinalState {
     pub roster: Roster,
     /// The members' disks.
     pub members: BTreeMap<NodeId, MemberState>,
-    /// The evidence files made anew from the log alone, by path; none if the log could not be applied anew.
-    pub derived_anew: Option<BTreeMap<String, Vec<u8>>>,
+    /// The evidence files rebuilt from the log alone, by path. `None` if the log could not be replayed.
+    pub rederived: Option<BTreeMap<String, Vec<u8>>>,
 }
 
 impl FinalLeaf {
@@ -72,7 +72,7 @@ impl FinalState {
 
     /// Whether no member holds the log from its first entry on.
     #[must_use]
-    pub fn has_lost_the_first_entry(&self) -> bool {
+    pub fn are_logs_purged(&self) -> bool {
         self.members.values().all(|member| member.log.keys().next().is_none_or(|first| *first > 0))
     }
 

@@ -1,4 +1,4 @@
-//! What happened in a run, in the order in which it happened, on the virtual clock.
+//! The events of a run, in order, with their virtual times.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use muniment_core::{
     Blind, BureauNumber, Hash, LeafIndex, NodeId, RequestId, Suite, TreeSize, UnixMillis, Verdict, digest,
 };
 
-use crate::swarm::governor::Change;
+use crate::swarm::administrators::Change;
 
 /// Position of a submission in [`History::submissions`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -17,130 +17,131 @@ pub struct SubmissionId(pub usize);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ReadId(pub usize);
 
-/// Records under one request id, as their client made them; a retry sends the very same.
+/// The records under one request ID, as their client made them. A retry sends exactly the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Submitted {
-    /// In whose name.
+    /// The submitting bureau.
     pub bureau: BureauNumber,
     /// The request id.
     pub request_id: RequestId,
     /// Blind and bytes of each record.
     pub records: Vec<(Blind, Vec<u8>)>,
-    /// Whether it may become leaves: false for what is forged or malformed.
+    /// Whether the ledger may append it. False if it is forged or malformed.
     pub honest: bool,
 }
 
-/// What became of one record, as the submitter was told.
+/// The outcome of one record, as reported to its submitter.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Told {
+pub enum RecordOutcome {
     /// A new leaf.
     Appended {
         /// The leaf.
         leaf: LeafIndex,
-        /// What the rules found.
+        /// The flags that the rules raised.
         verdict: Verdict,
     },
-    /// There already.
+    /// The record was already in the ledger.
     Duplicate {
-        /// The leaf, if it is remembered.
+        /// The leaf, if the ledger still knows it.
         leaf: Option<LeafIndex>,
     },
     /// Refused.
     Rejected(String),
 }
 
-/// Something that happened.
+/// An event of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// A client sent a submission to a node.
     Sent {
-        /// What.
+        /// The submission.
         submission: SubmissionId,
-        /// To whom.
+        /// The receiving node.
         via: NodeId,
     },
-    /// A node acknowledged it.
+    /// A node acknowledged a submission.
     Acknowledged {
-        /// What.
+        /// The submission.
         submission: SubmissionId,
-        /// Who.
+        /// The node.
         via: NodeId,
-        /// One outcome a record.
-        told: Vec<Told>,
+        /// One outcome for each record.
+        reported: Vec<RecordOutcome>,
         /// The entry's time.
         accepted_at: UnixMillis,
         /// Tree size after the entry.
         size: TreeSize,
     },
-    /// A node did not acknowledge it; whether it was written may be unknown.
+    /// A node did not acknowledge a submission, which may still have been written.
     NotAcknowledged {
-        /// What.
+        /// The submission.
         submission: SubmissionId,
-        /// Who.
+        /// The node.
         via: NodeId,
-        /// What the node said.
+        /// The error.
         error: String,
     },
-    /// A node answered a checkpoint that covers a submission.
+    /// A node returned a checkpoint that covers a submission.
     Cosigned {
-        /// What.
+        /// The submission.
         submission: SubmissionId,
-        /// Who.
+        /// The node.
         via: NodeId,
         /// The checkpoint.
         checkpoint: Checkpoint,
     },
     /// A client began a linearizable read.
     ReadBegan {
-        /// Which.
+        /// The read.
         read: ReadId,
-        /// At which node.
+        /// The node.
         via: NodeId,
     },
-    /// It was answered.
-    ReadAnswered {
-        /// Which.
+    /// A linearizable read returned.
+    ReadReturned {
+        /// The read.
         read: ReadId,
-        /// Leaves that it shows.
+        /// The tree size that it returned.
         size: TreeSize,
-        /// The root over them.
+        /// The root at that size.
         root: Hash,
     },
-    /// A node handed out a receipt.
+    /// A node returned a receipt.
     Receipt {
-        /// Who.
+        /// The node.
         via: NodeId,
-        /// Of which leaf.
+        /// The receipt's leaf.
         leaf: LeafIndex,
         /// The receipt's text.
         text: Vec<u8>,
     },
-    /// A node did not hand out a receipt where it should have.
+    /// A node failed to return a receipt that it should have had.
     NoReceipt {
-        /// Who.
+        /// The node.
         via: NodeId,
-        /// Of which leaf.
+        /// The requested leaf.
         leaf: LeafIndex,
-        /// What the node said.
+        /// The error.
         error: String,
     },
-    /// A node sent a signed checkpoint to others: its own line and perhaps more, noted once for each body.
+    /// A node sent its signature of a checkpoint to others, perhaps with more signatures. Recorded once for
+    /// each body.
     Signed {
-        /// Who.
+        /// The signer.
         by: NodeId,
-        /// Body and lines.
+        /// The body and its signatures.
         checkpoint: Checkpoint,
     },
-    /// A node asked another for its vote, noted once for each Raft term and life.
+    /// A node requested a vote. Recorded once for each Raft term and boot.
     Campaigned {
-        /// Who.
+        /// The candidate.
         by: NodeId,
-        /// For which Raft term.
+        /// The Raft term of the election.
         raft_term: u64,
     },
-    /// A node's part in Raft, noted when it changes.
+    /// A node's Raft role, Raft term or commit index changed.
     Role {
-        /// Who.
+        /// The node.
         node: NodeId,
         /// Its Raft term.
         raft_term: u64,
@@ -151,40 +152,40 @@ pub enum Event {
     },
     /// A node was started.
     Started {
-        /// Who.
+        /// The node.
         node: NodeId,
     },
     /// A node raised an alarm.
     Alarm {
-        /// Who.
+        /// The node.
         node: NodeId,
-        /// What it says.
+        /// The alarm's text.
         text: String,
     },
-    /// A node began to fetch files, since no log reaches back to what it has.
+    /// A node began to fetch a snapshot, because no log reaches back to its position.
     CatchesUp {
-        /// Who.
+        /// The node.
         node: NodeId,
     },
     /// A node could not be started, or stopped by itself without a fault.
     Stopped {
-        /// Who.
+        /// The node.
         node: NodeId,
-        /// What it said.
+        /// The reason that it gave.
         reason: String,
     },
-    /// A fault was armed; whether anything met it is noted apart.
+    /// A fault was injected. `Landed` records whether it took effect.
     Fault(String),
-    /// A change of the members is complete.
+    /// A membership change is complete.
     Changed(Change),
     /// A node exited because it was removed, or was destroyed.
     Left {
-        /// Who.
+        /// The node.
         node: NodeId,
     },
     /// All faults ended.
     Healed,
-    /// All members had applied the same.
+    /// All members had applied the same entries.
     Converged,
     /// A write sent after healing was acknowledged.
     WriteAfterHealing,
@@ -195,9 +196,9 @@ pub enum Event {
 /// Everything that happened in a run.
 #[derive(Clone, Debug, Default)]
 pub struct History {
-    /// What clients made, retries not counted.
+    /// The clients' submissions, without retries.
     pub submissions: Vec<Submitted>,
-    /// What happened, with the virtual time since the run's start.
+    /// The events, with the virtual time since the run's start.
     pub events: Vec<(Duration, Event)>,
     /// Reads begun so far.
     pub reads: usize,
@@ -211,13 +212,13 @@ impl Submitted {
 }
 
 impl History {
-    /// Notes what a client made.
+    /// Adds a client's submission.
     pub fn submission(&mut self, submitted: Submitted) -> SubmissionId {
         self.submissions.push(submitted);
         SubmissionId(self.submissions.len() - 1)
     }
 
-    /// Notes that a read begins.
+    /// Records that a read begins.
     pub fn read(&mut self, at: Duration, via: NodeId) -> ReadId {
         let read = ReadId(self.reads);
         self.reads += 1;
@@ -225,24 +226,24 @@ impl History {
         read
     }
 
-    /// Notes an event.
+    /// Records an event.
     pub fn note(&mut self, at: Duration, event: Event) {
         self.events.push((at, event));
     }
 
-    /// Faults armed so far, whether they landed or not.
+    /// The number of faults injected so far, whether or not they took effect.
     #[must_use]
     pub fn fault_count(&self) -> usize {
         self.events.iter().filter(|(_, event)| matches!(event, Event::Fault(_))).count()
     }
 
-    /// How often a node began to fetch files.
+    /// How often a node began to fetch a snapshot.
     #[must_use]
     pub fn catch_up_count(&self) -> usize {
         self.events.iter().filter(|(_, event)| matches!(event, Event::CatchesUp { .. })).count()
     }
 
-    /// The changes of the members that are complete, in order.
+    /// The completed membership changes, in order.
     pub fn changes(&self) -> impl Iterator<Item = Change> {
         self.events
             .iter()
@@ -255,13 +256,13 @@ impl History {
         self.events.iter().filter(|(_, event)| matches!(event, Event::Acknowledged { .. })).count()
     }
 
-    /// Linearizable reads answered so far.
+    /// Linearizable reads completed so far.
     #[must_use]
     pub fn read_count(&self) -> usize {
-        self.events.iter().filter(|(_, event)| matches!(event, Event::ReadAnswered { .. })).count()
+        self.events.iter().filter(|(_, event)| matches!(event, Event::ReadReturned { .. })).count()
     }
 
-    /// Receipts handed out so far.
+    /// Receipts returned so far.
     #[must_use]
     pub fn receipt_count(&self) -> usize {
         self.events.iter().filter(|(_, event)| matches!(event, Event::Receipt { .. })).count()

@@ -1,11 +1,12 @@
-//! Which faults landed in a run. One that was armed and that nothing met proves nothing.
+//! Tracks which faults landed in a run, meaning that they took effect. A fault that affected nothing tests
+//! nothing.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use crate::swarm::machine::lock;
 
-/// A kind of fault, by what shows that it landed.
+/// A kind of fault. Each variant describes the sign that it took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultKind {
     /// A machine that was on lost its power.
@@ -18,9 +19,9 @@ pub enum FaultKind {
     LostMessage,
     /// A message was delayed beyond the usual.
     LateMessage,
-    /// A message had to wait for a link that carries few bytes a second.
+    /// A message had to wait for a link with little bandwidth.
     SlowLink,
-    /// A disk refused a write, or a node a submission, for want of room.
+    /// A disk refused a write, or a node refused a submission, for lack of space.
     FullDisk,
     /// A disk failed an operation of its node.
     IoError,
@@ -28,7 +29,7 @@ pub enum FaultKind {
     Wipe,
     /// A Raft log was damaged or removed.
     LostLog,
-    /// A wall clock was read while it was off.
+    /// A wall clock was read while it was wrong.
     WrongClock,
     /// Committed entries waited for an apply worker that was stalled.
     StalledApply,
@@ -52,18 +53,18 @@ impl FaultKind {
     ];
 }
 
-/// The kinds that landed in one run; clones are the same. Noting one draws nothing, wakes nobody and leaves the history
-/// as it is, so a seed's run is the same with and without it.
+/// The kinds of fault that took effect in one run. Clones share the set. Adding to it draws no random number,
+/// wakes no task and leaves the history unchanged, so it does not alter the run.
 #[derive(Clone, Debug, Default)]
 pub struct Landed(Arc<Mutex<BTreeSet<FaultKind>>>);
 
 impl Landed {
-    /// Notes that something has met a fault.
+    /// Records that a fault took effect.
     pub fn note(&self, kind: FaultKind) {
         lock(&self.0).insert(kind);
     }
 
-    /// What has landed so far.
+    /// The kinds that have taken effect so far.
     #[must_use]
     pub fn kinds(&self) -> BTreeSet<FaultKind> {
         lock(&self.0).clone()

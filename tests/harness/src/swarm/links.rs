@@ -1,4 +1,4 @@
-//! The simulated network's links and what can be wrong with them.
+//! The simulated network's links and their faults.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -11,16 +11,16 @@ use crate::random::Random;
 use crate::swarm::landed::{FaultKind, Landed};
 use crate::swarm::machine::{lock, now};
 
-/// What is wrong with the links now.
+/// The current faults of the links.
 #[derive(Clone, Debug, Default)]
 pub struct LinkFaults {
-    /// Links cut, each direction apart.
+    /// The cut links, as sender and receiver.
     pub cut: BTreeSet<(NodeId, NodeId)>,
-    /// Messages lost of a hundred.
+    /// The percentage of messages that are lost.
     pub loss_percent: u64,
-    /// Delay of every message besides the usual one.
+    /// Extra delay for every message.
     pub delay: Duration,
-    /// Bytes that a link carries a second, each direction apart; none if that is no matter.
+    /// The bandwidth of each link in each direction. `None` means unlimited.
     pub bytes_per_second: Option<u64>,
 }
 
@@ -37,15 +37,15 @@ struct State {
     random: Random,
     base: Duration,
     lost: u64,
-    /// Until when a slow link carries what was sent before.
+    /// The time until which each slow link is busy with earlier messages.
     busy: BTreeMap<(NodeId, NodeId), Duration>,
-    /// When the last message arrives that a slow link took, also if that link is fast again.
-    carried_at: Duration,
+    /// When the last message sent over a slow link arrives, even if that link has become fast again.
+    drained_at: Duration,
 }
 
 impl State {
-    /// How long a message takes on a slow link, behind all that was sent before it.
-    fn carrying(&mut self, link: (NodeId, NodeId), bytes: usize) -> Duration {
+    /// The time that a message takes on a slow link, including the wait behind earlier messages.
+    fn transfer_time(&mut self, link: (NodeId, NodeId), bytes: usize) -> Duration {
         let Some(rate) = self.faults.bytes_per_second else {
             self.busy.clear();
             return Duration::ZERO;
@@ -53,7 +53,7 @@ impl State {
         let takes = Duration::from_secs_f64(bytes as f64 / rate as f64);
         let free = self.busy.entry(link).or_default();
         *free = (*free).max(now()) + takes;
-        self.carried_at = self.carried_at.max(*free);
+        self.drained_at = self.drained_at.max(*free);
         *free - now()
     }
 }
@@ -68,18 +68,18 @@ impl SimLinks {
             base,
             lost: 0,
             busy: BTreeMap::new(),
-            carried_at: Duration::ZERO,
+            drained_at: Duration::ZERO,
         };
         Arc::new(Self { state: Mutex::new(state), landed })
     }
 
-    /// How long slow links still take for what was sent over them.
+    /// The time until the slow links have delivered all messages sent so far.
     #[must_use]
     pub fn backlog(&self) -> Duration {
-        lock(&self.state).carried_at.saturating_sub(now())
+        lock(&self.state).drained_at.saturating_sub(now())
     }
 
-    /// Changes what is wrong.
+    /// Changes the links' faults.
     pub fn change(&self, change: impl FnOnce(&mut LinkFaults)) {
         change(&mut lock(&self.state).faults);
     }
@@ -94,7 +94,7 @@ impl SimLinks {
 impl Links for SimLinks {
     fn transit(&self, from: NodeId, to: NodeId, message: Message<'_>) -> Transit {
         let mut state = lock(&self.state);
-        let (Message::Request(bytes) | Message::Answer(bytes)) = message;
+        let (Message::Request(bytes) | Message::Response(bytes)) = message;
         let loss_percent = state.faults.loss_percent;
         let is_cut = state.faults.cut.contains(&(from, to));
         if is_cut || state.random.chance(loss_percent) {
@@ -104,13 +104,13 @@ impl Links for SimLinks {
         }
         let jitter = u64::try_from(state.base.as_nanos() / 4).unwrap_or(u64::MAX);
         let jitter = Duration::from_nanos(state.random.below(jitter.saturating_add(1)));
-        let carrying = state.carrying((from, to), bytes.len());
-        if !carrying.is_zero() {
+        let transfer_time = state.transfer_time((from, to), bytes.len());
+        if !transfer_time.is_zero() {
             self.landed.note(FaultKind::SlowLink);
         }
         if !state.faults.delay.is_zero() {
             self.landed.note(FaultKind::LateMessage);
         }
-        Transit::After(state.base + jitter + state.faults.delay + carrying)
+        Transit::After(state.base + jitter + state.faults.delay + transfer_time)
     }
 }

@@ -1,5 +1,5 @@
-//! Calm runs under load, for what is measured and not broken: each bureau has one client that asks for COSIGNED, one
-//! record after another.
+//! Runs that measure performance without the nemesis. Every node but one follower has a client, which submits
+//! one record after another and waits for COSIGNED.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -11,44 +11,44 @@ use openraft_rt_sim::SimRuntime;
 
 use crate::ledger::submission;
 use crate::random::Random;
-use crate::swarm::autopsy;
 use crate::swarm::bounded::bounded;
 use crate::swarm::cluster::SimCluster;
+use crate::swarm::disk_inspection;
 use crate::swarm::final_state::FinalState;
 use crate::swarm::machine::{lock, now, sleep};
 use crate::swarm::setup::Setup;
 
-/// Until there is a leader.
-const QUIET: Duration = Duration::from_secs(2);
-/// A client's pause after an answer.
+/// The time allowed for electing a leader.
+const ELECTION_WAIT: Duration = Duration::from_secs(2);
+/// A client's pause after a response.
 const PAUSE: Duration = Duration::from_millis(3);
 
-/// A calm run.
+/// The parameters of a load run.
 #[derive(Clone)]
 pub struct Load {
     /// The cluster.
     pub setup: Setup,
     /// How long clients submit.
     pub duration: Duration,
-    /// How long the apply worker of one follower stands still, from a second after the clients' start. Its own client is
-    /// not measured, in a run without a stall either.
+    /// How long one follower's apply worker stalls, starting a second after the clients. That follower has no
+    /// client, even in a run without a stall.
     pub apply_stall: Duration,
 }
 
 /// What was measured.
 #[derive(Debug)]
 pub struct Measured {
-    /// Between sizes that reached q, as the leader saw them, ascending.
+    /// The intervals between cosigned checkpoints at the leader, ascending.
     pub between_cosigned: Vec<Duration>,
-    /// From submission to acknowledgement, ascending.
+    /// The latencies from submission to acknowledgement, ascending.
     pub acknowledged_after: Vec<Duration>,
-    /// How far the follower was behind at most, in leaves.
+    /// The follower's largest lag, in leaves.
     pub behind: u64,
     /// Nodes that did not run at the end.
     pub not_running: Vec<NodeId>,
-    /// What the disks held.
+    /// The final contents of the disks.
     pub end: FinalState,
-    /// Whose disk could not be read.
+    /// An error text for each disk that could not be read.
     pub unreadable: Vec<String>,
 }
 
@@ -56,7 +56,7 @@ impl Load {
     /// Runs it from a seed.
     ///
     /// # Errors
-    /// Why the run did not end, in words.
+    /// If the run does not finish.
     pub fn run(&self, seed: u64) -> Result<Measured, String> {
         let load = self.clone();
         bounded(seed, move || load.measure(seed)).result?
@@ -64,10 +64,10 @@ impl Load {
 
     async fn measure(self, seed: u64) -> Result<Measured, String> {
         let cluster = SimCluster::new(self.setup.clone(), &Random::new(seed));
-        if !cluster.begin().await {
+        if !cluster.bootstrap().await {
             return Err("the ledger does not begin".to_owned());
         }
-        sleep(QUIET).await;
+        sleep(ELECTION_WAIT).await;
         let (leader, _) = cluster.leaders().first().copied().ok_or("nobody leads")?;
         let stalled = cluster.nodes().into_iter().rfind(|node| *node != leader).ok_or("nobody follows")?;
         let latencies = Arc::new(Mutex::new(Vec::new()));
@@ -89,7 +89,7 @@ impl Load {
             cluster.handle(*node).is_some_and(|handle| handle.status().state == NodeState::Running)
         };
         let not_running = cluster.nodes().into_iter().filter(|node| !runs(node)).collect();
-        let (end, unreadable) = autopsy::examine(&cluster).await;
+        let (end, unreadable) = disk_inspection::examine(&cluster).await;
         Ok(Measured { between_cosigned, acknowledged_after, behind, not_running, end, unreadable })
     }
 }
@@ -112,7 +112,7 @@ async fn client(cluster: Arc<SimCluster>, node: NodeId, latencies: Arc<Mutex<Vec
     }
 }
 
-/// The times between sizes that reach q, to a millisecond, and how far a follower is behind at most.
+/// Measures the intervals between cosigned checkpoints, to a millisecond, and the follower's largest lag.
 async fn watch(
     cluster: &SimCluster,
     leader: NodeId,
@@ -137,7 +137,7 @@ async fn watch(
     (between, behind)
 }
 
-/// The value below which 99 of 100 lie, of values that ascend.
+/// The 99th percentile of sorted values.
 #[must_use]
 pub fn p99(ascending: &[Duration]) -> Duration {
     ascending.get(ascending.len().saturating_sub(1) * 99 / 100).copied().unwrap_or_default()

@@ -25,11 +25,11 @@ const VERIFY: &str = "verify";
 /// Name of the worker that flushes the Raft log.
 const LOG: &str = "log";
 
-/// One life of a machine: from power on to power off. Everything a node owns goes with it.
+/// A machine from power-on to power-off. Everything that its node owns ends with it.
 #[derive(Debug)]
 pub struct Machine {
     node: NodeId,
-    /// Where the faults are noted that it meets.
+    /// Records the faults that take effect on this machine.
     pub(crate) landed: Landed,
     is_off: AtomicBool,
     is_apply_stalled: AtomicBool,
@@ -40,7 +40,7 @@ pub struct Machine {
     /// How long a flush of the Raft log takes.
     flush: Duration,
     workers: AtomicU64,
-    /// Whom to wake when the power fails or a stall ends.
+    /// The workers to wake when the power fails or a stall ends.
     wakers: Mutex<BTreeMap<u64, Waker>>,
 }
 
@@ -72,7 +72,7 @@ impl Machine {
         })
     }
 
-    /// Whose it is.
+    /// The ID of the machine's node.
     #[must_use]
     pub const fn node(&self) -> NodeId {
         self.node
@@ -84,7 +84,7 @@ impl Machine {
         self.is_off.load(Ordering::Relaxed)
     }
 
-    /// Fails the power: disk and network answer nothing more, workers vanish where they are.
+    /// Cuts the power. The disk and the network stop responding, and workers are dropped wherever they are.
     pub fn switch_off(&self) {
         self.is_off.store(true, Ordering::Relaxed);
         self.wake_workers();
@@ -102,13 +102,13 @@ impl Machine {
         self.is_apply_stalled.load(Ordering::Relaxed)
     }
 
-    /// Ends one of the verify workers without a word, as if its thread had never started.
+    /// Ends one of the verify workers silently, as if its thread had never started.
     pub fn lose_verify_worker(&self) {
         self.loses_verify_worker.store(true, Ordering::Relaxed);
         self.wake_workers();
     }
 
-    /// Puts the wall clock off by some milliseconds.
+    /// Sets the wall clock's offset.
     pub fn skew_clock(&self, milliseconds: i64) {
         self.clock_skew_ms.store(milliseconds, Ordering::Relaxed);
     }
@@ -169,7 +169,7 @@ impl Future for Worker {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
         if self.machine.is_off() {
-            // The power is gone: what the worker held is dropped here, half done or not.
+            // The power is off, so drop the worker's future, even in the middle of its work.
             self.work = None;
             return Poll::Ready(());
         }
@@ -182,8 +182,8 @@ impl Future for Worker {
             return Poll::Pending;
         }
         if self.name == LOG && !self.machine.flush.is_zero() {
-            // Flushing takes no virtual time inside a poll, so it is waited for before: what arrives meanwhile joins
-            // the group.
+            // A flush inside a poll takes no virtual time, so wait for it beforehand. Writes that arrive
+            // meanwhile join the group.
             let duration = self.machine.flush;
             let flush = self.flush.get_or_insert_with(|| Box::pin(sleep(duration)));
             if flush.as_mut().poll(context).is_pending() {

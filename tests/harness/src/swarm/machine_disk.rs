@@ -1,5 +1,5 @@
-//! A disk as one life of a machine reaches it: nothing goes through once the power has failed, and flushes can be left
-//! out on purpose.
+//! A machine's access to its disk. Every operation fails after a power cut, and chosen flushes can be
+//! skipped.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -12,19 +12,21 @@ use crate::disk::SimDisk;
 use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::Machine;
 
-/// Which flushes of the Raft log reach the disk. All others do: a lie is about one thing only.
+/// Which flushes of the Raft log reach the disk. All other flushes do, so that a planted bug breaks only one
+/// thing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Flushing {
     /// All.
     #[default]
     Honest,
-    /// Not those of entries alone: an acknowledgement says nothing, until something else is flushed.
+    /// Skips flushes that cover only entries. An acknowledged entry is not durable until something else is
+    /// flushed.
     NotForEntries,
-    /// Not those of votes alone.
+    /// Skips flushes that cover only votes.
     NotForVotes,
 }
 
-/// Bytes of a frame before its payload, and where length and kind stand in it (`docs/internals/node-format.md`, "Segment").
+/// The size of a frame's header, and the offset of its kind (`docs/internals/node-format.md`, "Segment").
 const FRAME_HEADER: usize = 17;
 const FRAME_KIND: usize = 4;
 /// Kind of the frame that opens a group.
@@ -59,7 +61,7 @@ struct MachineFile {
 }
 
 impl MachineDisk {
-    /// Carries out an operation while the power is on. A disk that stops in the middle of one takes the machine along.
+    /// Runs an operation if the power is on. If the disk crashes during it, the machine is switched off too.
     fn operate<T>(&self, operation: impl FnOnce(&SimDisk) -> io::Result<T>) -> io::Result<T> {
         if self.machine.is_off() {
             return Err(io::Error::other("the power has failed"));
@@ -128,13 +130,13 @@ impl Disk for MachineDisk {
 }
 
 impl MachineFile {
-    /// Whether the machine leaves this flush out. Segment headers, lengths and intents are flushed honestly, and take
-    /// along whatever was written before them.
-    fn leaves_flush_out(&self) -> bool {
+    /// Whether to skip this flush. Segment headers, lengths and intents are always flushed, together with
+    /// everything written before them.
+    fn skips_flush(&self) -> bool {
         let alone = match self.disk.flushing {
             Flushing::Honest => return false,
             Flushing::NotForEntries => HOLDS_ENTRY,
-            // It is kept twice.
+            // The vote is also stored in the `VOTE` file.
             Flushing::NotForVotes if self.path.file_stem().is_some_and(|name| name == "VOTE") => return true,
             Flushing::NotForVotes => HOLDS_VOTE,
         };
@@ -172,7 +174,7 @@ impl DiskFile for MachineFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        if self.leaves_flush_out() {
+        if self.skips_flush() {
             return self.disk.operate(|_| Ok(()));
         }
         self.disk.operate(|_| self.inner.sync_data())?;
@@ -181,7 +183,7 @@ impl DiskFile for MachineFile {
     }
 }
 
-/// What a write to the Raft log holds: groups of frames, or anything else.
+/// Classifies a write to the Raft log, as `HOLDS_*` bits.
 fn contents(mut bytes: &[u8]) -> u8 {
     let mut holds = 0;
     while let Some(header) = bytes.first_chunk::<FRAME_HEADER>() {

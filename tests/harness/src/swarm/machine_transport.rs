@@ -1,4 +1,4 @@
-//! A node's side of the network for one life of its machine: silent once the power has failed, and overheard.
+//! A machine's access to the network. It records votes and signatures, and goes silent after a power cut.
 
 use std::sync::{Arc, Mutex};
 
@@ -19,25 +19,25 @@ use crate::swarm::machine::{Machine, lock, now};
 const VOTE: u8 = 2;
 const COSIGNATURE: u8 = 8;
 
-/// The network as a machine reaches it. What the node states to others is noted: it is held to what it said, whether
-/// or not anybody kept it.
+/// A transport that records the node's vote requests and signatures, so that the checker sees them even if no
+/// peer stored them.
 pub(crate) struct MachineTransport {
     pub(crate) machine: Arc<Machine>,
     pub(crate) inner: Arc<dyn Transport>,
     pub(crate) history: Arc<Mutex<History>>,
-    /// What was overheard last: a statement goes to every peer, and again.
-    pub(crate) last: Mutex<Overheard>,
+    /// Used to record each statement once, although it is sent to every peer and may be resent.
+    pub(crate) last: Mutex<LastSent>,
 }
 
-/// The newest statements of one life.
+/// The last checkpoint body and candidate's Raft term sent since the machine was switched on.
 #[derive(Debug, Default)]
-pub(crate) struct Overheard {
+pub(crate) struct LastSent {
     body: String,
     raft_term: Option<u64>,
 }
 
 impl MachineTransport {
-    fn overhear(&self, request: &[u8]) {
+    fn observe(&self, request: &[u8]) {
         let mut reader = Reader::new(request);
         let statement = match reader.u8() {
             Ok(VOTE) => reader.u64().ok().and_then(|raft_term| self.campaigned(raft_term)),
@@ -79,11 +79,11 @@ fn read_signed(reader: &mut Reader<'_>) -> Result<(String, Vec<Line>), ShapeErro
 
 impl Transport for MachineTransport {
     fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
-        // Nothing ever happens again to what has no power; an error would be something that happens.
+        // Never complete: a node without power must not observe anything, not even an error.
         if self.machine.is_off() {
             return Box::pin(std::future::pending());
         }
-        self.overhear(&request);
+        self.observe(&request);
         self.inner.call(to, lane, request)
     }
 
@@ -98,14 +98,14 @@ impl Transport for MachineTransport {
         let machine = Arc::clone(&self.machine);
         let requests = requests.take_while(move |_| std::future::ready(!machine.is_off()));
         let machine = Arc::clone(&self.machine);
-        let answers = self.inner.stream(to, requests.boxed());
-        let answers = answers.take_while(move |_| std::future::ready(!machine.is_off()));
+        let responses = self.inner.stream(to, requests.boxed());
+        let responses = responses.take_while(move |_| std::future::ready(!machine.is_off()));
         let machine = Arc::clone(&self.machine);
         let silence = futures::stream::once(async move {
             if machine.is_off() {
                 std::future::pending::<()>().await;
             }
         });
-        answers.chain(silence.filter_map(|()| std::future::ready(None))).boxed()
+        responses.chain(silence.filter_map(|()| std::future::ready(None))).boxed()
     }
 }

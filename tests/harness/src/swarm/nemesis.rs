@@ -1,4 +1,4 @@
-//! Brings faults about, one after another, as a seed says.
+//! The nemesis, which injects one random fault after another.
 
 use std::io::ErrorKind;
 use std::sync::Arc;
@@ -17,21 +17,22 @@ use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
 use crate::swarm::setup::RESERVE;
 
-/// How long a member may take to get everything back, while nothing else happens to the ledger.
-const FILLED_WITHIN: Duration = Duration::from_secs(30);
+/// How long a wiped member may take to rejoin, while no other fault is injected.
+const REJOINED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Does harm until its time is over.
+/// Injects faults until its time is over.
 pub struct Nemesis {
-    /// Whom to harm.
+    /// The cluster under test.
     pub cluster: Arc<SimCluster>,
-    /// Draws.
+    /// The source of random choices.
     pub random: Random,
-    /// Held by each fault that goes with others; one that does not has it alone. Says whether a member has lost its Raft log in this run.
-    pub turns: Arc<RwLock<bool>>,
+    /// Faults that may overlap share this lock, and the others take it exclusively. The value is whether a
+    /// member has lost its Raft log in this run.
+    pub fault_lock: Arc<RwLock<bool>>,
 }
 
 impl Nemesis {
-    /// Harms until `end`. What it broke it mends, save what [`SimCluster::heal`] mends.
+    /// Injects faults until `end`. Undoes each one, except for what [`SimCluster::heal`] undoes.
     pub async fn run(mut self, end: Duration) {
         while now() < end {
             let pause = self.random.within(50..500);
@@ -47,8 +48,8 @@ impl Nemesis {
                 self.lose_log(victim).await;
                 continue;
             }
-            let turns = Arc::clone(&self.turns);
-            let _turn = turns.read().await;
+            let fault_lock = Arc::clone(&self.fault_lock);
+            let _shared = fault_lock.read().await;
             match fault {
                 0 | 1 => self.crash(&[victim]).await,
                 2 => self.crash(&nodes).await,
@@ -140,14 +141,15 @@ impl Nemesis {
         self.cluster.links.change(|faults| faults.bytes_per_second = None);
     }
 
-    /// Others write to its disk. While half of its reserve is left that must not end it.
+    /// Fills the node's disk, as another process might. The node must not exit while half of its reserve is
+    /// free.
     async fn fill_disk(&mut self, victim: NodeId) {
         let room = self.random.below(2 * RESERVE);
         self.note(format!("disk of {victim} filled up to {room} bytes"));
         let disk = self.cluster.disk(victim);
         let may_end = room < RESERVE / 2;
         if may_end {
-            self.cluster.excuse(victim);
+            self.cluster.allow_exit(victim);
         }
         disk.leave_room(room);
         self.wait(200..2_500).await;
@@ -157,31 +159,32 @@ impl Nemesis {
         }
     }
 
-    /// One operation of its disk fails.
+    /// Fails one operation of the node's disk.
     async fn fail_disk(&mut self, victim: NodeId) {
         let operations = [Operation::Name, Operation::Write, Operation::SyncData, Operation::SyncDir];
         let Some(operation) = self.random.pick(&operations).copied() else { return };
         self.note(format!("{operation:?} fails at {victim}"));
-        self.cluster.excuse(victim);
+        self.cluster.allow_exit(victim);
         let disk = self.cluster.disk(victim);
         let at = disk.operations() + 1 + self.random.below(40);
         disk.inject(Fault::Fail { at, operation, error: ErrorKind::Other });
         self.wait(200..1_200).await;
-        disk.forget_faults();
+        disk.clear_faults();
         self.cluster.start_again(victim).await;
     }
 
-    /// Its disk is replaced by an empty one, and it may be cut off power again before it has everything back. The others are there and remember what it
-    /// promised: those that were up for a while (`docs/internals/recovery.md`).
+    /// Replaces the node's disk with an empty one, and may cut its power again before it has rejoined. The
+    /// other members have been up for a while, so they remember its votes, acknowledged entries and
+    /// signatures (`docs/internals/recovery.md`).
     async fn wipe_disk(&mut self, victim: NodeId) {
-        let turns = Arc::clone(&self.turns);
-        let _alone = turns.write().await;
+        let fault_lock = Arc::clone(&self.fault_lock);
+        let _exclusive = fault_lock.write().await;
         self.wait(800..1_200).await;
         if !self.all_run_with(victim) {
             return;
         }
         self.note(format!("{victim} has an empty disk"));
-        self.cluster.excuse(victim);
+        self.cluster.allow_exit(victim);
         self.cluster.cut_power(victim);
         self.cluster.replace_disk(victim);
         self.cluster.start(victim).await;
@@ -190,7 +193,7 @@ impl Nemesis {
             self.cluster.cut_power(victim);
             self.cluster.start(victim).await;
         }
-        let deadline = now() + FILLED_WITHIN;
+        let deadline = now() + REJOINED_WITHIN;
         let is_missed = |nemesis: &Self| nemesis.cluster.nodes().contains(&victim) && !nemesis.runs(victim);
         while is_missed(self) && now() < deadline {
             self.wait(50..100).await;
@@ -202,11 +205,12 @@ impl Nemesis {
         self.cluster.start_again(victim).await;
     }
 
-    /// The newest part of its Raft log is damaged, or all of it gone, once in a run: others can make up for one log. Further faults meet the member
-    /// while it has not got everything back.
+    /// Damages the newest segment of the node's Raft log, or removes the log. This happens once in a run,
+    /// because the others can make up for only one log. Further faults may hit the member before it has
+    /// recovered.
     async fn lose_log(&mut self, victim: NodeId) {
-        let turns = Arc::clone(&self.turns);
-        let mut has_lost_log = turns.write().await;
+        let fault_lock = Arc::clone(&self.fault_lock);
+        let mut has_lost_log = fault_lock.write().await;
         self.wait(800..1_200).await;
         if *has_lost_log || !self.all_run_with(victim) {
             return;
@@ -217,7 +221,7 @@ impl Nemesis {
         disk.restart(self.random.next());
         let segments = disk.list(&log).unwrap_or_default().into_iter().map(|entry| entry.name);
         let Some(newest) = segments.filter(|name| name.ends_with(".log")).max() else { return };
-        // In the first frames, or in the header.
+        // Choose a byte in the segment's header or first frames.
         let byte = usize::try_from(self.random.below(100)).expect("a small number");
         let lost = if self.random.below(2) == 0 {
             disk.flip(&log.join(&newest), byte, 0x20)
@@ -232,7 +236,7 @@ impl Nemesis {
         self.cluster.start(victim).await;
     }
 
-    /// The victim may have left while the fault waited for its turn.
+    /// Whether all nodes run, including the victim, which may have left while the fault waited for the lock.
     fn all_run_with(&self, victim: NodeId) -> bool {
         self.runs(victim) && self.cluster.nodes().into_iter().all(|node| self.runs(node))
     }

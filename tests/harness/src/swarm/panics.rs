@@ -1,4 +1,4 @@
-//! Panics of one thread: a task's panic ends the task and nothing else, so without this nobody would hear of it.
+//! Collects the panics of one thread. A task's panic ends only that task, so it would otherwise go unnoticed.
 
 use std::cell::RefCell;
 use std::panic;
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, Once};
 
 use crate::swarm::machine::lock;
 
-/// What panics of a thread said, in order; may be read from another thread. Cheap to clone.
+/// A thread's panic messages, in order. Other threads may read them. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Panics(Arc<Mutex<Vec<String>>>);
 
@@ -15,7 +15,8 @@ thread_local! {
 }
 
 impl Panics {
-    /// Notes the panics of this thread from now on, instead of printing them: they are told with the run's seed.
+    /// Collects this thread's panics instead of printing them, so that they can be reported with the run's
+    /// seed.
     pub fn watch(&self) {
         static HOOK: Once = Once::new();
         HOOK.call_once(|| {
@@ -31,7 +32,7 @@ impl Panics {
         OF_THREAD.set(Some(self.clone()));
     }
 
-    /// What they said so far.
+    /// The messages so far.
     #[must_use]
     pub fn messages(&self) -> Vec<String> {
         lock(&self.0).clone()

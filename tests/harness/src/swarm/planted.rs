@@ -1,4 +1,4 @@
-//! Bugs planted through the parameters that a node has anyway: the checker is proven by finding each.
+//! Deliberate bugs, injected through a node's ordinary parameters. The checker must find each of them.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use muniment_core::checkpoint::CheckpointBody;
 use muniment_core::{Flag, NodeId, RulesVersion, TreeSize};
-use muniment_ledger::World;
+use muniment_ledger::LedgerState;
 use muniment_ledger::judge::{Candidate, Judgement, Rules};
 use muniment_ledger::rules::V1;
 use muniment_raft::{CheckpointContext, Notary, OwnState};
@@ -17,24 +17,24 @@ use muniment_store::ledger::View;
 use crate::swarm::checker::OTHER_BYTES;
 use crate::swarm::machine::Machine;
 use crate::swarm::machine_disk::Flushing;
-use crate::swarm::run::{Harm, Scenario};
+use crate::swarm::run::{FaultPlan, Scenario};
 use crate::swarm::setup::Setup;
 use crate::swarm::violation::{Invariant, Violation};
 
 /// A bug of the kind that reviews miss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
-    /// The flush of an entry answers before the entry is durable.
+    /// An entry's flush returns before the entry is durable.
     AcknowledgeBeforeFlush,
     /// A vote is not durable when it is given.
     VoteNotFlushed,
-    /// The wall clock reaches apply.
+    /// Applying an entry depends on the wall clock.
     WallClockInApply,
-    /// The order of a hash map reaches apply.
+    /// Applying an entry depends on a hash map's order.
     HashMapOrderInApply,
-    /// A member signs what it was shown instead of what it recomputed at the size.
+    /// A member signs its current root instead of recomputing the root at the sealed size.
     SignBeforeRecomputing,
-    /// Each member chooses where it signs.
+    /// Each member chooses the sizes that it signs.
     NodeChosenSealSizes,
 }
 
@@ -61,17 +61,17 @@ impl Bug {
             Self::HashMapOrderInApply => {
                 Setup { rules: Some(|machine| Arc::new(MapOrder(machine.node()))), ..setup }
             }
-            Self::SignBeforeRecomputing => Setup { notary: |_| Arc::new(SignsWhatIsShown), ..setup },
+            Self::SignBeforeRecomputing => Setup { notary: |_| Arc::new(SignsCurrentRoot), ..setup },
             Self::NodeChosenSealSizes => Setup { notary: |node| Arc::new(OwnSizes(node)), ..setup },
         }
     }
 
-    /// The runs that this bug is looked for in.
+    /// The scenario that exposes this bug.
     #[must_use]
     pub fn scenario(self, setup: Setup) -> Scenario {
         match self {
-            Self::AcknowledgeBeforeFlush => Scenario::ambush(Harm::CutAllAfterAcknowledging, setup),
-            Self::VoteNotFlushed => Scenario::ambush(Harm::CutVotersAfterElection, setup),
+            Self::AcknowledgeBeforeFlush => Scenario::timed(FaultPlan::CutAllAfterAcknowledging, setup),
+            Self::VoteNotFlushed => Scenario::timed(FaultPlan::CutVotersAfterElection, setup),
             Self::WallClockInApply
             | Self::HashMapOrderInApply
             | Self::SignBeforeRecomputing
@@ -79,7 +79,7 @@ impl Bug {
         }
     }
 
-    /// What the bug must break, each by invariant, start of what was expected, and part of what was seen.
+    /// The violations that reveal the bug: the invariant, a prefix of `expected`, and a substring of `seen`.
     const fn breaks(self) -> &'static [(Invariant, &'static str, &'static str)] {
         match self {
             Self::AcknowledgeBeforeFlush => &[(Invariant::I1, "leaf ", "")],
@@ -96,7 +96,7 @@ impl Bug {
         }
     }
 
-    /// Whether this is what the bug must break, and not something that it may break besides.
+    /// Whether the violation is one that reveals this bug, rather than a side effect.
     #[must_use]
     pub fn is_seen_in(self, violation: &Violation) -> bool {
         let Violation { invariant, expected, seen, .. } = violation;
@@ -121,8 +121,8 @@ impl Rules for WallClock {
         muniment_core::RulesVersion::NEWEST
     }
 
-    fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {
-        let mut accepted = V1.judge(world, candidate)?;
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
+        let mut accepted = V1.judge(state, candidate)?;
         let behind_ms = self.0.wall_clock().0.saturating_sub(candidate.accepted_at.0);
         if behind_ms > 20 {
             accepted.verdict.raise(Flag::T01);
@@ -131,11 +131,11 @@ impl Rules for WallClock {
     }
 }
 
-/// Lets the first of several findings in a map's order stand for all.
+/// Rules that raise only the first of several flags, in hash map order.
 #[derive(Debug)]
 struct MapOrder(NodeId);
 
-/// What `RandomState` is in a process: another order on each node, here a reproducible one.
+/// A reproducible stand-in for `RandomState`, which gives each node a different order.
 #[derive(Clone, Copy, Debug)]
 struct OrderOf(NodeId);
 
@@ -166,8 +166,8 @@ impl Rules for MapOrder {
         muniment_core::RulesVersion::NEWEST
     }
 
-    fn judge(&self, world: &World, candidate: &Candidate<'_>) -> Judgement {
-        let mut accepted = V1.judge(world, candidate)?;
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
+        let mut accepted = V1.judge(state, candidate)?;
         let mut findings = HashMap::with_hasher(OrderOf(self.0));
         findings.insert((candidate.leaf.0, 1_u8), Flag::T01);
         findings.insert((candidate.leaf.0, 2_u8), Flag::T02);
@@ -178,10 +178,10 @@ impl Rules for MapOrder {
     }
 }
 
-/// Signs the root that the files show when it comes to sign.
-struct SignsWhatIsShown;
+/// Signs the root that the files have at the time of signing.
+struct SignsCurrentRoot;
 
-impl Notary for SignsWhatIsShown {
+impl Notary for SignsCurrentRoot {
     fn seals(&self, marked: bool, size: TreeSize) -> bool {
         OwnState.seals(marked, size)
     }

@@ -1,4 +1,4 @@
-//! Clients that read: linearizably, and receipts.
+//! Clients that make linearizable reads and request receipts.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,37 +14,37 @@ use crate::swarm::cluster::SimCluster;
 use crate::swarm::history::Event;
 use crate::swarm::machine::{now, sleep};
 
-/// How long a reader waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(1);
-/// Of a hundred questions, how many ask for a receipt.
+/// How long a reader waits for a response.
+const TIMEOUT: Duration = Duration::from_secs(1);
+/// The percentage of requests that are for a receipt.
 const RECEIPTS_PERCENT: u64 = 15;
-/// Receipts asked of each node when a run is over.
+/// The number of random receipts requested from each node at the end of a run.
 const LAST_RECEIPTS: u64 = 5;
 
-/// One reading client, which asks any node, one question after another.
+/// A client that sends one read after another, each to a random node.
 pub struct Reader {
-    /// Whom to ask.
+    /// The cluster.
     pub cluster: Arc<SimCluster>,
-    /// Draws.
+    /// The source of random choices.
     pub random: Random,
 }
 
 impl Reader {
-    /// Reads until told to stop.
+    /// Reads until `stop` is set.
     pub async fn run(mut self, stop: Arc<AtomicBool>) {
         while !stop.load(Ordering::Relaxed) {
             let pause = self.random.within(5..80);
             sleep(Duration::from_millis(pause)).await;
             let Some(node) = self.random.pick(&self.cluster.nodes()).copied() else { return };
             if self.random.chance(RECEIPTS_PERCENT) {
-                self.ask_for_receipt(node).await;
+                self.request_receipt(node).await;
             } else {
                 self.read(node).await;
             }
         }
     }
 
-    /// When all is healed every node answers, for leaves of every age.
+    /// Reads from every node after healing, and requests receipts of old and new leaves.
     pub async fn read_at_the_end(mut self) {
         for node in self.cluster.nodes() {
             self.read(node).await;
@@ -61,16 +61,16 @@ impl Reader {
         let Some(handle) = self.cluster.handle(node) else { return };
         let machine = self.cluster.machine(node);
         let read = self.cluster.history(|history| history.read(now(), node));
-        let answer = SimRuntime::timeout(PATIENCE, handle.read_index()).await;
-        // An answer of a machine without power reaches nobody.
-        if let Ok(Ok(view)) = answer
+        let response = SimRuntime::timeout(TIMEOUT, handle.read_index()).await;
+        // A response from a machine without power never arrives.
+        if let Ok(Ok(view)) = response
             && !machine.is_off()
         {
-            self.cluster.note(Event::ReadAnswered { read, size: view.size, root: view.root });
+            self.cluster.note(Event::ReadReturned { read, size: view.size, root: view.root });
         }
     }
 
-    async fn ask_for_receipt(&mut self, node: NodeId) {
+    async fn request_receipt(&mut self, node: NodeId) {
         let view = self.cluster.handle(node).and_then(|handle| handle.view().ok());
         let size = view.map_or(0, |view| view.size.0);
         if size > 0 {
@@ -79,17 +79,17 @@ impl Reader {
         }
     }
 
-    /// Asks once; that a leaf is not cosigned in time is no fault unless `must_answer`.
-    async fn receipt(&self, node: NodeId, leaf: LeafIndex, must_answer: bool) {
+    /// Requests a receipt once. A timeout or read error is a violation only with `must_succeed`.
+    async fn receipt(&self, node: NodeId, leaf: LeafIndex, must_succeed: bool) {
         let Some(handle) = self.cluster.handle(node) else { return };
         let machine = self.cluster.machine(node);
-        let answer = SimRuntime::timeout(PATIENCE, handle.receipt(leaf)).await;
-        let event = match answer {
+        let response = SimRuntime::timeout(TIMEOUT, handle.receipt(leaf)).await;
+        let event = match response {
             _ if machine.is_off() => return,
             Ok(Ok(proven)) => Event::Receipt { via: node, leaf, text: proven.text },
-            Ok(Err(ReceiptError::Read(_))) | Err(_) if !must_answer => return,
+            Ok(Err(ReceiptError::Read(_))) | Err(_) if !must_succeed => return,
             Ok(Err(error)) => Event::NoReceipt { via: node, leaf, error: error.to_string() },
-            Err(_) => Event::NoReceipt { via: node, leaf, error: format!("no answer in {PATIENCE:?}") },
+            Err(_) => Event::NoReceipt { via: node, leaf, error: format!("no answer in {TIMEOUT:?}") },
         };
         self.cluster.note(event);
     }

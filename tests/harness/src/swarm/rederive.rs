@@ -1,6 +1,6 @@
-//! The evidence files made anew: a ledger that never was a node, fed with a log's batches.
+//! Rebuilds the evidence files by applying a log's batches to a bare state machine, without a node.
 //!
-//! Reads the log's entries by the documented bytes, not by the product's own decoder.
+//! Entries are decoded from the documented format, not with the product's decoder.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -31,10 +31,10 @@ pub fn batch_of(entry: &[u8]) -> Option<&[u8]> {
     }
 }
 
-/// The common evidence files that follow from `log` up to and with index `last`.
+/// The common evidence files that result from applying `log` up to and including index `last`.
 ///
 /// # Errors
-/// What could not be applied or written, in words.
+/// If an entry cannot be applied or written.
 pub fn rederive(
     founding: &Founding,
     log: &BTreeMap<u64, LogEntry>,
@@ -82,10 +82,10 @@ fn append(writer: &mut Writer, applied: &Applied) -> Result<(), StorageError> {
     writer.append(&AppendBatch { admissions: &admissions, leaves: &leaves }).map(drop)
 }
 
-/// The files below a ledger directory that all members hold alike, by relative path.
+/// The files below a ledger directory that are identical on all members, by relative path.
 ///
 /// # Errors
-/// What the disk answers.
+/// If the disk cannot be read.
 pub fn common_files(disk: &SimDisk, ledger_dir: &Path) -> std::io::Result<BTreeMap<String, Vec<u8>>> {
     let mut files = BTreeMap::new();
     let mut directories = vec![String::new()];

@@ -1,4 +1,4 @@
-//! One run: a cluster, its clients, its nemesis, its end, and what the checker says.
+//! One simulation run: starts a cluster, runs clients and faults, heals, and checks the result.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,76 +11,76 @@ use openraft::AsyncRuntime as _;
 use openraft_rt_sim::{SimJoinHandle, SimRuntime};
 
 use crate::random::Random;
-use crate::swarm::ambush::Ambush;
-use crate::swarm::autopsy;
+use crate::swarm::administrators::Administrators;
 use crate::swarm::bare_majority::BareMajority;
 use crate::swarm::bounded::{Ended, bounded};
 use crate::swarm::checker;
 use crate::swarm::cluster::SimCluster;
-use crate::swarm::governor::Governor;
+use crate::swarm::disk_inspection;
 use crate::swarm::history::{Event, History};
 use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
 use crate::swarm::nemesis::Nemesis;
 use crate::swarm::reader::Reader;
 use crate::swarm::setup::Setup;
+use crate::swarm::timed_faults::TimedFaults;
 use crate::swarm::violation::{Invariant, Violation};
-use crate::swarm::workload::{Client, Sender, Way, lay_ground};
+use crate::swarm::workload::{Client, SendMode, Sender, submit_grants};
 
 /// How long healing may take.
 const HEALING: Duration = Duration::from_secs(10);
 
 /// How often the last write is tried, and the pause between.
 const TRIES: u32 = 5;
-const AGAIN: Duration = Duration::from_millis(500);
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Clients that read.
 const READERS: u64 = 3;
 
-/// Who does harm.
+/// The source of a run's faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Harm {
-    /// A nemesis of every sort of fault.
+pub enum FaultPlan {
+    /// A nemesis that injects every kind of fault.
     Nemesis,
-    /// The same, while a [`Governor`] changes the members.
-    NemesisAndGovernor,
-    /// [`Ambush::cut_all_after_acknowledging`].
+    /// The nemesis, while [`Administrators`] change the members.
+    NemesisAndChanges,
+    /// [`TimedFaults::cut_all_after_acknowledging`].
     CutAllAfterAcknowledging,
-    /// [`Ambush::cut_voters_after_election`].
+    /// [`TimedFaults::cut_voters_after_election`].
     CutVotersAfterElection,
     /// [`BareMajority`].
     LeaveBareMajority,
 }
 
-/// What a run is about.
+/// The parameters of a run.
 #[derive(Clone)]
 pub struct Scenario {
     /// The cluster.
     pub setup: Setup,
-    /// Who does harm to it.
-    pub harm: Harm,
+    /// The source of faults.
+    pub faults: FaultPlan,
     /// How long clients submit.
     pub duration: Duration,
-    /// Of a hundred submissions, how many wait for COSIGNED.
+    /// The percentage of submissions that wait for COSIGNED.
     pub cosigned_percent: u64,
     /// Longest pause of a client, in milliseconds.
     pub pause_ms: u64,
 }
 
-/// What a run led to.
+/// The result of a run.
 #[derive(Default)]
 pub struct Run {
     /// What happened.
     pub history: History,
-    /// Digest of what the disks held at the end; none of a run that did not end.
+    /// Digest of the disks' final contents. `None` if the run did not finish.
     pub end: Option<Hash>,
-    /// Broken invariants, none in a sound run.
+    /// The broken invariants.
     pub violations: Vec<Violation>,
-    /// What panicked, none in a sound run.
+    /// The panic messages.
     pub panics: Vec<String>,
     /// Messages lost.
     pub messages_lost: u64,
-    /// The kinds of fault that something met.
+    /// The kinds of fault that took effect.
     pub landed: BTreeSet<FaultKind>,
 }
 
@@ -88,23 +88,23 @@ impl Scenario {
     /// A swarm run: every fault, every sort of client.
     #[must_use]
     pub fn swarm(setup: Setup) -> Self {
-        let harm = Harm::Nemesis;
-        Self { setup, harm, duration: Duration::from_secs(8), cosigned_percent: 30, pause_ms: 80 }
+        let faults = FaultPlan::Nemesis;
+        Self { setup, faults, duration: Duration::from_secs(8), cosigned_percent: 30, pause_ms: 80 }
     }
 
-    /// A run around one kind of moment, whose power cuts leave nothing unsynced of the Raft log. Nobody waits for
-    /// COSIGNED, no sync point is due, and one segment holds the whole log, so that little is flushed besides what a
-    /// client waits for.
+    /// A run with a timed fault, whose power cuts lose everything unsynced in the Raft log. No client waits
+    /// for COSIGNED, no recovery point is due, and the log fits in one segment. So little is flushed besides
+    /// what a client waits for.
     #[must_use]
-    pub fn ambush(harm: Harm, setup: Setup) -> Self {
+    pub fn timed(faults: FaultPlan, setup: Setup) -> Self {
         let never = Duration::from_secs(600);
-        let timings = Timings { sync_point: never, world_dump: never, ..setup.timings };
+        let timings = Timings { recovery_point: never, state_dump: never, ..setup.timings };
         let limits = Limits { log_segment_bytes: 2 * 1024 * 1024, ..setup.limits };
-        let setup = Setup { timings, limits, forgets_unsynced_log: true, ..setup };
-        Self { setup, harm, duration: Duration::from_secs(5), cosigned_percent: 0, pause_ms: 40 }
+        let setup = Setup { timings, limits, loses_unsynced_log: true, ..setup };
+        Self { setup, faults, duration: Duration::from_secs(5), cosigned_percent: 0, pause_ms: 40 }
     }
 
-    /// Runs it from a seed. A run that goes round in circles, or waits for nothing, is a violation, and so is a panic.
+    /// Runs it from a seed. A busy loop, a deadlock or a panic counts as a violation.
     #[must_use]
     pub fn run(&self, seed: u64) -> Run {
         let scenario = self.clone();
@@ -124,14 +124,14 @@ impl Scenario {
 }
 
 impl Run {
-    /// Digest of everything that happened, and of what it led to.
+    /// Digest of the history and the disks' final contents.
     #[must_use]
     pub fn digest(&self) -> Hash {
         let end = self.end.map_or([0; 32], |end| end.0);
         Suite::Blake3.hash(&[&self.history.digest().0, &end])
     }
 
-    /// Whether no fault landed or nothing was acknowledged: such a run says nothing.
+    /// Whether the run tested nothing, because no fault took effect or nothing was acknowledged.
     #[must_use]
     pub fn is_void(&self) -> bool {
         self.landed.is_empty() || self.history.acknowledged_count() == 0
@@ -142,12 +142,12 @@ async fn run(scenario: Scenario, seed: u64) -> Run {
     let random = Random::new(seed);
     let cluster = SimCluster::new(scenario.setup.clone(), &random);
     let sender = Sender { cluster: Arc::clone(&cluster) };
-    if cluster.begin().await {
+    if cluster.bootstrap().await {
         load(&scenario, &sender, &random).await;
         recover(&sender, random.fork(20)).await;
         Reader { cluster: Arc::clone(&cluster), random: random.fork(21) }.read_at_the_end().await;
     }
-    let (end, unreadable) = autopsy::examine(&cluster).await;
+    let (end, unreadable) = disk_inspection::examine(&cluster).await;
     let history = cluster.history(std::mem::take);
     let (messages_lost, landed) = (cluster.links.lost(), cluster.landed.kinds());
     let mut violations = checker::check(seed, &history, &end);
@@ -158,12 +158,12 @@ async fn run(scenario: Scenario, seed: u64) -> Run {
     Run { history, end: Some(end.digest()), violations, panics: Vec::new(), messages_lost, landed }
 }
 
-/// Ground, then clients and nemesis side by side.
+/// Submits the initial records, and then runs clients and faults concurrently.
 async fn load(scenario: &Scenario, sender: &Sender, random: &Random) {
     let cluster = &sender.cluster;
     let stop = Arc::new(AtomicBool::new(false));
     let watch = watch(Arc::clone(cluster), Arc::clone(&stop));
-    let pending = lay_ground(sender, &mut random.fork(10), 400).await;
+    let pending = submit_grants(sender, &mut random.fork(10), 400).await;
     let end = now() + scenario.duration;
     let mut tasks = Vec::new();
     for (number, pending) in (0..).zip(pending) {
@@ -180,7 +180,7 @@ async fn load(scenario: &Scenario, sender: &Sender, random: &Random) {
         let reader = Reader { cluster: Arc::clone(cluster), random: random.fork(70 + number) };
         tasks.push(SimRuntime::spawn(reader.run(Arc::clone(&stop))));
     }
-    tasks.extend(harm(scenario.harm, cluster, random, end));
+    tasks.extend(faults(scenario.faults, cluster, random, end));
     sleep(end.saturating_sub(now())).await;
     stop.store(true, Ordering::Relaxed);
     for task in tasks {
@@ -189,42 +189,49 @@ async fn load(scenario: &Scenario, sender: &Sender, random: &Random) {
     join(cluster, watch).await;
 }
 
-/// Sets those who do harm going.
-fn harm(harm: Harm, cluster: &Arc<SimCluster>, random: &Random, end: Duration) -> Vec<SimJoinHandle<()>> {
-    let ambush = || Ambush { cluster: Arc::clone(cluster), random: random.fork(60), end };
-    match harm {
-        Harm::Nemesis | Harm::NemesisAndGovernor => {
-            let turns = Arc::default();
+/// Spawns the tasks that inject faults.
+fn faults(
+    faults: FaultPlan,
+    cluster: &Arc<SimCluster>,
+    random: &Random,
+    end: Duration,
+) -> Vec<SimJoinHandle<()>> {
+    let timed = || TimedFaults { cluster: Arc::clone(cluster), random: random.fork(60), end };
+    match faults {
+        FaultPlan::Nemesis | FaultPlan::NemesisAndChanges => {
+            let fault_lock = Arc::default();
             let nemesis = |number: u64| Nemesis {
                 cluster: Arc::clone(cluster),
                 random: random.fork(50 + number),
-                turns: Arc::clone(&turns),
+                fault_lock: Arc::clone(&fault_lock),
             };
             let mut tasks: Vec<_> =
                 (0..2).map(|number| SimRuntime::spawn(nemesis(number).run(end))).collect();
-            if harm == Harm::NemesisAndGovernor {
+            if faults == FaultPlan::NemesisAndChanges {
                 let sender = Sender { cluster: Arc::clone(cluster) };
-                tasks.push(SimRuntime::spawn(Governor { sender, random: random.fork(62), turns, end }.run()));
+                tasks.push(SimRuntime::spawn(
+                    Administrators { sender, random: random.fork(62), fault_lock, end }.run(),
+                ));
             }
             tasks
         }
-        Harm::CutAllAfterAcknowledging => vec![SimRuntime::spawn(ambush().cut_all_after_acknowledging())],
-        Harm::CutVotersAfterElection => vec![SimRuntime::spawn(ambush().cut_voters_after_election())],
-        Harm::LeaveBareMajority => {
+        FaultPlan::CutAllAfterAcknowledging => vec![SimRuntime::spawn(timed().cut_all_after_acknowledging())],
+        FaultPlan::CutVotersAfterElection => vec![SimRuntime::spawn(timed().cut_voters_after_election())],
+        FaultPlan::LeaveBareMajority => {
             let sender = Sender { cluster: Arc::clone(cluster) };
             vec![SimRuntime::spawn(BareMajority { sender, random: random.fork(61) }.run())]
         }
     }
 }
 
-/// A task of the harness that panics spoils the run, and says so.
+/// Waits for a harness task. Its panic is recorded, and fails the run.
 async fn join(cluster: &SimCluster, task: SimJoinHandle<()>) {
     if let Err(error) = task.await {
         cluster.note(Event::Stopped { node: NodeId(0), reason: format!("the harness itself: {error}") });
     }
 }
 
-/// Looks at every node each millisecond.
+/// Polls every node each millisecond.
 fn watch(cluster: Arc<SimCluster>, stop: Arc<AtomicBool>) -> SimJoinHandle<()> {
     SimRuntime::spawn(async move {
         while !stop.load(Ordering::Relaxed) {
@@ -243,18 +250,18 @@ async fn recover(sender: &Sender, mut random: Random) {
     }
     let node = cluster.nodes()[0];
     let id = sender.make_one(node, &mut random);
-    // As every client does: a leader hears within a heartbeat that a disk has room again.
+    // Retry, as real clients do: the leader needs up to a heartbeat to learn that a disk has space again.
     for _ in 0..TRIES {
-        if sender.send(id, node, Way::Local, Wait::Committed).await.is_some() {
+        if sender.send(id, node, SendMode::Local, Wait::Committed).await.is_some() {
             cluster.note(Event::WriteAfterHealing);
             break;
         }
-        sleep(AGAIN).await;
+        sleep(RETRY_INTERVAL).await;
     }
-    if sender.send(id, node, Way::Local, Wait::Cosigned).await.is_some() {
+    if sender.send(id, node, SendMode::Local, Wait::Cosigned).await.is_some() {
         cluster.note(Event::CosignedAfterHealing);
     }
-    // What was under way ends; then all hold the same again.
+    // Let the pending requests finish, and then wait for the members to converge again.
     sleep(Duration::from_secs(8)).await;
     cluster.converge(HEALING).await;
 }

@@ -1,4 +1,4 @@
-//! What a simulated cluster is made of.
+//! The configuration of a simulated cluster.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,13 +10,13 @@ use muniment_raft::{Limits, Notary, OwnState, Timings};
 use crate::swarm::machine::Machine;
 use crate::swarm::machine_disk::Flushing;
 
-/// Bytes that nodes keep free on their disks: some world dumps.
+/// The bytes that nodes keep free on their disks: enough for a few state dumps.
 pub(crate) const RESERVE: u64 = 1024 * 1024;
 
 /// The rules of a machine's node.
 pub type RulesOf = fn(&Arc<Machine>) -> Arc<dyn Rules>;
 
-/// What a cluster is made of.
+/// The configuration of a cluster.
 #[derive(Clone)]
 pub struct Setup {
     /// Founding members, each with one voter.
@@ -25,15 +25,15 @@ pub struct Setup {
     pub suite: Suite,
     /// Which flushes reach the disks.
     pub flushing: Flushing,
-    /// Whether a crash keeps nothing unsynced of the Raft log, where else it keeps what a seed says.
-    pub forgets_unsynced_log: bool,
+    /// Whether a crash loses everything unsynced in the Raft log. Otherwise the seed decides what survives.
+    pub loses_unsynced_log: bool,
     /// The rules of a machine's node, if not this build's own.
     pub rules: Option<RulesOf>,
     /// The notary of a node.
     pub notary: fn(NodeId) -> Arc<dyn Notary>,
-    /// The nodes' times.
+    /// The nodes' timings.
     pub timings: Timings,
-    /// The nodes' bounds.
+    /// The nodes' limits.
     pub limits: Limits,
     /// Least delay of a message, one way.
     pub network_delay: Duration,
@@ -49,7 +49,7 @@ impl Setup {
             voters,
             suite: Suite::Blake3,
             flushing: Flushing::Honest,
-            forgets_unsynced_log: false,
+            loses_unsynced_log: false,
             rules: None,
             notary: |_| Arc::new(OwnState),
             timings: timings(),
@@ -61,7 +61,8 @@ impl Setup {
 }
 
 impl Setup {
-    /// Members whose logs are purged as soon as they may be: who was away for a second or two catches up by files.
+    /// Members that purge their logs as early as possible. One that is offline for a second or two needs a
+    /// snapshot.
     #[must_use]
     pub fn purging(voters: u32) -> Self {
         let honest = Self::honest(voters);
@@ -77,12 +78,12 @@ impl Setup {
     }
 }
 
-/// A local network's times; sync points and dumps often enough that a short run has some.
+/// LAN timings, with recovery points and state dumps frequent enough to occur in a short run.
 fn timings() -> Timings {
     Timings {
         submit: Duration::from_secs(5),
-        sync_point: Duration::from_secs(1),
-        world_dump: Duration::from_secs(3),
+        recovery_point: Duration::from_secs(1),
+        state_dump: Duration::from_secs(3),
         ..Timings::lan()
     }
 }
@@ -91,9 +92,9 @@ fn timings() -> Timings {
 fn limits() -> Limits {
     const KIB: u64 = 1024;
     Limits {
-        handed_over_bytes_max: 64 * KIB,
+        queued_bytes_max: 64 * KIB,
         disk_reserve_bytes: RESERVE,
-        sync_point_bytes: 256 * KIB,
+        recovery_point_bytes: 256 * KIB,
         world_dump_bytes: 1024 * KIB,
         log_segment_bytes: 256 * KIB,
         ..Limits::default()

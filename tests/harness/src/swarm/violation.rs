@@ -1,4 +1,4 @@
-//! What the checker finds wrong with a run.
+//! The invariants, and the checker's reports of violations.
 
 use std::fmt;
 
@@ -9,9 +9,9 @@ use thiserror::Error;
 pub enum Invariant {
     /// No acknowledged record is lost.
     I1,
-    /// No record that nobody submitted.
+    /// The ledger has no record that was not submitted.
     I2,
-    /// One index, one leaf, dense.
+    /// Each index has exactly one leaf, without gaps.
     I3,
     /// No two members sign different bodies for one size.
     I4,
@@ -23,7 +23,8 @@ pub enum Invariant {
     I7,
     /// One (`request_id`, content) is appended at most once.
     I8,
-    /// Raft's own: one leader a term, monotone term, vote and commit, matching logs.
+    /// Raft's invariants: one leader in each Raft term, monotonic Raft terms, votes and commit indexes, and
+    /// matching logs.
     I9,
     /// At the end all members' evidence files are byte-identical and equal to an independent re-derivation.
     I10,
@@ -37,16 +38,16 @@ impl fmt::Display for Invariant {
     }
 }
 
-/// One broken invariant; with the seed, a full reproduction.
+/// One broken invariant. The seed reproduces it.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("seed {seed}: {invariant} broken: expected {expected}; seen: {seen}")]
 pub struct Violation {
     /// Seed of the run.
     pub seed: u64,
-    /// What is broken.
+    /// The broken invariant.
     pub invariant: Invariant,
-    /// What should have been.
+    /// What the checker expected.
     pub expected: String,
-    /// What was.
+    /// What it saw.
     pub seen: String,
 }

@@ -1,4 +1,4 @@
-//! Clients of every bureau: what they submit, again and again, well and badly.
+//! The bureaus' writing clients, which send valid, repeated, forged and malformed submissions.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -18,29 +18,29 @@ use openraft_rt_sim::SimRuntime;
 
 use crate::random::Random;
 use crate::swarm::cluster::SimCluster;
-use crate::swarm::history::{Event, SubmissionId, Submitted, Told};
+use crate::swarm::history::{Event, RecordOutcome, SubmissionId, Submitted};
 use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{EPOCH, now, sleep};
 
-/// How long a client waits for an answer.
-const PATIENCE: Duration = Duration::from_secs(7);
-/// Most submissions of one client under way.
-const UNDER_WAY_MAX: usize = 6;
+/// How long a client waits for a response.
+const TIMEOUT: Duration = Duration::from_secs(7);
+/// The most submissions that one client has in flight.
+const IN_FLIGHT_MAX: usize = 6;
 /// Most records of one submission.
 const RECORDS_MAX: u64 = 4;
 
 /// How a submission reaches its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
+pub enum SendMode {
     /// Unsigned, to the bureau's own node, which signs the admission.
     Local,
     /// Signed with the bureau's key, to any node.
     Signed,
-    /// Signed, and the signature spoilt.
+    /// Signed, with a corrupted signature.
     Forged,
 }
 
-/// Sends submissions and notes what happens to them.
+/// Sends submissions and records their outcomes in the history.
 #[derive(Clone)]
 pub struct Sender {
     /// The cluster.
@@ -60,12 +60,13 @@ impl Sender {
         cluster.history(|history| history.submission(submitted))
     }
 
-    /// Sends a submission to a node once. True if it was acknowledged, and cosigned if that was asked for.
+    /// Sends a submission to a node once. Returns its outcome if it was acknowledged, and cosigned if `wait`
+    /// requires that.
     pub async fn send(
         &self,
         id: SubmissionId,
         via: NodeId,
-        way: Way,
+        mode: SendMode,
         wait: Wait,
     ) -> Option<SubmissionOutcome> {
         self.cluster.note(Event::Sent { submission: id, via });
@@ -75,21 +76,21 @@ impl Sender {
         };
         let machine = self.cluster.machine(via);
         let submitted = self.cluster.history(|history| history.submissions[id.0].clone());
-        let answer = async {
-            match way {
-                Way::Local => handle.submit_local(local(&submitted, wait)).await,
-                Way::Signed | Way::Forged => {
-                    handle.submit(self.sign(&submitted, way, wait, machine.wall_clock())).await
+        let response = async {
+            match mode {
+                SendMode::Local => handle.submit_local(local(&submitted, wait)).await,
+                SendMode::Signed | SendMode::Forged => {
+                    handle.submit(self.sign(&submitted, mode, wait, machine.wall_clock())).await
                 }
             }
         };
-        let answer = SimRuntime::timeout(PATIENCE, answer).await;
-        // An answer of a machine without power reaches nobody.
-        let outcome = match answer {
+        let response = SimRuntime::timeout(TIMEOUT, response).await;
+        // A response from a machine without power never arrives.
+        let outcome = match response {
             _ if machine.is_off() => Err("the node lost its power".to_owned()),
             Ok(Ok(outcome)) => Ok(outcome),
             Ok(Err(error)) => {
-                // A node takes a disk that does not answer for a full one, so only a node with power counts.
+                // A node treats an unresponsive disk as full, so count this only if the node has power.
                 if matches!(error, SubmitError::NotWritten(Refusal::StorageFull { .. })) {
                     self.cluster.landed.note(FaultKind::FullDisk);
                 }
@@ -104,9 +105,9 @@ impl Sender {
                 return None;
             }
         };
-        let told = outcome.outcomes.iter().map(tell).collect();
+        let reported = outcome.outcomes.iter().map(record_outcome).collect();
         let (accepted_at, size) = (outcome.accepted_at, outcome.size);
-        self.cluster.note(Event::Acknowledged { submission: id, via, told, accepted_at, size });
+        self.cluster.note(Event::Acknowledged { submission: id, via, reported, accepted_at, size });
         if wait == Wait::Committed {
             return Some(outcome);
         }
@@ -125,7 +126,7 @@ impl Sender {
         self.cluster.note(Event::NotAcknowledged { submission, via, error: error.to_owned() });
     }
 
-    fn sign(&self, submitted: &Submitted, way: Way, wait: Wait, signed_at: UnixMillis) -> SignedPart {
+    fn sign(&self, submitted: &Submitted, mode: SendMode, wait: Wait, signed_at: UnixMillis) -> SignedPart {
         let bureaus = &self.cluster.bureaus;
         let suite = bureaus.founding.suite;
         let records = u32::try_from(submitted.records.len()).expect("a submission is small");
@@ -134,7 +135,7 @@ impl Sender {
         let digests = submitted.record_digests(suite);
         let mut admission =
             Admission::sign(suite, &bureaus.founding.origin, key, signed_at, submissions, digests);
-        if way == Way::Forged {
+        if mode == SendMode::Forged {
             admission.signature[7] ^= 1;
         }
         let bodies: Vec<SubmittedRecord<'_>> =
@@ -143,10 +144,10 @@ impl Sender {
     }
 
     /// Sends a submission through its bureau's own node until it is acknowledged.
-    async fn insist(&self, id: SubmissionId, bureau: BureauNumber) -> Vec<LeafIndex> {
+    async fn send_with_retries(&self, id: SubmissionId, bureau: BureauNumber) -> Vec<LeafIndex> {
         let via = self.cluster.bureaus.node_of(bureau);
         for _ in 0..40 {
-            if let Some(outcome) = self.send(id, via, Way::Local, Wait::Committed).await {
+            if let Some(outcome) = self.send(id, via, SendMode::Local, Wait::Committed).await {
                 return outcome.outcomes.iter().filter_map(leaf_of).collect();
             }
             sleep(Duration::from_millis(100)).await;
@@ -170,15 +171,15 @@ const fn leaf_of(outcome: &Outcome) -> Option<LeafIndex> {
     }
 }
 
-fn tell(outcome: &Outcome) -> Told {
+fn record_outcome(outcome: &Outcome) -> RecordOutcome {
     match outcome {
-        Outcome::Appended { leaf, verdict, .. } => Told::Appended { leaf: *leaf, verdict: *verdict },
-        Outcome::Duplicate { leaf } => Told::Duplicate { leaf: *leaf },
-        Outcome::Rejected(rejection) => Told::Rejected(rejection.to_string()),
+        Outcome::Appended { leaf, verdict, .. } => RecordOutcome::Appended { leaf: *leaf, verdict: *verdict },
+        Outcome::Duplicate { leaf } => RecordOutcome::Duplicate { leaf: *leaf },
+        Outcome::Rejected(rejection) => RecordOutcome::Rejected(rejection.to_string()),
     }
 }
 
-/// A client's time, which is right.
+/// The clients' clock, which is always correct.
 fn client_time() -> UnixMillis {
     UnixMillis(EPOCH.0 + u64::try_from(now().as_millis()).unwrap_or(u64::MAX))
 }
@@ -191,8 +192,8 @@ pub struct Pending {
     records: VecDeque<v1::Record>,
 }
 
-/// Publishes a catalogue, applies and grants, and answers what each bureau has to report under those grants.
-pub async fn lay_ground(sender: &Sender, random: &mut Random, exchanges: u32) -> Vec<Pending> {
+/// Submits a catalogue, applications and grants. Returns the records that each bureau then has to submit.
+pub async fn submit_grants(sender: &Sender, random: &mut Random, exchanges: u32) -> Vec<Pending> {
     let founding = &sender.cluster.bureaus.founding;
     let bureaus = u32::try_from(founding.founders.len()).expect("at most 16 bureaus");
     let options = |seed| generator::Options {
@@ -208,7 +209,7 @@ pub async fn lay_ground(sender: &Sender, random: &mut Random, exchanges: u32) ->
     let mut pending: Vec<Pending> = (1..=bureaus)
         .map(|number| Pending { bureau: BureauNumber(number), records: VecDeque::new() })
         .collect();
-    // Decisions come along with the facts: another catalogue, announced while the accesses are reported.
+    // Mix decisions with the facts: publish a second catalogue while the accesses are reported.
     let announced = Traffic::new(options(random.next()));
     for submission in announced.catalogue().chain(traffic.accesses(&grants)) {
         let position = usize::try_from(submission.bureau.0 - 1).expect("a small number");
@@ -225,12 +226,12 @@ async fn submit_all(
     let mut leaves = Vec::new();
     for generator::Submission { bureau, record } in submissions {
         let id = make(sender, random, bureau, vec![record]);
-        leaves.extend(sender.insist(id, bureau).await);
+        leaves.extend(sender.send_with_retries(id, bureau).await);
     }
     leaves
 }
 
-/// Makes a submission of records: blinds and request id are the client's.
+/// Builds a submission of records, with random blinds and a new request ID.
 pub(crate) fn make(
     sender: &Sender,
     random: &mut Random,
@@ -249,61 +250,62 @@ fn note(sender: &Sender, submitted: Submitted) -> SubmissionId {
 
 /// One bureau's clients.
 pub struct Client {
-    /// Sends.
+    /// Sends the submissions.
     pub sender: Sender,
-    /// Draws.
+    /// The source of random choices.
     pub random: Random,
-    /// What there is to report.
+    /// The records still to submit.
     pub pending: Pending,
-    /// Of a hundred submissions, how many wait for COSIGNED.
+    /// The percentage of submissions that wait for COSIGNED.
     pub cosigned_percent: u64,
     /// Longest pause between submissions, in milliseconds.
     pub pause_ms: u64,
 }
 
 impl Client {
-    /// Submits until told to stop.
+    /// Submits until `stop` is set.
     pub async fn run(mut self, stop: Arc<AtomicBool>) {
-        let under_way = Arc::new(AtomicUsize::new(0));
-        let mut sent: Vec<(SubmissionId, Way)> = Vec::new();
+        let in_flight = Arc::new(AtomicUsize::new(0));
+        let mut sent: Vec<(SubmissionId, SendMode)> = Vec::new();
         while !stop.load(Ordering::Relaxed) {
             let pause = self.random.within(1..self.pause_ms + 1);
             sleep(Duration::from_millis(pause)).await;
-            if under_way.load(Ordering::Relaxed) >= UNDER_WAY_MAX {
+            if in_flight.load(Ordering::Relaxed) >= IN_FLIGHT_MAX {
                 continue;
             }
-            let Some((id, way)) = self.choose(&sent) else { continue };
-            sent.push((id, way));
+            let Some((id, mode)) = self.choose(&sent) else { continue };
+            sent.push((id, mode));
             let cosigned = self.random.chance(self.cosigned_percent);
             let wait = if cosigned { Wait::Cosigned } else { Wait::Committed };
-            let (sender, via, under_way) = (self.sender.clone(), self.via(way), Arc::clone(&under_way));
-            under_way.fetch_add(1, Ordering::Relaxed);
+            let (sender, via, in_flight) = (self.sender.clone(), self.via(mode), Arc::clone(&in_flight));
+            in_flight.fetch_add(1, Ordering::Relaxed);
             drop(SimRuntime::spawn(async move {
-                sender.send(id, via, way, wait).await;
-                under_way.fetch_sub(1, Ordering::Relaxed);
+                sender.send(id, via, mode, wait).await;
+                in_flight.fetch_sub(1, Ordering::Relaxed);
             }));
         }
     }
 
-    fn choose(&mut self, sent: &[(SubmissionId, Way)]) -> Option<(SubmissionId, Way)> {
-        let way = if self.random.chance(60) { Way::Local } else { Way::Signed };
+    fn choose(&mut self, sent: &[(SubmissionId, SendMode)]) -> Option<(SubmissionId, SendMode)> {
+        let mode = if self.random.chance(60) { SendMode::Local } else { SendMode::Signed };
         match self.random.below(20) {
-            // The very same again, by the same way: known, unknown or still under way.
+            // Resend an earlier submission unchanged and in the same mode. The first attempt may have
+            // succeeded, failed or still be in flight.
             0..4 => return self.random.pick(sent).copied(),
             4 => return self.forge(),
-            5 => return self.reuse_request_id(sent, way),
-            6 => return self.spoil_record(),
+            5 => return self.reuse_request_id(sent, mode),
+            6 => return self.corrupt_record(),
             _ => {}
         }
         let count = self.random.within(1..RECORDS_MAX + 1);
         let records = self.take(count);
         (!records.is_empty())
-            .then(|| (make(&self.sender, &mut self.random, self.pending.bureau, records), way))
+            .then(|| (make(&self.sender, &mut self.random, self.pending.bureau, records), mode))
     }
 
-    fn via(&mut self, way: Way) -> NodeId {
+    fn via(&mut self, mode: SendMode) -> NodeId {
         let own = self.sender.cluster.bureaus.node_of(self.pending.bureau);
-        if way == Way::Local {
+        if mode == SendMode::Local {
             return own;
         }
         let nodes = self.sender.cluster.nodes();
@@ -314,16 +316,20 @@ impl Client {
         (0..count).filter_map(|_| self.pending.records.pop_front()).collect()
     }
 
-    /// A good record under a signature that does not hold.
-    fn forge(&mut self) -> Option<(SubmissionId, Way)> {
+    /// A valid record with an invalid signature.
+    fn forge(&mut self) -> Option<(SubmissionId, SendMode)> {
         let record = self.pending.records.front()?.clone();
         let id = make(&self.sender, &mut self.random, self.pending.bureau, vec![record]);
         self.sender.cluster.history(|history| history.submissions[id.0].honest = false);
-        Some((id, Way::Forged))
+        Some((id, SendMode::Forged))
     }
 
     /// Other content under a request id that was used before.
-    fn reuse_request_id(&mut self, sent: &[(SubmissionId, Way)], way: Way) -> Option<(SubmissionId, Way)> {
+    fn reuse_request_id(
+        &mut self,
+        sent: &[(SubmissionId, SendMode)],
+        mode: SendMode,
+    ) -> Option<(SubmissionId, SendMode)> {
         let (earlier, _) = *self.random.pick(sent)?;
         let records = self.take(1);
         if records.is_empty() {
@@ -333,17 +339,17 @@ impl Client {
         self.sender.cluster.history(|history| {
             history.submissions[id.0].request_id = history.submissions[earlier.0].request_id;
         });
-        Some((id, way))
+        Some((id, mode))
     }
 
-    /// Bytes that are no record, or not in canonical form.
-    fn spoil_record(&mut self) -> Option<(SubmissionId, Way)> {
+    /// A record whose bytes are malformed or not canonical.
+    fn corrupt_record(&mut self) -> Option<(SubmissionId, SendMode)> {
         let record = self.pending.records.front()?.clone();
         let mut bytes = record::encode(&record).ok()?;
         bytes.push(0);
         let records = vec![(Blind(self.random.bytes()), bytes)];
         let request_id = RequestId::new(client_time(), self.random.bytes());
         let bureau = self.pending.bureau;
-        Some((note(&self.sender, Submitted { bureau, request_id, records, honest: false }), Way::Signed))
+        Some((note(&self.sender, Submitted { bureau, request_id, records, honest: false }), SendMode::Signed))
     }
 }

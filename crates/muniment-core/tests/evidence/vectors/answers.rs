@@ -69,7 +69,7 @@ fn verify(text: &[u8], trust: &TrustFile) -> Result<Vec<u64>, AnswerFailure> {
     verifier.finish().map(|_| leaves)
 }
 
-/// What is done, the text, and the step and exit code that follow.
+/// A description, the text, and the expected step and exit code.
 type Case = (&'static str, String, &'static str, u8);
 
 fn question() -> Question {
@@ -128,7 +128,7 @@ fn dishonest(ledger: &Ledger) -> Vec<Case> {
     ]
 }
 
-/// The edges of the file's form: white space, the order of signature lines, and whose keys they name.
+/// Edge cases of the file's form: white space, the order of signatures, and their keys.
 fn edges(ledger: &Ledger) -> Vec<Case> {
     let (question, checkpoint) = (question(), ledger.checkpoint(ledger.size()));
     let pages = [page(ledger, &question, 0..5, &[1]), page(ledger, &question, 5..10, &[9])];
@@ -158,7 +158,8 @@ fn edges(ledger: &Ledger) -> Vec<Case> {
     ]
 }
 
-/// A case's text is its `lines`, which are positions in the suite's, each followed by a newline.
+/// A case's `lines` are indexes into the suite's `lines`. Its text is those lines, each followed by a
+/// newline.
 pub(super) fn answer() -> Value {
     let of_suite = |suite: Suite| {
         let (ledger, mut lines) = (Ledger::sample(suite), Vec::<String>::new());

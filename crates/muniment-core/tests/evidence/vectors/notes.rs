@@ -1,4 +1,4 @@
-//! Vectors of signed texts and of Ed25519's edges.
+//! Vectors of signed texts and of Ed25519 edge cases.
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
 use muniment_core::conflict::Conflict;
@@ -106,7 +106,7 @@ pub(super) fn cosignature() -> Value {
     })
 }
 
-/// One conflict a ground.
+/// One conflict for each ground.
 pub(super) fn conflict() -> Value {
     by_suite(|suite| {
         let (trust, conflicts) = crate::conflict::samples(suite);
@@ -124,7 +124,7 @@ pub(super) fn conflict() -> Value {
     })
 }
 
-/// Encodings of points of small order, canonical and not: none is a key.
+/// Encodings of points of small order, canonical or not. None is a valid key.
 const SMALL_ORDER: [&str; 14] = [
     "0100000000000000000000000000000000000000000000000000000000000000",
     "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
@@ -142,7 +142,7 @@ const SMALL_ORDER: [&str; 14] = [
     "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff",
 ];
 
-/// Encodings that are no canonical point: y at or above the prime, and y that is on no point.
+/// Invalid encodings: y at or above the prime, and a y that no curve point has.
 const NOT_CANONICAL: [&str; 4] = [
     "f0ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
     "f1ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
@@ -154,7 +154,8 @@ const NOT_CANONICAL: [&str; 4] = [
 const MIXED_ORDER_R: &str = "7d2d9059c72bed0cd6b4437331e082739d7feb6a02ec7c516f1b9b54ebf936bb\
                              45027cbcb43b67bbcde97f3d4f7bd9accf2fc3e248a4a574e7ae6f384d666005";
 
-/// Made with the secret scalar: R is the identity and s = h * a, so that the group equation holds all the same.
+/// Made with the secret scalar: R is the identity and s = h * a, so that the group equation is still
+/// satisfied.
 const SMALL_ORDER_R: [(&str, &str); 2] = [
     (
         "R of small order, equation holds",
@@ -171,7 +172,7 @@ const SMALL_ORDER_R: [(&str, &str); 2] = [
 /// The group's order, little-endian.
 const ORDER: &str = "edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010";
 
-/// Keys and signatures at Ed25519's edges.
+/// Edge cases of Ed25519 keys and signatures.
 pub(super) fn ed25519() -> Value {
     let key = SigningKey::from_seed(&[0x11; 32]);
     let (public_key, message) = (key.public_key(), b"muniment");

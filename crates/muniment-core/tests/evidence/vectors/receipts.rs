@@ -19,7 +19,7 @@ fn by_suite(value: impl Fn(&Ledger) -> Value) -> Value {
     Suite::ALL.into_iter().map(|suite| (suite.name().to_owned(), value(&Ledger::sample(suite)))).collect()
 }
 
-/// A leaf's stub and the digests behind it: an access with a flag, and a derived statement.
+/// The stub and digests of two leaves: a flagged access and a derived leaf.
 pub(super) fn leaf() -> Value {
     by_suite(|ledger| {
         let leaf = |index| {
@@ -57,7 +57,7 @@ pub(super) fn leaf() -> Value {
     })
 }
 
-/// Every field with a value, and the terms of one leaf.
+/// Every field with a value, and the index terms of one leaf.
 pub(super) fn term() -> Value {
     by_suite(|ledger| {
         let fields: Value = Field::ALL
@@ -122,7 +122,7 @@ pub(super) fn admission() -> Value {
     })
 }
 
-/// One epoch hands over to the next.
+/// A handover from one epoch to the next.
 pub(super) fn handover() -> Value {
     by_suite(|ledger| {
         let handover = &ledger.handovers[0];
@@ -139,7 +139,8 @@ pub(super) fn handover() -> Value {
 /// The receipt that the tampered ones were made from.
 const BASE: &str = "record after a handover";
 
-/// Bytes that one tampering may insert: larger ones stay with the tests, so that the vectors can be read in a review.
+/// The most bytes that one tampering may insert. Larger changes are only in the tests, to keep the vectors
+/// reviewable.
 const fn inserted_max(suite: Suite) -> usize {
     match suite {
         Suite::Blake3 => 3_200,
@@ -202,7 +203,8 @@ pub(super) fn receipt() -> Value {
     })
 }
 
-/// A trust file and changes of it, with the exit code that must come out whatever receipt is verified with it: 0 = it is read.
+/// A trust file and changes of it, each with the exit code expected for any receipt. 0 means that the file is
+/// accepted.
 pub(super) fn trust() -> Value {
     let text = Ledger::sample(Suite::Sha256).trust().to_json();
     let later = |more: &str| {
@@ -241,7 +243,7 @@ pub(super) fn trust() -> Value {
     json!({"text": text, "changed": changed})
 }
 
-/// A tampered text as what replaces the bytes [at, at + removed) of the base.
+/// Describes a tampered text as a replacement of the bytes `[at, at + removed)` of the base.
 fn tampering(trust: &TrustFile, name: &str, base: &str, text: &str, step: Step, outcome: Outcome) -> Value {
     let failure = verify(text.as_bytes(), trust).failure.expect(name);
     assert_eq!((failure.step, failure.outcome), (step, outcome), "{name}: {}", failure.reason);
@@ -251,7 +253,7 @@ fn tampering(trust: &TrustFile, name: &str, base: &str, text: &str, step: Step, 
     json!({ "name": name, "at": at, "removed": removed, "inserted": inserted, "step": step, "exit_code": exit_code })
 }
 
-/// What makes one text of another: `inserted` in the place of the bytes [at, at + removed).
+/// The edit that turns one text into another: `inserted` replaces the bytes `[at, at + removed)`.
 struct Replaced<'a> {
     at: usize,
     removed: usize,

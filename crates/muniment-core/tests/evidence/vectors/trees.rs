@@ -79,9 +79,9 @@ pub(super) fn tree() -> Value {
 
 /// Inclusion paths in the counted tree, and claims that are refused.
 pub(super) fn inclusion() -> Value {
-    let places = [(0, 1), (1, 2), (2, 3), (3, 7), (0, 8), (12, 13), (8, 13), (16, 21), (20, 21)];
+    let positions = [(0, 1), (1, 2), (2, 3), (3, 7), (0, 8), (12, 13), (8, 13), (16, 21), (20, 21)];
     by_suite(|sample| {
-        let valid: Vec<Value> = places
+        let valid: Vec<Value> = positions
             .into_iter()
             .map(|(index, size)| {
                 let path = sample.at(size).inclusion_path(&sample.memory, LeafIndex(index)).expect("inside");

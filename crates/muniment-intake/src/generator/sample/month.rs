@@ -1,6 +1,7 @@
-//! The sample's exchanges, and what goes wrong in them.
+//! The sample's exchanges and their faults.
 //!
-//! Both sides report a misuse alike, so it gets flags and still reconciles. An exchange has at most one fault.
+//! Both sides report a misuse alike, so it gets flags and still reconciles. An exchange has at most one
+//! fault.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,20 +12,21 @@ use muniment_core::v1::record::Body;
 use super::{DAYS, Omission};
 use crate::generator::clock::WorkingHours;
 use crate::generator::reports::{self, Report};
-use crate::generator::violation::{cite_lapsed, spoil};
+use crate::generator::violation::{apply_violation, cite_lapsed};
 use crate::generator::{Submission, Traffic, Violation};
 use crate::random::Random;
 
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
-/// The people whom the accesses concern.
+/// The number of people whom the accesses concern.
 const PEOPLE: u64 = 900;
-/// Of a thousand reports, how many the careless bureau omits at the start and at the end, and how many others omit.
+/// Reports omitted per thousand: by the careless bureau at the start and at the end of the month, and by the
+/// others.
 const OMITTED_AT_START: u64 = 200;
 const OMITTED_AT_END: u64 = 10;
 const OMITTED_BY_OTHERS: u64 = 6;
-/// Exchanges that are reported as they happen. They are younger than the five minutes after which their grants would
-/// count as recorded afterwards (A04).
+/// Exchanges that are reported as they happen. They are younger than the five minutes after which their
+/// grants would count as recorded afterwards (A04).
 const CURRENT: u64 = 40;
 const CURRENT_SPAN_MS: u64 = MINUTE_MS;
 /// Exchanges that the careless bureau reports more than a day late.
@@ -58,14 +60,14 @@ const FAULTS: [(Fault, usize); 10] = [
     (Fault::Ended(Outcome::Failed), 8),
 ];
 
-/// What a report of the sample states beyond the generator's ordinary ones.
+/// The fields that a sample report has in addition to an ordinary one.
 #[derive(Clone, Debug)]
 pub(super) struct Detail {
     outcome: Outcome,
     people: BTreeSet<u64>,
     stated_rows: u64,
     pub(super) is_corrected: bool,
-    /// The report has its place in a stream and never arrives, which leaves a gap (S01).
+    /// Whether the report has a sequence number but is never submitted, which leaves a gap (S01).
     is_lost: bool,
 }
 
@@ -90,7 +92,7 @@ pub(super) fn subject_tag(person: u64) -> Vec<u8> {
 /// The consumer's report and the provider's.
 type Sides = [(Report, Detail); 2];
 
-/// The month while it is drawn.
+/// The state of the month that is being generated.
 pub(super) struct Month<'a> {
     traffic: &'a Traffic,
     /// The city whose bureau omits the most reports.
@@ -102,7 +104,7 @@ pub(super) struct Month<'a> {
 }
 
 impl<'a> Month<'a> {
-    /// Draws the reports, by time, and lists those that are left out.
+    /// Draws the reports, sorted by time, and lists those that are omitted.
     pub(super) fn draw(
         traffic: &'a Traffic,
         careless: usize,
@@ -165,7 +167,7 @@ impl<'a> Month<'a> {
         }
     }
 
-    /// The last exchange still waits for its provider's report.
+    /// Adds the most recent exchanges. The last one has no provider's report yet.
     fn add_current(&mut self) {
         for number in (1..=CURRENT).rev() {
             let mut sides = self.exchange(self.ago(CURRENT_SPAN_MS * number / CURRENT));
@@ -194,7 +196,8 @@ impl<'a> Month<'a> {
         reports.map(|report| (report, detail.clone()))
     }
 
-    /// Adds an exchange without its side `omitted`. Every tenth omitted report was numbered before it was lost.
+    /// Adds an exchange without its side `omitted`. Every tenth omitted report was numbered before it was
+    /// lost.
     fn add(&mut self, sides: Sides, omitted: Option<usize>) {
         for (side, (report, detail)) in sides.into_iter().enumerate() {
             let is_lost = omitted == Some(side);
@@ -214,25 +217,30 @@ impl<'a> Month<'a> {
 
     fn add_faulty(&mut self, mut sides: Sides, fault: Fault) {
         let Traffic { options, plan, .. } = self.traffic;
-        let [(asked, stated), (answered, _)] = &mut sides;
+        let [(request, stated), (response, _)] = &mut sides;
         match fault {
             Fault::Misuse(violation) => {
                 if violation == Violation::Expired {
                     let lapsed = self.random.index(plan.grants.len() - plan.in_force);
-                    cite_lapsed(plan, plan.in_force + lapsed, asked);
+                    cite_lapsed(plan, plan.in_force + lapsed, request);
                 } else {
-                    spoil(violation, options, plan, asked, &mut self.random);
+                    apply_violation(violation, options, plan, request, &mut self.random);
                 }
-                asked.city = asked.consumer.city;
-                let city = plan.data_sets[asked.data_set].provider.city;
-                *answered =
-                    Report { city, side: answered.side, occurred_at: answered.occurred_at, ..asked.clone() };
+                request.city = request.consumer.city;
+                let city = plan.data_sets[request.data_set].provider.city;
+                *response = Report {
+                    city,
+                    side: response.side,
+                    occurred_at: response.occurred_at,
+                    ..request.clone()
+                };
             }
             Fault::Miscounted { is_corrected } => {
-                (stated.stated_rows, stated.is_corrected) = (2 * asked.rows, is_corrected);
+                (stated.stated_rows, stated.is_corrected) = (2 * request.rows, is_corrected);
             }
             Fault::ReportedTwice => {
-                self.reports.push((asked.clone(), Detail { stated_rows: asked.rows + 1, ..stated.clone() }));
+                self.reports
+                    .push((request.clone(), Detail { stated_rows: request.rows + 1, ..stated.clone() }));
             }
             Fault::Ended(outcome) => {
                 for (report, detail) in &mut sides {

@@ -1,15 +1,15 @@
-//! The sample's party lists and catalogue, with titles for people.
+//! The sample's party lists and catalogue, with readable titles.
 
 use muniment_core::parties::list_name;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{VocabularyAdopted, Word};
 
 use super::{Sample, stories};
-use crate::generator::place::DEPARTMENTS;
+use crate::generator::cities::DEPARTMENTS;
 use crate::generator::plan::Department;
 use crate::generator::{CITIES, Submission, cases};
 
-/// What tells one department's data sets apart.
+/// Title suffixes that distinguish one department's data sets.
 const SERIES: [&str; 6] = ["register", "applications", "decisions", "inspections", "payments", "archive"];
 
 impl Sample {

@@ -2,28 +2,28 @@
 
 use muniment_core::v1;
 
-use super::names::{decides, speaks_for};
+use super::names::{check_acts_for, controls};
 use super::refuse;
 use crate::applied::Rejection;
 use crate::judge::{Candidate, Effects};
-use crate::world::World;
-use crate::world::entities::{CatalogueEntry, CatalogueVersion};
-use crate::world::look::Look as _;
+use crate::state::LedgerState;
+use crate::state::entities::{CatalogueEntry, CatalogueVersion};
+use crate::state::read_state::ReadState as _;
 
-/// Versions that an entry may have.
+/// The most versions of one entry.
 const VERSIONS_MAX: usize = 10_000;
 
 /// A data set enters the catalogue as version 1, in the name of its provider.
 pub(super) fn published(
-    world: &World,
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     body: &v1::CataloguePublished,
 ) -> Result<Effects, Rejection> {
-    if world.get::<CatalogueEntry>(&body.data_set).is_some() {
+    if state.get::<CatalogueEntry>(&body.data_set).is_some() {
         let detail = "is in the catalogue, or was: update it, or use a new code";
         return Err(refuse("catalogue_published.data_set", detail));
     }
-    speaks_for(world, candidate, &body.provider, "catalogue_published.provider")?;
+    check_acts_for(state, candidate, &body.provider, "catalogue_published.provider")?;
     if body.version != 1 {
         return Err(refuse("catalogue_published.version", "must be 1 for a new entry"));
     }
@@ -39,14 +39,14 @@ pub(super) fn published(
 
 /// The next version of an entry, by the bureau that published it.
 pub(super) fn updated(
-    world: &World,
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     body: &v1::CatalogueUpdated,
 ) -> Result<Effects, Rejection> {
     let field = |name: &str| format!("catalogue_updated.entry.{name}");
     let body = body.entry.as_ref().ok_or_else(|| refuse("catalogue_updated.entry", "is missing"))?;
-    let entry = own_entry(world, candidate, &body.data_set, &field("data_set"))?;
-    if !world.is_same_party(&body.provider, &entry.provider) {
+    let entry = own_entry(state, candidate, &body.data_set, &field("data_set"))?;
+    if !state.is_same_party(&body.provider, &entry.provider) {
         return Err(refuse(&field("provider"), "can't change: publish the data set under a new code"));
     }
     if usize::try_from(body.version) != Ok(entry.versions.len() + 1) || entry.versions.len() == VERSIONS_MAX {
@@ -58,35 +58,35 @@ pub(super) fn updated(
     Ok(Effects::of(&body.data_set, entry))
 }
 
-/// A data set leaves the catalogue for good.
+/// A data set leaves the catalogue permanently.
 pub(super) fn withdrawn(
-    world: &World,
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     body: &v1::CatalogueWithdrawn,
 ) -> Result<Effects, Rejection> {
-    let entry = own_entry(world, candidate, &body.data_set, "catalogue_withdrawn.data_set")?;
+    let entry = own_entry(state, candidate, &body.data_set, "catalogue_withdrawn.data_set")?;
     Ok(Effects::of(&body.data_set, CatalogueEntry { withdrawn: Some(candidate.leaf), ..entry.clone() }))
 }
 
 /// An entry that is in the catalogue.
 pub(super) fn entry<'a>(
-    world: &'a World,
+    state: &'a LedgerState,
     data_set: &String,
     field: &str,
 ) -> Result<&'a CatalogueEntry, Rejection> {
-    let entry = world.get::<CatalogueEntry>(data_set).filter(|entry| entry.withdrawn.is_none());
+    let entry = state.get::<CatalogueEntry>(data_set).filter(|entry| entry.withdrawn.is_none());
     entry.ok_or_else(|| refuse(field, "is not in the catalogue: publish it first"))
 }
 
-/// An entry that the submitter decides about.
+/// An entry that the submitter controls.
 fn own_entry<'a>(
-    world: &'a World,
+    state: &'a LedgerState,
     candidate: &Candidate<'_>,
     data_set: &String,
     field: &str,
 ) -> Result<&'a CatalogueEntry, Rejection> {
-    let entry = entry(world, data_set, field)?;
-    if !decides(world, candidate, &entry.provider, entry.submitter) {
+    let entry = entry(state, data_set, field)?;
+    if !controls(state, candidate, &entry.provider, entry.submitter) {
         return Err(refuse(field, "belongs to another bureau, which alone may change it"));
     }
     Ok(entry)

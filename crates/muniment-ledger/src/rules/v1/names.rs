@@ -1,9 +1,10 @@
-//! Whose a name is.
+//! Decides which bureau may act in a name.
 //!
-//! Providers, applicants and issuers need not be bureaus of the ledger: a clinic has a code, and its data bureau speaks for it. So
-//! a name that no bureau has belongs to whoever first decided something in it, for that thing. But a bureau's own name, which the
-//! founding file or a majority of the members' bureaus vouch for, is its own, whatever others recorded before. So is a
-//! name on its party list, which exists from rules version 3.
+//! Providers, applicants and issuers need not be bureaus of the ledger: a clinic has a code, and its data
+//! bureau acts for it. So an object in a name without an owner is controlled by the bureau that recorded it.
+//! But a bureau's own name, which the founding file or a majority of the member bureaus confirms, belongs to
+//! that bureau, whatever others recorded before. So does a name on its party list, which exists from rules
+//! version 3.
 
 use muniment_core::BureauNumber;
 use muniment_core::founding::FOUNDERS_SCHEME;
@@ -11,24 +12,24 @@ use muniment_core::founding::FOUNDERS_SCHEME;
 use super::refuse;
 use crate::applied::Rejection;
 use crate::judge::Candidate;
-use crate::world::World;
-use crate::world::entities::Bureau;
+use crate::state::LedgerState;
+use crate::state::entities::Bureau;
 
-/// Refuses to act in the name of another bureau, or of one that there is not.
-pub(super) fn speaks_for(
-    world: &World,
+/// Refuses a record in a name that another bureau owns, or in the name of a founder that does not exist.
+pub(super) fn check_acts_for(
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     name: &str,
     field: &str,
 ) -> Result<(), Rejection> {
     let is_founders = || name.split_once(':').is_some_and(|(scheme, _)| scheme == FOUNDERS_SCHEME);
-    match world.names().owner(name) {
+    match state.names().owner(name) {
         Some(owner) if owner == candidate.submitter => Ok(()),
-        Some(owner) if world.names().bureau(name) == Some(owner) => {
+        Some(owner) if state.names().bureau(name) == Some(owner) => {
             Err(refuse(field, "is another bureau: it must submit this itself"))
         }
         Some(owner) => {
-            let owner = world.get::<Bureau>(&owner).map_or("", |bureau| &bureau.code);
+            let owner = state.get::<Bureau>(&owner).map_or("", |bureau| &bureau.code);
             Err(refuse(
                 field,
                 &format!("{name} is on the party list of {owner}, which must submit this itself"),
@@ -39,12 +40,12 @@ pub(super) fn speaks_for(
     }
 }
 
-/// Whether the submitter decides about what `recorded_by` recorded in a name.
-pub(super) fn decides(
-    world: &World,
+/// Whether the submitter controls an object that `recorded_by` recorded in a name.
+pub(super) fn controls(
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     name: &str,
     recorded_by: BureauNumber,
 ) -> bool {
-    world.names().owner(name).unwrap_or(recorded_by) == candidate.submitter
+    state.names().owner(name).unwrap_or(recorded_by) == candidate.submitter
 }

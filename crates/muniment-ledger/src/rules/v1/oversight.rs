@@ -3,15 +3,15 @@
 use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, Reason, v1};
 
-use super::names::{decides, speaks_for};
+use super::names::{check_acts_for, controls};
 use super::refuse;
 use crate::applied::Rejection;
 use crate::judge::{Candidate, Effects};
-use crate::world::World;
-use crate::world::entities::{Bureau, CatalogueEntry, Dispute, Matter, Objection};
-use crate::world::object::{Case, Hold};
+use crate::state::LedgerState;
+use crate::state::entities::{Bureau, CatalogueEntry, Dispute, Matter, Objection};
+use crate::state::object::{Case, Hold};
 
-/// Remembers an objection, a fact, so that it can be answered.
+/// Stores an objection, which is a fact, so that it can be answered.
 pub(super) fn objection_raised(candidate: &Candidate<'_>, body: &v1::ObjectionRaised) -> Effects {
     let objection = Objection {
         submitter: candidate.submitter,
@@ -23,23 +23,23 @@ pub(super) fn objection_raised(candidate: &Candidate<'_>, body: &v1::ObjectionRa
 }
 
 /// Judges the decisions of oversight.
-pub(super) fn judge(world: &World, candidate: &Candidate<'_>) -> Result<Effects, Rejection> {
+pub(super) fn judge(state: &LedgerState, candidate: &Candidate<'_>) -> Result<Effects, Rejection> {
     match candidate.body {
-        Body::ObjectionAnswered(body) => answered(world, candidate, body),
-        Body::DisputeOpened(body) => opened(world, candidate, body),
-        Body::DisputeEscalated(body) => escalated(world, body),
+        Body::ObjectionAnswered(body) => answered(state, candidate, body),
+        Body::DisputeOpened(body) => opened(state, candidate, body),
+        Body::DisputeEscalated(body) => escalated(state, body),
         Body::DisputeDecided(body) => {
-            check_supervisor(world, candidate)?;
-            decided(world, body)
+            check_supervisor(state, candidate)?;
+            decided(state, body)
         }
         Body::CaseOpened(body) => {
-            check_supervisor(world, candidate)?;
+            check_supervisor(state, candidate)?;
             check_leaves(candidate, &body.leaves)?;
             Ok(Effects::of(&candidate.leaf, Case(matter(candidate))))
         }
         Body::CaseClosed(body) => {
             let leaf = index(body.case.as_ref());
-            let known = world.get::<Case>(&leaf).map(|Case(matter)| matter);
+            let known = state.get::<Case>(&leaf).map(|Case(matter)| matter);
             Ok(Effects::of(&leaf, Case(end(candidate, known, "case_closed.case")?)))
         }
         Body::LegalHoldSet(body) => {
@@ -48,7 +48,7 @@ pub(super) fn judge(world: &World, candidate: &Candidate<'_>) -> Result<Effects,
         }
         Body::LegalHoldLifted(body) => {
             let leaf = index(body.hold.as_ref());
-            let known = world.get::<Hold>(&leaf).map(|Hold(matter)| matter);
+            let known = state.get::<Hold>(&leaf).map(|Hold(matter)| matter);
             Ok(Effects::of(&leaf, Hold(end(candidate, known, "legal_hold_lifted.hold")?)))
         }
         Body::Disclosed(body) => {
@@ -60,29 +60,33 @@ pub(super) fn judge(world: &World, candidate: &Candidate<'_>) -> Result<Effects,
 }
 
 fn answered(
-    world: &World,
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     body: &v1::ObjectionAnswered,
 ) -> Result<Effects, Rejection> {
     let field = "objection_answered.objection";
     let leaf = index(body.objection.as_ref());
-    let objection = world.get::<Objection>(&leaf).ok_or_else(|| refuse(field, "is no objection"))?;
+    let objection = state.get::<Objection>(&leaf).ok_or_else(|| refuse(field, "is no objection"))?;
     if objection.answered.is_some() {
         return Err(refuse(field, "is answered already"));
     }
-    speaks_for(world, candidate, &objection.provider, field)?;
-    // A provider that is no bureau answers through the one that published its data set.
-    let entry = world.get::<CatalogueEntry>(&objection.data_set);
-    if entry.is_some_and(|entry| !decides(world, candidate, &entry.provider, entry.submitter)) {
+    check_acts_for(state, candidate, &objection.provider, field)?;
+    // A provider that is not a bureau answers through the bureau that published its data set.
+    let entry = state.get::<CatalogueEntry>(&objection.data_set);
+    if entry.is_some_and(|entry| !controls(state, candidate, &entry.provider, entry.submitter)) {
         return Err(refuse(field, "concerns a data set of another bureau, which must answer itself"));
     }
     Ok(Effects::of(&leaf, Objection { answered: Some(candidate.leaf), ..objection.clone() }))
 }
 
-fn opened(world: &World, candidate: &Candidate<'_>, body: &v1::DisputeOpened) -> Result<Effects, Rejection> {
+fn opened(
+    state: &LedgerState,
+    candidate: &Candidate<'_>,
+    body: &v1::DisputeOpened,
+) -> Result<Effects, Rejection> {
     let field = "dispute_opened.objection";
     let leaf = index(body.objection.as_ref());
-    let objection = world.get::<Objection>(&leaf).ok_or_else(|| refuse(field, "is no objection"))?;
+    let objection = state.get::<Objection>(&leaf).ok_or_else(|| refuse(field, "is no objection"))?;
     if objection.answered.is_none() {
         return Err(refuse(field, "is not answered yet: there is nothing to dispute"));
     }
@@ -90,9 +94,9 @@ fn opened(world: &World, candidate: &Candidate<'_>, body: &v1::DisputeOpened) ->
     Ok(Effects::of(&candidate.leaf, dispute))
 }
 
-fn escalated(world: &World, body: &v1::DisputeEscalated) -> Result<Effects, Rejection> {
+fn escalated(state: &LedgerState, body: &v1::DisputeEscalated) -> Result<Effects, Rejection> {
     let leaf = index(body.dispute.as_ref());
-    let dispute = dispute(world, leaf, "dispute_escalated.dispute")?;
+    let dispute = dispute(state, leaf, "dispute_escalated.dispute")?;
     if !dispute.decided || body.tier != dispute.tier + 1 {
         let detail = "must be one above the tier that has decided";
         return Err(refuse("dispute_escalated.tier", detail));
@@ -100,9 +104,9 @@ fn escalated(world: &World, body: &v1::DisputeEscalated) -> Result<Effects, Reje
     Ok(Effects::of(&leaf, Dispute { tier: body.tier, decided: false, ..dispute.clone() }))
 }
 
-fn decided(world: &World, body: &v1::DisputeDecided) -> Result<Effects, Rejection> {
+fn decided(state: &LedgerState, body: &v1::DisputeDecided) -> Result<Effects, Rejection> {
     let leaf = index(body.dispute.as_ref());
-    let dispute = dispute(world, leaf, "dispute_decided.dispute")?;
+    let dispute = dispute(state, leaf, "dispute_decided.dispute")?;
     if dispute.decided || body.tier != dispute.tier {
         return Err(refuse(
             "dispute_decided.tier",
@@ -112,14 +116,14 @@ fn decided(world: &World, body: &v1::DisputeDecided) -> Result<Effects, Rejectio
     Ok(Effects::of(&leaf, Dispute { decided: true, ..dispute.clone() }))
 }
 
-fn dispute<'a>(world: &'a World, leaf: LeafIndex, field: &str) -> Result<&'a Dispute, Rejection> {
-    world.get::<Dispute>(&leaf).ok_or_else(|| refuse(field, "is no dispute"))
+fn dispute<'a>(state: &'a LedgerState, leaf: LeafIndex, field: &str) -> Result<&'a Dispute, Rejection> {
+    state.get::<Dispute>(&leaf).ok_or_else(|| refuse(field, "is no dispute"))
 }
 
-/// Only supervisors judge what others did. Members' bureaus give that role, by majority.
-fn check_supervisor(world: &World, candidate: &Candidate<'_>) -> Result<(), Rejection> {
+/// Only supervisors may judge other bureaus' actions. A majority of the member bureaus grants that role.
+fn check_supervisor(state: &LedgerState, candidate: &Candidate<'_>) -> Result<(), Rejection> {
     let supervisor = u32::try_from(i32::from(v1::Role::Supervisor));
-    let bureau = world.get::<Bureau>(&candidate.submitter);
+    let bureau = state.get::<Bureau>(&candidate.submitter);
     if bureau.is_some_and(|bureau| bureau.roles.iter().any(|role| Ok(*role) == supervisor)) {
         return Ok(());
     }
@@ -131,7 +135,7 @@ const fn matter(candidate: &Candidate<'_>) -> Matter {
     Matter { submitter: candidate.submitter, ended: None }
 }
 
-/// Ends a case or hold, once, by the bureau that opened it.
+/// Ends a case or hold. Only the bureau that opened it may do so, and only once.
 fn end(candidate: &Candidate<'_>, known: Option<&Matter>, field: &str) -> Result<Matter, Rejection> {
     let known = known.ok_or_else(|| refuse(field, "was never opened"))?;
     if known.submitter != candidate.submitter {
@@ -143,7 +147,7 @@ fn end(candidate: &Candidate<'_>, known: Option<&Matter>, field: &str) -> Result
     Ok(Matter { ended: Some(candidate.leaf), ..known.clone() })
 }
 
-/// Leaves that a decision concerns must be there.
+/// Checks that the leaves that a decision refers to exist.
 fn check_leaves(candidate: &Candidate<'_>, leaves: &[u64]) -> Result<(), Rejection> {
     if leaves.iter().any(|leaf| *leaf >= candidate.leaf.0) {
         let field = format!("{}.leaves", candidate.kind.row().name);

@@ -4,18 +4,19 @@ use muniment_core::keys::KeyError;
 use muniment_core::record::is_confidential;
 use muniment_core::{BureauNumber, LedgerId, Suite, possession, v1};
 
-use super::authorisation::{at_the_earliest_now, is_brought_forward};
+use super::authorisation::{is_brought_forward, not_before_acceptance};
 use super::governance::check_member;
 use super::{proposal, refuse};
 use crate::applied::Rejection;
 use crate::judge::{Candidate, Effects};
-use crate::world::World;
-use crate::world::entities::{AdmissionKey, Bureau, Certificate};
-use crate::world::period::Period;
+use crate::state::LedgerState;
+use crate::state::entities::{AdmissionKey, Bureau, Certificate};
+use crate::state::period::Period;
 
-/// Binds a certificate, and perhaps a key, to a bureau, once: what it says of its validity never changes.
+/// Binds a certificate, and optionally a key, to a bureau. It is bound only once, so its validity period
+/// never changes.
 pub(super) fn certificate_bound(
-    world: &World,
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     body: &v1::CertificateBound,
 ) -> Result<Effects, Rejection> {
@@ -32,7 +33,7 @@ pub(super) fn certificate_bound(
     if !body.certificate.is_empty() && !is_its_digest() {
         return Err(refuse(&field("fingerprint"), "is not the SHA-256 of the certificate"));
     }
-    if world.get::<Certificate>(&(bureau, fingerprint)).is_some() {
+    if state.get::<Certificate>(&(bureau, fingerprint)).is_some() {
         return Err(refuse(&field("fingerprint"), "is bound already, or was: bind a new certificate"));
     }
     let valid = Period::of(body.valid.as_ref());
@@ -53,37 +54,38 @@ pub(super) fn certificate_bound(
                 ),
             },
         )?;
-        if world.get::<AdmissionKey>(&public_key).is_some() {
+        if state.get::<AdmissionKey>(&public_key).is_some() {
             return Err(refuse(&field("admission_key"), "is bound already: make a new key"));
         }
         effects.put(&public_key, AdmissionKey { bureau, certificate: Some(fingerprint), retired: false });
     }
-    for_bureau(world, candidate, bureau, effects)
+    for_bureau(state, candidate, bureau, effects)
 }
 
-/// Revokes a bound certificate, and with it the keys that it binds; or brings a revocation forward that is to come.
+/// Revokes a bound certificate and the keys that it binds, or brings a future revocation forward.
 pub(super) fn certificate_revoked(
-    world: &World,
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     body: &v1::CertificateRevoked,
 ) -> Result<Effects, Rejection> {
     let field = "certificate_revoked.fingerprint";
     let bureau = if body.bureau == 0 { candidate.submitter } else { BureauNumber(body.bureau) };
     let fingerprint = array(&body.fingerprint, field)?;
-    let Some(known) = world.get::<Certificate>(&(bureau, fingerprint)) else {
+    let Some(known) = state.get::<Certificate>(&(bureau, fingerprint)) else {
         return Err(refuse(field, "is not bound to this bureau"));
     };
-    let from = at_the_earliest_now(candidate, body.effective_ms);
+    let from = not_before_acceptance(candidate, body.effective_ms);
     if known.revoked_from.is_some_and(|known| !is_brought_forward(candidate, known, from)) {
         return Err(refuse(field, "was revoked before, or is from an earlier time on"));
     }
     let revoked = Certificate { revoked_from: Some(from), ..known.clone() };
-    for_bureau(world, candidate, bureau, Effects::of(&(bureau, fingerprint), revoked))
+    for_bureau(state, candidate, bureau, Effects::of(&(bureau, fingerprint), revoked))
 }
 
-/// A bureau decides about its own certificates. For one that has no member those that have one do, by majority.
+/// A bureau decides about its own certificates. For a bureau without a member, a majority of the member
+/// bureaus decides.
 fn for_bureau(
-    world: &World,
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     bureau: BureauNumber,
     effects: Effects,
@@ -92,14 +94,14 @@ fn for_bureau(
         return Ok(effects);
     }
     let field = format!("{}.bureau", candidate.kind.row().name);
-    if world.get::<Bureau>(&bureau).is_none() {
+    if state.get::<Bureau>(&bureau).is_none() {
         return Err(refuse(&field, "is no bureau of this ledger"));
     }
-    if world.coming_members().by_number(bureau).is_some() {
+    if state.upcoming_members().by_number(bureau).is_some() {
         return Err(refuse(&field, "is another bureau with a member: it decides about its own certificates"));
     }
-    check_member(world, candidate)?;
-    proposal::count(world, candidate, effects)
+    check_member(state, candidate)?;
+    proposal::count(state, candidate, effects)
 }
 
 /// The bytes of a field that has a fixed length.

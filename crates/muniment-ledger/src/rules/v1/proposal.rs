@@ -1,9 +1,11 @@
-//! Decisions about the ledger itself take effect when a majority of the members' bureaus submitted the same body.
+//! Decisions about the ledger itself take effect when a majority of the member bureaus has submitted the same
+//! body.
 //!
-//! One bureau's word is not enough: it could name itself auditor, or suspend the others. A vote with a ballot of its own would be a second
-//! kind of record about the first. Here the decision itself is the vote: each bureau submits it in its own name, under its own
-//! signature, and the record that completes the majority carries the effect. The state keeps a digest of the body and who submitted
-//! it. Before the majority each record is judged, too, so that what is impossible is told to the first who proposes it.
+//! One bureau must not decide alone: it could make itself auditor or suspend the others. A separate ballot
+//! would need a second kind of record that refers to the first. So the decision itself is the vote: each
+//! bureau submits it in its own name and under its own signature, and the record that completes the majority
+//! has the effect. The state keeps the body's digest and its submitters. The earlier records are judged too,
+//! so that an impossible proposal is refused at its first submission.
 
 use muniment_core::{BureauNumber, LeafIndex, Suite, v1};
 
@@ -11,29 +13,31 @@ use super::refuse;
 use crate::applied::Rejection;
 use crate::judge::{Candidate, Effects};
 use crate::side::body_bytes;
-use crate::world::World;
-use crate::world::entities::{Approval, Bureau, Proposal};
-use crate::world::object::Proposals;
+use crate::state::LedgerState;
+use crate::state::entities::{Approval, Bureau, Proposal};
+use crate::state::object::Proposals;
 
-/// Label of what a proposal's digest covers; 00 ends it.
+/// The domain separator of a proposal's digest.
 const LABEL: &[u8] = b"muniment/v1/proposal\0";
-/// Proposals of one bureau that may wait for a majority: the state has room for all of all members.
+/// The most pending proposals of one bureau. The state has room for this many from every member.
 const OPEN_MAX: usize = 16;
 
-/// Counts the submitter's word for the candidate's body. The effects are those that it has if it completes the majority.
+/// Counts the submitter's approval of the candidate's body. `adopted` takes effect if this completes the
+/// majority.
 pub(in crate::rules) fn count(
-    world: &World,
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     adopted: Effects,
 ) -> Result<Effects, Rejection> {
-    let digest = digest(world.suite(), candidate.bytes);
-    let mut proposals = recent(world, candidate);
-    let find = |is_it: &dyn Fn(&Proposal) -> bool| {
-        proposals.iter().position(|proposal| proposal.digest == digest && is_it(proposal))
+    let digest = digest(state.suite(), candidate.bytes);
+    let mut proposals = recent(state, candidate);
+    let find = |is_match: &dyn Fn(&Proposal) -> bool| {
+        proposals.iter().position(|proposal| proposal.digest == digest && is_match(proposal))
     };
-    // Who says it for the first time after it took effect is late, and begins nothing; who says it again wants it done again.
+    // After a proposal took effect, a bureau's first approval is merely late and starts nothing. A repeated
+    // one starts a new proposal.
     let known = find(&|proposal| proposal.adopted.is_none())
-        .or_else(|| find(&|proposal| word_of(proposal, candidate.submitter).is_none()));
+        .or_else(|| find(&|proposal| approval_of(proposal, candidate.submitter).is_none()));
     let position = known.unwrap_or(proposals.len());
     if known.is_none() {
         let is_own = |proposal: &&Proposal| {
@@ -47,14 +51,14 @@ pub(in crate::rules) fn count(
         proposals.push(Proposal { digest, approvals: Vec::new(), adopted: None });
     }
     let proposal = &mut proposals[position];
-    if let Some(before) = word_of(proposal, candidate.submitter) {
+    if let Some(before) = approval_of(proposal, candidate.submitter) {
         let detail = format!("was submitted by this bureau before, as leaf {}, and waits", before.leaf);
         return Err(refuse(candidate.kind.row().name, &detail));
     }
     let (bureau, leaf, accepted_at) = (candidate.submitter, candidate.leaf, candidate.accepted_at);
     proposal.approvals.push(Approval { bureau, leaf, accepted_at });
     let mut effects = Effects::none();
-    if proposal.adopted.is_none() && has_majority(world, proposal) {
+    if proposal.adopted.is_none() && has_majority(state, proposal) {
         proposal.adopted = Some(leaf);
         effects = adopted;
     }
@@ -62,46 +66,46 @@ pub(in crate::rules) fn count(
     Ok(effects)
 }
 
-/// What identifies a proposal: the digest of the body among a record's canonical bytes.
+/// A proposal's identity: the digest of the body in a record's canonical bytes.
 pub(crate) fn digest(suite: Suite, record: &[u8]) -> [u8; 32] {
     suite.hash(&[LABEL, body_bytes(record)]).0
 }
 
-/// What a bureau said to a proposal.
-fn word_of(proposal: &Proposal, bureau: BureauNumber) -> Option<&Approval> {
+/// A bureau's approval of a proposal, if any.
+fn approval_of(proposal: &Proposal, bureau: BureauNumber) -> Option<&Approval> {
     proposal.approvals.iter().find(|approval| approval.bureau == bureau)
 }
 
-/// Takes back what the submitter said, as long as that waits.
+/// Withdraws the submitter's approval of a pending proposal.
 pub(super) fn withdrawn(
-    world: &World,
+    state: &LedgerState,
     candidate: &Candidate<'_>,
     body: &v1::ProposalWithdrawn,
 ) -> Result<Effects, Rejection> {
     let leaf = body.proposal.as_ref().map_or(LeafIndex(u64::MAX), |leaf| LeafIndex(leaf.index));
-    let is_it = |approval: &Approval| approval.leaf == leaf && approval.bureau == candidate.submitter;
-    let mut proposals = recent(world, candidate);
+    let is_match = |approval: &Approval| approval.leaf == leaf && approval.bureau == candidate.submitter;
+    let mut proposals = recent(state, candidate);
     let waiting = proposals.iter_mut().filter(|proposal| proposal.adopted.is_none());
-    let Some(proposal) = waiting.into_iter().find(|proposal| proposal.approvals.iter().any(is_it)) else {
+    let Some(proposal) = waiting.into_iter().find(|proposal| proposal.approvals.iter().any(is_match)) else {
         let detail = "is no leaf with which this bureau proposed or approved what still waits";
         return Err(refuse("proposal_withdrawn.proposal", detail));
     };
-    proposal.approvals.retain(|approval| !is_it(approval));
+    proposal.approvals.retain(|approval| !is_match(approval));
     proposals.retain(|proposal| !proposal.approvals.is_empty());
     Ok(Effects::of(&(), Proposals(proposals)))
 }
 
-/// The proposals that count now.
-fn recent(world: &World, candidate: &Candidate<'_>) -> Vec<Proposal> {
-    let known = world.get::<Proposals>(&()).cloned().unwrap_or_else(Proposals::none);
+/// The proposals that have not expired.
+fn recent(state: &LedgerState, candidate: &Candidate<'_>) -> Vec<Proposal> {
+    let known = state.get::<Proposals>(&()).cloned().unwrap_or_else(Proposals::none);
     known.recent(candidate.accepted_at).0
 }
 
-/// Whether a majority of the bureaus that have a member approved, suspended ones left aside.
-fn has_majority(world: &World, proposal: &Proposal) -> bool {
-    let members = world.coming_members();
+/// Whether a majority of the member bureaus approved. Approvals of suspended bureaus do not count.
+fn has_majority(state: &LedgerState, proposal: &Proposal) -> bool {
+    let members = state.upcoming_members();
     let counts = |approval: &&Approval| {
-        let bureau = world.get::<Bureau>(&approval.bureau);
+        let bureau = state.get::<Bureau>(&approval.bureau);
         members.by_number(approval.bureau).is_some() && bureau.is_some_and(|bureau| !bureau.suspended)
     };
     proposal.approvals.iter().filter(counts).count() >= members.majority()

@@ -1,4 +1,5 @@
-//! T01 late report, T02 dated in the future. An imprecise time is judged by overlap: in its submitter's favour.
+//! T01 late report, T02 dated in the future. An imprecise time is judged by overlap: in its submitter's
+//! favour.
 
 use muniment_core::limits::{FUTURE_MS, LATE_REPORT_MS};
 use muniment_core::{Flag, Nature, Reason, Verdict};

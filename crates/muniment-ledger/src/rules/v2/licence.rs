@@ -6,10 +6,10 @@ use super::history_start;
 use crate::applied::Rejection;
 use crate::judge::{Candidate, Effects};
 use crate::rules::v1::refuse;
-use crate::world::entities::Licence;
-use crate::world::history::{LicenceHistory, LicenceTerms};
-use crate::world::look::Look;
-use crate::world::period::Period;
+use crate::state::entities::Licence;
+use crate::state::history::{LicenceHistory, LicenceTerms};
+use crate::state::period::Period;
+use crate::state::read_state::ReadState;
 
 /// The most terms that one licence can have had.
 const TERMS_MAX: usize = 1_000;
@@ -23,13 +23,13 @@ pub(super) fn issued(body: &v1::LicenceIssued, effects: &mut Effects) {
 
 /// Adds new terms to a licence's history. They apply from their acceptance.
 pub(super) fn changed(
-    world: &impl Look,
+    state: &impl ReadState,
     candidate: &Candidate<'_>,
     body: &v1::LicenceChanged,
     effects: &mut Effects,
 ) -> Result<(), Rejection> {
-    let key = world.licence_key(&body.issuer, &body.licence);
-    let mut terms = history(world, candidate, &key);
+    let key = state.licence_key(&body.issuer, &body.licence);
+    let mut terms = history(state, candidate, &key);
     if terms.len() >= TERMS_MAX {
         return Err(refuse("licence_changed.licence", "was changed too often: issue a new licence"));
     }
@@ -39,25 +39,26 @@ pub(super) fn changed(
     Ok(())
 }
 
-/// Of a licence from version 1, only the terms since the start of the history are known.
-fn history(world: &impl Look, candidate: &Candidate<'_>, key: &(String, String)) -> Vec<LicenceTerms> {
-    if let Some(history) = world.look::<LicenceHistory>(key) {
+/// A licence's terms over time. For one issued under version 1, only those since the history's start are
+/// known.
+fn history(state: &impl ReadState, candidate: &Candidate<'_>, key: &(String, String)) -> Vec<LicenceTerms> {
+    if let Some(history) = state.object::<LicenceHistory>(key) {
         return history.terms.clone();
     }
     let current = |licence: &Licence| LicenceTerms {
-        from: history_start(world, candidate),
+        from: history_start(state, candidate),
         valid: licence.valid.clone(),
         consent_required: licence.consent_required,
     };
-    world.look::<Licence>(key).map(current).into_iter().collect()
+    state.object::<Licence>(key).map(current).into_iter().collect()
 }
 
 /// Judges a use by the terms that are best for it within the claimed time. An unknown licence raises nothing.
-pub(super) fn used(world: &impl Look, candidate: &Candidate<'_>, body: &v1::LicenceUsed) -> Verdict {
-    let key = world.licence_key(&body.issuer, &body.licence);
-    let Some(licence) = world.look::<Licence>(&key) else { return Verdict::NONE };
+pub(super) fn used(state: &impl ReadState, candidate: &Candidate<'_>, body: &v1::LicenceUsed) -> Verdict {
+    let key = state.licence_key(&body.issuer, &body.licence);
+    let Some(licence) = state.object::<Licence>(&key) else { return Verdict::NONE };
     let unknown = LicenceTerms { from: UnixMillis(0), valid: Period::ALWAYS, consent_required: false };
-    let all: Vec<LicenceTerms> = std::iter::once(unknown).chain(history(world, candidate, &key)).collect();
+    let all: Vec<LicenceTerms> = std::iter::once(unknown).chain(history(state, candidate, &key)).collect();
     let ends = all.iter().skip(1).map(|next| next.from).chain([Period::ALWAYS.until]);
     let verdicts = all.iter().zip(ends).filter_map(|(terms, until)| {
         let instants = candidate.occurred.overlap(&Period { from: terms.from, until })?;

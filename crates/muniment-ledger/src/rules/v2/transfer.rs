@@ -8,16 +8,16 @@ use super::history_start;
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Effects};
 use crate::rules::v1::refuse;
-use crate::rules::v1::usage::{Use, against, covered};
-use crate::world::entities::{Authorisation, AuthorisationVersion, CatalogueEntry};
-use crate::world::history::{Consent, Consents, RowsUsed, Withdrawal};
-use crate::world::look::Look;
-use crate::world::period::Period;
+use crate::rules::v1::usage::{DataUse, check_terms, covered};
+use crate::state::entities::{Authorisation, AuthorisationVersion, CatalogueEntry};
+use crate::state::history::{Consent, Consents, RowsUsed, Withdrawal};
+use crate::state::period::Period;
+use crate::state::read_state::ReadState;
 
 /// The most consents for one recipient under one authorisation.
 const CONSENTS_MAX: usize = 1_000;
 /// The flags that depend on the version of an authorisation.
-const OF_TERMS: [Flag; 6] = [Flag::A03, Flag::A04, Flag::A05, Flag::A06, Flag::A07, Flag::A08];
+const VERSION_FLAGS: [Flag; 6] = [Flag::A03, Flag::A04, Flag::A05, Flag::A06, Flag::A07, Flag::A08];
 
 /// What an access or a delivery states.
 struct Transfer<'a> {
@@ -26,7 +26,7 @@ struct Transfer<'a> {
     data_set: &'a String,
     side: v1::Side,
     rows: u64,
-    used: Use<'a>,
+    used: DataUse<'a>,
 }
 
 impl<'a> Transfer<'a> {
@@ -35,36 +35,36 @@ impl<'a> Transfer<'a> {
             Body::AccessExecuted(access) => {
                 let v1::AccessExecuted { provider, consumer, data_set, items, purpose, .. } = access;
                 let (cited, side, rows) = (access.authorisation, access.side(), access.rows);
-                let used = Use { data_set, consumer, items, purpose };
+                let used = DataUse { data_set, consumer, items, purpose };
                 Some(Self { cited, provider, data_set, side, rows, used })
             }
             Body::DataDelivered(delivery) => {
                 let v1::DataDelivered { provider, consumer, data_set, .. } = delivery;
                 let (cited, side, rows) = (delivery.authorisation, v1::Side::Provider, delivery.rows);
-                let used = Use { data_set, consumer, items: &[], purpose: "" };
+                let used = DataUse { data_set, consumer, items: &[], purpose: "" };
                 Some(Self { cited, provider, data_set, side, rows, used })
             }
             _ => None,
         }
     }
 
-    /// Whether the grantee or its processor hands the data over, instead of the grantor.
-    fn is_onward(&self, world: &impl Look, known: &Authorisation) -> bool {
-        let provides = |name: &str| world.is_same_party(name, self.provider);
+    /// Whether the data comes from the grantee or its processor instead of the grantor.
+    fn is_onward(&self, state: &impl ReadState, known: &Authorisation) -> bool {
+        let provides = |name: &str| state.is_same_party(name, self.provider);
         let is_processor = || known.versions.iter().any(|version| provides(&version.processor));
         !provides(&known.grantor) && (provides(&known.grantee) || is_processor())
     }
 }
 
-/// Keeps a consent, which version 1 has accepted from the grantor.
+/// Stores a consent, which version 1 has accepted from the grantor.
 pub(super) fn consented(
-    world: &impl Look,
+    state: &impl ReadState,
     candidate: &Candidate<'_>,
     body: &v1::OnwardTransferConsented,
     effects: &mut Effects,
 ) -> Result<(), Rejection> {
     let key = (LeafIndex(body.authorisation.unwrap_or_default().index), body.recipient.clone());
-    let mut consents = world.look::<Consents>(&key).cloned().unwrap_or_default();
+    let mut consents = state.object::<Consents>(&key).cloned().unwrap_or_default();
     if consents.given.len() >= CONSENTS_MAX {
         let detail = "has too many consents under this authorisation: grant a new one";
         return Err(refuse("onward_transfer_consented.recipient", detail));
@@ -77,24 +77,24 @@ pub(super) fn consented(
 }
 
 /// Adds to version 1's judgement of a fact.
-pub(super) fn judge(world: &impl Look, candidate: &Candidate<'_>, accepted: &mut Accepted) {
+pub(super) fn judge(state: &impl ReadState, candidate: &Candidate<'_>, accepted: &mut Accepted) {
     let Some(transfer) = Transfer::of(candidate.body) else { return };
-    if is_closed(world, candidate, transfer.data_set) {
+    if is_closed(state, candidate, transfer.data_set) {
         accepted.verdict.raise(Flag::A10);
     }
     let Some(leaf) = transfer.cited.map(|cited| LeafIndex(cited.index)) else { return };
-    let Some(known) = world.look::<Authorisation>(&leaf) else { return };
-    let is_onward = transfer.is_onward(world, known);
-    // Passing rows on takes no more from the grantor, and nor does a repeated report.
+    let Some(known) = state.object::<Authorisation>(&leaf) else { return };
+    let is_onward = transfer.is_onward(state, known);
+    // An onward transfer takes no more rows from the grantor, and nor does a repeated report.
     let takes_rows = transfer.rows > 0 && !is_onward && !accepted.verdict.has(Flag::S04);
-    let total = takes_rows.then(|| count(world, candidate, (leaf, known), &transfer, &mut accepted.effects));
+    let total = takes_rows.then(|| count(state, candidate, (leaf, known), &transfer, &mut accepted.effects));
     let exceeds = |version: &AuthorisationVersion| version.quota_rows > 0 && total > Some(version.quota_rows);
     if !is_onward && !known.versions.iter().any(|version| exceeds(version)) {
         return;
     }
-    let has_consent = is_onward && has_consent(world, candidate, leaf, transfer.used.consumer);
-    let of_terms = covered(known, candidate, |version| {
-        let mut verdict = against(world, known, version, &transfer.used);
+    let has_consent = is_onward && has_consent(state, candidate, leaf, transfer.used.consumer);
+    let version_flags = covered(known, candidate, |version| {
+        let mut verdict = check_terms(state, known, version, &transfer.used);
         if is_onward && verdict.has(Flag::A07) {
             verdict = without(verdict, &[Flag::A07]);
             if !version.onward_allowed && !has_consent {
@@ -103,34 +103,36 @@ pub(super) fn judge(world: &impl Look, candidate: &Candidate<'_>, accepted: &mut
         }
         if exceeds(version) { verdict.with(Flag::A09) } else { verdict }
     });
-    accepted.verdict = Verdict(without(accepted.verdict, &OF_TERMS).0 | of_terms.0);
+    accepted.verdict = Verdict(without(accepted.verdict, &VERSION_FLAGS).0 | version_flags.0);
 }
 
 fn without(verdict: Verdict, flags: &[Flag]) -> Verdict {
     Verdict(flags.iter().fold(verdict.0, |bits, flag| bits & !(1 << flag.bit())))
 }
 
-/// The rows of the record's side, with its own. Only a party's report is kept: any bureau could else use up a
-/// quota.
+/// The total rows of the record's side, including its own. Only a party's report is stored, or any bureau
+/// could use up a quota.
 fn count(
-    world: &impl Look,
+    state: &impl ReadState,
     candidate: &Candidate<'_>,
     (leaf, known): (LeafIndex, &Authorisation),
     transfer: &Transfer<'_>,
     effects: &mut Effects,
 ) -> u64 {
-    let mut used = world.look::<RowsUsed>(&leaf).cloned().unwrap_or_default();
+    let mut used = state.object::<RowsUsed>(&leaf).cloned().unwrap_or_default();
     let side =
         if transfer.side == v1::Side::Consumer { &mut used.by_consumer } else { &mut used.by_provider };
     *side = side.saturating_add(transfer.rows);
     let (total, submitter) = (*side, candidate.submitter);
-    let holds = |name: &str, recorded_by| world.names().owner(name).or(recorded_by) == Some(submitter);
-    // Before version 3, a bureau that recorded the grant or its application counts even after it has lost the name.
+    let is_submitters =
+        |name: &str, recorded_by| state.names().owner(name).or(recorded_by) == Some(submitter);
+    // Before version 3, a bureau that recorded the grant or its application counts even after it has lost the
+    // name.
     let has_recorded = known.submitter == submitter || known.applicant == Some(submitter);
-    if has_recorded && world.rules() < RulesVersion::PARTIES
-        || holds(&known.grantor, Some(known.submitter))
-        || holds(&known.grantee, known.applicant)
-        || known.versions.iter().any(|version| holds(&version.processor, None))
+    if has_recorded && state.rules() < RulesVersion::PARTIES
+        || is_submitters(&known.grantor, Some(known.submitter))
+        || is_submitters(&known.grantee, known.applicant)
+        || known.versions.iter().any(|version| is_submitters(&version.processor, None))
     {
         effects.put(&leaf, used);
     }
@@ -138,7 +140,7 @@ fn count(
 }
 
 /// Whether a consent covers the claimed time. As with A04, one that was recorded afterwards does not count.
-fn has_consent(world: &impl Look, candidate: &Candidate<'_>, leaf: LeafIndex, recipient: &str) -> bool {
+fn has_consent(state: &impl ReadState, candidate: &Candidate<'_>, leaf: LeafIndex, recipient: &str) -> bool {
     let covers = |consent: &Consent| {
         let earliest =
             if candidate.record.historic { 0 } else { consent.accepted_at.0.saturating_sub(FUTURE_MS) };
@@ -147,18 +149,18 @@ fn has_consent(world: &impl Look, candidate: &Candidate<'_>, leaf: LeafIndex, re
         period.overlap(&candidate.occurred).is_some()
     };
     let all =
-        world.names_of_party(recipient).filter_map(|name| world.look::<Consents>(&(leaf, name.to_owned())));
+        state.names_of_party(recipient).filter_map(|name| state.object::<Consents>(&(leaf, name.to_owned())));
     all.flat_map(|consents| &consents.given).any(covers)
 }
 
 /// Whether a data set was withdrawn or not shared at every instant of the claimed time.
-fn is_closed(world: &impl Look, candidate: &Candidate<'_>, data_set: &String) -> bool {
-    let Some(entry) = world.look::<CatalogueEntry>(data_set) else { return false };
+fn is_closed(state: &impl ReadState, candidate: &Candidate<'_>, data_set: &String) -> bool {
+    let Some(entry) = state.object::<CatalogueEntry>(data_set) else { return false };
     let withdrawn =
-        || world.look::<Withdrawal>(data_set).map_or_else(|| history_start(world, candidate), |it| it.at);
+        || state.object::<Withdrawal>(data_set).map_or_else(|| history_start(state, candidate), |it| it.at);
     let end = entry.withdrawn.map_or(Period::ALWAYS.until, |_| withdrawn());
     let not_shared = i32::from(v1::ShareClass::NotShared).unsigned_abs();
-    // The first version also stands for the time before it was published.
+    // The first version also applies to the time before it was published.
     let changes = || entry.versions.iter().skip(1).map(|version| version.accepted_at);
     let periods = [UnixMillis(0)].into_iter().chain(changes()).zip(changes().chain([end]));
     !entry.versions.iter().zip(periods).any(|(version, (from, until))| {

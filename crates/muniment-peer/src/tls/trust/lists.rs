@@ -1,8 +1,9 @@
-//! Gives each CA of a [`Trust`] its revocation lists: at the start, when a roster brings a CA, and when files change.
+//! Gives each CA of a [`Trust`] its revocation lists: at startup, when a roster adds a CA, and when files
+//! change.
 //!
-//! A process may start from a roster that is older than its lists: a backup and a member with an empty disk have only
-//! the founding file. So a list waits for its CA, and a CA without a list has its certificates refused. Only a file
-//! that is wrong under every roster prevents a start.
+//! A process may start from a roster that is older than its lists: a backup and a member with an empty disk
+//! have only the founding file. So a list is unused until its CA is known, and a CA without a list has its
+//! certificates refused. Only a file that is wrong under every roster prevents a start.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -17,14 +18,14 @@ use x509_parser::certificate::X509Certificate;
 use x509_parser::parse_x509_certificate;
 use x509_parser::time::ASN1Time;
 
-use super::{Bureau, Shown, Trust};
+use super::{Bureau, PresentedChain, Trust};
 use crate::tls::identity::SpiffeId;
 use crate::tls::list_files::{ListFiles, Listed, Owner};
 use crate::tls::revocation::{
-    Findings, ListTerm, RevocationError, RevocationErrors, RevocationLists, Signers, check_waiting,
+    Findings, ListValidity, RevocationError, RevocationErrors, RevocationLists, Signers, check_waiting,
 };
 
-/// Where the lists are, and what their last reading has shown.
+/// The locations of the lists, and the result of the last reload.
 pub(super) struct ListState {
     files: ArcSwap<ListFiles>,
     remarks: ArcSwap<BTreeSet<String>>,
@@ -40,11 +41,11 @@ impl ListState {
         Self { files: ArcSwap::from_pointee(files), remarks, was_refused, is_stale }
     }
 
-    pub(super) fn note_other_authorities(&self) {
+    pub(super) fn mark_stale(&self) {
         self.is_stale.store(true, Ordering::Relaxed);
     }
 
-    /// What the setting names now. If that is invalid, what it named last.
+    /// Lists the files that the setting names now or, if it is invalid, those that it named last.
     fn list(&self) -> Listed {
         let setting = self.files.load().setting.clone();
         let fault = setting.and_then(|setting| match (setting.read)(&setting.file) {
@@ -79,14 +80,15 @@ impl Trust {
         }
     }
 
-    /// Reads the setting and the files again, and cuts every open connection whose certificate is no longer valid;
-    /// returns how many. Takes about 0.2 ms a connection: call it where blocking is allowed.
+    /// Reads the setting and the files again, cuts every open connection whose certificate is no longer
+    /// valid, and returns how many. Takes about 0.2 ms per connection, so call it where blocking is allowed.
     ///
     /// # Errors
-    /// [`RevocationErrors`] names each list that is not used, and certificates that no list in the files covers. What
-    /// was in use stays in their place; all other lists are in force, and connections were cut by them.
+    /// [`RevocationErrors`] names each list that is not used, and certificates that no list in the files
+    /// covers. The previous lists stay in use for those. All other lists take effect, and have cut
+    /// connections.
     pub fn reload_revocations(&self) -> Result<usize, RevocationErrors> {
-        let _turn = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
         self.lists.is_stale.store(false, Ordering::Relaxed);
         let (listed, all) = (self.lists.list(), self.bureaus.load());
         let mut findings = unassigned(&listed, &all);
@@ -104,8 +106,8 @@ impl Trust {
         if faults.is_empty() { Ok(cut) } else { Err(RevocationErrors(faults)) }
     }
 
-    /// A mistake in the files must neither lock a bureau out nor end its checks. So its first lists apply only when
-    /// they are complete, and its last ones stay.
+    /// A mistake in the files must neither lock a bureau out nor end its revocation checks. So its first
+    /// lists apply only once they are complete, and its last ones stay if the files disappear.
     fn reload_lists(&self, bureau: &Bureau, listed: &Listed, all: &[Arc<Bureau>]) -> Findings {
         let (files, before, code) = (bureau.files(listed), bureau.list_file.load_full(), &bureau.about.code);
         let Some(first) = files.first() else {
@@ -130,13 +132,13 @@ impl Trust {
         findings
     }
 
-    /// Looks for a certificate that is connected, or was the last one of its issuer that was, of which `lists` don't say whether it is revoked: it
-    /// would be refused if they were all.
+    /// Finds a certificate that `lists` do not cover, and that would be refused if they were the only lists.
+    /// It checks the open connections and the last certificate seen from each issuer.
     fn uncovered(&self, bureau: &Bureau, lists: &RevocationLists, file: &Path) -> Option<RevocationError> {
         let now = UnixTime::now();
         let open = self.open.bearers();
         let newest = bureau.newest.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let is_newest = |shown: &Arc<Shown>| newest.values().any(|leaf| **leaf == *shown.chain[0]);
+        let is_newest = |shown: &Arc<PresentedChain>| newest.values().any(|leaf| **leaf == *shown.chain[0]);
         let last = bureau.last.lock().unwrap_or_else(PoisonError::into_inner);
         let last: Vec<_> = last.values().filter(|shown| is_newest(shown)).cloned().collect();
         let open = open.iter().map(|bearer| (&bearer.chain, bearer.purpose));
@@ -162,37 +164,41 @@ impl Trust {
         None
     }
 
-    /// Whether the last [`Trust::reload_revocations`] failed: a restart would fail, or refuse or accept others.
+    /// Whether the last [`Trust::reload_revocations`] failed. A restart would then fail, or accept a
+    /// different set of certificates.
     #[must_use]
     pub fn refused_revocations(&self) -> bool {
         self.lists.was_refused.load(Ordering::Relaxed)
     }
 
-    /// Which lists are not used and why; before the first reload also which CAs have none.
+    /// Describes the lists that are not used and, before the first reload, the CAs that have none.
     #[must_use]
     pub fn revocation_remarks(&self) -> Vec<String> {
         self.lists.remarks.load().iter().cloned().collect()
     }
 
-    /// The terms of each bureau's revocation lists. From the end of one on no connection with that bureau comes about.
+    /// The validity periods of each bureau's revocation lists. Once one expires, no new connection with that
+    /// bureau succeeds.
     #[must_use]
-    pub fn revocation_terms(&self) -> Vec<(BureauNumber, ListTerm)> {
-        let terms = |bureau: &Arc<Bureau>| {
-            let of_bureau = |term| (bureau.about.bureau, term);
-            bureau.revocations.load().terms().map(of_bureau).collect::<Vec<_>>()
+    pub fn revocation_validities(&self) -> Vec<(BureauNumber, ListValidity)> {
+        let validities = |bureau: &Arc<Bureau>| {
+            let of_bureau = |validity| (bureau.about.bureau, validity);
+            bureau.revocations.load().validities().map(of_bureau).collect::<Vec<_>>()
         };
-        self.bureaus.load().iter().flat_map(terms).collect()
+        self.bureaus.load().iter().flat_map(validities).collect()
     }
 
-    /// The term of the revocation list that ends first, of those of which less than a quarter is left if there are any: a list for an hour
-    /// may always end before one that was forgotten for weeks.
+    /// The validity period of the revocation list that expires first, preferring those with less than a
+    /// quarter of their period left. Otherwise an hourly list could always hide one that has been neglected
+    /// for weeks.
     #[must_use]
-    pub fn oldest_revocation_list(&self) -> Option<ListTerm> {
+    pub fn oldest_revocation_list(&self) -> Option<ListValidity> {
         let now = ASN1Time::now().timestamp();
-        let is_young =
-            |term: &ListTerm| term.end.saturating_sub(now) >= term.end.saturating_sub(term.issued) / 4;
-        let terms = self.revocation_terms().into_iter().map(|(_, term)| term);
-        terms.min_by_key(|term| (is_young(term), term.end))
+        let is_fresh = |validity: &ListValidity| {
+            validity.end.saturating_sub(now) >= validity.end.saturating_sub(validity.issued) / 4
+        };
+        let validities = self.revocation_validities().into_iter().map(|(_, validity)| validity);
+        validities.min_by_key(|validity| (is_fresh(validity), validity.end))
     }
 
     /// All files on which the lists depend.
@@ -256,13 +262,14 @@ impl Bureau {
         parse_x509_certificate(&self.about.ca_certificate).expect("it was parsed when it was opened").1
     }
 
-    /// None for a CA that has left.
+    /// The bureau's files of lists. Empty for a CA that has left.
     fn files(&self, listed: &Listed) -> Vec<PathBuf> {
         let own = listed.files.iter().filter(|(owner, _)| self.is(owner) && !self.about.is_former);
         own.map(|(_, file)| file.clone()).collect()
     }
 
-    /// For a CA that is new here: if its bureau has files, its certificates need a list, whatever those files have.
+    /// Loads the lists of a new CA. If its bureau has files, its certificates need a list, whatever those
+    /// files contain.
     fn require_lists(&self, listed: &Listed, all: &[Arc<Self>]) -> Findings {
         let files = self.files(listed);
         let Some(first) = files.first() else { return Findings::default() };

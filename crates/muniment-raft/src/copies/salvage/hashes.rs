@@ -1,7 +1,7 @@
 //! The leaf hashes of a damaged source.
 //!
-//! Each is stored twice, as a stub and as a hash, and other sources may have it too. What is chosen here is only a
-//! guess, until the root of all hashes equals a signed one.
+//! Each is stored twice, as a stub and as a hash, and other sources may have it too. What is chosen here is
+//! only a guess, until the root of all hashes equals a signed one.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use muniment_store::ledger::Remains;
 /// Tree sizes, each with a root that a checkpoint states for it.
 pub(super) type Roots = BTreeSet<(u64, [u8; 32])>;
 
-/// Gives the leaf hashes in order.
+/// Yields the leaf hashes in order.
 pub(super) struct Hashes<'a> {
     suite: Suite,
     /// The source's files, then those of the others.
@@ -50,7 +50,8 @@ impl<'a> Hashes<'a> {
         self.copies.iter().flat_map(move |copy| self.stored(copy, leaf)).flatten()
     }
 
-    /// The candidate that leads to the source's own hash above it, or to a checkpoint that ends with this leaf.
+    /// The candidate hash that leads to the source's stored parent hash, or to a checkpoint that ends with
+    /// this leaf.
     fn confirmed(&self, leaf: u64) -> Option<Hash> {
         let parent = self.copies.first()?.node(1, leaf >> 1);
         let has_parent = |hash: &Hash| {

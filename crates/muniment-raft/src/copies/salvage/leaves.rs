@@ -1,7 +1,7 @@
-//! Collecting each leaf's stub, record and admission from whichever source has it intact.
+//! Collects each leaf's stub, record and admission from whichever source has it intact.
 //!
-//! A stub must hash to its leaf's hash, a record must match its stub, and an admission must be signed over its
-//! records. Equal ledgers have equal files, so a place that one source names is tried in all of them.
+//! A stub must hash to its leaf's hash, a record must match its stub, and an admission must be signed over
+//! its records. Equal ledgers have equal files, so a file position from one source is tried in all of them.
 
 use std::collections::VecDeque;
 
@@ -14,9 +14,9 @@ use muniment_core::{Blind, Hash, LedgerId, RetentionClass, Stub, Tree};
 use muniment_store::ledger::{FrameStart, Remains, SalvagedLeaf, StoredAddress};
 
 /// Leaves that are read ahead: those of the largest admission, and the first of the next.
-const AHEAD: usize = 2049;
+const READ_AHEAD: usize = 2049;
 
-/// What was found of a leaf.
+/// The parts of a leaf that were found.
 pub(super) struct Found {
     pub(super) leaf: SalvagedLeaf,
     /// `None` if the stub or the record is lost.
@@ -33,7 +33,7 @@ pub(super) struct Group {
     pub(super) signer: Option<[u8; PUBLIC_KEY_LENGTH]>,
 }
 
-/// Gives the leaves of these hashes in order, admission by admission.
+/// Yields the leaves of these hashes in order, admission by admission.
 pub(super) struct Leaves<'a, H> {
     founding: &'a Founding,
     ledger_id: LedgerId,
@@ -43,7 +43,7 @@ pub(super) struct Leaves<'a, H> {
     /// The next leaf that is read.
     next: u64,
     ahead: VecDeque<Found>,
-    /// Where the next record of each class is expected. These stand in for lost address rows.
+    /// Where the next record of each class is expected. These replace lost address rows.
     records: [FrameStart; 5],
     admissions: FrameStart,
 }
@@ -93,14 +93,14 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
         let (copies, expected) = (self.copies, self.records[usize::from(class.number())]);
         let addressed = address.map(|address| (address.record, address.record_bytes));
         let stated = copies.iter().filter_map(|copy| Some((expected, copy.stated_bytes(expected)?)));
-        let mut places = addressed.into_iter().chain(stated).peekable();
-        let likeliest = places.peek().copied();
-        let found = places.find_map(|(start, bytes)| {
+        let mut locations = addressed.into_iter().chain(stated).peekable();
+        let likeliest = locations.peek().copied();
+        let found = locations.find_map(|(start, bytes)| {
             let stub = stub?;
             let mut payloads = copies.iter().filter_map(|copy| copy.payload(start, bytes));
             payloads.find_map(|payload| Some(((start, bytes), self.checked(stub, &payload)?, payload)))
         });
-        if let Some((start, bytes)) = found.as_ref().map(|(place, ..)| *place).or(likeliest) {
+        if let Some((start, bytes)) = found.as_ref().map(|(location, ..)| *location).or(likeliest) {
             self.records[usize::from(class.number())] = start.after(bytes);
         }
         found.map(|(_, checked, payload)| (payload, checked))
@@ -112,11 +112,13 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
         check_each(self.founding.suite, &self.ledger_id, &[leaf], |record| record).pop()?.ok()
     }
 
-    /// The admission that starts with the first leaf ahead: its frame, its bytes, and what [`Self::seats`] gives.
-    fn admission(&self) -> Option<(FrameStart, Vec<u8>, Seats)> {
+    /// The admission that starts with the first leaf ahead: its frame, its bytes, and the result of
+    /// [`Self::verify_admission`].
+    fn admission(&self) -> Option<(FrameStart, Vec<u8>, AdmittedPositions)> {
         let addressed = self.ahead.front()?.admission_at;
         let next = self.ahead.iter().filter_map(|found| found.admission_at).find(|at| Some(*at) != addressed);
-        // The expected frame may be a damaged one, whose leaves were passed.
+        // The expected frame may be a damaged one whose leaves were already yielded, so try the one after it
+        // too.
         let stated = self.copies.iter().filter_map(|copy| copy.stated_bytes(self.admissions));
         let skipped = stated.map(|bytes| self.admissions.after(bytes));
         addressed.into_iter().chain([self.admissions]).chain(skipped).find_map(|start| {
@@ -124,19 +126,21 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
                 let lengths = copy.stated_bytes(start).into_iter();
                 let lengths = lengths.chain(std::iter::once_with(|| copy.bytes_until(start, next)).flatten());
                 let mut payloads = lengths.filter_map(|bytes| copy.payload(start, bytes));
-                payloads.find_map(|payload| self.seats(&payload).map(|seats| (start, payload, seats)))
+                payloads.find_map(|payload| {
+                    self.verify_admission(&payload).map(|admitted| (start, payload, admitted))
+                })
             })
         })
     }
 
     /// Verifies an admission against the leaves ahead.
-    fn seats(&self, payload: &[u8]) -> Option<Seats> {
+    fn verify_admission(&self, payload: &[u8]) -> Option<AdmittedPositions> {
         let Founding { suite, origin, .. } = self.founding;
         match KeptAdmission::decode(payload).ok()? {
             KeptAdmission::Derived(statement) => {
-                let digest = record_digest(*suite, &Blind::ZERO, &statement.derived.encode());
+                let digest = record_digest(*suite, &Blind::ZERO, &statement.state_digest.encode());
                 let is_signed =
-                    statement.signatures.iter().all(|it| statement.derived.verify(origin, it).is_ok());
+                    statement.signatures.iter().all(|it| statement.state_digest.verify(origin, it).is_ok());
                 (is_signed && digest == self.ahead.front()?.leaf.record_digest).then(|| (vec![0], None))
             }
             KeptAdmission::Admission { admission, absent, groups } => {
@@ -160,13 +164,13 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
 }
 
 /// The positions of an admission's leaves, and the key that signed it.
-type Seats = (Vec<u16>, Option<[u8; PUBLIC_KEY_LENGTH]>);
+type AdmittedPositions = (Vec<u16>, Option<[u8; PUBLIC_KEY_LENGTH]>);
 
 impl<H: Iterator<Item = Hash>> Iterator for Leaves<'_, H> {
     type Item = Group;
 
     fn next(&mut self) -> Option<Group> {
-        while self.ahead.len() < AHEAD
+        while self.ahead.len() < READ_AHEAD
             && let Some(hash) = self.hashes.next()
         {
             let found = self.read(hash);

@@ -21,12 +21,13 @@ pub(super) struct Log {
 }
 
 impl Log {
-    /// Copies the log in `source` to `dir`, and opens the copy. `None` if its newest segment is damaged or lost.
+    /// Copies the log in `source` to `dir`, and opens the copy. `None` if its newest segment is damaged or
+    /// lost.
     pub(super) fn open(source: &Path, dir: &Path) -> Option<Self> {
         copy_dir(source, dir).ok()?;
         let reader = match raft_log::open(Arc::new(FileDisk), dir, Options::default()) {
             Ok((_, reader, _)) => reader,
-            Err(_) => raft_log::open_behind_damage(Arc::new(FileDisk), dir, Options::default()).ok()??.1,
+            Err(_) => raft_log::open_after_damage(Arc::new(FileDisk), dir, Options::default()).ok()??.1,
         };
         let first = reader.first_index().or_else(|| Some(LogIndex(reader.purged()?.upto.0 + 1)))?;
         Some(Self { reader, first })

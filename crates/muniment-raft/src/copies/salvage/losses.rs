@@ -1,4 +1,4 @@
-//! What a rebuilt archive lacks.
+//! The parts of leaves that a rebuilt archive lacks.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -21,22 +21,22 @@ pub enum LostPart {
 pub struct Gap {
     /// The leaves.
     pub leaves: Range<u64>,
-    /// What they lack.
+    /// The part that they lack.
     pub part: LostPart,
 }
 
-/// What no source had intact. Empty for a whole archive.
+/// The data that no source had intact. Empty for a complete archive.
 #[derive(Clone, Debug, Default)]
 pub struct Losses {
-    /// Ascending.
+    /// The gaps, in ascending order.
     pub gaps: Vec<Gap>,
-    /// If the state was rebuilt from the leaves: the last leaf of each kind whose effect it lacks. A leaf whose
-    /// stub is lost has no kind.
+    /// If the state was rebuilt from the leaves: the last leaf of each kind whose effect it lacks. A leaf
+    /// whose stub is lost has no kind.
     pub not_in_state: BTreeMap<Option<u8>, LeafIndex>,
 }
 
 impl Losses {
-    /// What a leaf lacks.
+    /// The part that a leaf lacks, if any.
     #[must_use]
     pub fn of(&self, leaf: u64) -> Option<LostPart> {
         let gap = self.gaps.get(self.gaps.partition_point(|gap| gap.leaves.end <= leaf))?;

@@ -20,11 +20,11 @@ use crate::apply::machine::Machine;
 use crate::apply::start_error::StartError;
 use crate::copies::archive::Archive;
 use crate::copies::error::CopyError;
-use crate::copies::local_copy::{LocalCopy, keep_roster, open_dir};
+use crate::copies::local_copy::{LocalCopy, open_dir, store_roster};
 use crate::copies::progress::Progress;
 use crate::log::type_config::{RaftLogId, RaftLogLeader, RaftStoredMembership};
 
-/// What a directory is rebuilt from.
+/// The inputs from which a directory is rebuilt.
 pub(super) struct Rebuild<'a> {
     pub(super) dir: &'a Path,
     pub(super) roster: &'a Roster,
@@ -47,7 +47,8 @@ pub(super) struct Rebuilt {
 }
 
 impl Rebuild<'_> {
-    /// Writes the first `size` leaves in place of an earlier attempt. Without their `state`, it is rebuilt from them.
+    /// Writes the first `size` leaves in place of an earlier attempt. Without their `state`, it is rebuilt
+    /// from them.
     pub(super) fn write(&self, size: u64, state: Option<State>) -> Result<Rebuilt, CopyError> {
         if self.dir.exists() {
             fs::remove_dir_all(self.dir).map_err(|error| CopyError::io("remove", self.dir, &error))?;
@@ -88,10 +89,9 @@ impl Rebuild<'_> {
         }
         writer.publish();
         let (ledger, position) = state.map_or_else(|| judge.state(self.roster), Ok)?;
-        let world = ledger.view();
-        let wrong_signer = signers
-            .iter()
-            .find_map(|((key, bureau), leaf)| world.insist_on_signer(*leaf, *bureau, key).err());
+        let state = ledger.view();
+        let wrong_signer =
+            signers.iter().find_map(|((key, bureau), leaf)| state.check_signer(*leaf, *bureau, key).err());
         let position = position.map(|at| RaftLogId::new(RaftLogLeader::new(at.raft_term.0), at.log_index.0));
         let machine = Machine::new(ledger, writer, view, position, RaftStoredMembership::default());
         Ok(Rebuilt { data_dir, copy: LocalCopy { machine, checkpoints }, losses, wrong_signer })
@@ -106,7 +106,7 @@ impl Rebuilt {
         roster: &Roster,
     ) -> Result<Archive, CopyError> {
         let Self { data_dir, copy, losses, .. } = self;
-        keep_roster(&data_dir, roster)?;
+        store_roster(&data_dir, roster)?;
         copy.sync(checkpoint)?;
         let dir = data_dir.path().to_owned();
         drop((copy, data_dir));
@@ -127,7 +127,8 @@ impl Judge {
         let submitted = record.and_then(|(bytes, checked)| {
             Some(Submitted { record: checked.record.as_ref()?, bytes, digest: &checked.record_digest })
         });
-        // A leaf without a stub must still take its index. Only its time and its rules version matter for that.
+        // A leaf without a stub must still take its index. Only its time and its rules version matter for
+        // that.
         let stub = stub.or(self.previous).unwrap_or_else(|| self.first_stub());
         self.previous = Some(stub);
         let judged = self.replay.leaf(&stub, submitted);
@@ -151,7 +152,7 @@ impl Judge {
         }
     }
 
-    /// Leaves do not tell their log position, so the state claims the first.
+    /// The rebuilt state. Leaves do not record their log position, so it claims the first position.
     fn state(&self, roster: &Roster) -> Result<State, StartError> {
         let (founding, view, mut dump) = (roster.founding(), self.replay.view(), Vec::new());
         view.dump(&founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));

@@ -1,4 +1,4 @@
-//! Imports of several bureaus, in names that change hands.
+//! Imports by several bureaus, under names whose owner changes.
 
 use std::fs;
 
@@ -32,8 +32,8 @@ data_set = { field = "data_set" }
 authorisation = { granted_to = "{consumer}", optional = true }"#;
 const WRITTEN: [&str; 2] = ["appended", "duplicates"];
 
-fn found(options: &str) -> Bureaus {
-    let bureaus = Bureaus::found_with_official_codes(&FOUNDERS, options);
+fn bootstrap(options: &str) -> Bureaus {
+    let bureaus = Bureaus::with_official_codes(&FOUNDERS, options);
     for (name, kind, body) in [
         ("catalogue", "catalogue_published", CATALOGUE),
         ("grants", "authorisation_granted", GRANTS),
@@ -81,9 +81,9 @@ fn cited(bureaus: &Bureaus, code: &str, row: &Value) -> (Option<u64>, Value) {
     let leaf = append(bureaus, code, "accesses.toml", row);
     let listed =
         json(&bureaus.admin(code, "muniment record list --kind access_executed -o json").expect_code(0));
-    let found = listed.as_array().unwrap().iter().find(|found| found["leaf"] == leaf).unwrap();
-    let index = &found["record"]["access_executed"]["authorisation"]["index"];
-    (index.as_u64().or_else(|| index.as_str()?.parse().ok()), found["flags"].clone())
+    let record = listed.as_array().unwrap().iter().find(|record| record["leaf"] == leaf).unwrap();
+    let index = &record["record"]["access_executed"]["authorisation"]["index"];
+    (index.as_u64().or_else(|| index.as_str()?.parse().ok()), record["flags"].clone())
 }
 
 fn assign(bureaus: &Bureaus, code: &str, name: &str) {
@@ -92,7 +92,7 @@ fn assign(bureaus: &Bureaus, code: &str, name: &str) {
 
 #[test]
 fn the_new_owner_of_a_name_finds_its_register_present_and_cites_its_grants() {
-    let bureaus = found("");
+    let bureaus = bootstrap("");
     let rows = [row("org:ward", "org:insurer")];
     let grant = register(&bureaus, "wuhu", &rows[0]);
     // Hefei's cache has now seen the ledger beyond those records.
@@ -110,7 +110,7 @@ fn the_new_owner_of_a_name_finds_its_register_present_and_cites_its_grants() {
 
 #[test]
 fn the_former_holder_of_a_grant_cites_by_its_state_or_rejects_new_rows() {
-    let bureaus = found("");
+    let bureaus = bootstrap("");
     append(&bureaus, "wuhu", "catalogue.toml", &row("org:clinic", ""));
     let [readable, hidden] = ["bureau:wuhu", "org:insurer"].map(|grantee| {
         ["2020-01-01", "2021-01-01"].map(|from| {
@@ -149,7 +149,7 @@ fn the_former_holder_of_a_grant_cites_by_its_state_or_rejects_new_rows() {
 
 #[test]
 fn a_consumer_cites_its_provider_s_grant_and_none_that_others_made() {
-    let bureaus = found("--rules 2");
+    let bureaus = bootstrap("--rules 2");
     let consumed = |provider: &str| with(row(provider, "bureau:bozhou"), "side", "consumer");
     let uncited = (None, json!(["A01"]));
     // Wuhu offers grants in its own name, and in one that has no owner.

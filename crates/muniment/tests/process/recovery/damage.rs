@@ -1,4 +1,4 @@
-//! What `recover` gets out of damaged sources.
+//! How much `recover` salvages from damaged sources.
 
 use std::fs;
 use std::ops::Range;
@@ -8,7 +8,7 @@ use muniment_core::LeafIndex;
 use muniment_proto::submission::Level;
 use muniment_store::{Identity, ReadOnlyDisk};
 
-use super::{NEW_ORIGIN, decide_much, recover};
+use super::{NEW_ORIGIN, recover, submit_decisions};
 use crate::backups::files;
 use crate::bureaus::{Bureaus, RECOVERY, access, block, block_on};
 use crate::muniment::{Ended, copy_dir};
@@ -19,13 +19,13 @@ const RESUBMIT: &str = "recovered/history-1/resubmit/hefei.jsonl";
 /// A leaf's stub, blind and record, and admission, as far as they can be read.
 type Parts = [Option<Vec<u8>>; 3];
 
-/// A stopped ledger of 81 leaves with the backups `older` and `backup`, and the receipt `last` of its last leaf.
-/// One admission has several groups of records.
+/// A stopped ledger of 81 leaves with the backups `older` and `backup`, and the receipt `last` of its last
+/// leaf. One admission has several groups of records.
 fn stopped_ledger() -> Bureaus {
-    let mut old = Bureaus::found(&["hefei"], "");
+    let mut old = Bureaus::bootstrap(&["hefei"], "");
     let back_up =
         |name| old.run("hefei", &format!("BACKUP={name}\n{}", block(RECOVERY, "backup"))).expect_code(0);
-    decide_much(&old);
+    submit_decisions(&old);
     back_up("older");
     let client = old.client("hefei");
     let batch = client.prepare_batch((0..69).map(|_| access())).unwrap();
@@ -74,7 +74,8 @@ fn find(part: &[u8], bytes: &[u8]) -> Option<Range<usize>> {
     bytes.windows(part.len()).position(|it| it == part).map(|at| at..at + part.len())
 }
 
-/// The leaves without the parts that were in a file, and are no longer. Without its stub, a record is not proven.
+/// The leaves, without the parts that the damage to a file has destroyed. Without its stub, a record is not
+/// proven.
 fn provable(all: &[Parts], whole: &[u8], damaged: &[u8]) -> Vec<Parts> {
     let is_left = |part: &Vec<u8>| find(part, whole).is_none_or(|at| damaged.get(at) == Some(part));
     let left = all.iter().map(|parts| parts.clone().map(|part| part.filter(is_left)));
@@ -111,16 +112,19 @@ fn whichever_file_of_a_backup_is_damaged_all_that_can_be_proven_is_kept() {
         ] {
             damaged.as_ref().map_or_else(|| fs::remove_file(&file), |bytes| fs::write(&file, bytes)).unwrap();
             let (ended, damaged) = (recover_again(&old, "./backup"), damaged.unwrap_or_default());
-            let (kept, said) = (recovered(&old), format!("{}{}", ended.stdout, ended.stderr));
-            let case = format!("seed {seed}, {}: {how}\n{said}", file.display());
-            assert!(said.contains("./backup: ") && !said.contains("recovered/work"), "{case}");
+            let (kept, message) = (recovered(&old), format!("{}{}", ended.stdout, ended.stderr));
+            let case = format!("seed {seed}, {}: {how}\n{message}", file.display());
+            assert!(message.contains("./backup: ") && !message.contains("recovered/work"), "{case}");
             let expected = provable(&all, &whole, &damaged);
             if find(&checkpoint, &whole).is_some() && find(&checkpoint, &damaged).is_none() {
-                let is_said =
-                    said.contains("./backup: NOT USED") || said.contains("its checkpoint is damaged");
-                assert!(ended.code != 0 && is_said && (kept.is_empty() || kept == all), "{case}");
+                let is_reported =
+                    message.contains("./backup: NOT USED") || message.contains("its checkpoint is damaged");
+                assert!(ended.code != 0 && is_reported && (kept.is_empty() || kept == all), "{case}");
             } else if expected.iter().all(|[stub, ..]| stub.is_none()) {
-                assert!(ended.code == 3 && said.contains("./backup: NOT USED") && kept.is_empty(), "{case}");
+                assert!(
+                    ended.code == 3 && message.contains("./backup: NOT USED") && kept.is_empty(),
+                    "{case}"
+                );
             } else {
                 assert!(kept == expected, "{case}");
                 // The leaf that certifies the older backup needs no admission.
@@ -129,7 +133,9 @@ fn whichever_file_of_a_backup_is_damaged_all_that_can_be_proven_is_kept() {
                 });
                 assert_eq!(ended.code, if lost.is_some() { 3 } else { 0 }, "{case}");
                 match lost {
-                    Some(leaf) => assert!(said.contains(&format!("history 1: leaves {leaf} to ")), "{case}"),
+                    Some(leaf) => {
+                        assert!(message.contains(&format!("history 1: leaves {leaf} to ")), "{case}")
+                    }
                     None => assert!(fs::read(old.at(RESUBMIT)).unwrap() == decisions, "{case}"),
                 }
             }
@@ -144,15 +150,15 @@ fn damaged_sources_are_rebuilt_and_complete_each_other() {
     recover_again(&old, "backup").expect_code(0);
     let all = recovered(&old);
     fresh_copy(&old, "recovered/history-1/data", "replica-data");
-    let keeps_all = |sources: &str, code: i32, said: &str| {
+    let keeps_all = |sources: &str, code: i32, message: &str| {
         let report = recover_again(&old, sources).expect_code(code).stdout;
         assert!(recovered(&old).starts_with(&all), "{sources}\n{report}");
-        assert!(report.contains(said) && !report.contains("history 2"), "{said}\n{report}");
+        assert!(report.contains(message) && !report.contains("history 2"), "{message}\n{report}");
         assert!(!report.contains("recovered/work"), "{report}");
         old.run("hefei", "munimentd fsck recovered/history-1/data").expect_code(0);
     };
 
-    // Nothing in it proves its leaves, until another source has their checkpoint.
+    // Nothing in this backup proves its leaves, until another source supplies their checkpoint.
     let one = fresh_copy(&old, "backup", "one");
     fs::remove_file(one.join("BACKUP")).unwrap();
     let report = recover_again(&old, "one older").expect_code(3).stdout;
@@ -168,7 +174,7 @@ fn damaged_sources_are_rebuilt_and_complete_each_other() {
     assert_eq!(recovered(&old), all[..10]);
     keeps_all("unfinished last", 0, "unfinished: 81 leaves, 81 of them cosigned\n");
 
-    // Each has what the other lacks.
+    // Each source has what the other lacks.
     let two = fresh_copy(&old, "backup", "two");
     for dir in ["records", "admissions", "addresses"] {
         fs::remove_dir_all(one.join("evidence").join(dir)).unwrap();
@@ -208,21 +214,23 @@ fn damaged_sources_are_rebuilt_and_complete_each_other() {
     assert_served(&mut old);
 }
 
-/// Serves what was recovered from the backup `one`, whose state dump is damaged. Then does so with a lost stub.
+/// Serves what was recovered from the backup `one`, whose state dump is damaged. Then repeats that with a
+/// lost stub.
 fn assert_served(old: &mut Bureaus) {
     old.set_up_replica();
     old.start_replica(block(RECOVERY, "archive"));
     let each = "muniment receipt get $leaf >r; muniment verify r --trust trust.json; muniment --stale record get $leaf";
-    old.ask_replica(&format!("for leaf in 0 2 10 50 80; do {each}; done")).expect_code(0);
+    old.run_at_replica(&format!("for leaf in 0 2 10 50 80; do {each}; done")).expect_code(0);
     old.kill("replica");
 
-    // The neighbours of a lost leaf keep their receipts. The rebuilt state lacks that leaf, so nothing is resubmitted.
+    // The neighbours of a lost leaf keep their receipts. The rebuilt state lacks that leaf, so nothing is
+    // resubmitted.
     flip(&old.at("one").join(STUBS), |_| 50 * 64 + 12);
     let report = recover_again(old, "one").expect_code(3).stdout;
     assert!(report.contains("leaf 2: leaf 50 is damaged, and may change it"), "{report}");
     assert!(!old.at(RESUBMIT).exists());
     old.start_replica(block(RECOVERY, "archive"));
-    assert_ne!(old.ask_replica("muniment --deadline 2 receipt get 50").code, 0);
-    let said = old.ask_replica(&format!("for leaf in 49 51; do {each}; done")).expect_code(0).stderr;
-    assert!(said.contains("CORRECTIONS NOT READ"), "the lost leaf may be a correction: {said}");
+    assert_ne!(old.run_at_replica("muniment --deadline 2 receipt get 50").code, 0);
+    let message = old.run_at_replica(&format!("for leaf in 49 51; do {each}; done")).expect_code(0).stderr;
+    assert!(message.contains("CORRECTIONS NOT READ"), "the lost leaf may be a correction: {message}");
 }

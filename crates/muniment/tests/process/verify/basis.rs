@@ -1,4 +1,5 @@
-//! A forged trust file makes anything verify. `muniment verify` must then print values that are not real.
+//! A forged trust file makes anything verify. `muniment verify` must then print values that differ from the
+//! real ledger's.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -70,7 +71,7 @@ fn rekeyed(list: &MemberList) -> MemberList {
     list
 }
 
-/// An answer of the vectors, a trust file with only its epoch, which is 1, and its checkpoint.
+/// An answer from the test vectors, a trust file with only its epoch (1), and its checkpoint.
 fn answer() -> (String, TrustFile, LastCheckpoint) {
     let vector = &vectors("answer")["suites"][0];
     let trust = TrustFile::from_json(vector["trust"].as_str().unwrap().as_bytes()).unwrap();
@@ -136,7 +137,7 @@ fn a_receipt_shows_where_its_handovers_start_and_the_key_that_admitted_it() {
     let mut trust = TrustFile::from_json(vector["trust"].to_string().as_bytes()).unwrap();
     let digests = [checkpoint.body.members_digest, trust.epochs[0].digest(trust.suite)];
 
-    // The sum is that of the file's bytes, not of the text that is parsed.
+    // The checksum is that of the file's bytes, not of the text that is parsed.
     let files = Files::new(receipt, &format!("\u{feff}{}", trust.to_json().replace('\n', "\r\n")));
     let printed = files.verify("table").expect_code(0);
     assert!(values(&printed, "signed in")[0].ends_with("from epoch 0"), "{}", printed.stdout);
@@ -153,7 +154,7 @@ fn a_receipt_shows_where_its_handovers_start_and_the_key_that_admitted_it() {
     assert!(values(&shown, "cosigning key").ends_with(&values(&printed, "cosigning key")));
 }
 
-/// With a forged trust file, real evidence can be made to fail, and an invented key to bear a bureau's name.
+/// A forged trust file can make real evidence fail, or give an invented key a bureau's name.
 #[test]
 fn a_conviction_and_a_failure_name_the_trust_file() {
     let vector = &vectors("conflict")["sha256"];

@@ -1,4 +1,4 @@
-//! I3 and I10: the files at the end.
+//! I3 and I10: the final evidence files.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::swarm::violation::Invariant;
 
 type Files = BTreeMap<String, Vec<u8>>;
 
-/// How a difference is told that is no mere lack.
+/// The text that reports differing bytes, as opposed to missing ones.
 pub(in crate::swarm) const OTHER_BYTES: &str = "differs at byte";
 
 pub(super) fn check(findings: &mut Findings, end: &FinalState) {
@@ -25,9 +25,9 @@ pub(super) fn check(findings: &mut Findings, end: &FinalState) {
         }
     }
     let expected = "the evidence files follow from the log alone";
-    match &end.derived_anew {
-        Some(anew) => {
-            if let Some(difference) = difference(anew, &reference.evidence) {
+    match &end.rederived {
+        Some(rederived) => {
+            if let Some(difference) = difference(rederived, &reference.evidence) {
                 findings.report(
                     Invariant::I10,
                     expected,
@@ -35,14 +35,14 @@ pub(super) fn check(findings: &mut Findings, end: &FinalState) {
                 );
             }
         }
-        // Purged logs say nothing about the beginning.
-        None if end.has_lost_the_first_entry() => {}
+        // A purged log cannot be replayed from the start.
+        None if end.are_logs_purged() => {}
         None => findings.report(Invariant::I10, expected, "the log could not be applied anew"),
     }
 }
 
-/// The first difference of two sets of files: other bytes in one place before one that is only longer or missing, since
-/// a member that stopped early is short of all, and has nothing wrong for that alone.
+/// The first difference between two sets of files. Differing bytes take priority over a shorter or missing
+/// file, because a member that merely stopped early has shorter files without being wrong.
 fn difference(one: &Files, other: &Files) -> Option<String> {
     other_bytes(one, other).or_else(|| other_extent(one, other))
 }

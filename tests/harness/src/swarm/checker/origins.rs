@@ -1,4 +1,4 @@
-//! Whose submission each leaf of the final ledger is.
+//! Maps each leaf of the final ledger to its submission.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ pub(super) enum Origin {
     Ledger,
     /// A client made its record.
     Submission(SubmissionId, Hash),
-    /// Nobody made its record.
+    /// No client made its record.
     Nobody(Hash),
 }
 
@@ -46,7 +46,7 @@ impl Origins {
         let origin = |leaf: &FinalLeaf, digest: Hash| match made.get(&digest) {
             _ if leaf.stub[1] >= LEDGER_KINDS => Origin::Ledger,
             Some(submission) => Origin::Submission(*submission, digest),
-            None if is_leaders_step(&leaf.record) => Origin::Ledger,
+            None if is_submitted_by_leader(&leaf.record) => Origin::Ledger,
             None => Origin::Nobody(digest),
         };
         let of_leaf = end.longest().iter().map(|leaf| origin(leaf, leaf.record_digest(suite)));
@@ -59,8 +59,8 @@ impl Origins {
     }
 }
 
-/// Whether a record is an admission or a completion, which the leader submits by itself.
-fn is_leaders_step(bytes: &[u8]) -> bool {
+/// Whether a record is a `member_admitted` or a completion, which the leader submits by itself.
+fn is_submitted_by_leader(bytes: &[u8]) -> bool {
     record::decode(bytes, None).ok().and_then(|record| record.body).is_some_and(|body| {
         matches!(body, Body::MemberAdmitted(_))
             || matches!(MembershipDocument::of(&body), Some(MembershipDocument::Completion(_)))

@@ -1,4 +1,4 @@
-//! I9: Raft's own invariants, as far as they show from outside and on disk.
+//! I9: Raft's own invariants, as far as they are visible from outside and on disk.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,8 @@ pub(super) fn check(findings: &mut Findings, history: &History, end: &FinalState
     logs_match(findings, end);
 }
 
-/// One leader a term (Raft 5.2); a node's term and commit index never fall, restarts included for the term.
+/// Each Raft term has at most one leader (Raft 5.2). A node's Raft term never decreases, and its commit index
+/// decreases only at a restart.
 fn roles(findings: &mut Findings, history: &History) {
     let mut leader_of: BTreeMap<u64, NodeId> = BTreeMap::new();
     let mut term_of: BTreeMap<NodeId, u64> = BTreeMap::new();
@@ -57,20 +58,20 @@ fn roles(findings: &mut Findings, history: &History) {
     }
 }
 
-/// A node that has asked for votes in a term has voted for itself; in another life it asks for votes in later terms only
-/// (Raft 5.2: the vote is durable).
+/// A candidate has voted for itself. After a restart it must campaign only in later Raft terms, because the
+/// vote is durable (Raft 5.2).
 fn campaigns_ascend(findings: &mut Findings, history: &History) {
-    let mut lives: BTreeMap<NodeId, u64> = BTreeMap::new();
+    let mut boots: BTreeMap<NodeId, u64> = BTreeMap::new();
     let mut campaigned: BTreeMap<NodeId, (u64, u64)> = BTreeMap::new();
     for (_, event) in &history.events {
         match event {
-            Event::Started { node } => *lives.entry(*node).or_default() += 1,
+            Event::Started { node } => *boots.entry(*node).or_default() += 1,
             Event::Campaigned { by, raft_term } => {
-                let life = lives.get(by).copied().unwrap_or_default();
-                let before = campaigned.insert(*by, (life, *raft_term));
-                let forgotten = before
-                    .filter(|(in_life, term)| term > raft_term || (term == raft_term && *in_life != life));
-                if let Some((_, term)) = forgotten {
+                let boot = boots.get(by).copied().unwrap_or_default();
+                let before = campaigned.insert(*by, (boot, *raft_term));
+                let lost_vote = before
+                    .filter(|(in_boot, term)| term > raft_term || (term == raft_term && *in_boot != boot));
+                if let Some((_, term)) = lost_vote {
                     let expected = format!("node {by} remembers that it voted in term {term}");
                     findings.report(
                         Invariant::I9,

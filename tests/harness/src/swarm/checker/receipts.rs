@@ -1,4 +1,4 @@
-//! I6: what clients were given as evidence, against the final tree.
+//! I6: the evidence that clients received is valid for the final tree.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +10,17 @@ use muniment_core::{LeafIndex, Tree};
 
 use super::Findings;
 use crate::swarm::final_state::{FinalLeaf, FinalState};
-use crate::swarm::history::{Event, History, SubmissionId, Told};
+use crate::swarm::history::{Event, History, RecordOutcome, SubmissionId};
 use crate::swarm::violation::Invariant;
 
 pub(super) fn check(findings: &mut Findings, history: &History, end: &FinalState) {
     let tree = end.tree();
-    checkpoints_hold(findings, history, end, &tree);
+    check_checkpoints(findings, history, end, &tree);
     let trust = TrustFile::of_founding(&end.founding);
     for (_, event) in &history.events {
         match event {
             Event::Receipt { via, leaf, text } => {
-                if let Err(error) = receipt_holds(end, &tree, &trust, *leaf, text) {
+                if let Err(error) = check_receipt(end, &tree, &trust, *leaf, text) {
                     let expected = format!("node {via}'s receipt of leaf {leaf} holds in the final tree");
                     findings.report(Invariant::I6, expected, error);
                 }
@@ -34,8 +34,8 @@ pub(super) fn check(findings: &mut Findings, history: &History, end: &FinalState
     }
 }
 
-/// A receipt verifies with the trust file alone, and says what the final ledger says.
-fn receipt_holds(
+/// Checks that a receipt verifies with the trust file alone, and matches the final ledger.
+fn check_receipt(
     end: &FinalState,
     tree: &MemoryTree,
     trust: &TrustFile,
@@ -61,15 +61,15 @@ fn receipt_holds(
     }
 }
 
-/// For each checkpoint that a client was given: q bureaus signed it, it covers what was acknowledged, and each leaf's path
-/// in the final tree leads to it.
-fn checkpoints_hold(findings: &mut Findings, history: &History, end: &FinalState, tree: &MemoryTree) {
+/// Checks each checkpoint that a client received: q bureaus signed it, it covers the acknowledged leaves, and
+/// each leaf's path in the final tree leads to its root.
+fn check_checkpoints(findings: &mut Findings, history: &History, end: &FinalState, tree: &MemoryTree) {
     let mut leaves_of: BTreeMap<SubmissionId, Vec<LeafIndex>> = BTreeMap::new();
     for (_, event) in &history.events {
-        if let Event::Acknowledged { submission, told, .. } = event {
-            let leaves = told.iter().filter_map(|told| match told {
-                Told::Appended { leaf, .. } => Some(*leaf),
-                Told::Duplicate { .. } | Told::Rejected(_) => None,
+        if let Event::Acknowledged { submission, reported, .. } = event {
+            let leaves = reported.iter().filter_map(|reported| match reported {
+                RecordOutcome::Appended { leaf, .. } => Some(*leaf),
+                RecordOutcome::Duplicate { .. } | RecordOutcome::Rejected(_) => None,
             });
             leaves_of.entry(*submission).or_default().extend(leaves);
         }

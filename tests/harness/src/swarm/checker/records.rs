@@ -1,4 +1,4 @@
-//! I1, I2, I3, I8: what clients were told about their records.
+//! I1, I2, I3 and I8: the outcomes that clients received match the ledger.
 
 use std::collections::BTreeMap;
 
@@ -7,26 +7,26 @@ use muniment_core::{BureauNumber, Hash, LeafIndex, Stub, Suite, UnixMillis, Verd
 use super::Findings;
 use super::origins::{Origin, Origins};
 use crate::swarm::final_state::{FinalLeaf, FinalState};
-use crate::swarm::history::{Event, History, SubmissionId, Told};
+use crate::swarm::history::{Event, History, RecordOutcome, SubmissionId};
 use crate::swarm::violation::Invariant;
 
 pub(super) fn check(findings: &mut Findings, history: &History, end: &FinalState, origins: &Origins) {
     let suite = end.founding.suite;
     let leaves = end.longest();
     no_phantom(findings, history, leaves, origins);
-    let mut told_at: BTreeMap<LeafIndex, Hash> = BTreeMap::new();
+    let mut record_at: BTreeMap<LeafIndex, Hash> = BTreeMap::new();
     for (_, event) in &history.events {
-        let Event::Acknowledged { submission, told, accepted_at, .. } = event else { continue };
+        let Event::Acknowledged { submission, reported, accepted_at, .. } = event else { continue };
         let submitted = &history.submissions[submission.0];
-        if told.len() != submitted.records.len() {
+        if reported.len() != submitted.records.len() {
             let expected = format!("one outcome for each of {} records", submitted.records.len());
-            findings.report(Invariant::I1, expected, format!("{} outcomes", told.len()));
+            findings.report(Invariant::I1, expected, format!("{} outcomes", reported.len()));
         }
-        for (outcome, record) in told.iter().zip(submitted.record_digests(suite)) {
+        for (outcome, record) in reported.iter().zip(submitted.record_digests(suite)) {
             let ledger = Ledger { leaves, suite };
-            ledger.holds(findings, *submission, outcome, &record, *accepted_at);
+            ledger.check_outcome(findings, *submission, outcome, &record, *accepted_at);
             let Some(leaf) = leaf_of(outcome) else { continue };
-            if told_at.insert(leaf, record).is_some_and(|earlier| earlier != record) {
+            if record_at.insert(leaf, record).is_some_and(|earlier| earlier != record) {
                 let seen = format!("leaf {leaf} was given to two records");
                 findings.report(Invariant::I3, "one record at each index", seen);
             }
@@ -34,15 +34,16 @@ pub(super) fn check(findings: &mut Findings, history: &History, end: &FinalState
     }
 }
 
-const fn leaf_of(told: &Told) -> Option<LeafIndex> {
-    match told {
-        Told::Appended { leaf, .. } => Some(*leaf),
-        Told::Duplicate { leaf } => *leaf,
-        Told::Rejected(_) => None,
+const fn leaf_of(reported: &RecordOutcome) -> Option<LeafIndex> {
+    match reported {
+        RecordOutcome::Appended { leaf, .. } => Some(*leaf),
+        RecordOutcome::Duplicate { leaf } => *leaf,
+        RecordOutcome::Rejected(_) => None,
     }
 }
 
-/// Every leaf is a record that its submitter's client made, sent, and sent well, and each is there once: I2 and I8.
+/// I2 and I8: every leaf is a valid record that its submitter's client made and sent, and no record appears
+/// twice.
 fn no_phantom(findings: &mut Findings, history: &History, leaves: &[FinalLeaf], origins: &Origins) {
     let mut leaf_of: BTreeMap<Hash, usize> = BTreeMap::new();
     for (index, (leaf, origin)) in leaves.iter().zip(&origins.of_leaf).enumerate() {
@@ -83,16 +84,16 @@ struct Ledger<'a> {
 }
 
 impl Ledger<'_> {
-    /// What a client was told about one record is what the ledger holds: I1.
-    fn holds(
+    /// I1: the ledger has the record as it was acknowledged to the client.
+    fn check_outcome(
         &self,
         findings: &mut Findings,
         submission: SubmissionId,
-        told: &Told,
+        reported: &RecordOutcome,
         record: &Hash,
         accepted_at: UnixMillis,
     ) {
-        let Some(index) = leaf_of(told) else { return };
+        let Some(index) = leaf_of(reported) else { return };
         let expected =
             || format!("leaf {index} holds the record acknowledged to submission {}", submission.0);
         let position = usize::try_from(index.0).ok();
@@ -105,13 +106,17 @@ impl Ledger<'_> {
         if found != *record {
             findings.report(Invariant::I1, expected(), format!("another record, {found}"));
         }
-        let Told::Appended { verdict, .. } = told else { return };
+        let RecordOutcome::Appended { verdict, .. } = reported else { return };
         match Stub::decode(&leaf.stub) {
             Ok(stub) if stub.verdict == *verdict && stub.accepted_at == accepted_at => {}
             Ok(stub) => {
-                let said = stated(*verdict, accepted_at);
-                let held = stated(stub.verdict, stub.accepted_at);
-                findings.report(Invariant::I1, format!("leaf {index} as acknowledged, {said}"), held);
+                let acknowledged = stated(*verdict, accepted_at);
+                let stored = stated(stub.verdict, stub.accepted_at);
+                findings.report(
+                    Invariant::I1,
+                    format!("leaf {index} as acknowledged, {acknowledged}"),
+                    stored,
+                );
             }
             Err(error) => {
                 findings.report(Invariant::I3, format!("leaf {index} has a stub"), error.to_string())

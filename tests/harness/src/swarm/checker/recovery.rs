@@ -1,4 +1,4 @@
-//! I12: what healing brings back.
+//! I12: the cluster recovers once all faults have ended.
 
 use std::time::Duration;
 

@@ -27,7 +27,7 @@ pub(super) fn check(findings: &mut Findings, history: &History, end: &FinalState
         // A handover is signed by the list that ends at its size too.
         for (list, next) in lists.iter().zip(lists[1..].iter().map(Some).chain([None])) {
             if list.from <= body.size && next.is_none_or(|next| body.size <= next.from) {
-                lines_hold(findings, checkpoint, list);
+                check_signatures(findings, checkpoint, list);
             }
         }
         let epoch = lists.iter().rfind(|list| list.from <= body.size).map(|list| list.epoch);
@@ -49,8 +49,8 @@ pub(super) fn check(findings: &mut Findings, history: &History, end: &FinalState
     bodies_are_consistent(findings, &bodies, &tree, end.founding.suite);
 }
 
-/// Every line of a member's key is that member's signature on this body.
-fn lines_hold(findings: &mut Findings, checkpoint: &Checkpoint, members: &MemberList) {
+/// Checks that every signature under a member's key is valid for this body.
+fn check_signatures(findings: &mut Findings, checkpoint: &Checkpoint, members: &MemberList) {
     for line in &checkpoint.lines {
         let verified = match members.by_cosigning_line(line) {
             Some(member) => cosignature::verify(&checkpoint.body, line, &member.cosigning_key).map(drop),
@@ -66,7 +66,7 @@ fn lines_hold(findings: &mut Findings, checkpoint: &Checkpoint, members: &Member
     }
 }
 
-/// A member never signs a smaller size than before, restarts included: that is what its intents are for.
+/// A member never signs a smaller size than before, even after a restart. Its signing intents ensure this.
 fn sizes_ascend(findings: &mut Findings, history: &History) {
     let mut largest: BTreeMap<NodeId, TreeSize> = BTreeMap::new();
     for (_, event) in &history.events {
@@ -80,7 +80,7 @@ fn sizes_ascend(findings: &mut Findings, history: &History) {
     }
 }
 
-/// Every signed root is the root of the final tree at its size: so every two are consistent.
+/// Every signed root must be the final tree's root at that size, which makes any two checkpoints consistent.
 fn bodies_are_consistent(
     findings: &mut Findings,
     bodies: &BTreeMap<TreeSize, Vec<CheckpointBody>>,

@@ -1,4 +1,4 @@
-//! The checker is proven before it is believed: a sound history passes, and each way to spoil it is caught.
+//! Tests the checker: a valid history passes, and each kind of corruption is caught.
 
 mod fixture;
 
@@ -10,13 +10,13 @@ use muniment_core::{Blind, BureauNumber, Flag, Hash, LeafIndex, NodeId, TreeSize
 use self::fixture::{Run, acknowledged, leaf};
 use super::check;
 use crate::swarm::final_state::LogEntry;
-use crate::swarm::history::{Event, SubmissionId, Submitted, Told};
+use crate::swarm::history::{Event, RecordOutcome, SubmissionId, Submitted};
 use crate::swarm::violation::Invariant;
 
-/// Spoils a sound run and expects exactly these invariants to be found broken.
-fn expect_broken(expected: &[Invariant], spoil: impl FnOnce(&mut Run)) {
+/// Corrupts a valid run, and expects exactly these invariants to be reported.
+fn expect_broken(expected: &[Invariant], corrupt: impl FnOnce(&mut Run)) {
     let mut run = Run::sound();
-    spoil(&mut run);
+    corrupt(&mut run);
     assert_eq!(run.broken(), expected, "{:#?}", check(7, &run.history, &run.end));
 }
 
@@ -31,16 +31,16 @@ fn a_lost_acknowledged_record_is_i1() {
         let lost = run.history.submissions[0].clone();
         let lost = Submitted { records: vec![(Blind([9; 16]), vec![9])], ..lost };
         let submission = run.history.submission(lost);
-        let told = Told::Appended { leaf: LeafIndex(3), verdict: Verdict::NONE };
-        run.note(acknowledged(submission, vec![told], TreeSize(4)));
+        let reported = RecordOutcome::Appended { leaf: LeafIndex(3), verdict: Verdict::NONE };
+        run.note(acknowledged(submission, vec![reported], TreeSize(4)));
     });
 }
 
 #[test]
 fn an_acknowledged_verdict_that_the_leaf_does_not_hold_is_i1() {
     expect_broken(&[Invariant::I1], |run| {
-        let told = Told::Appended { leaf: LeafIndex(1), verdict: Verdict::NONE.with(Flag::A01) };
-        run.note(acknowledged(SubmissionId(1), vec![told], TreeSize(3)));
+        let reported = RecordOutcome::Appended { leaf: LeafIndex(1), verdict: Verdict::NONE.with(Flag::A01) };
+        run.note(acknowledged(SubmissionId(1), vec![reported], TreeSize(3)));
     });
 }
 
@@ -70,10 +70,10 @@ fn a_leaf_that_names_another_bureau_than_its_submitter_is_i2() {
 }
 
 #[test]
-fn one_index_told_to_two_records_is_i3() {
+fn one_index_acknowledged_for_two_records_is_i3() {
     expect_broken(&[Invariant::I1, Invariant::I3], |run| {
-        let told = Told::Appended { leaf: LeafIndex(0), verdict: Verdict::NONE };
-        run.note(acknowledged(SubmissionId(1), vec![told], TreeSize(3)));
+        let reported = RecordOutcome::Appended { leaf: LeafIndex(0), verdict: Verdict::NONE };
+        run.note(acknowledged(SubmissionId(1), vec![reported], TreeSize(3)));
     });
 }
 
@@ -87,7 +87,7 @@ fn two_bodies_signed_for_one_size_are_i4_and_the_wrong_one_is_i5() {
 }
 
 #[test]
-fn a_kept_line_that_is_no_signature_of_its_member_is_i4() {
+fn an_invalid_stored_signature_is_i4() {
     expect_broken(&[Invariant::I4], |run| {
         let mut checkpoint = run.checkpoint(2);
         checkpoint.lines[0].signature[20] ^= 1;
@@ -122,7 +122,7 @@ fn a_checkpoint_that_does_not_cover_the_acknowledged_leaf_is_i6() {
 }
 
 #[test]
-fn a_body_signed_by_one_member_alone_is_held_against_the_others_and_the_tree() {
+fn a_conflicting_body_signed_by_one_member_is_i4_and_i5() {
     expect_broken(&[Invariant::I4, Invariant::I5], |run| {
         let other = CheckpointBody { root: run.body(2).root, ..run.body(3) };
         let mut checkpoint = run.sign(other);
@@ -166,7 +166,8 @@ fn a_receipt_of_another_leaf_than_was_asked_for_is_i6() {
 #[test]
 fn a_receipt_under_a_tree_that_is_not_the_final_one_is_i6() {
     expect_broken(&[Invariant::I6], |run| {
-        // It verifies with the trust file, and q bureaus signed: only the final ledger shows that it is of another tree.
+        // The receipt verifies and q bureaus signed it. Only the final ledger shows that it is from another
+        // tree.
         let mut other = Run::sound();
         other.end.members.values_mut().for_each(|member| member.leaves[0] = leaf(8));
         let text = other.receipt(1, 3).encode();
@@ -188,11 +189,11 @@ fn a_read_that_shows_less_than_was_acknowledged_before_it_began_is_i7() {
 }
 
 #[test]
-fn a_read_that_shows_less_than_one_that_ended_before_it_began_is_i7_and_an_overlapping_one_is_not() {
-    // Without acknowledgements and checkpoints, so that reads are held against reads alone.
+fn a_read_that_shows_less_than_an_earlier_one_is_i7_unless_they_overlap() {
+    // Remove acknowledgements and checkpoints, so that reads are compared only with reads.
     let forget = |run: &mut Run| {
         run.history.events.retain(|(_, event)| {
-            !matches!(event, Event::Acknowledged { .. } | Event::Cosigned { .. } | Event::ReadAnswered { .. })
+            !matches!(event, Event::Acknowledged { .. } | Event::Cosigned { .. } | Event::ReadReturned { .. })
         });
     };
     expect_broken(&[Invariant::I7], |run| {
@@ -204,7 +205,7 @@ fn a_read_that_shows_less_than_one_that_ended_before_it_began_is_i7_and_an_overl
         forget(run);
         let early = run.begin_read();
         run.read(3);
-        run.answer_read(early, 2);
+        run.finish_read(early, 2);
     });
 }
 
@@ -212,8 +213,9 @@ fn a_read_that_shows_less_than_one_that_ended_before_it_began_is_i7_and_an_overl
 fn a_read_that_shows_a_leaf_which_nobody_had_sent_yet_is_i7() {
     expect_broken(&[Invariant::I7], |run| {
         let sent = Event::Sent { submission: SubmissionId(2), via: NodeId(1) };
-        let told = |event: &Event| matches!(event, Event::Acknowledged { submission: SubmissionId(2), .. });
-        run.history.events.retain(|(_, event)| *event != sent && !told(event));
+        let reported =
+            |event: &Event| matches!(event, Event::Acknowledged { submission: SubmissionId(2), .. });
+        run.history.events.retain(|(_, event)| *event != sent && !reported(event));
         run.note(sent);
     });
 }
@@ -222,11 +224,11 @@ fn a_read_that_shows_a_leaf_which_nobody_had_sent_yet_is_i7() {
 fn a_read_that_shows_another_tree_or_more_than_the_final_one_is_i7() {
     expect_broken(&[Invariant::I7], |run| {
         let (read, root) = (run.begin_read(), Hash([1; 32]));
-        run.note(Event::ReadAnswered { read, size: TreeSize(3), root });
+        run.note(Event::ReadReturned { read, size: TreeSize(3), root });
     });
     expect_broken(&[Invariant::I7], |run| {
         let (read, root) = (run.begin_read(), run.body(3).root);
-        run.note(Event::ReadAnswered { read, size: TreeSize(4), root });
+        run.note(Event::ReadReturned { read, size: TreeSize(4), root });
     });
 }
 
@@ -262,7 +264,7 @@ fn a_term_that_falls_over_a_restart_is_i9_and_a_commit_index_that_falls_is_not()
 }
 
 #[test]
-fn a_candidate_that_has_forgotten_its_vote_is_i9() {
+fn a_candidate_that_lost_its_vote_is_i9() {
     let campaign = |terms: [u64; 2], restarts: bool| {
         move |run: &mut Run| {
             run.note(Event::Campaigned { by: NodeId(1), raft_term: terms[0] });
@@ -294,18 +296,18 @@ fn evidence_files_that_differ_are_i10() {
         run.member(2).evidence.insert("stubs/0000".to_owned(), vec![1]);
     });
     expect_broken(&[Invariant::I10], |run| {
-        run.end.derived_anew = Some([("stubs/0000".to_owned(), vec![1])].into());
+        run.end.rederived = Some([("stubs/0000".to_owned(), vec![1])].into());
     });
     expect_broken(&[Invariant::I10], |run| {
         run.member(2).log.insert(0, LogEntry { raft_term: 1, bytes: vec![8] });
-        run.end.derived_anew = None;
+        run.end.rederived = None;
     });
-    // Where all logs are purged nothing can be made anew.
-    expect_broken(&[], |run| run.end.derived_anew = None);
+    // If all logs are purged, the files cannot be rederived, which is not a violation.
+    expect_broken(&[], |run| run.end.rederived = None);
 }
 
 #[test]
-fn other_bytes_are_told_before_a_file_that_is_only_longer() {
+fn differing_bytes_are_reported_before_differing_lengths() {
     let mut run = Run::sound();
     let evidence = &mut run.member(2).evidence;
     evidence.insert("addresses/0000".to_owned(), vec![1]);
@@ -318,7 +320,7 @@ fn other_bytes_are_told_before_a_file_that_is_only_longer() {
 }
 
 #[test]
-fn a_cluster_that_does_not_come_back_is_i12() {
+fn a_cluster_that_does_not_recover_is_i12() {
     expect_broken(&[Invariant::I12], |run| {
         run.history.events.retain(|(_, event)| *event != Event::CosignedAfterHealing);
     });

@@ -40,12 +40,12 @@ impl SimCluster {
         self.start(node).await;
     }
 
-    /// From now on a node may exit as one that was removed.
+    /// Allows a node to exit because it was removed.
     pub fn let_leave(&self, node: NodeId) {
         lock(&self.slots).get_mut(&node).expect("a known node").tenure = Tenure::MayLeave;
     }
 
-    /// Switches a node off for good.
+    /// Switches a node off permanently.
     pub fn destroy(&self, node: NodeId) {
         lock(&self.slots).get_mut(&node).expect("a known node").tenure = Tenure::Left;
         self.cut_power(node);
@@ -55,11 +55,11 @@ impl SimCluster {
     /// Whether some node has lost its disk or its log, and has not recovered yet.
     #[must_use]
     pub fn is_recovering(&self) -> bool {
-        lock(&self.slots).values().any(|slot| slot.begins_anew && slot.tenure != Tenure::Left)
+        lock(&self.slots).values().any(|slot| slot.lost_state && slot.tenure != Tenure::Left)
     }
 
-    /// What a node starts with. Once all other nodes in its file have left, its operator gives it the current
-    /// roster (`docs/operate/members.md`, "After a change").
+    /// The roster that a node starts with. Once all other nodes in its file have left, its operator gives it
+    /// the current roster (`docs/operate/members.md`, "After a change").
     pub(super) fn configured_roster(&self, node: NodeId) -> Roster {
         let mut own = lock(&self.slots)[&node].roster.clone();
         let is_known = |other: &NodeId| *other != node && own.standing(*other) == Some(Standing::Member);

@@ -1,4 +1,4 @@
-//! A sound run to be spoilt.
+//! A valid run for tests to corrupt.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use super::super::check;
 use crate::ledger;
 use crate::swarm::bureaus::Bureaus;
 use crate::swarm::final_state::{FinalLeaf, FinalState, LogEntry, MemberState};
-use crate::swarm::history::{Event, History, ReadId, SubmissionId, Submitted, Told};
+use crate::swarm::history::{Event, History, ReadId, RecordOutcome, SubmissionId, Submitted};
 use crate::swarm::violation::Invariant;
 
 const SUITE: Suite = Suite::Blake3;
@@ -43,9 +43,10 @@ impl Run {
                 honest: true,
             });
             history.note(Duration::from_secs(1), Event::Sent { submission, via: NodeId(1) });
-            let told = vec![Told::Appended { leaf: LeafIndex(u64::from(number)), verdict: Verdict::NONE }];
+            let reported =
+                vec![RecordOutcome::Appended { leaf: LeafIndex(u64::from(number)), verdict: Verdict::NONE }];
             let size = TreeSize(u64::from(number) + 1);
-            history.note(Duration::from_secs(1), acknowledged(submission, told, size));
+            history.note(Duration::from_secs(1), acknowledged(submission, reported, size));
         }
         let member = MemberState {
             evidence: [("stubs/0000".to_owned(), leaves.iter().flat_map(|leaf| leaf.stub).collect())].into(),
@@ -53,13 +54,13 @@ impl Run {
             checkpoints: Vec::new(),
             log: (1..=3).map(|index| (index, LogEntry { raft_term: 1, bytes: vec![7] })).collect(),
         };
-        let derived_anew = Some(member.evidence.clone());
+        let rederived = Some(member.evidence.clone());
         let members = bureaus.nodes().map(|node| (node, member.clone())).collect();
         let end = FinalState {
             founding: bureaus.founding.clone(),
             roster: bureaus.founding.clone().into(),
             members,
-            derived_anew,
+            rederived,
         };
         let mut run = Self { bureaus, history, end };
         let checkpoint = run.checkpoint(3);
@@ -101,19 +102,19 @@ impl Run {
         }
     }
 
-    /// A read that begins and is answered now.
+    /// Adds a read that begins and completes now.
     pub(super) fn read(&mut self, size: u64) {
         let read = self.begin_read();
-        self.answer_read(read, size);
+        self.finish_read(read, size);
     }
 
     pub(super) fn begin_read(&mut self) -> ReadId {
         self.history.read(Duration::from_secs(2), NodeId(2))
     }
 
-    pub(super) fn answer_read(&mut self, read: ReadId, size: u64) {
+    pub(super) fn finish_read(&mut self, read: ReadId, size: u64) {
         let root = self.body(size).root;
-        self.note(Event::ReadAnswered { read, size: TreeSize(size), root });
+        self.note(Event::ReadReturned { read, size: TreeSize(size), root });
     }
 
     /// The receipt of a leaf under the checkpoint of a size.
@@ -165,11 +166,11 @@ impl Run {
     }
 }
 
-pub(super) fn acknowledged(submission: SubmissionId, told: Vec<Told>, size: TreeSize) -> Event {
-    Event::Acknowledged { submission, via: NodeId(1), told, accepted_at: ACCEPTED_AT, size }
+pub(super) fn acknowledged(submission: SubmissionId, reported: Vec<RecordOutcome>, size: TreeSize) -> Event {
+    Event::Acknowledged { submission, via: NodeId(1), reported, accepted_at: ACCEPTED_AT, size }
 }
 
-/// A real record as a leaf, so that its receipt is one.
+/// A leaf with a real record, so that its receipt verifies.
 pub(super) fn leaf(number: u8) -> FinalLeaf {
     let ledger_id = Bureaus::new(SUITE, 3).founding.ledger_id();
     let access = ledger::access(&ledger_id, 1, u64::from(number), ACCEPTED_AT);

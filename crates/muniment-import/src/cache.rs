@@ -1,0 +1,167 @@
+//! An on-disk cache of the bureau's events in the ledger. It is read from the ledger once, and rebuilt if the
+//! file is deleted.
+
+use std::fs::{self, File, TryLockError};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use futures::TryStreamExt as _;
+use muniment_client::{Client, ListOptions};
+use muniment_core::leaf::Content;
+use muniment_core::v1::Stream;
+use muniment_core::{BureauNumber, LeafIndex, Stub};
+use muniment_intake::event;
+use muniment_proto::v1::RecordFilter;
+
+use crate::Observer;
+use crate::key::{ImportKey, Name};
+use crate::origin::{Origin, written};
+use crate::tally::Tally;
+
+/// Name of the file in the state directory.
+pub(crate) const CACHE: &str = "import.cache";
+/// The page size for listing records: the largest allowed.
+pub(crate) const PAGE_SIZE: u32 = 1_000;
+
+/// The cached data: how often each event is in the ledger, the file positions of rows without IDs, and each
+/// stream's next sequence number.
+pub(crate) type Events = Tally<1>;
+
+/// Access to the cache. Only one import at a time has it.
+pub(crate) struct Cache {
+    dir: PathBuf,
+    mark: Name,
+    bureau: BureauNumber,
+    key: ImportKey,
+    _lock: File,
+}
+
+/// Names the imports of one key, bureau and ledger in the state directory's files.
+pub(crate) fn mark(client: &Client, bureau: BureauNumber, key: &ImportKey) -> Name {
+    key.name(b"known", &[&client.trust().ledger_id.0[..], &bureau.0.to_be_bytes()].concat())
+}
+
+impl Cache {
+    /// Opens the cache, waiting for any other import to release its lock.
+    pub(crate) async fn open(
+        dir: &Path,
+        client: &Client,
+        bureau: BureauNumber,
+        key: ImportKey,
+        observer: &dyn Observer,
+    ) -> anyhow::Result<Self> {
+        fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
+        let path = dir.join("import.lock");
+        let locking = || format!("lock {}", path.display());
+        let lock_file = File::create(&path).with_context(locking)?;
+        match lock_file.try_lock() {
+            Ok(()) => {}
+            Err(TryLockError::WouldBlock) => {
+                observer.note("waiting for another import in this context to finish")?;
+                let waiting = lock_file.try_clone().with_context(locking)?;
+                tokio::task::spawn_blocking(move || waiting.lock()).await?.with_context(locking)?;
+            }
+            Err(TryLockError::Error(error)) => return Err(error).with_context(locking),
+        }
+        let mark = mark(client, bureau, &key);
+        Ok(Self { dir: dir.to_owned(), mark, bureau, key, _lock: lock_file })
+    }
+
+    /// Reads the records that are not cached yet, and reports their running count to `progress`.
+    pub(crate) async fn read(&self, client: &Client, progress: impl Fn(u64)) -> anyhow::Result<Events> {
+        let path = self.dir.join(CACHE);
+        let using = || format!("use {}", path.display());
+        let mut cached = Events::open(&path, &self.dir, &self.mark).with_context(using)?;
+        if let Some((events, next)) = &mut cached {
+            match self.is_still_valid(client, events, *next).await {
+                Ok(true) => {}
+                Ok(false) => cached = None,
+                Err(error) => {
+                    // A failed request does not invalidate the cache.
+                    events.finish(&self.mark, *next).with_context(using)?;
+                    return Err(error);
+                }
+            }
+        }
+        let (mut events, mut next) = match cached {
+            Some(cached) => cached,
+            None => (Events::create(&path, &self.dir).with_context(using)?, 0),
+        };
+        let filter = RecordFilter { submitter: Some(self.bureau.0), ..RecordFilter::default() };
+        let options = ListOptions {
+            from: LeafIndex(next),
+            filter: Some(filter),
+            page_size: Some(PAGE_SIZE),
+            ..ListOptions::default()
+        };
+        let mut records = std::pin::pin!(client.list(options));
+        // Most records follow another one of their stream, so only the end of each run is stored.
+        let mut last: Option<Stream> = None;
+        let (mut newest, mut count) = (None, 0);
+        let ended = loop {
+            let found = match records.try_next().await {
+                Ok(Some(found)) => found,
+                Ok(None) => break Ok(()),
+                Err(error) => break Err(error),
+            };
+            next = found.leaf.0 + 1;
+            newest = Some((found.leaf, found.stub));
+            // A pruned record cannot be recognised.
+            if let Some(mut record) = found.record {
+                if let Some(stream) = record.stream.take() {
+                    match &mut last {
+                        Some(last) if last.id == stream.id => {
+                            last.sequence = last.sequence.max(stream.sequence)
+                        }
+                        _ => self.record_stream_end(last.replace(stream), &mut events).with_context(using)?,
+                    }
+                }
+                let has_id = event::has_id(&mut record);
+                let (event, cited) = self.key.event(&mut record);
+                if let Content::Open { blind, .. } = found.content {
+                    let origin = Origin::read(&blind, &self.key, &cited);
+                    if !has_id || origin.was_corrected() || origin == Origin::with_id(origin.row) {
+                        origin.record_in(&mut events).with_context(using)?;
+                        events.set(&written(origin.row, &event), [1]).with_context(using)?;
+                    }
+                }
+                let [count] = events.get(&event).with_context(using)?;
+                events.set(&event, [count.saturating_add(1)]).with_context(using)?;
+            }
+            count += 1;
+            progress(count);
+        };
+        self.record_stream_end(last, &mut events).with_context(using)?;
+        if let Some((leaf, stub)) = newest {
+            events.set(&self.read_up_to(leaf, &stub), [1]).with_context(using)?;
+        }
+        // Keep what was read, even if the listing failed part of the way.
+        events.finish(&self.mark, next).with_context(using)?;
+        ended?;
+        Ok(events)
+    }
+
+    /// Whether the ledger still has the last leaf in `events`, the one before `next`. A ledger that was
+    /// restored from a backup does not, and lacks rows that `events` has.
+    async fn is_still_valid(&self, client: &Client, events: &Events, next: u64) -> anyhow::Result<bool> {
+        let Some(last) = next.checked_sub(1) else { return Ok(true) };
+        let options =
+            ListOptions { from: LeafIndex(last), until: Some(LeafIndex(next)), ..ListOptions::default() };
+        let Some(found) = std::pin::pin!(client.list(options)).try_next().await? else { return Ok(false) };
+        Ok(events.get(&self.read_up_to(found.leaf, &found.stub)).context("read the import's cache")? != [0])
+    }
+
+    /// The name that marks a leaf as the last one read.
+    fn read_up_to(&self, leaf: LeafIndex, stub: &Stub) -> Name {
+        self.key.name(b"read", &[&leaf.0.to_be_bytes()[..], &stub.encode()].concat())
+    }
+
+    /// Raises a stream's next sequence number to beyond this position.
+    fn record_stream_end(&self, position: Option<Stream>, events: &mut Events) -> io::Result<()> {
+        let Some(Stream { id, sequence }) = position else { return Ok(()) };
+        let name = self.key.name(b"next", id.as_bytes());
+        let [before] = events.get(&name)?;
+        events.set(&name, [before.max(u32::try_from(sequence.saturating_add(1)).unwrap_or(u32::MAX))])
+    }
+}

@@ -1,0 +1,48 @@
+//! The files of an import, as they were when it began.
+//!
+//! They are opened one at a time, because there may be more than a process can have open. A log may be
+//! rotated meanwhile, so that its path leads to other rows and a whole file is never read. The inode does not
+//! show this, because a log may be truncated in place or replaced by a longer copy. So the file's first bytes
+//! are compared.
+
+use std::fs::{self, File};
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use muniment_core::{Hash, Suite};
+
+/// The number of bytes at a file's start that are compared.
+const BEGINNING_BYTES: u64 = 16 * 1024;
+
+/// A file that the user named.
+pub(crate) struct InputFile {
+    pub(crate) path: PathBuf,
+    /// The size, or 0 for a pipe or a missing file.
+    pub(crate) bytes: u64,
+    beginning: Option<Hash>,
+}
+
+impl InputFile {
+    pub(crate) fn new(path: &Path) -> Self {
+        let bytes = size(path);
+        Self { path: path.to_owned(), bytes, beginning: beginning(path, bytes) }
+    }
+
+    /// Whether the path no longer leads to the same rows.
+    pub(crate) fn was_replaced(&self) -> bool {
+        size(&self.path) < self.bytes || beginning(&self.path, self.bytes) != self.beginning
+    }
+}
+
+fn size(path: &Path) -> u64 {
+    fs::metadata(path).ok().filter(fs::Metadata::is_file).map_or(0, |file| file.len())
+}
+
+/// Hashes a file's start. An unreadable file is reported later, when it is imported.
+fn beginning(path: &Path, bytes: u64) -> Option<Hash> {
+    let mut text = Vec::new();
+    if bytes > 0 {
+        File::open(path).ok()?.take(bytes.min(BEGINNING_BYTES)).read_to_end(&mut text).ok()?;
+    }
+    Some(Suite::Blake3.hash(&[&text]))
+}

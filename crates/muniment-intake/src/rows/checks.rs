@@ -1,0 +1,221 @@
+//! Checks on a row besides its values: it may be truncated, two rows in one, other program output, or in
+//! another encoding.
+
+use encoding_rs::UTF_8;
+use serde::de::IgnoredAny;
+
+use super::{Rows, without_padding};
+use crate::container::Stream;
+use crate::envelope::list_with;
+use crate::error::RowFault;
+use crate::fields::{Fields, UNEXPECTED_END};
+use crate::input::Writing;
+use crate::looks::{Looks, has_ascii_as_utf16, is_noise};
+use crate::mapping::Format;
+use crate::spelling::Spelling;
+use crate::suffix::{may_end_match, may_lack_beginning};
+
+impl Rows {
+    /// Whether the current row may still be being written. A complete JSON object is always finished.
+    pub(super) fn is_unfinished(&self) -> bool {
+        let is_truncated = || match self.mapping.format {
+            Format::JsonLines | Format::Json => {
+                matches!(self.fields(), Err(RowFault::NotAnObject { what: UNEXPECTED_END, .. }))
+            }
+            Format::Text(_) | Format::Csv => true,
+        };
+        self.texts.is_open
+            && self.may_grow
+            && !self.texts.origin.is_incomplete
+            && self.check_one_row().is_ok()
+            && is_truncated()
+    }
+
+    /// Whether a container wrote the line to a stream other than the mapping's `stream`.
+    pub(super) fn is_in_other_stream(&self) -> bool {
+        let (rows, stream) = (self.mapping.stream, self.texts.origin.stream);
+        // Rows in a rejects file do not keep their original stream.
+        rows.is_some() && stream.is_some() && rows != stream && !self.is_rejects_file()
+    }
+
+    /// Whether the mapping's `remark` marks the line as not a row.
+    pub(super) fn is_declared_remark(&self) -> bool {
+        // A program may begin a sentence with a quoted name.
+        let is_one = || matches!(self.check_one_row(), Ok(()) | Err(RowFault::TextAfterQuote));
+        self.mapping.is_remark(self.texts.text()) && is_one()
+    }
+
+    /// Whether the line is on a container's stderr and is other program output, not a row.
+    pub(super) fn is_remark(&self) -> bool {
+        // A partial row or one in another encoding may also fail to match the pattern.
+        let is_whole = || {
+            !self.texts.origin.is_incomplete
+                && self.check_one_row().is_ok()
+                && self.encoding_fault().is_none()
+        };
+        self.mapping.stream.is_none()
+            && self.texts.origin.stream == Some(Stream::Stderr)
+            && !self.looks_like_row()
+            && (!matches!(self.mapping.format, Format::Text(_)) || is_whole())
+    }
+
+    /// Whether it has the outer form of a row.
+    pub(super) fn looks_like_row(&self) -> bool {
+        let text = self.texts.text();
+        match &self.mapping.format {
+            Format::Text(pattern) => pattern.is_match(text),
+            Format::JsonLines | Format::Json | Format::Csv => text.trim_ascii_start().starts_with(b"{"),
+        }
+    }
+
+    /// Refuses a row that may contain another one, because the line ending between them is lost.
+    pub(super) fn check_one_row(&self) -> Result<(), RowFault> {
+        let raw = self.raw();
+        let has_nul = match (self.texts.columns(), &self.mapping.format) {
+            _ if !raw.contains(&0) => false,
+            // Some databases pad cells with NUL bytes, also empty ones. If only the last cell is padded, they
+            // replace lost data. If the mapping sets `quotes`, NUL bytes inside quotes are text.
+            (Some(cells), _) => {
+                let table = self.texts.table().filter(|_| self.mapping.quotes.is_some());
+                let table = table.filter(|table| table.closes_quotes(self.texts.text().iter().copied()));
+                let unquoted = table.map(|table| table.unquoted_cells(self.texts.text())).unwrap_or_default();
+                let cells = cells.enumerate().map(|(position, cell)| match unquoted.get(position) {
+                    Some(false) => &[],
+                    _ => cell,
+                });
+                let cells: Vec<&[u8]> = cells.collect();
+                let is_padded = |cell: &&[u8]| cell.ends_with(&[0]);
+                let is_truncated = cells.last().is_some_and(|last| last.ends_with(&[0, 0]))
+                    && cells.iter().filter(|cell| is_padded(cell)).count() == 1;
+                is_truncated || cells.iter().any(|cell| without_padding(cell).contains(&0))
+            }
+            (None, Format::Text(_)) => {
+                // A caller may have sent a single NUL byte. In UTF-16, every second byte is NUL.
+                let count = raw.iter().filter(|byte| **byte == 0).count();
+                4 * count > raw.len() || count > 1 && raw.windows(2).any(|pair| pair == [0, 0])
+            }
+            (None, _) => without_padding(raw).contains(&0),
+        };
+        match has_nul {
+            true => Err(RowFault::NulBytes),
+            false if self.was_utf16 && has_ascii_as_utf16(raw) => Err(RowFault::AsciiInUtf16),
+            false if self.has_row_in_cell() => Err(RowFault::RowInCell),
+            false if self.mapping.is_joined(self.texts.text()) => Err(RowFault::Joined),
+            false
+                if self
+                    .texts
+                    .table()
+                    .is_some_and(|table| !table.closes_quotes(self.texts.text().iter().copied())) =>
+            {
+                Err(RowFault::TextAfterQuote)
+            }
+            false => Ok(()),
+        }
+    }
+
+    /// Whether lines of a multi-line CSV row would be rows themselves if quotes were ordinary characters.
+    /// Reading them as a cell loses rows if a quote is unclosed, and reading them as rows lets the author of
+    /// a cell forge rows. So they are rejected, unless the mapping sets `quotes`, which makes them a cell.
+    fn has_row_in_cell(&self) -> bool {
+        let Some(table) = self.texts.table().filter(|_| self.mapping.quotes.is_none()) else { return false };
+        let (text, is_end) = (self.texts.text(), |byte: &u8| matches!(byte, b'\r' | b'\n'));
+        if !text.iter().any(is_end) {
+            return false;
+        }
+        // A cell's text seldom ends with a separator, so a quote after one probably opens a cell of another
+        // row.
+        let last = text.rsplit(is_end).next().unwrap_or_default();
+        let quote = last.iter().position(|byte| *byte == b'"').unwrap_or(0);
+        let opens_cell = quote > 0 && last[quote - 1] == table.separator;
+        let mut table = table.without_quotes();
+        let is_row = |line: &[u8]| {
+            table.begin();
+            let is_whole = table.feed(line) || table.feed(b"\n");
+            let is_record =
+                |fields: Fields| self.mapping.record(&fields, &self.import, &mut Vec::new(), false).is_ok();
+            is_whole && self.cells(&table, Spelling::Current).is_ok_and(is_record)
+        };
+        let lines: Vec<bool> = text.split(is_end).map(is_row).collect();
+        // If the cell is last in its row, the first line looks like a row. If it is first, the last line
+        // does.
+        matches!(
+            &lines[..],
+            [first, between @ .., last] if *last && (*first || opens_cell) || between.contains(&true)
+        )
+    }
+
+    /// Returns the fault if the current row is being read in the wrong encoding.
+    pub(super) fn encoding_fault(&self) -> Option<RowFault> {
+        let (encoding, is_read_as_utf8) = (self.texts.encoding, self.texts.encoding == UTF_8);
+        let most_is_utf8 = self.writing != Writing::Mapped { looks_like_utf8: false };
+        let is_another = match Looks::of(&self.texts.raw) {
+            Looks::Ascii | Looks::Other => false,
+            Looks::Utf8 => !is_read_as_utf8,
+            // In a single-byte encoding, these bytes would be an implausible sequence of characters.
+            Looks::LikeUtf8 if encoding.is_single_byte() => true,
+            Looks::UnlikeUtf8 if is_read_as_utf8 && self.has_invalid_utf8 => true,
+            Looks::LikeUtf8 | Looks::UnlikeUtf8 => is_read_as_utf8 != most_is_utf8,
+        };
+        let encoding = encoding.name();
+        let is_certain = self.mapping.encoding_is_certain;
+        match self.likely_encoding {
+            _ if is_another && !is_certain && is_read_as_utf8 => Some(RowFault::LooksUnlikeUtf8),
+            _ if is_another && !is_certain => Some(RowFault::LooksLikeUtf8 { encoding }),
+            _ if self.texts.is_garbled && is_read_as_utf8 => Some(RowFault::NotUtf8),
+            _ if self.texts.is_garbled => Some(RowFault::InvalidEncoding { encoding }),
+            Some(other) if !is_certain && !self.texts.raw.is_ascii() => {
+                Some(RowFault::LooksLikeOther { other: other.name(), encoding })
+            }
+            _ => None,
+        }
+    }
+
+    /// Whether a row's invalid bytes come from a caller, so that the mapping may replace the value, and are
+    /// not text in another encoding. They must not be in a field that `only` tests.
+    pub(super) fn may_be_from_caller(&self, fault: &RowFault, fields: &Fields) -> bool {
+        matches!(fault, RowFault::NotUtf8 | RowFault::InvalidEncoding { .. })
+            && (self.is_settled || self.mapping.encoding_is_certain || is_noise(&self.texts.raw))
+            && self.mapping.selectors_are_intact(fields)
+    }
+
+    /// Whether the NUL bytes before the row may have replaced its start, which could turn an address into
+    /// another one. If a log was truncated while being written, the NUL bytes start the file and the row
+    /// after them is complete.
+    pub(super) fn may_lack_beginning(&self) -> bool {
+        let is_behind_rows = self.number + self.skipped > 0;
+        self.texts.holes.is_before
+            && is_behind_rows
+            && match &self.mapping.format {
+                Format::Text(pattern) => may_lack_beginning(pattern, self.texts.text()),
+                Format::Csv => true,
+                Format::JsonLines | Format::Json => false,
+            }
+    }
+
+    /// Refuses a JSON object whose time is only in the items of a list, because each item is a row.
+    pub(super) fn check_not_envelope(&self) -> Result<(), RowFault> {
+        let is_json = matches!(self.mapping.format, Format::JsonLines | Format::Json);
+        let path = is_json.then(|| list_with(self.texts.text(), &self.mapping.time_fields())).flatten();
+        path.filter(|path| self.mapping.rows.as_ref() != Some(path))
+            .map_or(Ok(()), |path| Err(RowFault::Envelope { path }))
+    }
+
+    pub(super) fn is_whole_object(&self) -> bool {
+        matches!(self.mapping.format, Format::JsonLines | Format::Json)
+            && serde_json::from_slice::<IgnoredAny>(self.texts.text()).is_ok()
+    }
+
+    /// Whether it may be the end of a row whose first parts a container wrote to another file.
+    pub(super) fn may_be_tail(&self) -> bool {
+        let text = self.texts.text().trim_ascii();
+        let count = |sign: u8| text.iter().filter(|byte| **byte == sign).count();
+        self.texts.origin.is_first
+            && match &self.mapping.format {
+                Format::Text(pattern) => !pattern.is_match(text) && may_end_match(pattern, text),
+                Format::JsonLines | Format::Json => {
+                    !text.starts_with(b"{") && text.ends_with(b"}") && count(b'}') > count(b'{')
+                }
+                Format::Csv => false,
+            }
+    }
+}

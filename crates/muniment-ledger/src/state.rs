@@ -1,0 +1,233 @@
+//! The state machine state: everything that apply reads besides the current entry.
+//!
+//! It lives in memory, depends only on the log, and has a deterministic encoding. The ledger's derived leaves
+//! commit to its digest, and a restart begins with its dump.
+
+pub mod changes;
+pub mod dump;
+pub mod entities;
+pub mod exchanges;
+pub mod history;
+pub mod layout;
+pub mod names;
+pub mod object;
+pub(crate) mod objects;
+mod opaque_map;
+pub mod period;
+pub(crate) mod read_state;
+pub mod requests;
+pub mod stream;
+pub mod streams;
+mod view;
+
+use std::sync::Arc;
+
+use muniment_core::founding::Founding;
+use muniment_core::members::MemberList;
+use muniment_core::{BureauNumber, LeafIndex, LogIndex, RaftTerm, RulesVersion, Suite, TreeSize, UnixMillis};
+
+use self::entities::{AdmissionKey, Bureau, Head, Node};
+use self::exchanges::ExchangeWindow;
+use self::history::StreamClock;
+use self::names::Names;
+use self::object::{BureauCode, Entity, Proposals};
+use self::objects::{Located, Objects};
+use self::requests::RequestWindow;
+use self::stream::{Stream, StreamContent};
+use self::streams::{StreamName, Streams};
+pub use self::view::StateView;
+
+/// The state machine state. Only apply and replay change it.
+#[derive(Clone, Debug)]
+pub struct LedgerState {
+    pub(crate) suite: Suite,
+    pub(crate) head: Head,
+    pub(crate) members: Arc<MemberList>,
+    /// The list that starts at the end of the batch being applied.
+    pub(crate) next_members: Option<MemberList>,
+    /// The rules version that starts at the end of the batch being applied.
+    pub(crate) next_rules: Option<RulesVersion>,
+    /// The number of registered bureaus, which share the request ID window.
+    pub(crate) bureaus: usize,
+    pub(crate) objects: Objects,
+    pub(crate) requests: RequestWindow,
+    pub(crate) exchanges: ExchangeWindow,
+    /// An index of the streams in `objects`.
+    pub(crate) streams: Streams,
+    /// An index of the bureaus and party lists in `objects`.
+    pub(crate) names: Arc<Names>,
+}
+
+impl LedgerState {
+    /// The state of a ledger before its first entry.
+    #[must_use]
+    pub fn found(founding: &Founding) -> Self {
+        let mut objects = Objects::new(founding.suite);
+        let mut names = Names::default();
+        for founder in &founding.founders {
+            let key = AdmissionKey { bureau: founder.number, certificate: None, retired: false };
+            let node = Node { bureau: founder.number, rules_max: founding.rules, removed: false };
+            for identifier in founder.identifiers() {
+                objects.put(&identifier, BureauCode(founder.number));
+            }
+            names.add_bureau(founder.number, founder.identifiers(), false, None);
+            objects.put(&founder.number, Bureau::of_node(founder));
+            objects.put(&founder.admission_key, key);
+            objects.put(&founder.node_id, node);
+        }
+        let head = Head {
+            size: TreeSize(0),
+            accepted_at: UnixMillis(0),
+            log_index: LogIndex(0),
+            raft_term: RaftTerm(0),
+            rules: founding.rules,
+            derived_size: TreeSize(0),
+            derived_leaf: LeafIndex(0),
+        };
+        Self {
+            suite: founding.suite,
+            head,
+            members: Arc::new(founding.members()),
+            next_members: None,
+            next_rules: None,
+            bureaus: founding.founders.len(),
+            objects,
+            requests: RequestWindow::new(),
+            exchanges: ExchangeWindow::new(),
+            streams: Streams::default(),
+            names: Arc::new(names),
+        }
+    }
+
+    /// Puts the next member list in force. Admission keys become valid and retire exactly here, at the end of
+    /// a batch, because verifiers find them in the list that is in force at a leaf.
+    pub(crate) fn begin_epoch(&mut self, members: MemberList) {
+        let ended = std::mem::replace(&mut self.members, Arc::new(members));
+        for member in ended.members.iter().filter(|member| self.members.by_node_id(member.node_id).is_none())
+        {
+            let (bureau, rules_max) = (member.number, self.head.rules);
+            self.objects.put(&member.node_id, Node { bureau, rules_max, removed: true });
+            self.objects
+                .put(&member.admission_key, AdmissionKey { bureau, certificate: None, retired: true });
+            // Its keys may have been stolen, so its open approvals must not count for the bureau's next node.
+            if let Some(Proposals(mut proposals)) = self.objects.get(&()).cloned() {
+                for open in proposals.iter_mut().filter(|proposal| proposal.adopted.is_none()) {
+                    open.approvals.retain(|approval| approval.bureau != bureau);
+                }
+                proposals.retain(|proposal| !proposal.approvals.is_empty());
+                self.objects.put(&(), Proposals(proposals));
+            }
+        }
+        // Do this second, because a replacement may have the keys of the node that left.
+        for member in &self.members.members {
+            let key = AdmissionKey { bureau: member.number, certificate: None, retired: false };
+            self.objects.put(&member.admission_key, key);
+        }
+    }
+
+    /// Adds a record to its stream. Another stream may become dormant to make room.
+    pub(crate) fn add_to_stream(
+        &mut self,
+        name: StreamName,
+        located: &Located<Stream>,
+        content: StreamContent,
+    ) {
+        let now = self.head.accepted_at;
+        let before = self.objects.get_located(located).map(|stream| (stream.used_at, stream.is_dormant()));
+        self.objects.update(located, |stream| {
+            stream.insert(content, now);
+            self.streams.update(name, before, stream);
+        });
+        if let Some(name) = self.streams.longest_unused() {
+            let located = self.objects.locate(&name);
+            self.objects.update(&located, |stream: &mut Stream| {
+                let before = Some((stream.used_at, stream.is_dormant()));
+                stream.make_dormant();
+                self.streams.update(name, before, stream);
+            });
+        }
+    }
+
+    /// Removes the streams that were not used for a year.
+    pub(crate) fn expire_streams(&mut self) {
+        while let Some(name) = self.streams.pop_expired(self.head.accepted_at) {
+            self.objects.remove::<Stream>(&name);
+            self.objects.remove::<StreamClock>(&name);
+        }
+    }
+
+    /// The ledger's hash suite.
+    #[must_use]
+    pub const fn suite(&self) -> Suite {
+        self.suite
+    }
+
+    /// The ledger's current size, time, log position and rules version.
+    #[must_use]
+    pub const fn head(&self) -> &Head {
+        &self.head
+    }
+
+    /// The members of the epoch in force.
+    #[must_use]
+    pub fn members(&self) -> &MemberList {
+        &self.members
+    }
+
+    /// The members as they will be at the end of the batch being applied.
+    #[must_use]
+    pub fn upcoming_members(&self) -> &MemberList {
+        self.next_members.as_ref().unwrap_or(&self.members)
+    }
+
+    /// The object of a key.
+    #[must_use]
+    pub fn get<E: Entity>(&self, key: &E::Key) -> Option<&E> {
+        self.objects.get(key)
+    }
+
+    /// The bureaus' names and party lists.
+    #[must_use]
+    pub fn names(&self) -> &Names {
+        &self.names
+    }
+
+    /// The request ID window.
+    #[must_use]
+    pub const fn requests(&self) -> &RequestWindow {
+        &self.requests
+    }
+
+    /// The window of exchange sides.
+    #[must_use]
+    pub const fn exchanges(&self) -> &ExchangeWindow {
+        &self.exchanges
+    }
+
+    /// How many bureaus are registered.
+    #[must_use]
+    pub const fn bureau_count(&self) -> usize {
+        self.bureaus
+    }
+
+    /// The bureau for which a key may sign admissions at `now`; `None` if it is unknown, retired, expired or
+    /// revoked.
+    #[must_use]
+    pub fn signer(&self, public_key: &[u8; 32], now: UnixMillis) -> Option<BureauNumber> {
+        read_state::signer(self, public_key, now)
+    }
+
+    /// A view that later changes do not affect. It copies a few hundred pointers, whatever the state's size.
+    #[must_use]
+    pub fn view(&self) -> StateView {
+        StateView {
+            suite: self.suite,
+            head: self.head.clone(),
+            members: Arc::clone(&self.members),
+            objects: self.objects.clone(),
+            names: Arc::clone(&self.names),
+            requests: self.requests.log(),
+            exchanges: self.exchanges.log(),
+        }
+    }
+}

@@ -1,0 +1,384 @@
+//! The types of the state's objects, and the append-only table of their key prefixes.
+
+use muniment_core::reader::Reader;
+use muniment_core::{BureauNumber, LeafIndex, NodeId, UnixMillis};
+
+use super::changes::Changes;
+use super::entities::{
+    AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
+    Dispute, Licence, Matter, Node, Objection, Proposal,
+};
+use super::history::{Consents, HistoryStart, LicenceHistory, RowsUsed, StreamClock, Withdrawal};
+use super::layout::{Layout, LayoutError};
+use super::names::PartyList;
+use super::stream::Stream;
+use super::streams::StreamName;
+
+/// A type of object in the state.
+pub trait Entity: Layout + Clone {
+    /// Identifies one object of the type.
+    type Key: Layout;
+    /// First byte of the key.
+    const PREFIX: u8;
+
+    /// Wraps the value in the enum of all types.
+    fn into_object(self) -> Object;
+
+    /// The object, if it is of this type.
+    fn of(object: &Object) -> Option<&Self>;
+
+    /// The mutable object, if it is of this type.
+    fn of_mut(object: &mut Object) -> Option<&mut Self>;
+}
+
+/// Declares the append-only table of key prefixes.
+macro_rules! entities {
+    ($($(#[$doc:meta])* $prefix:literal $variant:ident($type:ty): $key:ty),+ $(,)?) => {
+        /// An object of the state.
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub enum Object {
+            $($(#[$doc])* $variant($type)),+
+        }
+
+        impl Object {
+            /// Appends the value's encoding.
+            pub(crate) fn put(&self, out: &mut Vec<u8>) {
+                match self { $(Self::$variant(value) => value.put(out)),+ }
+            }
+
+            /// Decodes a key and a value; `Ok(None)` if the prefix is not in this table.
+            pub(crate) fn read(key: &[u8], value: &[u8]) -> Result<Option<Self>, LayoutError> {
+                let (mut key, mut value) = (Reader::new(key), Reader::new(value));
+                let object = match key.u8()? {
+                    $($prefix => {
+                        <$key>::take(&mut key)?;
+                        Self::$variant(<$type>::take(&mut value)?)
+                    })+
+                    _ => return Ok(None),
+                };
+                key.end()?;
+                value.end()?;
+                Ok(Some(object))
+            }
+        }
+
+        $(impl Entity for $type {
+            type Key = $key;
+            const PREFIX: u8 = $prefix;
+
+            fn into_object(self) -> Object {
+                Object::$variant(self)
+            }
+
+            fn of(object: &Object) -> Option<&Self> {
+                match object { Object::$variant(value) => Some(value), _ => None }
+            }
+
+            fn of_mut(object: &mut Object) -> Option<&mut Self> {
+                match object { Object::$variant(value) => Some(value), _ => None }
+            }
+        })+
+    };
+}
+
+/// How long an approval of a proposal stays valid.
+const APPROVAL_LIFETIME_MS: u64 = 30 * 24 * 60 * 60 * 1000;
+/// Key prefix of the head.
+pub(crate) const PREFIX_HEAD: u8 = 0x01;
+/// Key prefix of the member list.
+pub(crate) const PREFIX_MEMBERS: u8 = 0x02;
+/// Key prefix of a request ID in its window.
+pub(crate) const PREFIX_REQUEST: u8 = 0x40;
+/// Key prefix of an exchange's side in its window.
+pub(crate) const PREFIX_EXCHANGE: u8 = 0x41;
+
+entities! {
+    /// By number.
+    0x03 Bureau(Bureau): BureauNumber,
+    /// By scheme-qualified code.
+    0x04 BureauCode(BureauCode): String,
+    /// By public key.
+    0x05 AdmissionKey(AdmissionKey): [u8; 32],
+    /// By bureau and SHA-256 fingerprint.
+    0x06 Certificate(Certificate): (BureauNumber, [u8; 32]),
+    /// By node ID.
+    0x07 Node(Node): NodeId,
+    /// By code of the data set.
+    0x08 CatalogueEntry(CatalogueEntry): String,
+    /// By leaf.
+    0x09 Application(Application): LeafIndex,
+    /// By leaf of the grant.
+    0x0a Authorisation(Authorisation): LeafIndex,
+    /// By issuer and licence, scheme-qualified.
+    0x0b Licence(Licence): (String, String),
+    /// By submitter and a digest of the stream ID.
+    0x0c Stream(Stream): StreamName,
+    /// The one policy.
+    0x0d Policy(Policy): (),
+    /// By year.
+    0x0e Calendar(Calendar): u32,
+    /// By name.
+    0x0f Vocabulary(Vocabulary): String,
+    /// By leaf.
+    0x10 Objection(Objection): LeafIndex,
+    /// By leaf.
+    0x11 Dispute(Dispute): LeafIndex,
+    /// By leaf.
+    0x12 Case(Case): LeafIndex,
+    /// By leaf.
+    0x13 Hold(Hold): LeafIndex,
+    /// All proposals of the last 30 days.
+    0x14 Proposals(Proposals): (),
+    /// All membership changes; absent before the first invitation or removal.
+    0x15 Changes(Changes): (),
+    /// The start of version 2's history; a single object.
+    0x16 HistoryStart(HistoryStart): (),
+    /// By code of the data set.
+    0x17 Withdrawal(Withdrawal): String,
+    /// By issuer and licence.
+    0x18 LicenceHistory(LicenceHistory): (String, String),
+    /// By leaf of the grant.
+    0x19 RowsUsed(RowsUsed): LeafIndex,
+    /// By leaf of the grant and recipient.
+    0x1a Consents(Consents): (LeafIndex, String),
+    /// By the key of its stream.
+    0x1b StreamClock(StreamClock): StreamName,
+    /// By the bureau that owns its names.
+    0x1c PartyList(PartyList): BureauNumber,
+}
+
+/// Declares a type of object over a shared layout.
+macro_rules! wrapper {
+    ($(#[$doc:meta])* $name:ident($inner:ty)) => {
+        $(#[$doc])*
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        pub struct $name(pub $inner);
+
+        impl Layout for $name {
+            fn put(&self, out: &mut Vec<u8>) {
+                self.0.put(out);
+            }
+
+            fn take(reader: &mut Reader<'_>) -> Result<Self, LayoutError> {
+                Layout::take(reader).map(Self)
+            }
+        }
+    };
+}
+
+wrapper!(
+    /// The bureau of a scheme-qualified code.
+    BureauCode(BureauNumber)
+);
+wrapper!(
+    /// The policy in force.
+    Policy(Adopted)
+);
+wrapper!(
+    /// The calendar of a year.
+    Calendar(Adopted)
+);
+wrapper!(
+    /// A vocabulary.
+    Vocabulary(Adopted)
+);
+wrapper!(
+    /// Decisions about the ledger itself that members' bureaus submitted within the last 30 days, adopted
+    /// ones too.
+    Proposals(Vec<Proposal>)
+);
+wrapper!(
+    /// A supervisor's case.
+    Case(Matter)
+);
+wrapper!(
+    /// A legal hold.
+    Hold(Matter)
+);
+
+impl Proposals {
+    /// An empty list.
+    #[must_use]
+    pub const fn none() -> Self {
+        Self(Vec::new())
+    }
+
+    /// Removes the approvals that have expired at `now`, and the proposals left without any.
+    #[must_use]
+    pub fn recent(mut self, now: UnixMillis) -> Self {
+        let counts =
+            |approval: &Approval| now.0 < approval.accepted_at.0.saturating_add(APPROVAL_LIFETIME_MS);
+        self.0.iter_mut().for_each(|proposal| proposal.approvals.retain(counts));
+        self.0.retain(|proposal| !proposal.approvals.is_empty());
+        self
+    }
+}
+
+/// Encodes an object's key, after its type's prefix.
+#[must_use]
+pub(crate) fn encode_key<E: Entity>(key: &E::Key) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(48);
+    bytes.push(E::PREFIX);
+    key.put(&mut bytes);
+    bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use muniment_core::{LogIndex, RaftTerm, RequestId, RulesVersion, TreeSize};
+
+    use super::*;
+    use crate::state::entities::{
+        ApplicationState, AuthorisationVersion, CatalogueVersion, Head, Suspension,
+    };
+    use crate::state::exchanges::ExchangeSide;
+    use crate::state::period::Period;
+    use crate::state::requests::{Request, RequestKey};
+    use crate::state::stream::{Gap, StreamContent};
+
+    /// Checks that a value round-trips, that truncated bytes are refused, and that a changed byte is refused
+    /// or gives another value.
+    fn check<T: Layout + PartialEq + std::fmt::Debug>(value: &T) {
+        let encode = |value: &T| {
+            let mut bytes = Vec::new();
+            value.put(&mut bytes);
+            bytes
+        };
+        let decode = |bytes: &[u8]| {
+            let mut reader = Reader::new(bytes);
+            let value = T::take(&mut reader)?;
+            reader.end()?;
+            Ok::<T, LayoutError>(value)
+        };
+        let bytes = encode(value);
+        assert_eq!(decode(&bytes).as_ref(), Ok(value));
+        for at in 0..bytes.len() {
+            assert!(decode(&bytes[..at]).is_err(), "{value:?} cut at {at}");
+            for flip in 1..=u8::MAX {
+                let mut other = bytes.clone();
+                other[at] ^= flip;
+                if let Ok(decoded) = decode(&other) {
+                    assert_ne!(decoded, *value, "byte {at} of {value:?}");
+                    assert_eq!(encode(&decoded), other, "byte {at} of {value:?}");
+                }
+            }
+        }
+    }
+
+    fn text(text: &str) -> String {
+        text.to_owned()
+    }
+
+    fn suspension() -> Suspension {
+        Suspension { leaf: LeafIndex(4), period: Period { from: UnixMillis(5), until: UnixMillis(6) } }
+    }
+
+    #[test]
+    fn bureau_and_governance_objects_round_trip() {
+        check(&Head {
+            size: TreeSize(1),
+            accepted_at: UnixMillis(2),
+            log_index: LogIndex(3),
+            raft_term: RaftTerm(4),
+            rules: RulesVersion(5),
+            derived_size: TreeSize(6),
+            derived_leaf: LeafIndex(7),
+        });
+        check(&Bureau {
+            code: text("org:a"),
+            name: text("\u{6570}\u{636e}"),
+            region: text("gbt2260:340100"),
+            level: 2,
+            roles: vec![1, 3],
+            suspended: true,
+        });
+        check(&BureauCode(BureauNumber(7)));
+        check(&AdmissionKey { bureau: BureauNumber(1), certificate: Some([9; 32]), retired: false });
+        check(&AdmissionKey { bureau: BureauNumber(1), certificate: None, retired: true });
+        let valid = Period::ALWAYS;
+        check(&Certificate { leaf: LeafIndex(2), valid, revoked_from: Some(UnixMillis(8)) });
+        let approval = Approval { bureau: BureauNumber(1), leaf: LeafIndex(2), accepted_at: UnixMillis(3) };
+        check(&Proposals(vec![Proposal {
+            digest: [4; 32],
+            approvals: vec![approval],
+            adopted: Some(LeafIndex(5)),
+        }]));
+        check(&Node { bureau: BureauNumber(1), rules_max: RulesVersion(2), removed: true });
+        check(&Policy(Adopted { version: 1, leaf: LeafIndex(2) }));
+        check(&Calendar(Adopted { version: 3, leaf: LeafIndex(4) }));
+        check(&Vocabulary(Adopted { version: 5, leaf: LeafIndex(6) }));
+        let party = crate::state::names::Party { code: text("org:a*"), title: text("A") };
+        check(&PartyList { leaf: LeafIndex(7), parties: vec![party] });
+    }
+
+    #[test]
+    fn decision_objects_round_trip() {
+        let version = CatalogueVersion {
+            leaf: LeafIndex(1),
+            accepted_at: UnixMillis(2),
+            share_class: 3,
+            personal_data: true,
+        };
+        check(&CatalogueEntry {
+            submitter: BureauNumber(1),
+            provider: text("org:a"),
+            versions: vec![version],
+            items: vec![text("a"), text("b")],
+            withdrawn: Some(LeafIndex(9)),
+        });
+        check(&Application {
+            submitter: BureauNumber(1),
+            applicant: text("org:b"),
+            data_sets: vec![text("dataset:a")],
+            state: ApplicationState::Denied,
+        });
+        let version = AuthorisationVersion {
+            leaf: LeafIndex(1),
+            accepted_at: UnixMillis(4),
+            effective: UnixMillis(2),
+            valid: Period::ALWAYS,
+            processor: String::new(),
+            data_sets: vec![text("dataset:a")],
+            items: Vec::new(),
+            purposes: vec![text("care")],
+            quota_rows: 3,
+            onward_allowed: true,
+        };
+        check(&Authorisation {
+            submitter: BureauNumber(1),
+            grantor: text("org:a"),
+            grantee: text("org:b"),
+            applicant: Some(BureauNumber(2)),
+            versions: vec![version.into()],
+            suspensions: vec![suspension()],
+            revoked_from: None,
+        });
+        check(&Licence {
+            submitter: BureauNumber(1),
+            issuer: text("org:a"),
+            valid: Period::ALWAYS,
+            consent_required: true,
+            suspensions: vec![suspension()],
+            revoked_from: Some(UnixMillis(1)),
+        });
+        check(&Objection {
+            submitter: BureauNumber(1),
+            provider: text("org:a"),
+            data_set: text("dataset:a"),
+            answered: Some(LeafIndex(2)),
+        });
+        check(&Dispute { submitter: BureauNumber(1), objection: LeafIndex(2), tier: 3, decided: false });
+        check(&Case(Matter { submitter: BureauNumber(1), ended: None }));
+        check(&Hold(Matter { submitter: BureauNumber(1), ended: Some(LeafIndex(2)) }));
+    }
+
+    #[test]
+    fn window_objects_round_trip() {
+        let content = StreamContent { sequence: 1, leaf: LeafIndex(2), digest: [3; 16] };
+        let gaps = vec![Gap { from: 0, until: 1 }];
+        check(&Stream { next: 2, floor: 1, gaps, contents: [content].into(), used_at: UnixMillis(3) });
+        check(&RequestKey { submitter: BureauNumber(1), request_id: RequestId([2; 16]), content: 1 });
+        check(&Request { first_leaf: LeafIndex(1), count: 2, digest: [3; 16], absent: vec![1] });
+        check(&ExchangeSide { number: 1, content: [2; 16] });
+    }
+}

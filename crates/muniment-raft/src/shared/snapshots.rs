@@ -1,0 +1,231 @@
+//! Shared state about snapshots and repairs: the leases on this node's snapshot, and the progress of fetching
+//! another's.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use muniment_core::{NodeId, TreeSize};
+use muniment_store::ledger::LedgerFile;
+use tokio::sync::{Notify, mpsc};
+
+use crate::log::snapshot::RaftSnapshot;
+use crate::log::type_config::RaftLogId;
+use crate::messages::{DeriveTask, FetchRequest};
+use crate::peers::snapshot_leases::SnapshotLeases;
+
+/// The shared state about snapshots and repairs. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Snapshots {
+    pub(crate) tasks: mpsc::UnboundedSender<DeriveTask>,
+    pub(crate) leases: SnapshotLeases,
+    pub(crate) catch_up: CatchUp,
+    pub(crate) suspects: Suspects,
+    /// Set if the leader's log no longer reaches back to this node's, while this node's files wait for
+    /// repair.
+    pub(crate) log_is_gone: Arc<AtomicBool>,
+    /// The name of an offered state dump that is damaged.
+    damaged: Arc<Mutex<Option<String>>>,
+    /// The progress of repairing damaged files.
+    repair: Arc<Mutex<Option<CatchUpProgress>>>,
+}
+
+impl Snapshots {
+    pub(crate) fn new(
+        tasks: mpsc::UnboundedSender<DeriveTask>,
+        leases: SnapshotLeases,
+        fetches: mpsc::UnboundedSender<FetchRequest>,
+    ) -> Self {
+        Self {
+            tasks,
+            leases,
+            catch_up: CatchUp::new(fetches),
+            suspects: Suspects::default(),
+            log_is_gone: Arc::default(),
+            damaged: Arc::default(),
+            repair: Arc::default(),
+        }
+    }
+
+    pub(crate) fn repair(&self) -> Option<CatchUpProgress> {
+        *self.repair.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn set_repair(&self, progress: Option<CatchUpProgress>) {
+        *self.repair.lock().unwrap_or_else(PoisonError::into_inner) = progress;
+    }
+
+    /// Records that a state dump is damaged, so that it is no longer served.
+    pub(crate) fn note_damage(&self, name: String) {
+        *self.damaged.lock().unwrap_or_else(PoisonError::into_inner) = Some(name);
+    }
+
+    pub(crate) fn has_damage(&self) -> bool {
+        self.damaged.lock().unwrap_or_else(PoisonError::into_inner).is_some()
+    }
+
+    pub(crate) fn is_damaged(&self, name: &str) -> bool {
+        self.damaged.lock().unwrap_or_else(PoisonError::into_inner).as_deref() == Some(name)
+    }
+}
+
+/// The most suspect files queued at once.
+const SUSPECTS_MAX: usize = 64;
+
+/// Files of which a peer fetched damaged bytes, perhaps from this node. They are checked next. Cheap to
+/// clone.
+#[derive(Clone, Default)]
+pub(crate) struct Suspects {
+    files: Arc<Mutex<BTreeSet<LedgerFile>>>,
+    added: Arc<Notify>,
+}
+
+impl Suspects {
+    /// Queues a file. Names that are not replicated files are ignored. If the queue is full, the file waits
+    /// for its turn in the scrub.
+    pub(crate) fn add(&self, name: &str) {
+        let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(file) = LedgerFile::parse(name).filter(|file| file.is_common())
+            && files.len() < SUSPECTS_MAX
+        {
+            files.insert(file);
+            self.added.notify_one();
+        }
+    }
+
+    /// Waits for the next one.
+    pub(crate) async fn next(&self) -> LedgerFile {
+        loop {
+            let file = self.files.lock().unwrap_or_else(PoisonError::into_inner).pop_first();
+            match file {
+                Some(file) => return file,
+                None => self.added.notified().await,
+            }
+        }
+    }
+}
+
+/// The progress of fetching and checking files: those of a snapshot, or copies of damaged ones.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CatchUpProgress {
+    /// The number of leaves that the files will have.
+    pub size: TreeSize,
+    /// Bytes fetched so far. Once all have arrived, they are being checked.
+    pub fetched_bytes: u64,
+    /// Bytes to fetch in all.
+    pub bytes: u64,
+    /// Leaves checked so far.
+    pub checked_leaves: u64,
+    /// Leaves to check in all; 0 while bytes are fetched, and for the short check of what a repair's copies
+    /// change.
+    pub leaves: u64,
+    /// How long the rest of fetching, or of checking, takes at the pace so far; `None` at the beginning of
+    /// each.
+    pub left: Option<Duration>,
+}
+
+/// The state of catching up by snapshot. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct CatchUp {
+    state: Arc<Mutex<CatchUpState>>,
+    /// The snapshot of the last attempt and why it failed, if nothing has arrived since.
+    fault: Arc<Mutex<Option<(RaftLogId, String)>>>,
+    changed: Arc<Notify>,
+    fetches: mpsc::UnboundedSender<FetchRequest>,
+}
+
+/// The state of the last fetch request.
+pub(crate) enum CatchUpState {
+    /// Has the progress of the last attempt, if it failed.
+    Idle(Option<CatchUpProgress>),
+    /// Has no progress until the offer has arrived.
+    Fetching(Option<CatchUpProgress>),
+    Ready(Box<RaftSnapshot>),
+    /// The snapshot is being appended to this node's files. Nothing else may be fetched meanwhile.
+    Installing,
+}
+
+impl CatchUp {
+    pub(crate) fn new(fetches: mpsc::UnboundedSender<FetchRequest>) -> Self {
+        let state = Arc::new(Mutex::new(CatchUpState::Idle(None)));
+        Self { state, fault: Arc::default(), changed: Arc::default(), fetches }
+    }
+
+    pub(crate) fn set_fault(&self, fault: Option<(RaftLogId, String)>) {
+        *self.fault.lock().unwrap_or_else(PoisonError::into_inner) = fault;
+    }
+
+    /// Why the last attempt failed, unless Raft has committed up to its snapshot since.
+    pub(crate) fn fault(&self, committed: Option<RaftLogId>) -> Option<String> {
+        let fault = self.fault.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        fault.filter(|(snapshot_id, _)| committed < Some(*snapshot_id)).map(|(_, why)| why)
+    }
+
+    /// Takes the fetched and checked snapshot of `log_id`, if it is ready. Otherwise starts a fetch, unless
+    /// one is under way.
+    pub(crate) fn take_or_begin(&self, from: NodeId, log_id: RaftLogId) -> Option<RaftSnapshot> {
+        let mut state = self.lock();
+        match std::mem::replace(&mut *state, CatchUpState::Fetching(None)) {
+            CatchUpState::Ready(snapshot) if snapshot.meta.last_log_id == Some(log_id) => {
+                *state = CatchUpState::Installing;
+                return Some(*snapshot);
+            }
+            busy @ (CatchUpState::Fetching(_) | CatchUpState::Installing) => *state = busy,
+            idle @ (CatchUpState::Idle(_) | CatchUpState::Ready(_)) => {
+                if let CatchUpState::Idle(progress) = idle {
+                    *state = CatchUpState::Fetching(progress);
+                }
+                // Fails only if the node has stopped.
+                drop(self.fetches.send(FetchRequest { from, log_id }));
+            }
+        }
+        None
+    }
+
+    /// Waits until nothing is being fetched or checked.
+    pub(crate) async fn fetched(&self) {
+        loop {
+            // Register before checking, so that a change in between is not missed.
+            let changed = self.changed.notified();
+            if !matches!(*self.lock(), CatchUpState::Fetching(_)) {
+                return;
+            }
+            changed.await;
+        }
+    }
+
+    /// Drops a fetched snapshot, which holds a whole state, if Raft has committed up to it meanwhile. The
+    /// leader will then not request its installation. The files' position cannot decide this: a node that
+    /// lost its log may have the files, and Raft still needs the snapshot.
+    pub(crate) fn discard_up_to(&self, committed: Option<RaftLogId>) {
+        let mut state = self.lock();
+        if let CatchUpState::Ready(snapshot) = &*state
+            && snapshot.meta.last_log_id <= committed
+        {
+            *state = CatchUpState::Idle(None);
+        }
+    }
+
+    /// Records that the snapshot that was taken is installed, or never will be.
+    pub(crate) fn end(&self) {
+        self.set(CatchUpState::Idle(None));
+    }
+
+    /// The progress, if files are being fetched or a failed fetch will be retried.
+    pub(crate) fn progress(&self) -> Option<CatchUpProgress> {
+        match &*self.lock() {
+            CatchUpState::Idle(progress) | CatchUpState::Fetching(progress) => *progress,
+            CatchUpState::Ready(_) | CatchUpState::Installing => None,
+        }
+    }
+
+    pub(crate) fn set(&self, state: CatchUpState) {
+        *self.lock() = state;
+        self.changed.notify_waiters();
+    }
+
+    fn lock(&self) -> std::sync::MutexGuard<'_, CatchUpState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

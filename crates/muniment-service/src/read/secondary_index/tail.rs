@@ -1,0 +1,129 @@
+//! The rows of the newest leaves, kept in memory until their block is written to the database.
+
+use std::mem::take;
+use std::sync::{Arc, Mutex};
+
+use muniment_core::{Hash, LeafIndex};
+
+use super::lock;
+use super::rows::{RowKey, digest_key};
+
+/// The length of the record digest prefix that a row stores.
+pub(super) const DIGEST_KEY_BYTES: usize = 16;
+/// The length of a submission's key: the submitter (u32) and the request ID.
+pub(super) const REQUEST_KEY_BYTES: usize = 20;
+
+/// Rows of one kind, in 256 buckets by one byte of their key.
+#[derive(Clone, Debug)]
+pub(super) struct Buckets<N>(Vec<Vec<(N, LeafIndex)>>);
+
+/// Rows with their leaves.
+#[derive(Clone, Debug, Default)]
+pub(super) struct NewRows {
+    pub(super) digests: Buckets<[u8; DIGEST_KEY_BYTES]>,
+    pub(super) requests: Buckets<[u8; REQUEST_KEY_BYTES]>,
+}
+
+/// The newest rows, shared with readers. Only the indexer adds to them.
+#[derive(Debug, Default)]
+pub(super) struct Tail(Mutex<State>);
+
+/// Locked for one insertion, search or swap.
+#[derive(Debug, Default)]
+struct State {
+    newest: NewRows,
+    /// The rows that are being written to the database.
+    closing: Option<Arc<NewRows>>,
+}
+
+impl<N> Default for Buckets<N> {
+    fn default() -> Self {
+        Self((0..256).map(|_| Vec::new()).collect())
+    }
+}
+
+impl<N: RowKey> Buckets<N> {
+    fn add(&mut self, key: N, leaf: LeafIndex) {
+        self.0[usize::from(key.bucket())].push((key, leaf));
+    }
+
+    fn leaves_of(&self, key: &N) -> impl Iterator<Item = LeafIndex> {
+        let bucket = self.0[usize::from(key.bucket())].iter();
+        bucket.filter(move |(found, _)| found == key).map(|(_, leaf)| *leaf)
+    }
+
+    /// The buckets with their numbers.
+    pub(super) fn iter(&self) -> impl Iterator<Item = (u8, &[(N, LeafIndex)])> {
+        (0..=u8::MAX).zip(self.0.iter().map(Vec::as_slice))
+    }
+}
+
+impl NewRows {
+    pub(super) fn digest(&mut self, digest: &Hash, leaf: LeafIndex) {
+        self.digests.add(digest_key(digest), leaf);
+    }
+
+    pub(super) fn request(&mut self, key: &[u8; REQUEST_KEY_BYTES], first: LeafIndex) {
+        self.requests.add(*key, first);
+    }
+}
+
+impl Tail {
+    /// Adds rows.
+    pub(super) fn add(&self, add: impl FnOnce(&mut NewRows)) {
+        add(&mut lock(&self.0).newest);
+    }
+
+    /// Closes the current block and returns its rows. Readers still find them until [`Tail::drop_closed`].
+    pub(super) fn close(&self) -> Arc<NewRows> {
+        let mut state = lock(&self.0);
+        let closing = Arc::new(take(&mut state.newest));
+        state.closing = Some(Arc::clone(&closing));
+        closing
+    }
+
+    /// Drops the closed block, once it is in the database.
+    pub(super) fn drop_closed(&self) {
+        let closed = lock(&self.0).closing.take();
+        // Freed outside the lock.
+        drop(closed);
+    }
+
+    pub(super) fn digests(&self, key: &[u8; DIGEST_KEY_BYTES]) -> Vec<LeafIndex> {
+        self.leaves_of(|rows| &rows.digests, key)
+    }
+
+    pub(super) fn requests(&self, key: &[u8; REQUEST_KEY_BYTES]) -> Vec<LeafIndex> {
+        self.leaves_of(|rows| &rows.requests, key)
+    }
+
+    fn leaves_of<N: RowKey>(&self, of: impl Fn(&NewRows) -> &Buckets<N>, key: &N) -> Vec<LeafIndex> {
+        let state = lock(&self.0);
+        let closing = state.closing.iter().flat_map(|rows| of(rows).leaves_of(key));
+        closing.chain(of(&state.newest).leaves_of(key)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muniment_core::Suite;
+
+    use super::*;
+
+    #[test]
+    fn rows_are_found_until_their_closed_block_is_dropped() {
+        let digest = |number: u64| Suite::Blake3.hash(&[&number.to_be_bytes()]);
+        let (tail, old, new) = (Tail::default(), digest(1), digest(2));
+        tail.add(|rows| rows.digest(&old, LeafIndex(1)));
+        let block = tail.close();
+        assert_eq!(block.digests.iter().map(|(_, rows)| rows.len()).sum::<usize>(), 1);
+        tail.add(|rows| {
+            rows.digest(&new, LeafIndex(2));
+            rows.digest(&old, LeafIndex(3));
+        });
+        assert_eq!(tail.digests(&digest_key(&old)), [LeafIndex(1), LeafIndex(3)]);
+        tail.drop_closed();
+        assert_eq!(tail.digests(&digest_key(&old)), [LeafIndex(3)]);
+        assert_eq!(tail.digests(&digest_key(&new)), [LeafIndex(2)]);
+    }
+}

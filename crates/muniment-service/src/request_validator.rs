@@ -1,0 +1,194 @@
+//! Validates every call on the public port: checks access, sets the deadline, limits reads and records
+//! metrics.
+//!
+//! Errors that tonic raises itself, such as for an oversized or undecodable message, also pass through here
+//! and are converted to the documented errors.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::extract::{Request, State};
+use axum::middleware::Next;
+use axum::response::Response;
+use http::{Extensions, HeaderMap};
+use muniment_core::Reason;
+use muniment_core::limits::BATCH_BYTES_MAX;
+use muniment_peer::tls::Role;
+use muniment_proto::error_report::ErrorReport;
+use muniment_proto::metadata;
+use tonic::{Code, Status};
+
+use crate::caller::Caller;
+use crate::deadline::Deadline;
+use crate::forward;
+use crate::metrics::Metrics;
+use crate::options::ServiceLimits;
+use crate::permissions::{self, Access};
+use crate::rate_limit::{ReadRates, delay_if_limited};
+use crate::refused::Refused;
+
+/// The largest message that is read: the largest batch, plus its framing and an admission.
+pub(crate) const MESSAGE_BYTES_MAX: usize = BATCH_BYTES_MAX + 256 * 1024;
+
+/// Connection information that can identify a caller.
+pub(crate) trait Identified: Clone + Send + Sync + 'static {
+    /// The caller; none without a certificate.
+    fn caller(&self) -> Option<Caller>;
+}
+
+/// The validated caller and deadline of a call that needs a certificate.
+#[derive(Clone, Debug)]
+pub(crate) struct Call {
+    pub(crate) caller: Caller,
+    pub(crate) deadline: Deadline,
+}
+
+/// The state of the request validation middleware.
+#[derive(Clone)]
+pub(crate) struct RequestValidator {
+    pub(crate) limits: ServiceLimits,
+    pub(crate) metrics: Metrics,
+    pub(crate) reads: ReadRates,
+    /// Finds the caller in a request's extensions.
+    pub(crate) identify: fn(&Extensions) -> Option<Caller>,
+    /// The identity of this member's replicas, which may call in other callers' names.
+    replicas: Option<Caller>,
+}
+
+impl RequestValidator {
+    /// Creates a validator for connections whose information has the type `I`.
+    pub(crate) fn of<I: Identified>(
+        limits: ServiceLimits,
+        metrics: Metrics,
+        replicas: Option<Caller>,
+    ) -> Arc<Self> {
+        let identify = |extensions: &Extensions| extensions.get::<I>().and_then(Identified::caller);
+        let reads = ReadRates::new(limits.reads_per_second);
+        Arc::new(Self { limits, metrics, reads, identify, replicas })
+    }
+
+    fn validate(&self, request: &mut Request) -> Result<(), Status> {
+        let path = request.uri().path();
+        let Some(access) = permissions::access_of(path) else {
+            return Err(Status::unimplemented("there is no such method"));
+        };
+        let caller = (self.identify)(request.extensions());
+        let is_replica = caller.is_some() && caller == self.replicas;
+        let caller = is_replica.then(|| forward::original_caller(request)).flatten().or(caller);
+        if !access.allows(caller.as_ref().map(|caller| caller.role)) {
+            return Err(access_denied(access, caller.as_ref()).into());
+        }
+        let Some(caller) = caller else { return Ok(()) };
+        let deadline = Deadline::of(request.headers(), self.limits.call).map_err(|_| {
+            let detail = "has passed or is malformed; nothing was done";
+            let report = ErrorReport::new(Reason::InvalidRequest, format!("the call's deadline {detail}"));
+            report.violating("grpc-timeout", detail).into_status()
+        })?;
+        request.extensions_mut().insert(Call { caller, deadline });
+        Ok(())
+    }
+
+    /// The call, if it is a read and so counts against its bureau's read rate.
+    fn read_of(request: &Request) -> Option<Call> {
+        let call = request.extensions().get::<Call>()?;
+        permissions::is_read(request.uri().path()).then(|| call.clone())
+    }
+
+    async fn count_read(&self, read: Call) -> Result<(), Status> {
+        let Caller { bureau, .. } = read.caller;
+        let charged = self.reads.charge(bureau).inspect_err(|_| self.metrics.rate_limited(bureau));
+        Ok(delay_if_limited(charged, read.deadline).await?)
+    }
+}
+
+fn access_denied(access: Access, caller: Option<&Caller>) -> Refused {
+    let lacks_admin = caller.and_then(Caller::lacks_admin).filter(|_| access == Access::Admins);
+    match caller {
+        None => Refused::new(
+            Reason::Unauthenticated,
+            "this method needs a client certificate that a bureau's CA issued for its trust domain",
+        ),
+        Some(Caller { role: Role::Node, .. }) => {
+            Refused::new(Reason::NotPermitted, "a node's certificate does not allow this method")
+        }
+        Some(_) => {
+            let (reason, detail) =
+                lacks_admin.unwrap_or((Reason::NotPermitted, "is not for this caller's role"));
+            Refused::new(reason, format!("this method {detail}"))
+        }
+    }
+}
+
+/// Validates a request, runs it and records its metrics.
+pub(crate) async fn middleware(
+    State(validator): State<Arc<RequestValidator>>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let method = permissions::methods().find(|method| *method == request.uri().path());
+    let started = Instant::now();
+    let validated = match validator.validate(&mut request).map(|()| RequestValidator::read_of(&request)) {
+        Ok(Some(read)) => validator.count_read(read).await,
+        Ok(None) => Ok(()),
+        Err(status) => Err(status),
+    };
+    let response = match validated {
+        Ok(()) => with_details(next.run(request).await),
+        Err(status) => status.into_http(),
+    };
+    validator.metrics.handled(method, code_of(response.headers()), started.elapsed());
+    response
+}
+
+/// The status code in the response headers. A response with a body has its code in the trailers, which are
+/// not awaited.
+fn code_of(headers: &HeaderMap) -> Code {
+    headers.get(Status::GRPC_STATUS).map_or(Code::Ok, |code| Code::from_bytes(code.as_bytes()))
+}
+
+/// Adds this service's error details to an error that tonic raised itself.
+fn with_details(response: Response) -> Response {
+    let Some(status) = Status::from_header_map(response.headers()) else { return response };
+    match explain(&status) {
+        Some(report) => report.into_status().into_http(),
+        None => response,
+    }
+}
+
+/// The error report for a status without details, if its cause is known.
+pub(crate) fn explain(status: &Status) -> Option<ErrorReport> {
+    if !status.details().is_empty() {
+        return None;
+    }
+    match status.code() {
+        // tonic returns this code for an oversized message. Our own errors with this code have details.
+        Code::OutOfRange => {
+            let message =
+                format!("the message is over {MESSAGE_BYTES_MAX} bytes: use smaller batches, or a stream");
+            let report = ErrorReport::new(Reason::RecordTooLarge, message);
+            Some(report.with(metadata::LIMIT, MESSAGE_BYTES_MAX).violating("request", "is too large"))
+        }
+        Code::Internal => {
+            let report = ErrorReport::new(
+                Reason::InvalidRequest,
+                "the request is not a valid message for this method",
+            );
+            Some(report.violating("request", "cannot be decoded"))
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tonic_errors_get_details_and_our_errors_are_unchanged() {
+        let reason = |status: Status| explain(&status).map(|report| report.reason);
+        assert_eq!(reason(Status::out_of_range("too large")), Some(Reason::RecordTooLarge));
+        assert_eq!(reason(Status::internal("failed to decode")), Some(Reason::InvalidRequest));
+        assert_eq!(reason(Status::unimplemented("no")), None);
+        assert_eq!(reason(Refused::internal("a fault").into()), None);
+    }
+}

@@ -1,0 +1,135 @@
+//! The commands that call a ledger, all through `muniment-client`.
+
+pub(crate) mod access;
+pub(crate) mod audit;
+pub(crate) mod authorisation;
+pub(crate) mod bureau;
+pub(crate) mod checkpoint;
+pub(crate) mod cluster;
+pub(crate) mod context;
+mod corrected;
+pub(crate) mod corrections;
+pub(crate) mod explore;
+pub(crate) mod flag;
+pub(crate) mod key;
+pub(crate) mod licence;
+pub(crate) mod listing;
+pub(crate) mod member;
+pub(crate) mod party;
+mod period;
+pub(crate) mod proposal;
+pub(crate) mod query;
+pub(crate) mod receipt;
+pub(crate) mod record;
+pub(crate) mod report;
+mod scan;
+mod sheet;
+pub(crate) mod shell;
+mod spellings;
+mod stale;
+pub(crate) mod trust;
+mod view;
+pub(crate) mod zone;
+
+pub(crate) use view::{cited, flags, flags_in_words, is_proposal, judged, summary};
+
+use std::path::Path;
+
+use anyhow::Context as _;
+use audit::AuditCommand;
+use muniment_client::Client;
+use record::RecordCommand;
+
+use crate::cli::{Command, Connection, TrustCommand};
+use crate::contexts;
+use crate::exit::Exit;
+use crate::failure;
+use crate::utc::utc;
+
+/// Runs a command until it finishes or the user interrupts it.
+///
+/// # Errors
+/// If no client can be created. The command's own error is printed here, with its advice.
+pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<Exit> {
+    if let Command::Record(RecordCommand::Example(arguments)) = &command {
+        return record::example(arguments);
+    }
+    if let Command::Trust(TrustCommand::Show { file, output }) = &command {
+        return crate::verify::trusted::show(file, *output);
+    }
+    if let Command::Audit(AuditCommand::Run(arguments)) = &command
+        && let Some(dir) = &arguments.dir
+    {
+        return audit::of_directory(dir, arguments);
+    }
+    let is_import = matches!(command, Command::Record(RecordCommand::Import(_)));
+    let only_reads = stale::applies_to(&command);
+    if connection.stale {
+        stale::allow(&command)?;
+    }
+    let (client, import_key) = contexts::client(connection)?;
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().enable_all().build().context("start threads")?;
+    let result = runtime.block_on(async {
+        tokio::select! {
+            // Poll the command first, so that one which handles Ctrl-C itself can report on it.
+            biased;
+            result = subcommand(connection, &client, &import_key, command) => result,
+            _ = tokio::signal::ctrl_c() => Ok(Exit::Interrupted),
+        }
+    });
+    // A read of standard input can't be cancelled, and is not waited for.
+    runtime.shutdown_background();
+    Ok(result.unwrap_or_else(|error| {
+        let mut advice = advice(&error, is_import);
+        advice.extend(stale::advice(&error).filter(|_| only_reads));
+        failure::report(&error, &advice)
+    }))
+}
+
+/// The lines that follow the error of a failed call.
+fn advice(error: &anyhow::Error, is_import: bool) -> Vec<String> {
+    let Some(error) = error.downcast_ref::<muniment_client::Error>() else { return Vec::new() };
+    let times = error.times().map(|times| times.map(utc));
+    let clocks =
+        times.map(|[client, ledger]| format!("this machine's time was {client}, the ledger's was {ledger}"));
+    let advice = if is_import { record::import_advice(error) } else { error.advice().to_owned() };
+    clocks.into_iter().chain([format!("what to do: {advice}")]).collect()
+}
+
+async fn subcommand(
+    connection: &Connection,
+    client: &Client,
+    import_key: &Path,
+    command: Command,
+) -> anyhow::Result<Exit> {
+    match command {
+        Command::Record(subcommand) => record::run(connection, client, import_key, subcommand).await,
+        Command::Query(arguments) => Box::pin(query::run(client, &arguments)).await,
+        Command::Explore(arguments) => explore::run(connection, client, &arguments).await,
+        Command::Report(subcommand) => Box::pin(report::run(client, subcommand)).await,
+        Command::Audit(AuditCommand::Run(arguments)) => Box::pin(audit::of_network(client, &arguments)).await,
+        Command::Access(subcommand) => access::run(client, subcommand).await,
+        Command::Receipt(subcommand) => receipt::run(client, subcommand).await,
+        Command::Checkpoint(subcommand) => checkpoint::run(client, subcommand).await,
+        Command::Authorisation(subcommand) => authorisation::run(client, subcommand).await,
+        Command::Licence(subcommand) => licence::run(client, subcommand).await,
+        Command::Bureau(subcommand) => bureau::run(client, subcommand).await,
+        Command::Party(subcommand) => Box::pin(party::run(client, subcommand)).await,
+        Command::Flag(subcommand) => flag::run(client, subcommand).await,
+        Command::Proposal(subcommand) => proposal::run(client, subcommand).await,
+        Command::Cluster(subcommand) => cluster::run(client, subcommand).await,
+        Command::Member(subcommand) => Box::pin(member::run(connection, client, subcommand)).await,
+        Command::Trust(TrustCommand::Online(subcommand)) => trust::run(connection, client, subcommand).await,
+        Command::Key(subcommand) => key::run(connection, client, subcommand).await,
+        Command::Demo(_)
+        | Command::Bench(_)
+        | Command::Generate(_)
+        | Command::Verify(_)
+        | Command::Trust(TrustCommand::Show { .. })
+        | Command::Mapping(_)
+        | Command::Context(_)
+        | Command::Completions(_)
+        | Command::Man(_) => anyhow::bail!("this command calls no ledger"),
+    }
+}

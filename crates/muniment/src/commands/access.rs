@@ -1,0 +1,182 @@
+//! `muniment access check`: the flags that an access would get.
+
+use std::collections::BTreeSet;
+
+use clap::{Args, Subcommand};
+use muniment_client::Client;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{AccessExecuted, Actor, Leaf, Record, Side, Time};
+use muniment_core::{Flag, Judged, LeafIndex, RulesVersion, UnixMillis, Verdict};
+use muniment_proto::v1::CheckAccessRequest;
+use muniment_proto::v1::check_access_request::Access;
+use serde_json::json;
+
+use super::bureau::Bureaus;
+use super::party::Parties;
+use super::record::meaning;
+use super::spellings::Spellings;
+use super::view;
+use crate::cli::OutputFormat;
+use crate::exit::Exit;
+use crate::proto_json;
+use crate::rows::print_one;
+use crate::time_input::exact_time;
+use crate::utc::utc;
+
+/// Flags that depend on a record's IDs, which do not exist before it is submitted.
+const UNCHECKED_FLAGS: Verdict =
+    Verdict::NONE.with(Flag::I01).with(Flag::S03).with(Flag::S04).with(Flag::X01);
+
+/// Commands of `muniment access`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum AccessCommand {
+    /// Print the flags that an access would get if it were recorded now.
+    ///
+    /// Nothing is written, and the result does not guarantee a later verdict. Exits with code 0 whether or
+    /// not the access is covered, unless --exit-code is given.
+    Check(CheckArguments),
+}
+
+/// Arguments of `muniment access check`.
+#[derive(Debug, Args)]
+pub(crate) struct CheckArguments {
+    /// Data set, as SCHEME:VALUE.
+    #[arg(long, value_name = "CODE", value_parser = Spellings::of_identifier)]
+    data_set: Spellings,
+    /// Provider of the data set, as SCHEME:VALUE or a bureau's name.
+    #[arg(long, value_name = "CODE")]
+    provider: String,
+    /// Recipient of the data, as SCHEME:VALUE or a bureau's name.
+    #[arg(long, value_name = "CODE")]
+    consumer: String,
+    /// Leaf index of the authorisation that the access relies on.
+    #[arg(long, value_name = "LEAF")]
+    authorisation: Option<u64>,
+    /// Requested data item. May be repeated.
+    #[arg(long = "item", value_name = "CODE")]
+    items: Vec<String>,
+    /// Purpose of the access. Without it, a grant that is limited to certain purposes covers the access.
+    #[arg(long, value_name = "CODE", default_value = "")]
+    purpose: String,
+    /// Number of rows that would be read. The default finds a quota that is spent.
+    #[arg(long, value_name = "COUNT", default_value_t = 1)]
+    rows: u64,
+    /// System that would make the access, as SCHEME:VALUE.
+    #[arg(long, value_name = "CODE", value_parser = Spellings::of_identifier)]
+    system: Option<Spellings>,
+    /// SHA-256 of the certificate that the system would use, in hexadecimal or base64.
+    #[arg(long, value_name = "DIGEST", value_parser = super::query::digest, requires = "system")]
+    certificate: Option<[u8; 32]>,
+    /// Time of the access, in RFC 3339 or in milliseconds since 1970 UTC. Default: the ledger's current time.
+    #[arg(long, value_name = "MS", value_parser = exact_time)]
+    at: Option<UnixMillis>,
+    /// Exit with code 7 if the access is not covered.
+    #[arg(long)]
+    exit_code: bool,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+impl CheckArguments {
+    /// Builds the access. If an argument has several possible spellings, prefers the one in the cited
+    /// authorisation.
+    async fn access(&self, client: &Client) -> anyhow::Result<AccessExecuted> {
+        let typed = [&self.provider, &self.consumer];
+        let (bureaus, parties) = if typed.iter().all(|name| name.contains(':')) {
+            (Bureaus::of_lists(&[]), Parties::default())
+        } else {
+            (Bureaus::read(client).await?, Parties::read(client).await?)
+        };
+        let [provider, consumer] = typed.map(|name| Spellings::of_party(name, &bureaus, &parties));
+        let mut known = BTreeSet::new();
+        // Ignore errors here: the check itself reports why the authorisation cannot be read.
+        if let Some(leaf) = self.authorisation
+            && let Ok(state) = client.authorisation(LeafIndex(leaf), super::stale::freshness()).await
+        {
+            known.extend([state.grantor, state.grantee]);
+            for it in state.versions {
+                known.extend([it.data_sets, it.items, it.purposes, vec![it.processor]].concat());
+            }
+        }
+        let resolve = |typed: &Spellings| typed.choose(|spelling| known.contains(spelling));
+        let items: BTreeSet<String> =
+            self.items.iter().map(|item| resolve(&Spellings::of_text(item))).collect();
+        Ok(AccessExecuted {
+            side: Side::Provider.into(),
+            authorisation: self.authorisation.map(|index| Leaf { index }),
+            provider: resolve(&provider?),
+            consumer: resolve(&consumer?),
+            data_set: resolve(&self.data_set),
+            items: items.into_iter().collect(),
+            purpose: resolve(&Spellings::of_text(&self.purpose)),
+            rows: self.rows,
+            ..AccessExecuted::default()
+        })
+    }
+}
+
+/// Describes the access as it is evaluated.
+fn describe(access: &AccessExecuted) -> String {
+    let AccessExecuted { data_set, provider, consumer, rows, .. } = access;
+    let parts = [
+        Some(format!("{data_set} from {provider} to {consumer}")),
+        access.authorisation.map(|leaf| format!("authorisation {}", leaf.index)),
+        (!access.items.is_empty()).then(|| format!("items {:?}", access.items)),
+        (!access.purpose.is_empty()).then(|| format!("purpose {:?}", access.purpose)),
+        Some(format!("{rows} row{}", if *rows == 1 { "" } else { "s" })),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+/// Runs `muniment access`.
+pub(crate) async fn run(client: &Client, command: AccessCommand) -> anyhow::Result<Exit> {
+    let AccessCommand::Check(arguments) = command;
+    let access = Box::pin(arguments.access(client)).await?;
+    let has_purpose = !access.purpose.is_empty();
+    let certificate = arguments.certificate.map(Vec::from).unwrap_or_default();
+    let actor =
+        arguments.system.map(|system| Actor { system: system.0[0].clone(), certificate, ..Actor::default() });
+    let body = Some(Body::AccessExecuted(access.clone()));
+    let record = Record { actor: actor.clone(), body, ..Record::default() };
+    let request = CheckAccessRequest {
+        access: Some(Access::AccessExecuted(access.clone())),
+        occurred_at: arguments.at.map(Time::at),
+        actor,
+        stale_ok: super::stale::freshness().into(),
+        ..CheckAccessRequest::default()
+    };
+    let response = client.check_access(request).await?;
+    let verdict = Verdict(response.verdict.as_ref().map_or(0, |verdict| verdict.bits));
+    let judged_at = utc(UnixMillis(response.judged_at_ms));
+    let flags = view::flags(verdict);
+    let rules = u8::try_from(response.rules).map_or(RulesVersion(0), RulesVersion);
+    let judged = Judged::of_record(rules, verdict, &record);
+    let judged = judged.map(|judged| Verdict(judged.flags.0 & !UNCHECKED_FLAGS.0));
+    let judged_by = judged.map_or_else(
+        || "which this build does not support".to_owned(),
+        |judged| format!("which checks {judged}"),
+    );
+    let mut lines = vec![
+        ("covered", if flags.is_empty() { "yes".to_owned() } else { "no".to_owned() }),
+        ("access", describe(&access)),
+        ("rules", format!("version {}, {judged_by}", response.rules)),
+        ("judged at", judged_at.clone()),
+    ];
+    if !has_purpose {
+        lines.insert(1, ("purpose", "not checked; give it with --purpose".to_owned()));
+    }
+    lines.extend(verdict.flags().map(|flag| ("flag", format!("{}: {}", flag.code(), meaning(flag)))));
+    let json = json!({
+        "covered": flags.is_empty(),
+        "access": proto_json::to_json("muniment.v1.AccessExecuted", &access)?,
+        "purpose_checked": has_purpose,
+        "flags": flags,
+        "flags_judged": judged.map(view::flags),
+        "rules": response.rules,
+        "judged_at": judged_at,
+        "judged_at_ms": response.judged_at_ms,
+    });
+    print_one(arguments.output, &lines, &json)?;
+    Ok(if arguments.exit_code && !flags.is_empty() { Exit::Conflict } else { Exit::Ok })
+}

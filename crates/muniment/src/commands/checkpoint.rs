@@ -1,0 +1,115 @@
+//! `muniment checkpoint`: shows the latest checkpoint, and compares the members' checkpoints.
+
+use clap::{Args, Subcommand};
+use muniment_client::{Client, MemberCheckpoint};
+use muniment_core::TreeSize;
+use muniment_core::checkpoint::Checkpoint;
+use serde_json::{Value, json};
+
+use crate::cli::{OutputFormat, RowsFormat};
+use crate::exit::Exit;
+use crate::rows::{Rows, print_one};
+
+/// Commands of `muniment checkpoint`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum CheckpointCommand {
+    /// Show the latest cosigned checkpoint.
+    ///
+    /// Verifies its signatures and its consistency with the last checkpoint that this context verified.
+    Show(ShowArguments),
+    /// Check that all endpoints' latest checkpoints are consistent.
+    ///
+    /// Compares each with the last checkpoint that this context verified, and thereby with the others.
+    Compare(CompareArguments),
+}
+
+/// Arguments of `muniment checkpoint show`.
+#[derive(Debug, Args)]
+pub(crate) struct ShowArguments {
+    /// Wait for a checkpoint with at least this many leaves.
+    #[arg(long, value_name = "LEAVES")]
+    min_size: Option<u64>,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+/// Arguments of `muniment checkpoint compare`.
+#[derive(Debug, Args)]
+pub(crate) struct CompareArguments {
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
+    output: RowsFormat,
+}
+
+/// Runs `muniment checkpoint`.
+pub(crate) async fn run(client: &Client, command: CheckpointCommand) -> anyhow::Result<Exit> {
+    match command {
+        CheckpointCommand::Show(arguments) => show(client, &arguments).await,
+        CheckpointCommand::Compare(arguments) => compare(client, &arguments).await,
+    }
+}
+
+async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit> {
+    let checkpoint = client.checkpoint(arguments.min_size.map(TreeSize)).await?;
+    let body = &checkpoint.body;
+    let lines = [
+        ("origin", body.origin.clone()),
+        ("suite", body.suite.to_string()),
+        ("size", body.size.to_string()),
+        ("root", body.root.to_string()),
+        ("members", format!("epoch {}", body.members_epoch)),
+        ("signed by", signers(&checkpoint).join(" ")),
+    ];
+    print_one(arguments.output, &lines, &to_json(&checkpoint))?;
+    Ok(Exit::Ok)
+}
+
+fn signers(checkpoint: &Checkpoint) -> Vec<String> {
+    checkpoint.lines.iter().map(|line| line.name.clone()).collect()
+}
+
+fn to_json(checkpoint: &Checkpoint) -> Value {
+    let body = &checkpoint.body;
+    json!({
+        "origin": body.origin,
+        "suite": body.suite.name(),
+        "size": body.size.0,
+        "root": body.root.to_string(),
+        "members_epoch": body.members_epoch,
+        "signed_by": signers(checkpoint),
+        "note": checkpoint.to_note(),
+    })
+}
+
+/// Returns the worst result of any member: a conflict outranks a failure to respond.
+async fn compare(client: &Client, arguments: &CompareArguments) -> anyhow::Result<Exit> {
+    let mut rows = Rows::new(&["endpoint", "size", "root", "finding"]);
+    let mut worst = Exit::Ok;
+    for MemberCheckpoint { endpoint, checkpoint } in client.compare_checkpoints().await {
+        match checkpoint {
+            Ok(checkpoint) => {
+                let body = &checkpoint.body;
+                let cells =
+                    vec![endpoint.clone(), body.size.to_string(), body.root.to_string(), "holds".to_owned()];
+                rows.push(
+                    cells,
+                    json!({"endpoint": endpoint, "holds": true, "checkpoint": to_json(&checkpoint)}),
+                );
+            }
+            Err(error) => {
+                let exit = Exit::of_class(error.class());
+                if worst != Exit::Tampered && (worst == Exit::Ok || exit == Exit::Tampered) {
+                    worst = exit;
+                }
+                let text = error.to_string();
+                rows.push(
+                    vec![endpoint.clone(), String::new(), String::new(), text.clone()],
+                    json!({"endpoint": endpoint, "holds": false, "error": text}),
+                );
+            }
+        }
+    }
+    rows.print(arguments.output)?;
+    Ok(worst)
+}

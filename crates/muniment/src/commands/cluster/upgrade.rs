@@ -1,0 +1,126 @@
+//! `muniment cluster upgrade`: this bureau's part in adopting the next rules version.
+
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use clap::Args;
+use muniment_client::Client;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{MemberCapabilities, RuleSetAdopted};
+use muniment_core::{LeafIndex, Reason};
+use muniment_proto::admin::v1::{ListMembersResponse, ListedNode, Standing};
+use muniment_proto::header::Freshness;
+use muniment_proto::record_filter::RecordName;
+use muniment_proto::submission::Level;
+
+use crate::commands::member::member_lists;
+use crate::commands::proposal::submit_body;
+use crate::console;
+use crate::exit::{Exit, UsageError};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Arguments of `muniment cluster upgrade`.
+#[derive(Debug, Args)]
+pub(crate) struct UpgradeArguments {
+    /// How long to wait for the other bureaus, in seconds. Exits with code 5 if the version is not in force
+    /// by then.
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(..=604_800))]
+    wait: Option<u64>,
+}
+
+pub(super) async fn run(client: &Client, arguments: &UpgradeArguments) -> anyhow::Result<Exit> {
+    let until = arguments.wait.map(|seconds| Instant::now() + Duration::from_secs(seconds));
+    loop {
+        let (is_done, state) = advance(client).await?;
+        if is_done || until.is_none_or(|until| Instant::now() >= until) {
+            console::result(state)?;
+            return Ok(if is_done || until.is_none() { Exit::Ok } else { Exit::Undecidable });
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Submits whatever this bureau can submit now. Returns whether the newest version is in force, and the
+/// state.
+async fn advance(client: &Client) -> anyhow::Result<(bool, String)> {
+    loop {
+        let (node_id, own) = own_member(client).await?;
+        let (rules, known) = (own.rules, own.rules_known);
+        if rules >= known {
+            return Ok((
+                true,
+                format!("rules version {rules} is in force, the newest that this bureau's member knows"),
+            ));
+        }
+        let members = own.nodes.iter().filter(|node| node.standing() == Standing::Member);
+        let behind: Vec<&ListedNode> = members.filter(|node| node.rules_recorded <= rules).collect();
+        let behind: Vec<_> = behind.into_iter().filter_map(|node| node.member.as_ref()).collect();
+        let body = if behind.iter().any(|member| member.node_id == node_id) {
+            Body::MemberCapabilities(MemberCapabilities { node_id, rules_max: known, build: String::new() })
+        } else if !behind.is_empty() {
+            let codes: Vec<&str> = behind.iter().map(|member| member.code.as_str()).collect();
+            let (next, codes) = (rules + 1, codes.join(", "));
+            let advice = "when all have, run it again to approve";
+            return Ok((
+                false,
+                format!("version {next} waits for {codes} to upgrade and run this command; {advice}"),
+            ));
+        } else if let Some(state) = own_approval(client, rules + 1).await? {
+            return Ok((false, state));
+        } else {
+            Body::RuleSetAdopted(RuleSetAdopted { rules: rules + 1 })
+        };
+        match submit_body(client, body, Level::Committed).await {
+            // Another bureau's approval came first.
+            Err(error)
+                if error.reason() == Some(Reason::DecisionRefused)
+                    && own_member(client).await?.1.rules > rules => {}
+            submitted => drop(submitted?),
+        }
+    }
+}
+
+/// The node ID and the current response of this bureau's own member. Only that node can tell what its build
+/// knows.
+async fn own_member(client: &Client) -> anyhow::Result<(u64, ListMembersResponse)> {
+    let bureau = client.bureau().context(UsageError("the context needs --bureau".to_owned()))?;
+    let size = client.statistics(Freshness::Linearizable).await?.header.map_or(0, |header| header.tree_size);
+    loop {
+        let is_own = |response: &ListMembersResponse| {
+            let header = response.header.as_ref()?;
+            let mut members = response.nodes.iter().filter_map(|node| node.member.as_ref());
+            let own = members.find(|member| member.node_id == header.node_id && member.number == bureau.0);
+            own.map(|member| (member.node_id, header.tree_size))
+        };
+        let found =
+            member_lists(client).await?.into_iter().find_map(|response| Some((is_own(&response)?, response)));
+        let ((node_id, applied), response) = found.context(
+            "this bureau's own member did not respond, or runs an older build: upgrade and start it, and list it in \
+             the context",
+        )?;
+        if applied >= size {
+            return Ok((node_id, response));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Describes the proposal for version `rules`, if this bureau has approved it.
+async fn own_approval(client: &Client, rules: u32) -> anyhow::Result<Option<String>> {
+    let known = client.proposals(Freshness::Linearizable).await?;
+    for proposal in known.proposals.iter().filter(|proposal| proposal.adopted_leaf_index.is_none()) {
+        let own = proposal.approvals.iter().find(|it| Some(it.bureau) == client.bureau().map(|own| own.0));
+        let Some(own) = own else { continue };
+        let record = client.get(RecordName::Leaf(LeafIndex(own.leaf_index)), Freshness::Linearizable).await?;
+        if record.record.and_then(|record| record.body)
+            == Some(Body::RuleSetAdopted(RuleSetAdopted { rules }))
+        {
+            let (approved, needed) = (proposal.approvals.len(), known.needed);
+            return Ok(Some(format!(
+                "version {rules} has {approved} of {needed} approvals; other bureaus approve by running this command"
+            )));
+        }
+    }
+    Ok(None)
+}

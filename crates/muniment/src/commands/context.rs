@@ -1,0 +1,223 @@
+//! `muniment context`: manages named sets of endpoints and credentials.
+
+pub(super) mod founders;
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use clap::{Args, Subcommand};
+use serde_json::json;
+
+use crate::cli::{Connection, OutputFormat, RowsFormat};
+use crate::console;
+use crate::contexts::{self, Context, ContextAuthority, Contexts};
+use crate::exit::{Exit, UsageError};
+use crate::rows::{Rows, print_one};
+use crate::secret;
+
+/// Commands of `muniment context`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ContextCommand {
+    /// Create a context, or update the given settings of an existing one.
+    ///
+    /// The first context becomes the current one.
+    Set(Box<SetArguments>),
+    /// Switch the current context.
+    Use(UseArguments),
+    /// List the contexts.
+    List(ListArguments),
+    /// Show a context, by default the current one.
+    Show(ShowArguments),
+}
+
+/// Arguments of `muniment context set`.
+#[derive(Debug, Args)]
+pub(crate) struct SetArguments {
+    /// Context name.
+    #[arg(value_name = "NAME")]
+    name: String,
+    /// Client address of a member. May be repeated.
+    #[arg(long = "endpoint", value_name = "HOST:PORT")]
+    endpoints: Vec<String>,
+    /// The ledger's founding file, or a roster from `muniment member export`. Adds the address and CA of
+    /// every member that the context lacks, drops those that have left, and sets --bureau. The CAs are saved
+    /// in a directory beside the contexts file.
+    #[arg(long, value_name = "FILE")]
+    founding: Option<PathBuf>,
+    /// Client certificate chain, in PEM format.
+    #[arg(long, value_name = "FILE")]
+    certificate: Option<PathBuf>,
+    /// Private key of the client certificate, in PEM format.
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// CA certificate for a bureau's trust domain. DOMAIN defaults to that of the client certificate. May be
+    /// repeated.
+    #[arg(long = "ca", value_name = "[DOMAIN=]FILE")]
+    authorities: Vec<String>,
+    /// Trust file with the bureaus' public keys. Obtain it from a source that you trust.
+    #[arg(long, value_name = "FILE")]
+    trust: Option<PathBuf>,
+    /// Directory for verified checkpoints and the import cache. Default: muniment/NAME under
+    /// `$XDG_STATE_HOME` or `~/.local/state`.
+    #[arg(long, value_name = "DIR")]
+    state: Option<PathBuf>,
+    /// The bureau's 32-byte import key. The first import creates it if it is missing; back it up. Default:
+    /// import.key in the directory of --key.
+    #[arg(long, value_name = "FILE")]
+    import_key: Option<PathBuf>,
+    /// Key created by `muniment key bind`, for writing through other bureaus' members.
+    #[arg(long, value_name = "FILE")]
+    admission_key: Option<PathBuf>,
+    /// The 32-byte secret that the Go and Java libraries need for outbox records. Created if it is missing;
+    /// back it up. Default: stream.key in the directory of --key.
+    #[arg(long, value_name = "FILE")]
+    stream_key: Option<PathBuf>,
+    /// Number of the bureau that submits records.
+    #[arg(long, value_name = "NUMBER")]
+    bureau: Option<u32>,
+}
+
+/// Arguments of `muniment context use`.
+#[derive(Debug, Args)]
+pub(crate) struct UseArguments {
+    /// Context name.
+    #[arg(value_name = "NAME")]
+    name: String,
+}
+
+/// Arguments of `muniment context list`.
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
+    output: RowsFormat,
+}
+
+/// Arguments of `muniment context show`.
+#[derive(Debug, Args)]
+pub(crate) struct ShowArguments {
+    /// Context name.
+    #[arg(value_name = "NAME")]
+    name: Option<String>,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
+}
+
+/// Runs `muniment context`. Calls no ledger.
+pub(crate) fn run(connection: &Connection, command: ContextCommand) -> anyhow::Result<Exit> {
+    let file = contexts::file(connection)?;
+    let contexts = Contexts::read(&file)?;
+    match command {
+        ContextCommand::Set(arguments) => set(contexts, &file, *arguments),
+        ContextCommand::Use(arguments) => {
+            contexts.chosen(Some(&arguments.name), &file)?;
+            Contexts { current: Some(arguments.name), ..contexts }.write(&file)?;
+            Ok(Exit::Ok)
+        }
+        ContextCommand::List(arguments) => list(&contexts, &arguments),
+        ContextCommand::Show(arguments) => {
+            let name = arguments.name.as_deref().or(connection.context.as_deref());
+            let (name, context) = contexts.chosen(name, &file)?;
+            show(&name, context, &arguments)
+        }
+    }
+}
+
+fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::Result<Exit> {
+    let before = contexts.contexts.remove(&arguments.name);
+    let missing = |what: &str| UsageError(format!("a new context needs {what}"));
+    let absolute = |path: PathBuf| std::path::absolute(&path).unwrap_or(path);
+    // Paths on the command line are relative to the working directory, not to the contexts file.
+    let given = |path: Option<PathBuf>, before: Option<PathBuf>, what: &str| {
+        path.map(absolute).or(before).ok_or_else(|| missing(what))
+    };
+    let authorities: Vec<ContextAuthority> =
+        arguments.authorities.iter().map(|text| authority(text)).collect();
+    let old = before.as_ref();
+    let list = |new: Vec<String>, old: Option<&Vec<String>>| {
+        if new.is_empty() { old.cloned().unwrap_or_default() } else { new }
+    };
+    let stream_key = arguments.stream_key.map(absolute);
+    let mut context = Context {
+        endpoints: list(arguments.endpoints, old.map(|old| &old.endpoints)),
+        certificate: given(arguments.certificate, old.map(|old| old.certificate.clone()), "--certificate")?,
+        key: given(arguments.key, old.map(|old| old.key.clone()), "--key")?,
+        authorities: if authorities.is_empty() {
+            old.map(|old| old.authorities.clone()).unwrap_or_default()
+        } else {
+            authorities
+        },
+        trust: given(arguments.trust, old.map(|old| old.trust.clone()), "--trust")?,
+        state: arguments.state.map(absolute).or_else(|| old.and_then(|old| old.state.clone())),
+        import_key: arguments.import_key.map(absolute).or_else(|| old.and_then(|old| old.import_key.clone())),
+        admission_key: arguments.admission_key.map(absolute).or_else(|| old?.admission_key.clone()),
+        stream_key: stream_key.clone().or_else(|| old?.stream_key.clone()),
+        bureau: arguments.bureau.or_else(|| old.and_then(|old| old.bureau)),
+    };
+    if let Some(founding) = &arguments.founding {
+        founders::add(&mut context, file, founding)?;
+    }
+    if context.endpoints.is_empty() {
+        return Err(missing("--endpoint or --founding").into());
+    }
+    if context.authorities.is_empty() {
+        return Err(missing("--ca or --founding").into());
+    }
+    if let Some(key) = stream_key.filter(|key| !key.exists()) {
+        secret::create(&key, "stream key", &secret::random()?)
+            .with_context(|| format!("cannot create the stream key {}", key.display()))?;
+    }
+    contexts.current.get_or_insert_with(|| arguments.name.clone());
+    contexts.contexts.insert(arguments.name, context);
+    contexts.write(file)?;
+    console::note(format_args!("wrote {}", file.display()))?;
+    Ok(Exit::Ok)
+}
+
+fn authority(text: &str) -> ContextAuthority {
+    let (trust_domain, ca) = match text.split_once('=') {
+        Some((domain, file)) => (Some(domain.to_owned()), file),
+        None => (None, text),
+    };
+    let ca = std::path::absolute(ca).unwrap_or_else(|_| PathBuf::from(ca));
+    ContextAuthority { trust_domain, ca }
+}
+
+fn list(contexts: &Contexts, arguments: &ListArguments) -> anyhow::Result<Exit> {
+    let mut rows = Rows::new(&["current", "name", "endpoints", "bureau"]);
+    for (name, context) in &contexts.contexts {
+        let is_current = contexts.current.as_ref() == Some(name);
+        let mark = if is_current { "*" } else { "" };
+        let bureau = context.bureau.map_or_else(String::new, |bureau| bureau.to_string());
+        rows.push(
+            vec![mark.to_owned(), name.clone(), context.endpoints.join(" "), bureau],
+            json!({"name": name, "current": is_current, "context": context}),
+        );
+    }
+    rows.print(arguments.output)?;
+    Ok(Exit::Ok)
+}
+
+fn show(name: &str, context: &Context, arguments: &ShowArguments) -> anyhow::Result<Exit> {
+    let shown = |path: &Path| path.display().to_string();
+    let mut lines = vec![
+        ("name", name.to_owned()),
+        ("endpoints", context.endpoints.join(" ")),
+        ("certificate", shown(&context.certificate)),
+        ("key", shown(&context.key)),
+        ("trust", shown(&context.trust)),
+    ];
+    for authority in &context.authorities {
+        let domain = authority.trust_domain.as_deref().unwrap_or("own trust domain");
+        lines.push(("authority", format!("{domain}: {}", shown(&authority.ca))));
+    }
+    for (label, key) in [("admission key", &context.admission_key), ("stream key", &context.stream_key)] {
+        lines.extend(key.as_deref().map(|key| (label, shown(key))));
+    }
+    if let Some(bureau) = context.bureau {
+        lines.push(("bureau", bureau.to_string()));
+    }
+    print_one(arguments.output, &lines, &json!({"name": name, "context": context}))?;
+    Ok(Exit::Ok)
+}

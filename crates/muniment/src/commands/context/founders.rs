@@ -1,0 +1,134 @@
+//! `muniment context set --founding`: the members' addresses and CAs, from the founding file or a roster.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use muniment_core::contact::Contact;
+use muniment_core::invitation::NodeEntry;
+use muniment_core::pem;
+use muniment_core::roster::{Roster, Standing};
+use muniment_core::trust::TrustFile;
+use muniment_io::draft::write_public;
+
+use crate::certificate::Certificate;
+use crate::contexts::{Context, ContextAuthority, resolve};
+use crate::exit::UsageError;
+
+/// Adds the members that a context lacks, and drops those that have left. `file` is the contexts file.
+///
+/// Existing endpoints are kept and assumed to be those of the bureau's own member, which services often reach
+/// by an internal address.
+pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> anyhow::Result<()> {
+    let roster = read_roster(roster_file)?;
+    check_trust_domains(&roster)?;
+    let trust_file = resolve(file, &context.trust);
+    let trust = read_trust(&trust_file)?;
+    // The ledger id is the founding file's digest, and handovers prove the rest, so the trust file vouches
+    // for the CAs.
+    let contradicts =
+        roster.lists().iter().any(|list| trust.epoch(list.epoch).is_some_and(|known| known != list));
+    if trust.ledger_id != roster.founding().ledger_id() || contradicts {
+        let (roster, trust) = (roster_file.display(), trust_file.display());
+        let remedy = "use the unmodified founding file of the same ledger";
+        return Err(UsageError(format!("{roster} does not match the trust file {trust}: {remedy}")).into());
+    }
+    let own_domain = Certificate::read(&resolve(file, &context.certificate))?.trust_domain;
+    let nodes = |standings: &[Standing]| -> Vec<&NodeEntry> {
+        roster
+            .nodes()
+            .filter(|node| roster.standing(node.node_id).is_some_and(|it| standings.contains(&it)))
+            .collect()
+    };
+    let mut members = nodes(&[Standing::Member]);
+    let is_own = |node: &&NodeEntry| node.contact.trust_domain == own_domain;
+    if !members.iter().any(is_own) {
+        members.extend(nodes(&[Standing::Invited]).into_iter().find(is_own));
+    }
+    let Some(own) = members.iter().copied().find(is_own) else {
+        let (roster, remedy) = (roster_file.display(), "use a certificate issued by your bureau");
+        return Err(
+            UsageError(format!("no bureau in {roster} has the trust domain {own_domain}: {remedy}")).into()
+        );
+    };
+    context.bureau = Some(own.number.0);
+
+    let domain = |known: &ContextAuthority| known.trust_domain.clone().unwrap_or_else(|| own_domain.clone());
+    let mut lacks_own = context.endpoints.is_empty();
+    for gone in nodes(&[Standing::Leaving, Standing::Removed]) {
+        let address = &gone.contact.client_address;
+        if members.iter().all(|member| member.contact.client_address != *address) {
+            lacks_own |= gone.number == own.number && context.endpoints.contains(address);
+            context.endpoints.retain(|endpoint| endpoint != address);
+        }
+        if members.iter().all(|member| member.contact.ca_certificate != gone.contact.ca_certificate) {
+            context.authorities.retain(|known| domain(known) != gone.contact.trust_domain);
+        }
+    }
+    if lacks_own && !context.endpoints.contains(&own.contact.client_address) {
+        context.endpoints.insert(0, own.contact.client_address.clone());
+    }
+    for NodeEntry { number, contact, .. } in members {
+        if *number != own.number && !context.endpoints.contains(&contact.client_address) {
+            context.endpoints.push(contact.client_address.clone());
+        }
+        if context.authorities.iter().all(|known| domain(known) != contact.trust_domain) {
+            context.authorities.push(save_authority(file, &roster, contact)?);
+        }
+    }
+    Ok(())
+}
+
+/// The directory for a ledger's CAs and addresses, relative to the contexts file.
+pub(in crate::commands) fn ledger_dir(roster: &Roster) -> PathBuf {
+    Path::new("authorities").join(roster.founding().ledger_id().to_string())
+}
+
+/// Saves a bureau's CA for the contexts file `file`.
+pub(in crate::commands) fn save_authority(
+    file: &Path,
+    roster: &Roster,
+    contact: &Contact,
+) -> anyhow::Result<ContextAuthority> {
+    let dir = ledger_dir(roster);
+    let (ca, dir) = (dir.join(format!("{}.pem", contact.trust_domain)), resolve(file, &dir));
+    fs::create_dir_all(&dir).with_context(|| format!("create {}", dir.display()))?;
+    write_public(&resolve(file, &ca), pem::certificate(&contact.ca_certificate).as_bytes())?;
+    Ok(ContextAuthority { trust_domain: Some(contact.trust_domain.clone()), ca })
+}
+
+/// Refuses a roster that gives two bureaus one trust domain. The rules allow no such invitation, but a bureau
+/// that joined can sign another join request and put it into a roster, so that its CA would be trusted for
+/// the other bureau.
+pub(in crate::commands) fn check_trust_domains(roster: &Roster) -> Result<(), UsageError> {
+    let mut owners = BTreeMap::new();
+    for node in roster.nodes() {
+        let domain = &node.contact.trust_domain;
+        let owner = *owners.entry(domain).or_insert(node);
+        if owner.number != node.number {
+            return Err(UsageError(format!(
+                "the roster gives the trust domain {domain} to both {} and {}: get it from your own member",
+                owner.code, node.code
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Reads a roster or a founding file.
+pub(in crate::commands) fn read_roster(file: &Path) -> Result<Roster, UsageError> {
+    read(file, Roster::decode)
+}
+
+/// Reads a trust file.
+pub(in crate::commands) fn read_trust(file: &Path) -> Result<TrustFile, UsageError> {
+    read(file, TrustFile::from_json)
+}
+
+fn read<T, E: Display>(file: &Path, decode: impl Fn(&[u8]) -> Result<T, E>) -> Result<T, UsageError> {
+    let bytes = muniment_io::read_small(file, muniment_core::trust::TRUST_BYTES_MAX)
+        .map_err(|error| UsageError(format!("read {}: {error}", file.display())))?;
+    decode(&bytes).map_err(|error| UsageError(format!("{}: {error}", file.display())))
+}

@@ -1,0 +1,55 @@
+//! `muniment flag list`: lists flagged records.
+
+use clap::{Args, Subcommand};
+use muniment_client::{Client, ListOptions};
+use muniment_core::{Flag, LeafIndex};
+use muniment_proto::v1::RecordFilter;
+
+use super::bureau::Bureaus;
+use super::listing::Listing;
+use super::period::Period;
+use super::record::flag;
+use crate::cli::RowsFormat;
+use crate::commands::stale;
+use crate::exit::Exit;
+
+/// Commands of `muniment flag`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum FlagCommand {
+    /// List flagged records.
+    List(ListArguments),
+}
+
+/// Arguments of `muniment flag list`.
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    /// Select records with this flag, such as `A01`. May be repeated to match any of several. Default: any
+    /// flag.
+    #[arg(long = "flag", value_name = "FLAG", value_parser = flag)]
+    flags: Vec<Flag>,
+    #[command(flatten)]
+    period: Period,
+    /// Leaf index to start from.
+    #[arg(long, value_name = "LEAF", default_value_t = 0)]
+    from: u64,
+    /// Maximum number of records to print.
+    #[arg(long, value_name = "COUNT", default_value_t = 100)]
+    limit: usize,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
+    output: RowsFormat,
+}
+
+/// Runs `muniment flag`.
+pub(crate) async fn run(client: &Client, command: FlagCommand) -> anyhow::Result<Exit> {
+    let FlagCommand::List(arguments) = command;
+    // Without `--flag`, match every bit, including those that this build does not know.
+    let any = if arguments.flags.is_empty() { u64::MAX } else { 0 };
+    let flags_any = arguments.flags.iter().fold(any, |bits, flag| bits | 1 << flag.bit());
+    let filter = Some(RecordFilter { flags_any, ..RecordFilter::default() });
+    let options = ListOptions { from: LeafIndex(arguments.from), filter, ..stale::list_options() };
+    let bureaus = Bureaus::read(client).await?;
+    let records = Listing::read(client, options, (&arguments.period, arguments.limit), |_| true).await?;
+    records.printer(&bureaus, None).print(arguments.output)?;
+    Ok(Exit::Ok)
+}

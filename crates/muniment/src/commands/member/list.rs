@@ -1,0 +1,199 @@
+//! `muniment member list`.
+
+use std::time::{Duration, Instant};
+
+use anyhow::anyhow;
+use clap::Args;
+use muniment_client::{Class, Client};
+use muniment_core::invitation::Invitation;
+use muniment_proto::admin::v1::{ListMembersResponse, ListedNode, Member, Standing};
+use serde_json::json;
+
+use super::pending::Pending;
+use crate::cli::RowsFormat;
+use crate::exit::Exit;
+use crate::rows::Rows;
+use crate::{console, failure};
+
+const COLUMNS: &[&str] =
+    &["node", "bureau", "state", "health", "records", "peer_address", "client_address", "waits_for"];
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How long reading the proposals may delay the list.
+const PROPOSALS_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Arguments of `muniment member list`.
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    /// First wait until no change is proposed or under way, and show the progress. Exits with code 5 if that
+    /// takes longer.
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(..=604_800))]
+    wait: Option<u64>,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
+    output: RowsFormat,
+}
+
+/// Returns the member list of each endpoint that responds, the most advanced node's first.
+///
+/// # Errors
+/// The first endpoint's error, if none responds.
+pub(in crate::commands) async fn member_lists(client: &Client) -> anyhow::Result<Vec<ListMembersResponse>> {
+    let (mut member_lists, mut first_error) = (Vec::new(), None);
+    for (_, response) in client.list_members().await {
+        match response {
+            Ok(response) => member_lists.push(response),
+            Err(error) => drop(first_error.get_or_insert(error)),
+        }
+    }
+    if member_lists.is_empty() {
+        return Err(first_error.map_or_else(|| anyhow!("the context has no endpoints"), Into::into));
+    }
+    member_lists
+        .sort_by_key(|response| std::cmp::Reverse(response.header.as_ref().map(|header| header.tree_size)));
+    Ok(member_lists)
+}
+
+pub(super) async fn run(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit> {
+    let until = arguments.wait.map(|seconds| Instant::now() + Duration::from_secs(seconds));
+    let mut printed = Vec::new();
+    loop {
+        let may_wait = until.is_some_and(|until| Instant::now() < until);
+        match member_lists(client).await.map(|mut member_lists| member_lists.swap_remove(0)) {
+            Ok(response) => {
+                let (pending, unread) = pending(client, &response).await;
+                let rows = rows(&response, &pending);
+                let waiting: Vec<String> =
+                    rows.iter().filter_map(Row::progress).chain(unread.clone()).collect();
+                if waiting.is_empty() || !may_wait {
+                    print(&response, rows, arguments.output)?;
+                    unread.iter().try_for_each(console::note)?;
+                    return Ok(if waiting.is_empty() || until.is_none() {
+                        Exit::Ok
+                    } else {
+                        Exit::Undecidable
+                    });
+                }
+                waiting.iter().filter(|line| !printed.contains(*line)).try_for_each(console::note)?;
+                printed = waiting;
+            }
+            Err(error) if may_wait && is_unavailable(&error) => {}
+            Err(error) => return Err(error),
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+fn is_unavailable(error: &anyhow::Error) -> bool {
+    error.downcast_ref::<muniment_client::Error>().is_some_and(|error| error.class() == Class::Unavailable)
+}
+
+/// The proposed changes, or why they cannot be read. That must not hide the nodes, which operators list when
+/// something is wrong.
+async fn pending(client: &Client, response: &ListMembersResponse) -> (Vec<Pending>, Option<String>) {
+    let why = match tokio::time::timeout(PROPOSALS_TIMEOUT, Box::pin(Pending::read(client, response))).await {
+        Ok(Ok(pending)) => return (pending, None),
+        Ok(Err(error)) => failure::message(&error),
+        Err(_) => format!("no response within {PROPOSALS_TIMEOUT:?}"),
+    };
+    (Vec::new(), Some(format!("cannot read the proposed changes: {why}")))
+}
+
+/// A node that is listed or proposed.
+struct Row<'a> {
+    node: ListedNode,
+    state: &'static str,
+    health: &'static str,
+    proposals: Vec<&'a Pending>,
+}
+
+fn rows<'a>(response: &ListMembersResponse, pending: &'a [Pending]) -> Vec<Row<'a>> {
+    let listed = response.nodes.iter().map(|node| {
+        let state = match node.standing() {
+            Standing::Invited => "invited",
+            Standing::Member => "member",
+            Standing::Leaving => "leaving",
+            Standing::Unspecified => "unknown",
+        };
+        let health = match (node.healthy, node.tree_size) {
+            (true, _) => "healthy",
+            (false, Some(_)) => "unhealthy",
+            (false, None) => "unreachable",
+        };
+        let is_about =
+            |it: &&Pending| node.member.as_ref().is_some_and(|member| member.node_id == it.node_id);
+        Row { node: node.clone(), state, health, proposals: pending.iter().filter(is_about).collect() }
+    });
+    let proposed = pending.iter().filter_map(|it| {
+        let node = proposed_node(it.invitation.as_ref()?);
+        Some(Row { node, state: "proposed", health: "unknown", proposals: vec![it] })
+    });
+    listed.chain(proposed).collect()
+}
+
+fn proposed_node(invitation: &Invitation) -> ListedNode {
+    let node = invitation.node();
+    let member = Member {
+        number: node.number.0,
+        code: node.code.clone(),
+        node_id: node.node_id.0,
+        client_address: node.contact.client_address.clone(),
+        peer_address: node.contact.peer_address.clone(),
+        ..Member::default()
+    };
+    let replaces_node_id = invitation.replaces().map_or(0, |node| node.0);
+    ListedNode { member: Some(member), replaces_node_id, ..ListedNode::default() }
+}
+
+impl Row<'_> {
+    /// Everything that the node waits for, including approvals.
+    fn waits_for(&self) -> String {
+        let own = Some(self.node.waits_for.clone()).filter(|text| !text.is_empty());
+        let all: Vec<String> =
+            own.into_iter().chain(self.proposals.iter().map(|it| it.waits_for())).collect();
+        all.join("; ")
+    }
+
+    fn progress(&self) -> Option<String> {
+        let (member, waits_for) = (self.node.member.clone().unwrap_or_default(), self.waits_for());
+        (!waits_for.is_empty()).then(|| format!("{}, node {}: {waits_for}", member.code, member.node_id))
+    }
+}
+
+fn print(response: &ListMembersResponse, listed: Vec<Row<'_>>, output: RowsFormat) -> anyhow::Result<()> {
+    let mut rows = Rows::new(COLUMNS);
+    for row in listed {
+        let (waits_for, Row { node, state, health, proposals }) = (row.waits_for(), row);
+        let member = node.member.unwrap_or_default();
+        let replaces = Some(node.replaces_node_id).filter(|node| *node != 0);
+        let json = json!({
+            "node": member.node_id,
+            "bureau": member.code,
+            "bureau_number": member.number,
+            "state": state,
+            "replaces_node": replaces,
+            "health": health,
+            "records": node.tree_size,
+            "peer_address": member.peer_address,
+            "client_address": member.client_address,
+            // For a listed node, this field covers only a change that is under way, not one that is proposed.
+            "waits_for": if state == "proposed" { &waits_for } else { &node.waits_for },
+            "proposals": proposals.iter().map(|it| it.to_json()).collect::<Vec<_>>(),
+        });
+        let cells = vec![
+            member.node_id.to_string(),
+            member.code,
+            replaces.map_or_else(|| state.to_owned(), |old| format!("{state}, replaces {old}")),
+            health.to_owned(),
+            node.tree_size.map_or_else(String::new, |size| size.to_string()),
+            member.peer_address,
+            member.client_address,
+            waits_for,
+        ];
+        rows.push(cells, json);
+    }
+    rows.print(output)?;
+    let ListMembersResponse { epoch, q, rules, .. } = response;
+    Ok(console::note(format_args!(
+        "epoch {epoch}, rules version {rules}; a checkpoint needs {q} signatures"
+    ))?)
+}

@@ -1,0 +1,73 @@
+//! The ledger's names, as one member reports them: which belong to one party, and who owns them.
+
+use muniment_client::{Client, Error};
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion};
+use muniment_ledger::state::names::{Names, PartyList};
+use muniment_proto::v1::BureauParties;
+
+use crate::commands::bureau::Bureaus;
+use crate::commands::stale;
+
+/// Every bureau's own names and party list.
+#[derive(Debug, Default)]
+pub(crate) struct Parties {
+    has_lists: bool,
+    bureaus: Vec<BureauParties>,
+    names: Names,
+}
+
+impl Parties {
+    /// Reads the names and party lists from the ledger.
+    ///
+    /// # Errors
+    /// When the ledger cannot be read.
+    pub(crate) async fn read(client: &Client) -> anyhow::Result<Self> {
+        match Box::pin(client.parties(stale::freshness())).await {
+            Ok(found) => Ok(Self::new(found.rules >= RulesVersion::PARTIES.0.into(), found.bureaus)),
+            // While a member runs a release without this method, no rules version with lists can be in force.
+            Err(Error::Foreign { .. }) => {
+                Ok(Self::new(false, Box::pin(Bureaus::read(client)).await?.own_names(client).await?))
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    pub(crate) fn new(has_lists: bool, bureaus: Vec<BureauParties>) -> Self {
+        let mut names = Names::default();
+        for it in &bureaus {
+            let list = it.leaf_index.map(|leaf| PartyList::of(&it.parties, LeafIndex(leaf)));
+            names.add_bureau(BureauNumber(it.bureau), it.own_names.iter().cloned(), it.is_suspended, list);
+        }
+        Self { has_lists, bureaus, names }
+    }
+
+    /// Whether the rules in force know party lists.
+    pub(crate) const fn has_lists(&self) -> bool {
+        self.has_lists
+    }
+
+    pub(crate) fn bureaus(&self) -> impl Iterator<Item = &BureauParties> {
+        self.bureaus.iter()
+    }
+
+    pub(crate) fn of(&self, bureau: BureauNumber) -> Option<&BureauParties> {
+        self.bureaus().find(|it| it.bureau == bureau.0)
+    }
+
+    /// A bureau's list: titles by entry.
+    pub(super) fn list(&self, bureau: BureauNumber) -> super::List {
+        let words = self.of(bureau).into_iter().flat_map(|it| &it.parties);
+        words.map(|word| (word.code.clone(), word.label.clone())).collect()
+    }
+
+    /// The bureau that owns a name, and so may act and read under it.
+    pub(crate) fn owner(&self, name: &str) -> Option<BureauNumber> {
+        self.names.owner(name)
+    }
+
+    /// All names of the party that has this name.
+    pub(crate) fn names_of<'a>(&'a self, name: &'a String) -> &'a [String] {
+        let bureau = self.names.bureau(name).and_then(|bureau| self.of(bureau));
+        bureau.map_or(std::slice::from_ref(name), |it| &it.own_names)
+    }
+}

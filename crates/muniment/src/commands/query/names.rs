@@ -1,0 +1,100 @@
+//! Turns names from the command line into the values of a question.
+
+use muniment_client::Client;
+use muniment_core::question::VALUES_MAX;
+use muniment_core::{BureauNumber, LeafIndex, Reason, RulesVersion};
+use muniment_proto::record_filter::RecordName;
+
+use crate::commands::bureau::Bureaus;
+use crate::commands::party::Parties;
+use crate::commands::spellings::Spellings;
+use crate::commands::stale;
+use crate::exit::UsageError;
+
+/// The warning for a question by name or ID in a ledger that an earlier release bootstrapped.
+pub(super) const EARLIER_IMPORTS: &str = "rows that release 0.2.0 or earlier imported are not found if they had space around \
+    the name, or if their ID was withheld";
+
+/// The ledger's data that is needed to resolve names.
+pub(super) struct Names {
+    pub(super) bureaus: Bureaus,
+    pub(super) parties: Parties,
+    /// The result of [`is_old`].
+    pub(super) is_old: bool,
+}
+
+/// Builds a question's value lists, with warnings about values that are left out.
+pub(super) struct Lists<'a> {
+    pub(super) names: &'a Names,
+    /// A bureau that may ask only by the parties that it owns.
+    pub(super) owner: Option<BureauNumber>,
+    /// Why some records of a typed name may be missing from the answer.
+    pub(super) warnings: Vec<String>,
+}
+
+impl Names {
+    pub(super) async fn read(client: &Client) -> anyhow::Result<Self> {
+        let (bureaus, parties) = (Bureaus::read(client).await?, Parties::read(client).await?);
+        Ok(Self { bureaus, parties, is_old: is_old(client).await })
+    }
+}
+
+/// Whether the ledger started under rules that earlier releases know, and so may contain their imports.
+pub(crate) async fn is_old(client: &Client) -> bool {
+    match Box::pin(client.get(RecordName::Leaf(LeafIndex(0)), stale::freshness())).await {
+        Ok(first) => first.stub.rules < RulesVersion::PARTIES,
+        // A recovered archive may lack the leaf.
+        Err(error) => error.reason() != Some(Reason::NotFound),
+    }
+}
+
+impl Lists<'_> {
+    /// Every spelling of data sets, licences or exchange IDs.
+    pub(super) fn values(&mut self, typed: &[Spellings]) -> Vec<String> {
+        let all = typed.iter().map(|it| it.searched(self.names.is_old)).collect();
+        self.within_limit(all)
+    }
+
+    /// Every spelling of providers or consumers, and all names of a bureau.
+    pub(super) fn parties(&mut self, typed: &[String]) -> Result<Vec<String>, UsageError> {
+        let (Names { bureaus, parties, is_old }, mut all) = (self.names, Vec::new());
+        for name in typed {
+            let spellings = Spellings::of_party(name, bureaus, parties)?.searched(*is_old);
+            let names = spellings
+                .iter()
+                .flat_map(|name| std::iter::once(name).chain(parties.names_of(name)))
+                .cloned();
+            let (owned, mut others): (Vec<_>, Vec<_>) =
+                names.partition(|it| self.owner.is_some() && parties.owner(it) == self.owner);
+            if owned.is_empty() {
+                all.push(others);
+                continue;
+            }
+            others.sort_unstable();
+            others.dedup();
+            let warning =
+                format!("NOT SEARCHED, because your bureau does not own them: {}", others.join(", "));
+            self.warnings.extend((!others.is_empty()).then_some(warning));
+            all.push(owned);
+        }
+        Ok(self.within_limit(all))
+    }
+
+    /// Each name's first spelling, and as many of the others as a question can have.
+    fn within_limit(&mut self, spellings: Vec<Vec<String>>) -> Vec<String> {
+        let (mut values, mut left_out) = (Vec::new(), 0);
+        let ranked = spellings.into_iter().flat_map(|all| all.into_iter().enumerate());
+        let (first, others): (Vec<_>, Vec<_>) = ranked.partition(|(rank, _)| *rank == 0);
+        for (rank, value) in first.into_iter().chain(others) {
+            if values.contains(&value) {
+                continue;
+            }
+            if rank == 0 || values.len() < VALUES_MAX { values.push(value) } else { left_out += 1 }
+        }
+        let warning = format!(
+            "NOT SEARCHED: {left_out} other spellings, because a question has at most {VALUES_MAX} values"
+        );
+        self.warnings.extend((left_out > 0).then_some(warning));
+        values
+    }
+}

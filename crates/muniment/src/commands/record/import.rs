@@ -1,0 +1,230 @@
+//! `muniment record import`: arguments and output. `muniment-import` does the work.
+
+mod preview;
+mod progress;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::anyhow;
+use muniment_client::{Class, Client, Error};
+use muniment_core::{BureauNumber, Reason};
+use muniment_import::{Counts, Job, Owners, Report};
+use muniment_intake::{Import, Mapping};
+use serde_json::json;
+
+use self::progress::Bar;
+use super::{EqualRows, ImportArguments};
+use crate::cli::OutputFormat;
+use crate::commands::party::Parties;
+use crate::exit::{Exit, UsageError};
+use crate::rows::print_one;
+use crate::utc::now;
+use crate::{console, mappings, secret};
+
+/// Imports files one after another.
+pub(super) async fn import(
+    client: &Client,
+    key_file: &Path,
+    arguments: ImportArguments,
+) -> anyhow::Result<Exit> {
+    let mapping = mapping(&arguments)?;
+    if let Some(rejects) = &arguments.rejects {
+        muniment_import::check_rejects(rejects)?;
+    }
+    let submitter = client.bureau().ok_or_else(|| {
+        UsageError("the context has no bureau: run `muniment context set NAME --bureau NUMBER`".to_owned())
+    })?;
+    let citations = arguments.citations.iter().cloned().collect();
+    let mut import = Import::new(client.trust().ledger_id, submitter, citations, now);
+    if arguments.dry_run {
+        Box::pin(preview::read_ledger_inputs(client, &mapping, &mut import)).await?;
+        return preview::preview(&arguments.files, arguments.complete, &mapping, &import);
+    }
+    let parties = Box::pin(read_ledger_inputs(client, &mapping, &mut import)).await?;
+    if !arguments.new_key {
+        Box::pin(muniment_import::check_key(client, submitter, key_file, &Bar::new())).await?;
+    }
+    if !key_file.exists() {
+        secret::create(key_file, "import key", &secret::random()?).map_err(|error| {
+            let advice = "choose another path with `muniment context set NAME --import-key FILE`";
+            anyhow!("cannot create the import key {}: {error:#}; {advice}", key_file.display())
+        })?;
+    }
+    let ImportArguments { files, complete, strict, equal_rows, rejects, output, .. } = arguments;
+    let equal_rows = equal_rows.map(|choice| match choice {
+        EqualRows::Same => muniment_import::EqualRows::Same,
+        EqualRows::Other => muniment_import::EqualRows::Other,
+    });
+    let (count, key_file) = (files.len(), key_file.to_owned());
+    let job = Job { files, mapping, import, key_file, complete, strict, equal_rows, rejects };
+    let report = Box::pin(muniment_import::run(client, job, &parties, Arc::new(Bar::new()))).await?;
+    let Report { counts, doubled, .. } = report;
+    print(&report, count, output)?;
+    note_replaced(counts)?;
+    note_unordered(report.unordered, "got")?;
+    note_equal_rows(counts, doubled)?;
+    if counts.holes > 0 {
+        console::note(format_args!(
+            "skipped {} runs of NUL bytes: either a crash lost the rows there, or the writer preallocated \
+             the space",
+            counts.holes
+        ))?;
+    }
+    Ok(if report.is_whole() { Exit::Ok } else { Exit::Malformed })
+}
+
+/// Asks the ledger what the mapping needs: the rules version, and for some mappings the names and the
+/// authorisations.
+async fn read_ledger_inputs(
+    client: &Client,
+    mapping: &Mapping,
+    import: &mut Import,
+) -> anyhow::Result<Parties> {
+    muniment_import::read_rules(client, import).await?;
+    if !mapping.needs_grants() && !mapping.is_register() {
+        return Ok(Parties::default());
+    }
+    let parties = Parties::read(client).await?;
+    if mapping.needs_grants() {
+        muniment_import::read_grants(client, &parties, import).await?;
+    }
+    Ok(parties)
+}
+
+impl Owners for Parties {
+    fn owner(&self, name: &str) -> Option<BureauNumber> {
+        Self::owner(self, name)
+    }
+
+    fn names_of(&self, name: &str) -> Vec<String> {
+        Self::names_of(self, &name.to_owned()).to_vec()
+    }
+}
+
+/// Returns the advice for a failed call that stopped an import.
+pub(crate) fn advice(error: &Error) -> String {
+    let first = match error {
+        Error::Unreachable { .. } | Error::OutcomeUnknown { .. } => {
+            "check the address of your own bureau's member, and that it is running"
+        }
+        error if matches!(error.reason(), Some(Reason::NotLeader | Reason::Overloaded)) => "wait",
+        error if error.class() == Class::Tampered => return error.advice().to_owned(),
+        error => error.advice(),
+    };
+    format!("{first}; then run the same import again: rows already in the ledger are skipped")
+}
+
+/// Reads the mapping and applies `--terminal` to it.
+fn mapping(arguments: &ImportArguments) -> anyhow::Result<Mapping> {
+    let mapping = mappings::read(&arguments.mapping)?;
+    mappings::warn_of_placeholder(&arguments.mapping)?;
+    match &arguments.terminal {
+        Some(name) => Ok(mapping.with_terminal(name)),
+        None if mapping.needs_terminal() => {
+            let (file, what) = (arguments.mapping.display(), "name it with `--terminal NAME`");
+            Err(UsageError(format!("{file} reads logs that don't name their server: {what}")).into())
+        }
+        None => Ok(mapping),
+    }
+}
+
+/// Reports how many values were replaced. A few are normal when users send values that the ledger refuses;
+/// many suggest a wrong mapping.
+fn note_replaced(Counts { withheld, serials, fallbacks, .. }: Counts) -> anyhow::Result<()> {
+    if withheld > 0 {
+        console::note(format_args!(
+            "{withheld} values that the ledger would refuse were replaced by the mapping's `refused` text. \
+             If that is unexpectedly many, check the mapping's fields and `encoding`"
+        ))?;
+    }
+    if serials > 0 {
+        console::note(format_args!(
+            "{serials} of them are exchange IDs that look like resident numbers. Rules version 3 records such \
+             serial numbers as they are: adopt it with `muniment cluster upgrade`"
+        ))?;
+    }
+    if fallbacks > 0 {
+        console::note(format_args!(
+            "{fallbacks} rows lack an optional field and take the mapping's constant for it. If that is \
+             unexpectedly many, check the mapping's fields"
+        ))?;
+    }
+    Ok(())
+}
+
+/// Explains why rows are flagged T03.
+fn note_unordered(rows: u64, get: &str) -> anyhow::Result<()> {
+    if rows > 0 {
+        console::note(format_args!(
+            "{rows} rows {get} flag T03 under rules version 2, because each is more than 5 minutes older than \
+             the row before it. Sort files by time, oldest first, or adopt version 3, which does not judge \
+             the order of imported rows: `muniment cluster upgrade`"
+        ))?;
+    }
+    Ok(())
+}
+
+/// Reports identical rows, where the import had to guess whether they are the same event.
+fn note_equal_rows(Counts { copied, repeated, .. }: Counts, doubled: u64) -> anyhow::Result<()> {
+    if doubled > 0 {
+        console::note(format_args!(
+            "a concurrent import also wrote {doubled} of these rows: the ledger has them twice, and flags \
+             those with IDs (S04). Run imports one at a time, or with the same state directory so that they \
+             queue"
+        ))?;
+    }
+    if copied > 0 {
+        console::note(format_args!(
+            "{copied} rows were skipped as copies of rows from other files. If these are separate logs, \
+             such as those of other servers or sites, import each with its own `--terminal`"
+        ))?;
+    }
+    if repeated > 0 {
+        console::note(format_args!(
+            "{repeated} appended rows are identical to rows from other files, which can happen when a log \
+             is rotated within a second. If your files overlap, use `--equal-rows same` for later imports"
+        ))?;
+    }
+    Ok(())
+}
+
+fn print(report: &Report, files: usize, output: OutputFormat) -> anyhow::Result<()> {
+    let counts = report.counts;
+    let present = counts.known + report.duplicates;
+    let json = json!({
+        "files": files,
+        "rows": counts.rows,
+        "appended": report.appended,
+        "duplicates": present,
+        "copied": counts.copied,
+        "repeated": counts.repeated,
+        "doubled": report.doubled,
+        "flagged": report.flagged,
+        "unordered": report.unordered,
+        "fallback": counts.fallbacks,
+        "passed_over": counts.skipped,
+        "withheld": counts.withheld,
+        "refused": report.refused,
+        "doubtful": report.doubtful,
+        "bad_rows": report.unreadable,
+        "bad_files": report.bad_files,
+        "first_leaf": report.first_leaf,
+        "last_leaf": report.last_leaf,
+    });
+    let leaf = |leaf: Option<u64>| leaf.map_or_else(|| "-".to_owned(), |leaf| leaf.to_string());
+    let lines = [
+        ("rows", counts.rows.to_string()),
+        ("appended", report.appended.to_string()),
+        ("already present", present.to_string()),
+        ("flagged", report.flagged.to_string()),
+        ("with a fallback", counts.fallbacks.to_string()),
+        ("skipped", counts.skipped.to_string()),
+        ("refused", report.refused.to_string()),
+        ("ambiguous", report.doubtful.to_string()),
+        ("bad rows", report.unreadable.to_string()),
+        ("bad files", report.bad_files.to_string()),
+        ("leaves", format!("{} to {}", leaf(report.first_leaf), leaf(report.last_leaf))),
+    ];
+    print_one(output, &lines, &json)
+}

@@ -1,0 +1,49 @@
+//! The lines that `munimentd recover` writes for a successor ledger: records with a further field,
+//! `recovered`.
+
+use muniment_client::{Client, Prepared};
+use muniment_core::{RequestId, UnixMillis};
+use serde_json::{Map, Value};
+
+use super::stream_blind;
+use crate::cli::Connection;
+use crate::exit::UsageError;
+use crate::proto_json;
+
+/// The field that marks such a line.
+pub(super) const FIELD: &str = "recovered";
+
+/// Prepares a line so that the ledger accepts it only once, and only from its own bureau.
+pub(super) fn prepare(
+    connection: &Connection,
+    client: &Client,
+    mut line: Map<String, Value>,
+) -> anyhow::Result<Prepared> {
+    if let Some(review) = line.get("review") {
+        let advice = "decide whether it still holds, correct it, and remove the field `review`";
+        return Err(UsageError(format!("this decision is under review ({review}): {advice}")).into());
+    }
+    let recovered = line.remove(FIELD).unwrap_or_default();
+    let own = own_code(client);
+    if let Some(bureau) = recovered["bureau"].as_str().filter(|bureau| *bureau != own) {
+        return Err(UsageError(format!(
+            "this is a decision of {bureau}, and would become {own}'s: use a context of {bureau}. To take it over on \
+             purpose, change `recovered.bureau` in the line"
+        ))
+        .into());
+    }
+    let record = proto_json::from_json("muniment.v1.Record", &Value::Object(line).to_string())?;
+    let prepared = stream_blind::repeatable(connection, client, record)?;
+    // For an expired request ID, the client looks for the record by its digest, and submits it only if it is
+    // missing. The refused attempt is ordered after any request of an interrupted run that is still in
+    // flight.
+    let random = std::array::from_fn(|at| prepared.digest.0[at]);
+    Ok(Prepared { request_id: RequestId::new(UnixMillis(1), random), ..prepared })
+}
+
+/// The caller's bureau, named as `recover` names its files.
+fn own_code(client: &Client) -> String {
+    let (trust, number) = (client.current_trust(), client.bureau().map_or(0, |number| number.0));
+    let member = trust.epochs.iter().flat_map(|list| &list.members).find(|member| member.number.0 == number);
+    member.map_or_else(|| format!("bureau-{number}"), |member| member.code.clone())
+}

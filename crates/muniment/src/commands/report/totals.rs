@@ -1,0 +1,209 @@
+//! Counts of exchanges and records: in all, by bureau, data set, consumer and day.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use chrono::NaiveDate;
+use clap::ValueEnum;
+use muniment_core::{BureauNumber, Flag, UnixMillis, Verdict};
+use serde_json::{Map, Value, json};
+
+use super::exchange::{Exchange, Status};
+use super::side::Report;
+use crate::commands::bureau::Bureaus;
+use crate::commands::period::local;
+
+/// The names of a [`Total`]'s counts.
+pub(super) const COUNTS: [&str; 13] = [
+    "exchanges",
+    "records",
+    "missing",
+    "late",
+    "matched",
+    "mismatched",
+    "one_sided",
+    "pending",
+    "ambiguous",
+    "cannot_tell",
+    "third_party",
+    "flagged_exchanges",
+    "flagged_records",
+];
+
+/// What totals are grouped by.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum By {
+    /// The bureau that submitted or owes a report.
+    Bureau,
+    /// The data set.
+    DataSet,
+    /// The consumer.
+    Consumer,
+}
+
+impl By {
+    pub(super) const fn column(self) -> &'static str {
+        match self {
+            Self::Bureau => "bureau",
+            Self::DataSet => "data_set",
+            Self::Consumer => "consumer",
+        }
+    }
+}
+
+/// The counts of one group.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Total {
+    statuses: [usize; Status::ALL.len()],
+    /// The number of reports, other than third parties'.
+    records: usize,
+    /// Reports that are overdue. A bureau counts those that it owes.
+    pub(super) missing: usize,
+    /// Reports that were flagged T01.
+    pub(super) late: usize,
+    pub(super) flagged_exchanges: usize,
+    flagged_records: usize,
+}
+
+impl Total {
+    pub(super) const fn of(&self, status: Status) -> usize {
+        self.statuses[status as usize]
+    }
+
+    pub(super) fn exchanges(&self) -> usize {
+        self.statuses.iter().sum::<usize>() - self.of(Status::ThirdParty)
+    }
+
+    /// In the order of [`COUNTS`].
+    pub(super) fn counts(&self) -> impl Iterator<Item = usize> {
+        let (first, last) = (
+            [self.exchanges(), self.records, self.missing, self.late],
+            [self.flagged_exchanges, self.flagged_records],
+        );
+        first.into_iter().chain(self.statuses).chain(last)
+    }
+
+    fn to_json(&self, mut names: Value) -> Value {
+        COUNTS.into_iter().zip(self.counts()).for_each(|(name, count)| names[name] = count.into());
+        names
+    }
+}
+
+/// Totals by bureau number. `None` is an unknown bureau.
+type ByBureau = BTreeMap<Option<u32>, Total>;
+
+/// The totals of a period.
+#[derive(Debug, Default)]
+pub(super) struct Totals {
+    pub(super) all: Total,
+    /// Pairs of which two bureaus submitted one side each.
+    pub(super) independent: usize,
+    /// Pairs of which one bureau submitted both sides.
+    pub(super) dependent: usize,
+    /// Exchanges with each flag.
+    pub(super) flags: BTreeMap<Flag, usize>,
+    bureaus: ByBureau,
+    data_sets: BTreeMap<String, Total>,
+    consumers: BTreeMap<String, Total>,
+    days: BTreeMap<NaiveDate, (Total, ByBureau)>,
+}
+
+impl Totals {
+    /// Counts a report that begins in the period.
+    pub(super) fn add_report(&mut self, report: &Report) {
+        if report.own().accepts(report.submitter) {
+            let (at, bureaus) = (UnixMillis(report.from_ms), [Some(report.submitter)]);
+            self.change(at, &bureaus, [report.data_set(), report.parties[1].key()], |total, _| {
+                total.records += 1;
+                total.late += usize::from(report.is_late());
+                total.flagged_records += usize::from(report.verdict != 0);
+            });
+        }
+    }
+
+    /// Counts an exchange on the day of `at`.
+    pub(super) fn add_exchange(&mut self, exchange: &Exchange, at: UnixMillis) {
+        let status = exchange.status();
+        let counted = exchange.own_reports().iter().filter(|_| status != Status::ThirdParty);
+        let verdict = Verdict(counted.fold(0, |bits, report| bits | report.verdict));
+        verdict.flags().for_each(|flag| *self.flags.entry(flag).or_default() += 1);
+        if matches!(status, Status::Matched | Status::Mismatched) && !exchange.is_claim {
+            *(if exchange.is_independent() { &mut self.independent } else { &mut self.dependent }) += 1;
+        }
+        let names = [exchange.data_set(), exchange.first().parties[1].key()];
+        self.change(at, &exchange.bureaus(), names, |total, bureau| {
+            total.statuses[status as usize] += 1;
+            total.flagged_exchanges += usize::from(verdict.0 != 0);
+            total.missing +=
+                usize::from(status == Status::OneSided && bureau.is_none_or(|it| *it == exchange.awaited));
+        });
+    }
+
+    /// Applies `change` to each total that an item belongs to. For a bureau's total, `change` also receives
+    /// the bureau.
+    fn change(
+        &mut self,
+        at: UnixMillis,
+        bureaus: &[Option<u32>],
+        [data_set, consumer]: [&str; 2],
+        change: impl Fn(&mut Total, Option<&Option<u32>>),
+    ) {
+        let (day, of_day) =
+            self.days.entry(local(at).map(|at| at.date_naive()).unwrap_or_default()).or_default();
+        let data_set = self.data_sets.entry(data_set.to_owned()).or_default();
+        for total in [&mut self.all, day, data_set, self.consumers.entry(consumer.to_owned()).or_default()] {
+            change(total, None);
+        }
+        for bureau in bureaus {
+            change(self.bureaus.entry(*bureau).or_default(), Some(bureau));
+            change(of_day.entry(*bureau).or_default(), Some(bureau));
+        }
+    }
+
+    /// The groups with their names, worst first.
+    pub(super) fn rows(&self, by: By, bureaus: &Bureaus) -> Vec<(String, &Total)> {
+        let named = match by {
+            By::Bureau => {
+                return worst_first(&self.bureaus).map(|(it, total)| (name(*it, bureaus), total)).collect();
+            }
+            By::DataSet => &self.data_sets,
+            By::Consumer => &self.consumers,
+        };
+        worst_first(named).map(|(name, total)| (name.clone(), total)).collect()
+    }
+
+    pub(super) fn to_json(&self, bureaus: &Bureaus) -> Value {
+        let named = |totals| -> Value {
+            worst_first::<String>(totals).map(|(name, it)| it.to_json(json!({"name": name}))).collect()
+        };
+        json!({"bureaus": bureaus_to_json(&self.bureaus, bureaus), "data_sets": named(&self.data_sets), "consumers": named(&self.consumers)})
+    }
+
+    pub(super) fn days_to_json(&self, bureaus: &Bureaus) -> Value {
+        let day = |(day, (all, by_bureau)): (&NaiveDate, &(Total, ByBureau))| {
+            all.to_json(json!({"day": day.to_string(), "bureaus": bureaus_to_json(by_bureau, bureaus)}))
+        };
+        self.days.iter().map(day).collect()
+    }
+
+    pub(super) fn counts_to_json(&self) -> Map<String, Value> {
+        Status::ALL.iter().map(|status| (status.name().to_owned(), self.all.of(*status).into())).collect()
+    }
+}
+
+/// The display name of a bureau that may be unknown.
+pub(super) fn name(bureau: Option<u32>, bureaus: &Bureaus) -> String {
+    bureau.map_or_else(|| "(unknown)".to_owned(), |number| bureaus.name(BureauNumber(number)))
+}
+
+fn worst_first<K>(totals: &BTreeMap<K, Total>) -> impl Iterator<Item = (&K, &Total)> {
+    let mut all = Vec::from_iter(totals);
+    all.sort_by_key(|(_, total)| Reverse((total.missing, total.of(Status::Mismatched))));
+    all.into_iter()
+}
+
+fn bureaus_to_json(totals: &ByBureau, bureaus: &Bureaus) -> Value {
+    worst_first(totals)
+        .map(|(it, total)| total.to_json(json!({"bureau": it, "name": name(*it, bureaus)})))
+        .collect()
+}

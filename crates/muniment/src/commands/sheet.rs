@@ -1,0 +1,175 @@
+//! Records as spreadsheet rows: one column per field, and times in a format that spreadsheets parse.
+
+use chrono::{DateTime, FixedOffset, Local, Offset as _};
+use muniment_client::LedgerRecord;
+use muniment_core::UnixMillis;
+use serde_json::Value;
+
+use super::bureau::Bureaus;
+use super::period::{local, span};
+use super::record::meaning;
+use super::view::{about, flags, kind_name};
+use crate::cli::RowsFormat;
+use crate::rows::{Rows, csv_line};
+use crate::{console, proto_json};
+
+/// The columns that every record has. Columns for its fields follow.
+pub(super) const COLUMNS: &[&str] = &[
+    "leaf",
+    "kind",
+    "submitter",
+    "occurred_at",
+    "occurred_until",
+    "accepted_at",
+    "utc_offset",
+    "flags",
+    "meaning",
+    "what",
+];
+/// Record fields that already have a column, or are of no interest.
+const SKIPPED_FIELDS: &[&str] = &["schema_version", "ledger_id", "submitter", "occurred_at"];
+/// The characters that start a spreadsheet formula. They are escaped, because other bureaus may have written
+/// the text.
+const FORMULA: [char; 5] = ['=', '+', '-', '@', '\t'];
+
+/// A record's cells under [`COLUMNS`].
+pub(super) fn cells(record: &LedgerRecord, bureaus: &Bureaus) -> Vec<String> {
+    let stub = &record.stub;
+    let ((from, until), zone) = (span(record), zone(record));
+    vec![
+        record.leaf.to_string(),
+        kind_name(stub.kind).to_owned(),
+        bureaus.name(stub.submitter),
+        time(from, zone),
+        time(until, zone),
+        time(local(stub.accepted_at), zone),
+        format!("UTC{zone}"),
+        flags(stub.verdict).join(" "),
+        stub.verdict.flags().map(meaning).collect::<Vec<_>>().join("; "),
+        about(record, bureaus),
+    ]
+}
+
+/// The offset of all times in a record's row: the local one when the event occurred. One column states it for
+/// the whole row, even if daylight saving time has changed since.
+fn zone(record: &LedgerRecord) -> FixedOffset {
+    span(record).0.map_or_else(|| Local::now().offset().fix(), |from| from.offset().fix())
+}
+
+/// A record's values, each with the name of its column.
+pub(super) type Row = Vec<(String, String)>;
+
+/// A sheet's columns: the common ones, and every field that any of its records has.
+pub(super) struct Sheet {
+    pub(super) columns: Vec<String>,
+}
+
+impl Sheet {
+    pub(super) fn new() -> Self {
+        Self { columns: COLUMNS.iter().map(|name| (*name).to_owned()).collect() }
+    }
+
+    /// Adds the columns that a row needs.
+    pub(super) fn widen(&mut self, row: Row) {
+        for (name, _) in row {
+            if !self.columns.contains(&name) {
+                self.columns.push(name);
+            }
+        }
+    }
+
+    /// A row under these columns.
+    pub(super) fn line(&self, row: Row) -> String {
+        let mut cells = vec![String::new(); self.columns.len()];
+        for (name, cell) in row {
+            if let Some(column) = self.columns.iter().position(|column| *column == name) {
+                cells[column] = cell;
+            }
+        }
+        line(&cells)
+    }
+}
+
+/// A record as a row.
+pub(super) fn row(record: &LedgerRecord, bureaus: &Bureaus) -> anyhow::Result<Row> {
+    let names = COLUMNS.iter().map(|name| (*name).to_owned());
+    Ok(names.zip(cells(record, bureaus)).chain(fields(record)?).collect())
+}
+
+/// Prints rows of cells as CSV, or else as a table.
+pub(super) fn print(
+    columns: &[&'static str],
+    rows: impl Iterator<Item = Vec<String>>,
+    format: RowsFormat,
+) -> anyhow::Result<()> {
+    if format == RowsFormat::Csv {
+        let mut lines = std::iter::once(head(columns)).chain(rows.map(|cells| line(&cells)));
+        return Ok(lines.try_for_each(console::result)?);
+    }
+    let mut table = Rows::new(columns);
+    rows.for_each(|cells| table.push(cells, Value::Null));
+    table.print(RowsFormat::Table)
+}
+
+/// The header line. It starts with a byte order mark, by which spreadsheets recognise UTF-8.
+pub(super) fn head(columns: &[impl AsRef<str>]) -> String {
+    format!("\u{feff}{}", csv_line(columns))
+}
+
+/// A line of cells, escaped so that none is read as a formula.
+pub(super) fn line(cells: &[String]) -> String {
+    let cells =
+        cells.iter().map(|cell| if cell.starts_with(FORMULA) { format!("'{cell}") } else { cell.clone() });
+    csv_line(&cells.collect::<Vec<_>>())
+}
+
+/// A record's fields as columns. Body fields have no prefix, because the kind has its own column.
+fn fields(record: &LedgerRecord) -> anyhow::Result<Vec<(String, String)>> {
+    let (mut fields, zone) = (Vec::new(), zone(record));
+    let Some(found) = &record.record else { return Ok(fields) };
+    let found = proto_json::to_json("muniment.v1.Record", found)?;
+    for (name, value) in found.as_object().into_iter().flatten() {
+        if name == kind_name(record.stub.kind) {
+            for (name, value) in value.as_object().into_iter().flatten() {
+                flatten(name, value, zone, &mut fields);
+            }
+        } else if !SKIPPED_FIELDS.contains(&name.as_str()) {
+            flatten(&format!("record.{name}"), value, zone, &mut fields);
+        }
+    }
+    Ok(fields)
+}
+
+/// Flattens JSON into named cells. A list is one cell, and so is a leaf reference.
+fn flatten(name: &str, value: &Value, zone: FixedOffset, fields: &mut Vec<(String, String)>) {
+    let cell = match value {
+        Value::Object(object) => match object.get("index").filter(|_| object.len() == 1) {
+            Some(leaf) => leaf.to_string(),
+            None => {
+                for (below, value) in object {
+                    flatten(&format!("{name}.{below}"), value, zone, fields);
+                }
+                return;
+            }
+        },
+        Value::Array(items) if items.iter().all(Value::is_string) => {
+            items.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" ")
+        }
+        Value::String(text) => text.clone(),
+        Value::Number(number) => match (name.strip_suffix("_ms"), number.as_u64()) {
+            (Some(name), Some(ms)) => {
+                fields.push((name.to_owned(), time(local(UnixMillis(ms)), zone)));
+                return;
+            }
+            _ => number.to_string(),
+        },
+        other => other.to_string(),
+    };
+    fields.push((name.to_owned(), cell));
+}
+
+/// Formats a time so that spreadsheets parse it.
+fn time(time: Option<DateTime<Local>>, zone: FixedOffset) -> String {
+    let shown = |time: DateTime<Local>| time.with_timezone(&zone).format("%Y-%m-%d %H:%M:%S").to_string();
+    time.map_or_else(String::new, shown)
+}

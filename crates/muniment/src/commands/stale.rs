@@ -1,0 +1,74 @@
+//! `--stale`: how fresh the reads of this run must be.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use muniment_client::{Error, ListOptions};
+use muniment_core::Reason;
+use muniment_proto::header::Freshness;
+
+use crate::cli::Command;
+use crate::console;
+use crate::exit::UsageError;
+
+use super::bureau::BureauCommand;
+use super::party::PartyCommand;
+use super::record::RecordCommand;
+
+/// Set once, before the command runs.
+static IS_ALLOWED: AtomicBool = AtomicBool::new(false);
+
+/// Whether a command only reads, so that `--stale` applies to it.
+pub(super) const fn applies_to(command: &Command) -> bool {
+    use RecordCommand::{Explain, Get, List, Watch};
+    matches!(
+        command,
+        Command::Record(Get(_) | List(_) | Watch(_) | Explain(_))
+            | Command::Query(_)
+            | Command::Explore(_)
+            | Command::Report(_)
+            | Command::Audit(_)
+            | Command::Access(_)
+            | Command::Receipt(_)
+            | Command::Checkpoint(_)
+            | Command::Authorisation(_)
+            | Command::Licence(_)
+            | Command::Bureau(BureauCommand::List(_))
+            | Command::Party(PartyCommand::List(_))
+            | Command::Flag(_)
+    )
+}
+
+/// Allows stale reads, and labels the output.
+///
+/// # Errors
+/// For a command that also writes.
+pub(super) fn allow(command: &Command) -> anyhow::Result<()> {
+    if !applies_to(command) {
+        return Err(UsageError("--stale is only for commands that read records".to_owned()).into());
+    }
+    IS_ALLOWED.store(true, Ordering::Relaxed);
+    Ok(console::note("possibly stale: this is one node's copy, and the ledger may have later records")?)
+}
+
+/// Whether `--stale` was given.
+pub(super) fn is_allowed() -> bool {
+    IS_ALLOWED.load(Ordering::Relaxed)
+}
+
+/// The freshness of reads.
+pub(super) fn freshness() -> Freshness {
+    if is_allowed() { Freshness::StaleOk { max_lag: None } } else { Freshness::Linearizable }
+}
+
+/// The options for a list of all records, with that freshness.
+pub(super) fn list_options() -> ListOptions {
+    ListOptions { freshness: freshness(), ..ListOptions::default() }
+}
+
+/// What else to try after a read has failed.
+pub(super) fn advice(error: &anyhow::Error) -> Option<String> {
+    let reason = error.downcast_ref::<Error>()?.reason()?;
+    let may_help = matches!(reason, Reason::NoQuorum | Reason::Halted | Reason::MemberNotCaughtUp);
+    (may_help && freshness() == Freshness::Linearizable)
+        .then(|| "to read a node's own copy, which needs no majority, add --stale".to_owned())
+}

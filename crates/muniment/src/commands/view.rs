@@ -1,0 +1,233 @@
+//! Formats ledger data as table cells and as JSON.
+
+use muniment_client::LedgerRecord;
+use muniment_core::invitation::{Invitation, MembershipDocument};
+use muniment_core::terms::{Field, terms_of};
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Outcome, Record, Role};
+use muniment_core::{Judged, Kind, LeafIndex, Nature, Stub, UnixMillis, Verdict, parties, record};
+use serde_json::{Value, json};
+
+use super::bureau::Bureaus;
+use super::period::{is_open_ended, span};
+use super::record::meaning;
+use crate::proto_json;
+use crate::utc::utc;
+
+/// Headings of a row of records.
+pub(super) const COLUMNS: &[&str] = &["leaf", "kind", "submitter", "occurred_at", "flags", "what"];
+
+/// A record's cells under [`COLUMNS`].
+pub(super) fn cells(record: &LedgerRecord, bureaus: &Bureaus) -> Vec<String> {
+    vec![
+        record.leaf.to_string(),
+        kind_name(record.stub.kind).to_owned(),
+        bureaus.name(record.stub.submitter),
+        when(record),
+        flags(record.stub.verdict).join(" "),
+        about(record, bureaus),
+    ]
+}
+
+/// Formats the occurrence time from the stub alone, which shows only whether the time is a range.
+pub(super) fn occurred_at(stub: &Stub) -> String {
+    let or_later = if stub.imprecise { ", or later" } else { "" };
+    format!("{}{or_later}", utc(stub.occurred_at))
+}
+
+/// Formats the occurrence time or range, in local time.
+fn when(record: &LedgerRecord) -> String {
+    let (Some(from), until) = span(record) else { return String::new() };
+    let unknown = if is_open_ended(record) { " .. ?" } else { "" };
+    let until =
+        until.map_or_else(|| unknown.to_owned(), |until| until.format(" .. %Y-%m-%d %H:%M:%S").to_string());
+    format!("{}{until} {}", from.format("%Y-%m-%d %H:%M:%S"), from.format("%:z"))
+}
+
+/// A record as JSON.
+pub(super) fn json(record: &LedgerRecord) -> anyhow::Result<Value> {
+    let body = record.record.as_ref().map(|record| proto_json::to_json("muniment.v1.Record", record));
+    let stub = &record.stub;
+    Ok(json!({
+        "leaf": record.leaf.0,
+        "kind": kind_name(stub.kind),
+        "submitter": stub.submitter.0,
+        "accepted_at": utc(stub.accepted_at),
+        "accepted_at_ms": stub.accepted_at.0,
+        "occurred_at": utc(stub.occurred_at),
+        "occurred_at_ms": stub.occurred_at.0,
+        "flags": flags(stub.verdict),
+        "verdict_bits": stub.verdict.0,
+        "rules": stub.rules.0,
+        "withheld": record.is_withheld(),
+        "record_digest": record.record_digest.to_string(),
+        "included_in": record.included_in.map(|size| size.0),
+        "record": body.transpose()?,
+    }))
+}
+
+/// The codes of a verdict's flags, with the meanings of those that this build knows.
+pub(crate) fn flags_in_words(verdict: Verdict) -> String {
+    let (codes, words) = (flags(verdict).join(" "), verdict.flags().map(meaning).collect::<Vec<_>>());
+    match &words[..] {
+        [] if codes.is_empty() => "none".to_owned(),
+        [] => codes,
+        words => format!("{codes}: {}", words.join("; ")),
+    }
+}
+
+/// The name of a kind.
+pub(super) fn kind_name(kind: u8) -> &'static str {
+    Kind::from_number(kind).map_or("unknown to this build", |kind| kind.row().name)
+}
+
+/// The codes of a verdict's flags. A bit that this build does not know is shown by its number.
+pub(crate) fn flags(verdict: Verdict) -> Vec<String> {
+    let known: Vec<String> = verdict.flags().map(|flag| flag.code().to_owned()).collect();
+    let named: u64 = verdict.flags().fold(0, |bits, flag| bits | 1 << flag.bit());
+    let unknown = Verdict(verdict.0 & !named);
+    known.into_iter().chain(unknown.bits().map(|bit| format!("bit {bit}"))).collect()
+}
+
+/// Describes which flags a record was checked for. Otherwise a verdict without flags would suggest that every
+/// rule was kept.
+pub(crate) fn judged(stub: &Stub, record: Option<&Record>) -> String {
+    let rules = stub.rules;
+    let Some(kind) = Kind::from_number(stub.kind) else {
+        return "this build does not support the record's kind: use a newer build".to_owned();
+    };
+    let Some(Judged { flags, if_stated }) = Judged::of_leaf(stub, record) else {
+        return format!("by rules version {rules}, which this build does not support: use a newer build");
+    };
+    let withheld = if if_stated == Verdict::NONE {
+        String::new()
+    } else {
+        format!(", and possibly {if_stated}, depending on the withheld record's content")
+    };
+    let rest = match kind.row().nature {
+        Nature::Ledger => return "nothing: the ledger wrote it".to_owned(),
+        Nature::Fact => "other flags were not checked",
+        Nature::Decision | Nature::Governance => "any other violation is refused, not flagged",
+    };
+    format!("by rules version {rules}: {flags}{withheld}; {rest}")
+}
+
+/// Formats the end of a period, where 0 means "open".
+pub(super) fn end(ms: u64) -> String {
+    if ms == 0 { "open".to_owned() } else { utc(UnixMillis(ms)) }
+}
+
+/// What a record is about, as far as this caller may know.
+pub(super) fn about(record: &LedgerRecord, bureaus: &Bureaus) -> String {
+    if record.is_withheld() { "(withheld)".to_owned() } else { summary(record.record.as_ref(), bureaus) }
+}
+
+/// What a record is about, in a few words.
+pub(crate) fn summary(record: Option<&Record>, bureaus: &Bureaus) -> String {
+    let about = subject(record, bureaus);
+    if record.is_some_and(is_proposal) { format!("proposed: {about}") } else { about }
+}
+
+/// Whether a record decides about the ledger or for another bureau, and so has no effect until a majority of
+/// the members' bureaus submit the same body.
+pub(crate) fn is_proposal(record: &Record) -> bool {
+    match &record.body {
+        Some(Body::CertificateBound(bound)) => bound.bureau != record.submitter,
+        Some(Body::CertificateRevoked(revoked)) => ![0, record.submitter].contains(&revoked.bureau),
+        Some(Body::MemberCapabilities(_) | Body::MemberAdmitted(_) | Body::ProposalWithdrawn(_)) | None => {
+            false
+        }
+        Some(body) if matches!(MembershipDocument::of(body), Some(MembershipDocument::Completion(_))) => {
+            false
+        }
+        Some(body) => Kind::of(body).row().nature == Nature::Governance,
+    }
+}
+
+fn about_members(document: MembershipDocument<'_>) -> String {
+    let MembershipDocument::Invitation(text) = document else {
+        return "a membership change is complete".to_owned();
+    };
+    let Ok(invitation) = Invitation::decode(text) else { return "an invalid invitation".to_owned() };
+    let (node, fingerprint) = (invitation.node(), invitation.request().fingerprint());
+    let replacing = invitation.replaces().map_or_else(String::new, |old| format!(" in place of node {old}"));
+    format!("invite {} as node {}{replacing}, fingerprint {fingerprint}", node.code, node.node_id)
+}
+
+/// The bureau that a body names only by its number.
+pub(super) fn numbered_bureau(body: &Body) -> Option<u32> {
+    match body {
+        Body::BureauSuspended(it) => Some(it.number),
+        Body::VocabularyAdopted(it) => parties::bureau_of(&it.name).map(|bureau| bureau.0),
+        Body::MemberAdmitted(it) => Some(it.bureau),
+        Body::MemberRemoved(it) => Some(it.bureau),
+        Body::CertificateBound(it) => Some(it.bureau),
+        Body::CertificateRevoked(it) => Some(it.bureau),
+        _ => None,
+    }
+}
+
+fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
+    match record.and_then(|record| record.body.as_ref()) {
+        Some(Body::AccessExecuted(access)) => {
+            let outcome = match access.outcome() {
+                Outcome::Refused => "refused: ",
+                Outcome::Failed => "failed: ",
+                Outcome::Succeeded | Outcome::Unspecified => "",
+            };
+            format!("{outcome}{} by {}", access.data_set, access.consumer)
+        }
+        Some(Body::Corrected(it)) => {
+            let target = it.target.unwrap_or_default().index;
+            format!("{} of leaf {target} is {:?}", it.field.escape_debug(), it.value)
+        }
+        Some(Body::DataDelivered(delivery)) => format!("{} to {}", delivery.data_set, delivery.consumer),
+        Some(Body::AuthorisationGranted(grant)) => {
+            format!("{} to {}", grant.data_sets.join(" "), grant.grantee)
+        }
+        Some(Body::CataloguePublished(entry)) => entry.data_set.clone(),
+        Some(Body::SharingApplied(application)) => {
+            format!("{} for {}", application.data_sets.join(" "), application.applicant)
+        }
+        Some(Body::LicenceIssued(licence)) => licence.licence.clone(),
+        Some(Body::LicenceUsed(used)) => format!("{} by {}", used.licence, used.relying),
+        Some(Body::BureauRegistered(bureau)) => {
+            format!("bureau {}: {}, {}", bureau.number, bureau.name, roles(bureau.roles()))
+        }
+        Some(Body::BureauUpdated(bureau)) => {
+            format!("bureau {}: {}, {}", bureau.number, bureau.name, roles(bureau.roles()))
+        }
+        Some(Body::BureauSuspended(bureau)) => format!("suspend {}", bureaus.label(bureau.number)),
+        Some(body @ Body::PolicyAdopted(policy)) => {
+            MembershipDocument::of(body).map_or_else(|| format!("version {}", policy.version), about_members)
+        }
+        Some(Body::MemberAdmitted(it)) => format!("admit {} (node {})", bureaus.label(it.bureau), it.node_id),
+        Some(Body::MemberRemoved(it)) => format!("remove {} (node {})", bureaus.label(it.bureau), it.node_id),
+        Some(Body::CalendarAdopted(calendar)) => format!("{}, version {}", calendar.year, calendar.version),
+        Some(Body::VocabularyAdopted(words)) => match parties::bureau_of(&words.name) {
+            Some(owner) => format!("party list of {}, version {}", bureaus.label(owner.0), words.version),
+            None => format!("{}, version {}", words.name, words.version),
+        },
+        Some(Body::RuleSetAdopted(rules)) => format!("version {}", rules.rules),
+        Some(Body::CertificateBound(bound)) => format!("a certificate of {}", bureaus.label(bound.bureau)),
+        Some(Body::CertificateRevoked(revoked)) if revoked.bureau != 0 => {
+            format!("a certificate of {}", bureaus.label(revoked.bureau))
+        }
+        Some(_) => record.and_then(cited).map_or_else(String::new, |leaf| format!("authorisation {leaf}")),
+        None => String::new(),
+    }
+}
+
+/// Formats a bureau's roles.
+pub(super) fn roles(roles: impl Iterator<Item = Role>) -> String {
+    let names = roles.map(|role| role.as_str_name().trim_start_matches("ROLE_").to_lowercase());
+    let names = names.collect::<Vec<_>>().join(" ");
+    if names.is_empty() { "no role".to_owned() } else { names }
+}
+
+/// The leaf of the authorisation that a record relies on, or changes.
+pub(crate) fn cited(record: &Record) -> Option<LeafIndex> {
+    let terms = terms_of(record, record::kind(record)?);
+    let cited = terms.iter().find(|term| term.field == Field::Authorisation)?;
+    Some(LeafIndex(u64::from_be_bytes(cited.value().try_into().ok()?)))
+}

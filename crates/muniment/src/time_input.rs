@@ -1,0 +1,111 @@
+//! Reads the times that people type, in options and in JSON.
+
+use std::vec::IntoIter;
+
+use chrono::{DateTime, Local, NaiveDate, NaiveDateTime, NaiveTime};
+use muniment_core::UnixMillis;
+
+use crate::commands::zone;
+
+/// The accepted formats of local times.
+const LOCAL_FORMATS: &[&str] =
+    &["%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M"];
+
+/// Parses the start of a period. An ambiguous local time means its first occurrence, so that nothing is left
+/// out.
+pub(crate) fn first_time(text: &str) -> Result<UnixMillis, String> {
+    time(text, Iterator::min)
+}
+
+/// Parses the end of a period. An ambiguous local time means its second occurrence.
+pub(crate) fn last_time(text: &str) -> Result<UnixMillis, String> {
+    time(text, Iterator::max)
+}
+
+/// Reads a time for a record: milliseconds since 1970, or RFC 3339. A record's time never depends on this
+/// machine's zone.
+pub(crate) fn exact_time(text: &str) -> Result<UnixMillis, String> {
+    let Ok(number) = text.parse::<u64>() else {
+        let found = zoned(text).and_then(|ms| u64::try_from(ms).ok()).map(UnixMillis);
+        let expected =
+            "expected milliseconds since 1970, or a time with its offset, such as 2026-12-16T09:30:00+08:00";
+        return found.ok_or_else(|| expected.to_owned());
+    };
+    // As milliseconds, these are in the first years after 1970, or over 30,000 years ahead.
+    let unit = match number {
+        19_000_000..30_000_000 => "a date",
+        100_000_000..10_000_000_000 => "seconds",
+        1_000_000_000_000_000..4_000_000_000_000_000 => "microseconds",
+        1_000_000_000_000_000_000..4_000_000_000_000_000_000 => "nanoseconds",
+        _ => return Ok(UnixMillis(number)),
+    };
+    Err(format!(
+        "{number} looks like {unit}; give milliseconds since 1970, or a time such as 2026-12-16T09:30:00+08:00"
+    ))
+}
+
+fn zoned(text: &str) -> Option<i64> {
+    let patterns = ["%Y-%m-%dT%H:%M%:z", "%Y-%m-%d %H:%M%:z", "%Y-%m-%d %H:%M:%S%:z"];
+    let other = || patterns.iter().find_map(|pattern| DateTime::parse_from_str(text, pattern).ok());
+    DateTime::parse_from_rfc3339(text).ok().or_else(other).map(|time| time.timestamp_millis())
+}
+
+/// Parses a time. `choose` resolves a local time that occurs twice. A day or a month means its start.
+fn time(text: &str, choose: fn(IntoIter<i64>) -> Option<i64>) -> Result<UnixMillis, String> {
+    let time = zoned(text);
+    if time.is_none() {
+        zone::check_known()?;
+    }
+    let local = || {
+        let day =
+            |text: &str| Some(NaiveDate::parse_from_str(text, "%Y-%m-%d").ok()?.and_time(NaiveTime::MIN));
+        let time = LOCAL_FORMATS.iter().find_map(|pattern| NaiveDateTime::parse_from_str(text, pattern).ok());
+        let local =
+            time.or_else(|| day(text)).or_else(|| day(&format!("{text}-01")))?.and_local_timezone(Local);
+        let both =
+            [local.earliest(), local.latest()].into_iter().flatten().map(|time| time.timestamp_millis());
+        choose(both.collect::<Vec<i64>>().into_iter())
+    };
+    let found = time.or_else(local).and_then(|ms| u64::try_from(ms).ok()).map(UnixMillis);
+    found.ok_or_else(|| {
+        "expected a time such as 2026-12, 2026-12-16, \"2026-12-16 09:30\" or 2026-12-16T09:30:00+08:00"
+            .to_owned()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_are_read_with_their_zone_or_in_local_time() {
+        let at = UnixMillis(1_797_384_600_000);
+        for text in [
+            "2026-12-16T01:30:00Z",
+            "2026-12-16T09:30:00+08:00",
+            "2026-12-16 09:30+08:00",
+            "2026-12-16T09:30+08:00",
+        ] {
+            assert_eq!((first_time(text), exact_time(text)), (Ok(at), Ok(at)), "{text}");
+        }
+        let here = DateTime::from_timestamp(1_797_384_600, 0).unwrap().with_timezone(&Local);
+        for pattern in ["%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M"] {
+            assert_eq!(last_time(&here.format(pattern).to_string()), Ok(at), "{pattern}");
+        }
+        assert_eq!(first_time("2020-10").unwrap(), first_time("2020-10-01 00:00").unwrap());
+        for text in ["", "yesterday", "16.12.2026", "2026-13-01", "2026-13", "1969-01-01T00:00:00Z"] {
+            assert!(first_time(text).is_err() && exact_time(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_number_in_another_unit_is_refused_with_that_unit() {
+        for (zeros, unit) in [("", " seconds"), ("000000", " microseconds"), ("000000000", " nanoseconds")] {
+            assert!(exact_time(&format!("1798265658{zeros}")).unwrap_err().contains(unit), "{unit}");
+        }
+        assert!(exact_time("20261226").unwrap_err().contains("a date"));
+        for number in [0, 1, 1_798_265_658_000, 253_402_300_799_999, u64::MAX] {
+            assert_eq!(exact_time(&number.to_string()), Ok(UnixMillis(number)));
+        }
+    }
+}
