@@ -5,8 +5,8 @@ use std::fs;
 use std::ops::Range;
 use std::os::unix::fs::symlink;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -26,6 +26,7 @@ use muniment_raft::{
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{check_leaves, fsck};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::rollbacks::copy;
@@ -504,11 +505,7 @@ type OffsetInOffer = fn(Range<usize>, usize) -> usize;
 
 impl Transport for Lying {
     fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
-        let offset_of = self
-            .offset_of
-            .lock()
-            .expect("nobody panicked")
-            .filter(|_| request.first() == Some(&SNAPSHOT_OFFER));
+        let offset_of = self.offset_of.lock().filter(|_| request.first() == Some(&SNAPSHOT_OFFER));
         let response = self.inner.call(to, lane, request);
         let Some(offset_of) = offset_of else { return response };
         async move {
@@ -550,7 +547,7 @@ async fn nothing_is_fetched_for_an_offer_that_proves_less_than_it_must() {
         (|_, length| length - 1, "leaves are a prefix of the ledger"),
     ];
     for (lie, expected) in lies {
-        *offset_of.lock().expect("nobody panicked") = Some(lie);
+        *offset_of.lock() = Some(lie);
         scene.start(3).await;
         let node = scene.cluster.node(3);
         until(expected, || node.status().alarms.iter().any(|alarm| alarm.text.contains(expected))).await;
@@ -561,7 +558,7 @@ async fn nothing_is_fetched_for_an_offer_that_proves_less_than_it_must() {
         drop(node);
         scene.stop(3).await;
     }
-    *offset_of.lock().expect("nobody panicked") = None;
+    *offset_of.lock() = None;
     scene.start(3).await;
     until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
 }

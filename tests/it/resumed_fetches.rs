@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,6 +16,7 @@ use harness::cluster::ClusterOptions;
 use muniment_core::NodeId;
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_raft::{Lane, Transport, Unreachable};
+use parking_lot::Mutex;
 use tokio::time::{sleep, timeout};
 
 use crate::certified_snapshots::certify;
@@ -47,7 +48,7 @@ struct Meter {
 
 impl Meter {
     fn served(&self) -> Ranges {
-        self.served.lock().expect("nobody panicked").clone()
+        self.served.lock().clone()
     }
 
     fn bytes(&self) -> u64 {
@@ -93,7 +94,7 @@ impl Transport for Metered {
             if range.0.starts_with("tree/03") && meter.corrupts_tree.load(Ordering::SeqCst) {
                 bytes[0] ^= 1;
             }
-            let mut served = meter.served.lock().expect("nobody panicked");
+            let mut served = meter.served.lock();
             let (times, sum) = served.entry(range).or_default();
             *times += 1;
             *sum += bytes.len() as u64;

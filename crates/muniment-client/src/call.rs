@@ -95,7 +95,7 @@ pub(crate) struct Caller {
     /// The round-robin counter for the own bureau's members.
     next: AtomicUsize,
     /// The leader's address, if a response named it and it is a configured endpoint.
-    leader: std::sync::Mutex<Option<String>>,
+    leader: parking_lot::Mutex<Option<String>>,
 }
 
 /// The results of a call's attempts so far.
@@ -139,7 +139,7 @@ impl Caller {
             }
         }
         if matches!(purpose, Purpose::Write(_) | Purpose::Signed(_)) {
-            let leader = self.leader.lock().unwrap_or_else(std::sync::PoisonError::into_inner).clone();
+            let leader = self.leader.lock().clone();
             order.sort_by_key(|member| (member.bureau(), leader.as_ref() != Some(&member.address)));
         }
         order.retain(|member| self.is_candidate(member, purpose));
@@ -169,7 +169,7 @@ impl Caller {
     /// new address.
     pub(crate) fn hint(&self, address: &str) {
         if self.members.iter().any(|member| member.address == address) {
-            let mut leader = self.leader.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+            let mut leader = self.leader.lock();
             if leader.as_deref() != Some(address) {
                 *leader = Some(address.to_owned());
             }

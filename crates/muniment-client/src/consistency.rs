@@ -1,7 +1,6 @@
 //! Proves that the checkpoints a client receives are consistent with its pin, and advances the pin.
 
 use std::collections::BTreeMap;
-use std::sync::PoisonError;
 
 use futures::future::{join, join_all};
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
@@ -32,12 +31,12 @@ pub(crate) enum Source {
 pub(crate) struct Comparisons {
     turn: tokio::sync::Mutex<()>,
     /// The checkpoints of receipts that wait for their turn. The task that has the turn proves them all.
-    waiting: std::sync::Mutex<BTreeMap<TreeSize, Checkpoint>>,
+    waiting: parking_lot::Mutex<BTreeMap<TreeSize, Checkpoint>>,
 }
 
 impl Comparisons {
     fn wait(&self, offered: &Checkpoint) {
-        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waiting = self.waiting.lock();
         if waiting.len() < WAITING_MAX {
             waiting.entry(offered.body.size).or_insert_with(|| offered.clone());
         }
@@ -45,7 +44,7 @@ impl Comparisons {
 
     /// Takes the waiting checkpoints, ascending by size.
     fn take(&self) -> impl Iterator<Item = Checkpoint> {
-        std::mem::take(&mut *self.waiting.lock().unwrap_or_else(PoisonError::into_inner)).into_values()
+        std::mem::take(&mut *self.waiting.lock()).into_values()
     }
 }
 

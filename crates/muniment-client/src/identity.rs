@@ -1,9 +1,10 @@
 //! The client's certificate and key. They are reloaded for every connection, because a service outlives its
 //! certificates.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use muniment_io::pem;
+use parking_lot::Mutex;
 use rustls::client::ResolvesClientCert;
 use rustls::crypto::CryptoProvider;
 use rustls::sign::CertifiedKey;
@@ -38,7 +39,7 @@ impl Identity {
     /// current certificate.
     pub(crate) fn refresh(&self) {
         match self.read_again() {
-            Ok(key) => *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(key),
+            Ok(key) => *self.current.lock() = Arc::new(key),
             Err(error) => {
                 tracing::warn!(%error, "cannot reload the client certificate; keeping the current one")
             }
@@ -88,7 +89,7 @@ fn read(files: &IdentityFiles, provider: &CryptoProvider) -> Result<(CertifiedKe
 
 impl ResolvesClientCert for Identity {
     fn resolve(&self, _: &[&[u8]], _: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
-        Some(Arc::clone(&self.current.lock().unwrap_or_else(PoisonError::into_inner)))
+        Some(Arc::clone(&self.current.lock()))
     }
 
     fn has_certs(&self) -> bool {

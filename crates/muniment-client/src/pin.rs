@@ -5,10 +5,10 @@ use std::fs::File;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use muniment_core::LedgerId;
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody, CheckpointError};
+use parking_lot::Mutex;
 use thiserror::Error;
 
 /// The number of proven checkpoints that are cached.
@@ -74,7 +74,7 @@ impl Pins {
 
     /// The checkpoint that this process verified last.
     pub(crate) fn newest(&self) -> Option<Checkpoint> {
-        self.newest.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.newest.lock().clone()
     }
 
     /// Returns the pinned checkpoint. If there is a file, reads it and checks it with `verify`.
@@ -112,18 +112,18 @@ impl Pins {
         {
             return Ok(false);
         }
-        *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = Some(new.clone());
+        *self.newest.lock() = Some(new.clone());
         Ok(true)
     }
 
     /// Whether this exact checkpoint was already verified and proven.
     pub(crate) fn is_proven(&self, body: &CheckpointBody) -> bool {
-        self.proven.lock().unwrap_or_else(PoisonError::into_inner).contains(body)
+        self.proven.lock().contains(body)
     }
 
     /// Records that a checkpoint was verified and proven.
     pub(crate) fn mark_proven(&self, body: &CheckpointBody) {
-        let mut proven = self.proven.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut proven = self.proven.lock();
         if proven.len() == PROVEN_MAX {
             proven.pop_front();
         }
@@ -132,7 +132,7 @@ impl Pins {
 
     /// Records the verified pin in memory, without writing the file.
     pub(crate) fn set_newest(&self, pinned: &Checkpoint) {
-        *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = Some(pinned.clone());
+        *self.newest.lock() = Some(pinned.clone());
     }
 }
 

@@ -1,13 +1,13 @@
 //! The client's bound key, with which it signs admissions for members of other bureaus.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
 use muniment_core::admission::{Admission, Submission};
 use muniment_core::keys::SigningKey;
 use muniment_core::limits::BATCH_RECORDS_MAX;
 use muniment_core::{Hash, RequestId, key_file};
+use parking_lot::Mutex;
 
 use crate::call::Purpose;
 use crate::client::Client;
@@ -28,7 +28,7 @@ impl Signer {
 
     fn key(&self) -> SigningKey {
         let read = read(&self.file);
-        let mut key = self.last_read.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut key = self.last_read.lock();
         match read {
             Ok(read) => *key = read,
             Err(error) => tracing::warn!(%error, "cannot reload the admission key; keeping the current one"),

@@ -1,7 +1,7 @@
 //! Verifies checkpoints, receipts, records and proofs against the trust file.
 
 use std::convert::identity;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody, CheckpointError};
 use muniment_core::handover::{Handover, HandoverError};
@@ -13,6 +13,7 @@ use muniment_core::verify::{Failure, Outcome, Proven, ReceiptVerifier, Step};
 use muniment_core::{Hash, LeafIndex, Stub, Tree, TreeSize};
 use muniment_proto::header::Header;
 use muniment_proto::stored_record::StoredRecord;
+use parking_lot::Mutex;
 
 use crate::evidence::{EvidenceError, Summary};
 use crate::record::LedgerRecord;
@@ -35,7 +36,7 @@ impl Verifier {
     }
 
     pub(crate) fn receipts(&self) -> Arc<ReceiptVerifier> {
-        Arc::clone(&self.receipts.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.receipts.lock())
     }
 
     pub(crate) fn latest_epoch(&self) -> u64 {
@@ -44,7 +45,7 @@ impl Verifier {
 
     /// Adds the epochs that handovers prove. Nothing is added if one of them fails.
     pub(crate) fn follow(&self, handovers: &[Handover]) -> Result<(), HandoverError> {
-        let mut receipts = self.receipts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut receipts = self.receipts.lock();
         let mut trust = receipts.trust().clone();
         trust.follow(handovers)?;
         if trust != *receipts.trust() {

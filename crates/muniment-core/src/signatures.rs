@@ -1,7 +1,9 @@
 //! A cache of valid signatures. A node sees each cosignature about half a dozen times, and verifies it once.
 
 use std::collections::HashSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use crate::keys::{PUBLIC_KEY_LENGTH, SIGNATURE_LENGTH};
 
@@ -40,12 +42,12 @@ impl HeldSignatures {
     }
 
     fn has(&self, digest: &[u8; 32]) -> bool {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.0.lock();
         known.young.contains(digest) || known.old.contains(digest)
     }
 
     fn remember(&self, digest: [u8; 32]) {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         if known.young.len() == GENERATION_SIZE {
             known.old = std::mem::take(&mut known.young);
         }
@@ -76,7 +78,7 @@ mod tests {
         }
         let never = || -> Result<(), KeyError> { panic!("it is verified again") };
         assert_eq!(held.once(&key.to_bytes(), b"message", &signature, never), Ok(()));
-        let known = held.0.lock().expect("nobody panicked");
+        let known = held.0.lock();
         assert_eq!((known.young.len(), known.old.len()), (1, 0));
     }
 
@@ -92,7 +94,7 @@ mod tests {
             held.remember(digest(number));
             assert!(held.has(&digest(number.saturating_sub(GENERATION_SIZE - 1))), "{number}");
         }
-        let known = held.0.lock().expect("nobody panicked");
+        let known = held.0.lock();
         assert!(known.young.len() + known.old.len() <= 2 * GENERATION_SIZE);
     }
 }

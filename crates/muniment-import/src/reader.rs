@@ -2,8 +2,8 @@
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::mpsc::Sender;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::Context as _;
 use futures::SinkExt as _;
@@ -12,6 +12,7 @@ use futures::executor::block_on;
 use muniment_client::{Client, Prepared};
 use muniment_core::Hash;
 use muniment_intake::{FileError, Former, IntakeError, Position, RowError, RowFault, Rows};
+use parking_lot::Mutex;
 
 use crate::input_file::InputFile;
 use crate::neighbours::Presence;
@@ -181,7 +182,7 @@ impl Reader {
         }
         let read = self.rows(&mut rows, path);
         if rows.is_rejects_file() && matches!(read, Ok(Ok(()))) {
-            self.problems.lock().unwrap_or_else(PoisonError::into_inner).retried(path);
+            self.problems.lock().retried(path);
         }
         self.counts.add_file(&rows);
         if let Some(what) = no_rows_message(path, &rows).filter(|_| matches!(read, Ok(Ok(())))) {
@@ -298,7 +299,7 @@ impl Reader {
                 return Err(Unusable(error.to_string()).into());
             }
             self.unreadable(&error)?;
-            let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut problems = self.problems.lock();
             return problems.save_reject(source, rows.position_line(), text.as_ref());
         }
         self.held.push(Held { error, digest: rows.digest(), text });
@@ -315,7 +316,7 @@ impl Reader {
                 continue;
             }
             self.unreadable(&error)?;
-            let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut problems = self.problems.lock();
             problems.save_reject(source, &self.recogniser.bad_row_position_line(&digest), text.as_ref())?;
         }
         Ok(())
@@ -323,7 +324,7 @@ impl Reader {
 
     /// Reports a file that was not read completely.
     fn bad_file(&self, what: impl Display) -> anyhow::Result<()> {
-        let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut problems = self.problems.lock();
         problems.files += 1;
         problems.report(what)
     }
@@ -333,14 +334,14 @@ impl Reader {
         if self.job.strict {
             return Err(Unusable(error.to_string()).into());
         }
-        let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut problems = self.problems.lock();
         problems.unreadable += 1;
         problems.report(error)
     }
 
     /// Reports a row that the ledger may or may not have.
     fn ambiguous(&self, found: &Found, source: &Source) -> anyhow::Result<()> {
-        let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut problems = self.problems.lock();
         problems.ambiguous += 1;
         problems.report(format_args!("{}: {}: {AMBIGUOUS_ROW}", source.file.display(), found.at))?;
         problems.save_reject(source, &self.recogniser.position_line(found.origin), found.text.as_ref())
@@ -349,7 +350,7 @@ impl Reader {
     /// Reports a row that the ledger does not have, and that must not be written.
     fn unwritable(&self, error: &RowError, found: &Found, source: &Source) -> anyhow::Result<()> {
         self.unreadable(error)?;
-        let mut problems = self.problems.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut problems = self.problems.lock();
         problems.save_reject(source, &self.recogniser.position_line(found.origin), found.text.as_ref())
     }
 

@@ -1,7 +1,7 @@
 //! One import from start to end: read what the ledger has, write the other rows, and read them back.
 
+use std::sync::Arc;
 use std::sync::mpsc::Receiver;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context as _, anyhow};
 use futures::channel::mpsc;
@@ -9,6 +9,7 @@ use futures::{StreamExt as _, stream};
 use muniment_client::{Answered, Class, Client, Prepared, StreamOptions, Submitted};
 use muniment_core::Flag;
 use muniment_proto::submission::Level;
+use parking_lot::Mutex;
 
 use crate::cache::Cache;
 use crate::input_file::InputFile;
@@ -80,7 +81,7 @@ pub async fn run(
     let written = write(client, prepared, sent_rows, strict, &problems).await;
     let (counts, mut recogniser) = reading.await.context("the row reader stopped early")??;
     let problems = Arc::into_inner(problems).context("the row reader is still running")?;
-    let mut problems = problems.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let mut problems = problems.into_inner();
     // If the import ended early, leave the rejects file unchanged, because it may be the input.
     let mut written = written?;
     let found = read_back(client, &*observer, &cache, &mut recogniser, &problems).await;
@@ -136,7 +137,7 @@ async fn write(
             }
             Err(error) => format!("{error}; {}", error.advice()),
         };
-        let mut problems = problems.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut problems = problems.lock();
         problems.refused += 1;
         problems.report(format_args!("{}: {at}: {why}", source.file.display()))?;
         problems.save_reject(&source, &remark, text.as_ref())?;

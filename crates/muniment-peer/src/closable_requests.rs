@@ -1,12 +1,13 @@
 //! A stream of requests that the caller can close while the connection owns it.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt as _};
+use parking_lot::Mutex;
 
 /// Yields requests until it is closed. The connection owns the request stream and may poll it at any time.
 /// The caller must not be asked for another request once it has seen an error, so the stream is dropped
@@ -33,23 +34,18 @@ impl ClosableRequests {
     /// Drops the requests. None is polled after this returns.
     pub(crate) fn close(&self) {
         // Drop outside the lock, because a stream's destructor may do anything.
-        let requests = self.lock().requests.take();
+        let requests = self.shared.lock().requests.take();
         drop(requests);
     }
 
     /// The number of requests sent.
     pub(crate) fn sent(&self) -> u64 {
-        self.lock().sent
+        self.shared.lock().sent
     }
 
     /// Whether no further request will be sent.
     pub(crate) fn is_closed(&self) -> bool {
-        self.lock().requests.is_none()
-    }
-
-    // Held for one poll of the requests.
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.lock().requests.is_none()
     }
 }
 
@@ -57,7 +53,7 @@ impl Stream for ClosableRequests {
     type Item = Bytes;
 
     fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Bytes>> {
-        let mut inner = self.lock();
+        let mut inner = self.shared.lock();
         let Some(requests) = &mut inner.requests else { return Poll::Ready(None) };
         let next = requests.poll_next_unpin(context);
         match &next {

@@ -1,12 +1,12 @@
 //! The nodes of a ledger, with their addresses and certificate names.
 
 use std::collections::BTreeMap;
-use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use muniment_core::contact::is_address;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::roster::{Roster, Standing};
 use muniment_core::{BureauNumber, NodeId};
+use parking_lot::RwLock;
 
 use crate::tls::SpiffeId;
 
@@ -62,7 +62,7 @@ impl Peers {
     /// A node, if it is, was or is invited to be a member.
     #[must_use]
     pub fn get(&self, id: NodeId) -> Option<Peer> {
-        let table = self.read();
+        let table = self.table.read();
         let mut peer = table.listed.get(&id)?.clone();
         let advertised = table.advertised.get(&id);
         let peer_address = advertised.map(|it| &it.peer).filter(|address| !address.is_empty());
@@ -78,7 +78,7 @@ impl Peers {
     /// All nodes, ascending by ID.
     #[must_use]
     pub fn all(&self) -> Vec<(NodeId, Peer)> {
-        let ids: Vec<NodeId> = self.read().listed.keys().copied().collect();
+        let ids: Vec<NodeId> = self.table.read().listed.keys().copied().collect();
         ids.into_iter().filter_map(|id| Some((id, self.get(id)?))).collect()
     }
 
@@ -88,14 +88,14 @@ impl Peers {
         if is_valid && self.advertised_by(id) != addresses {
             let Advertised { peer, client } = &addresses;
             tracing::info!(node = id.0, peer, client, "a node advertises other addresses");
-            self.write().advertised.insert(id, addresses);
+            self.table.write().advertised.insert(id, addresses);
         }
     }
 
     /// The addresses that a node advertises.
     #[must_use]
     pub fn advertised_by(&self, id: NodeId) -> Advertised {
-        self.read().advertised.get(&id).cloned().unwrap_or_default()
+        self.table.read().advertised.get(&id).cloned().unwrap_or_default()
     }
 
     pub(crate) fn set_roster(&self, roster: &Roster) {
@@ -109,14 +109,6 @@ impl Peers {
             };
             Some((node.node_id, peer))
         };
-        self.write().listed = roster.nodes().filter_map(peer).collect();
-    }
-
-    fn read(&self) -> RwLockReadGuard<'_, Table> {
-        self.table.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn write(&self) -> RwLockWriteGuard<'_, Table> {
-        self.table.write().unwrap_or_else(PoisonError::into_inner)
+        self.table.write().listed = roster.nodes().filter_map(peer).collect();
     }
 }

@@ -2,7 +2,7 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,6 +13,7 @@ use muniment_core::{LedgerId, NodeId};
 use muniment_proto::peer::v1 as pb;
 use muniment_proto::peer::v1::peer_service_server::{PeerService as Rpc, PeerServiceServer};
 use muniment_raft::{Lane, PeerService};
+use parking_lot::Mutex;
 use thiserror::Error;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
@@ -137,7 +138,7 @@ impl PeerServer {
         let listed = Arc::clone(&cutters);
         let incoming = incoming.inspect(move |connection| {
             if let Ok(connection) = connection {
-                let mut listed = listed.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut listed = listed.lock();
                 listed.retain(Cutter::is_open);
                 listed.extend(connection.cutter());
             }
@@ -190,7 +191,7 @@ impl PeerServer {
             port.close().await;
         }
         if timeout(deadline, &mut task).await.is_err() {
-            let open = std::mem::take(&mut *cutters.lock().unwrap_or_else(PoisonError::into_inner));
+            let open = std::mem::take(&mut *cutters.lock());
             let cut = open.iter().filter(|connection| connection.cut()).count();
             tracing::warn!(connections = cut, "cancelling peer calls that did not finish in time");
             task.abort();
@@ -317,11 +318,11 @@ struct Fault(Arc<Mutex<Option<Status>>>);
 
 impl Fault {
     fn set(&self, status: Status) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(status);
+        *self.0.lock() = Some(status);
     }
 
     fn take(&self) -> Option<Status> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.0.lock().take()
     }
 }
 

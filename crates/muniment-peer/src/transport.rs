@@ -1,7 +1,7 @@
 //! The transport to a node's peers: `muniment_raft::Transport` over gRPC.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -13,6 +13,7 @@ use muniment_core::{LedgerId, NodeId};
 use muniment_proto::peer::v1 as pb;
 use muniment_proto::peer::v1::peer_service_client::PeerServiceClient;
 use muniment_raft::{Lane, Transport, Unreachable};
+use parking_lot::Mutex;
 use rustls_pki_types::ServerName;
 use thiserror::Error;
 use tokio::runtime::Handle;
@@ -143,7 +144,7 @@ impl GrpcTransport {
         let unreachable = |reason: String| Unreachable { to, reason };
         let peer = self.options.peers.get(to).filter(|_| to != self.options.me);
         let peer = peer.ok_or_else(|| unreachable("it is not a node of this ledger".to_owned()))?;
-        let mut links = self.links();
+        let mut links = self.links.lock();
         if links.get(&to).is_none_or(|link| link.address != peer.address) {
             // tonic spawns each connection's worker on the current runtime.
             let _on_the_peers_runtime = self.options.runtime.enter();
@@ -168,10 +169,6 @@ impl GrpcTransport {
             from_peer_address: peer,
             from_client_address: client,
         }
-    }
-
-    fn links(&self) -> MutexGuard<'_, BTreeMap<NodeId, Link>> {
-        self.links.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -295,7 +292,7 @@ impl Transport for GrpcTransport {
     fn set_roster(&self, roster: &Roster) {
         self.options.trust.set_roster(roster);
         self.options.peers.set_roster(roster);
-        self.links().retain(|node, _| roster.standing(*node).is_some_and(|it| it != Standing::Removed));
+        self.links.lock().retain(|node, _| roster.standing(*node).is_some_and(|it| it != Standing::Removed));
     }
 }
 

@@ -3,12 +3,13 @@
 use std::any::Any;
 use std::fmt;
 use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::FutureExt as _;
 use futures::future::Either;
 use muniment_store::fsck::Finding;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc};
 
 use crate::alarm::{Alarm, AlarmCode};
@@ -118,25 +119,25 @@ impl Lifecycle {
     }
 
     pub(crate) fn state(&self) -> NodeState {
-        self.lock().clone()
+        self.shared.state.lock().clone()
     }
 
     pub(crate) fn is_running(&self) -> bool {
-        matches!(*self.lock(), NodeState::Running)
+        matches!(*self.shared.state.lock(), NodeState::Running)
     }
 
     pub(crate) fn is_recovering(&self) -> bool {
-        matches!(*self.lock(), NodeState::Recovering)
+        matches!(*self.shared.state.lock(), NodeState::Recovering)
     }
 
     /// Whether the node has failed or was stopped.
     pub(crate) fn has_stopped(&self) -> bool {
-        matches!(*self.lock(), NodeState::Failed(_) | NodeState::Stopped)
+        matches!(*self.shared.state.lock(), NodeState::Failed(_) | NodeState::Stopped)
     }
 
     /// Whether the node may sign what it has recomputed.
     pub(crate) fn may_sign(&self) -> bool {
-        matches!(*self.lock(), NodeState::Recovering | NodeState::Running)
+        matches!(*self.shared.state.lock(), NodeState::Recovering | NodeState::Running)
             && !self.is_unconfirmed()
             && !self.is_root_disputed()
             && !self.is_damaged()
@@ -163,12 +164,12 @@ impl Lifecycle {
 
     /// Whether the node has halted: it keeps its data, but takes no part in Raft.
     pub(crate) fn is_halted(&self) -> bool {
-        matches!(*self.lock(), NodeState::Halted(_))
+        matches!(*self.shared.state.lock(), NodeState::Halted(_))
     }
 
     /// Whether the disk was found to have lost durable state.
     pub(crate) fn is_rolled_back(&self) -> bool {
-        matches!(*self.lock(), NodeState::RolledBack(_))
+        matches!(*self.shared.state.lock(), NodeState::RolledBack(_))
     }
 
     /// Records that the newest evidence files are intact, so this node may sign what it computes from them.
@@ -183,7 +184,7 @@ impl Lifecycle {
 
     /// The damage that is not yet repaired.
     pub(crate) fn damage(&self) -> Vec<Finding> {
-        self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.shared.damage.lock().clone()
     }
 
     /// Records damage. Until it is repaired, nothing is signed and the damaged bytes are not read.
@@ -201,12 +202,12 @@ impl Lifecycle {
                 );
             }
         }
-        *self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner) = findings;
+        *self.shared.damage.lock() = findings;
     }
 
     /// Records that the files are repaired and open.
     pub(crate) fn clear_damage(&self) {
-        let was = std::mem::take(&mut *self.shared.damage.lock().unwrap_or_else(PoisonError::into_inner));
+        let was = std::mem::take(&mut *self.shared.damage.lock());
         if was.iter().any(|finding| finding.file == RAFT_DIR) {
             // Raise an alarm, so that this is listed beside the one that reported the loss.
             self.alarm(
@@ -220,7 +221,7 @@ impl Lifecycle {
 
     /// The node's state as text, unless it is running.
     pub(crate) fn reason(&self) -> Option<String> {
-        match &*self.lock() {
+        match &*self.shared.state.lock() {
             NodeState::Running => None,
             state => Some(state.to_string()),
         }
@@ -228,7 +229,7 @@ impl Lifecycle {
 
     /// Why the node failed, if it did.
     pub(crate) fn failure(&self) -> Option<String> {
-        if let NodeState::Failed(reason) = &*self.lock() { Some(reason.clone()) } else { None }
+        if let NodeState::Failed(reason) = &*self.shared.state.lock() { Some(reason.clone()) } else { None }
     }
 
     /// Whether signing is suspended because a leader's root differs from this node's.
@@ -265,7 +266,7 @@ impl Lifecycle {
 
     /// Rejoins after a disk rollback. Removes the rollback's alarms, whose advice no longer applies.
     pub(crate) fn rejoin(&self) {
-        let mut alarms = self.shared.alarms.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut alarms = self.shared.alarms.lock();
         alarms.kept.retain(|alarm| alarm.code != AlarmCode::DiskRolledBack);
         drop(alarms);
         self.change(NodeState::Recovering, |state| matches!(state, NodeState::RolledBack(_)));
@@ -286,7 +287,7 @@ impl Lifecycle {
     pub(crate) fn alarm(&self, code: AlarmCode, text: String) {
         let alarm = Alarm { code, text };
         tracing::error!(%alarm, "alarm");
-        let mut alarms = self.shared.alarms.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut alarms = self.shared.alarms.lock();
         if alarms.kept.last() == Some(&alarm) {
             return;
         }
@@ -311,7 +312,7 @@ impl Lifecycle {
 
     /// The newest alarms, oldest first, and how many there were since the node started.
     pub(crate) fn alarms(&self) -> (Vec<Alarm>, u64) {
-        let alarms = self.shared.alarms.lock().unwrap_or_else(PoisonError::into_inner);
+        let alarms = self.shared.alarms.lock();
         (alarms.kept.clone(), alarms.raised)
     }
 
@@ -339,16 +340,12 @@ impl Lifecycle {
     }
 
     fn change(&self, next: NodeState, may: impl FnOnce(&NodeState) -> bool) {
-        let mut state = self.lock();
+        let mut state = self.shared.state.lock();
         if may(&state) {
             *state = next;
             drop(state);
             self.shared.changed.notify_waiters();
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, NodeState> {
-        self.shared.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The messages between the workers and tasks of one node. `queues.rs` lists the receiver of each.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,6 +12,7 @@ use muniment_store::StorageError;
 use muniment_store::ledger::{BackgroundSync, Checkpoints, RecoveryPointJob, View};
 use openraft::AsyncRuntime;
 use openraft::storage::ApplyResponder;
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use crate::log::snapshot::SnapshotData;
@@ -111,7 +112,7 @@ impl Backlog {
 
     /// Adds an entry; `false` if the backlog was taken before.
     pub(crate) fn extend(&self, upto: RaftLogId, bytes: usize) -> bool {
-        let mut extent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut extent = self.0.lock();
         if let Some(extent) = &mut *extent {
             *extent = BacklogExtent { upto, bytes: extent.bytes + bytes };
         }
@@ -119,7 +120,7 @@ impl Backlog {
     }
 
     pub(crate) fn take(&self) -> Option<BacklogExtent> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.0.lock().take()
     }
 }
 

@@ -2,7 +2,7 @@
 //! node.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -11,6 +11,7 @@ use muniment_core::signatures::HeldSignatures;
 use muniment_store::SideFile;
 use muniment_store::ledger::Checkpoints;
 use openraft::{Config, SnapshotPolicy};
+use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc};
 
 use crate::apply::apply_worker::{ApplyOutputs, ApplyWorker};

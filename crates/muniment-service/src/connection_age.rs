@@ -48,7 +48,8 @@ pub(crate) async fn distribute<C, F: Future<Output = ()>>(
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
-    use std::sync::Mutex;
+
+    use parking_lot::Mutex;
 
     use super::*;
 
@@ -56,10 +57,10 @@ mod tests {
     async fn connections_that_are_opened_together_get_different_ages() {
         let (min_age, ages) = (Duration::from_secs(1_800), &Mutex::new(BTreeSet::new()));
         let serve = |age, connections: mpsc::Receiver<u32>| {
-            connections.for_each(move |_| async move { assert!(ages.lock().unwrap().insert(age)) })
+            connections.for_each(move |_| async move { assert!(ages.lock().insert(age)) })
         };
         distribute(futures::stream::iter(0..AGE_COUNT), min_age, serve).await;
-        let ages = ages.lock().unwrap();
+        let ages = ages.lock();
         assert!(
             ages.len() == AGE_COUNT as usize
                 && ages.iter().all(|age| (min_age..=max_age(min_age)).contains(age))

@@ -14,8 +14,10 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::{Registry, Unit};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use tonic::Code;
+
+use parking_lot::Mutex;
 
 use crate::options::ObservedPort;
 
@@ -149,7 +151,7 @@ impl Metrics {
         };
         let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         metrics.started.set(i64::try_from(since_1970.as_secs()).unwrap_or(i64::MAX));
-        let mut registry = metrics.registry.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut registry = metrics.registry.lock();
         metrics.register(&mut registry);
         if is_member {
             metrics.register_member(&mut registry);
@@ -380,7 +382,7 @@ impl Metrics {
             }
         }
         let mut text = String::new();
-        encode(&mut text, &self.registry.lock().unwrap_or_else(PoisonError::into_inner))?;
+        encode(&mut text, &self.registry.lock())?;
         Ok(text)
     }
 }
@@ -422,7 +424,7 @@ or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert h
             family.get_or_create(&PortLabel { port: "peer" }).set(0);
         }
         let mut text = String::new();
-        encode(&mut text, &metrics.registry.lock().expect("not poisoned")).expect("it is encoded");
+        encode(&mut text, &metrics.registry.lock()).expect("it is encoded");
         text
     }
 

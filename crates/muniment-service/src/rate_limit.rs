@@ -2,13 +2,14 @@
 //! reads, watches and submit streams.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use muniment_core::{BureauNumber, Reason};
 use muniment_proto::error_report::ErrorReport;
 use muniment_proto::metadata;
 use muniment_raft::{OverRate, RateLimiter, RateLimits};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::deadline::Deadline;
 use crate::refused::{ApiResult, Refused};
@@ -81,7 +82,7 @@ impl IngressRates {
     }
 
     fn lock(&self) -> MutexGuard<'_, RateLimiter> {
-        self.limiter.lock().unwrap_or_else(PoisonError::into_inner)
+        self.limiter.lock()
     }
 }
 
@@ -128,7 +129,7 @@ impl StreamSlots {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<BureauNumber, usize>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+        self.running.lock()
     }
 }
 

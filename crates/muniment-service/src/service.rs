@@ -1,6 +1,6 @@
 //! The state shared by a server's methods, and the header of every response.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use muniment_core::founding::Founding;
@@ -8,6 +8,7 @@ use muniment_core::{BureauNumber, LedgerId, NodeId, Reason, Suite, TreeSize, Uni
 use muniment_proto::header::{Freshness, Header, Leader};
 use muniment_proto::{metadata, v1};
 use muniment_raft::{Environment as _, Evaluator, FeedServer, LedgerView, ReadError, SystemEnvironment};
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout_at;
 
@@ -154,7 +155,7 @@ impl Service {
             Freshness::Linearizable => self.linearizable(deadline).await,
             Freshness::StaleOk { max_lag: None } => Ok(self.node.view()?),
             Freshness::StaleOk { max_lag: Some(max_lag) } => {
-                let known = *self.current_at.lock().unwrap_or_else(PoisonError::into_inner);
+                let known = *self.current_at.lock();
                 if known.is_some_and(|known| known.elapsed() <= max_lag) {
                     return Ok(self.node.view()?);
                 }
@@ -176,7 +177,7 @@ impl Service {
     async fn linearizable(&self, deadline: Deadline) -> ApiResult<Arc<LedgerView>> {
         let started = Instant::now();
         let view = self.node.read_index_within(deadline.left()).await?;
-        let mut current_at = self.current_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut current_at = self.current_at.lock();
         *current_at = (*current_at).max(Some(started));
         Ok(view)
     }

@@ -1,11 +1,12 @@
 //! Polls the node's status and follows its newest cosigned checkpoint, once for all users.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use muniment_core::TreeSize;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_raft::{Following, LedgerView, NodeState, ReadError, Status};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::node::Node;
@@ -63,7 +64,7 @@ impl StatusCache {
 
     /// The latest sample.
     pub(crate) fn latest(&self) -> StatusSample {
-        self.newest.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.newest.lock().clone()
     }
 
     /// Polls until `stop` is set, and calls `on_sample` with every sample.
@@ -82,7 +83,7 @@ impl StatusCache {
             };
             let sample = StatusSample { status, leaderless_since, following: node.following() };
             on_sample(&sample);
-            *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = sample;
+            *self.newest.lock() = sample;
             if stopped_within(&mut stop, POLL_INTERVAL).await {
                 return;
             }

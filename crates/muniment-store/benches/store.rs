@@ -7,8 +7,8 @@
 use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -21,6 +21,7 @@ use muniment_store::disk::Disk;
 use muniment_store::ledger::{self, AppendBatch, AppendLeaf, EntryPosition, RecoveryPointMeta, Writer};
 use muniment_store::raft_log::{self, Frame, LogWriter, Options};
 use muniment_store::{FileDisk, Identity};
+use parking_lot::Mutex;
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
@@ -157,7 +158,7 @@ fn evidence(dir: &Path) -> Outcome<()> {
         let failed = Arc::clone(&failed);
         move || {
             due.iter().try_for_each(|job| job.run()).unwrap_or_else(|error| {
-                *failed.lock().expect("no thread panics with the lock") = Some(error);
+                *failed.lock() = Some(error);
             })
         }
     });
@@ -169,7 +170,7 @@ fn evidence(dir: &Path) -> Outcome<()> {
     print_rate("evidence files, batches of 256 records of 512 B", count, start.elapsed());
     drop(jobs);
     syncer.join().map_err(|_| "the syncing thread panicked")?;
-    if let Some(error) = failed.lock().map_err(|error| error.to_string())?.take() {
+    if let Some(error) = failed.lock().take() {
         return Err(error.into());
     }
     let meta = RecoveryPointMeta {

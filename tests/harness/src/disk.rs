@@ -14,9 +14,10 @@ pub use fault::{Fault, Lie, Operation};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use muniment_store::disk::{DirEntry, Disk, DiskLock, FileHandle};
+use parking_lot::Mutex;
 
 use crate::random::Random;
 use content::Content;
@@ -58,7 +59,7 @@ impl DiskLock for SimLock {}
 
 impl Drop for SimLock {
     fn drop(&mut self) {
-        let mut state = self.disk.lock_state();
+        let mut state = self.disk.0.lock();
         if state.boot == self.boot {
             state.locks.remove(&self.path);
         }
@@ -94,70 +95,70 @@ impl SimDisk {
 
     /// Schedules a fault.
     pub fn inject(&self, fault: Fault) {
-        self.lock_state().faults.push(fault);
+        self.0.lock().faults.push(fault);
     }
 
     /// Cancels the scheduled faults.
     pub fn clear_faults(&self) {
-        self.lock_state().faults.clear();
+        self.0.lock().faults.clear();
     }
 
     /// Makes the disk skip a kind of sync from now on.
     pub fn lie(&self, lie: Lie) {
-        self.lock_state().lie = lie;
+        self.0.lock().lie = lie;
     }
 
     /// Makes crashes lose all unsynced data in files below `dir`. This is the mildest crash behaviour, and
     /// the only one that can hide a skipped sync: a later write that survived could reveal what should have
     /// been synced before it.
     pub fn lose_unsynced_below(&self, dir: &Path) {
-        self.lock_state().lossy = Some(dir.to_owned());
+        self.0.lock().lossy = Some(dir.to_owned());
     }
 
     /// Bounds the bytes of all files.
     pub fn set_capacity(&self, bytes: u64) {
-        self.lock_state().capacity = bytes;
+        self.0.lock().capacity = bytes;
     }
 
     /// Limits the free space to `bytes`.
     pub fn leave_room(&self, bytes: u64) {
-        let mut state = self.lock_state();
+        let mut state = self.0.lock();
         state.capacity = state.used.saturating_add(bytes);
     }
 
     /// The number of name changes, writes and syncs so far, across restarts. Reads do not count.
     #[must_use]
     pub fn operations(&self) -> u64 {
-        self.lock_state().operations
+        self.0.lock().operations
     }
 
     /// The number of operations that a [`Fault::Fail`] has failed, across restarts.
     #[must_use]
     pub fn failures(&self) -> u64 {
-        self.lock_state().failures
+        self.0.lock().failures
     }
 
     /// Bytes of all files.
     #[must_use]
     pub fn used_bytes(&self) -> u64 {
-        self.lock_state().used
+        self.0.lock().used
     }
 
     /// Whether the disk has crashed and not restarted.
     #[must_use]
     pub fn has_crashed(&self) -> bool {
-        self.lock_state().crashed
+        self.0.lock().crashed
     }
 
     /// Stops the machine between two operations.
     pub fn crash(&self) {
-        self.lock_state().crashed = true;
+        self.0.lock().crashed = true;
     }
 
     /// Restarts after a crash, and cancels the scheduled faults. `seed` decides which unsynced changes
     /// survive.
     pub fn restart(&self, seed: u64) {
-        let mut state = self.lock_state();
+        let mut state = self.0.lock();
         let mut random = Random::new(seed);
         // Vary the share that survives: the extremes find different bugs than the middle does.
         let kept_percent = [0, 15, 50, 85, 100][usize::try_from(random.below(5)).expect("below 5")];
@@ -180,7 +181,7 @@ impl SimDisk {
     /// # Errors
     /// `NotFound` if there is no such file, `InvalidInput` if it has no such byte.
     pub fn flip(&self, path: &Path, offset: usize, mask: u8) -> io::Result<()> {
-        let mut state = self.lock_state();
+        let mut state = self.0.lock();
         let id = state.names.file(path)?;
         let content = state.files.get_mut(&id).ok_or(io::ErrorKind::NotFound)?;
         if content.flip(offset, mask) { Ok(()) } else { Err(io::ErrorKind::InvalidInput.into()) }
@@ -191,13 +192,9 @@ impl SimDisk {
     /// # Errors
     /// `NotFound` if there is no such file.
     pub fn contents(&self, path: &Path) -> io::Result<Vec<u8>> {
-        let state = self.lock_state();
+        let state = self.0.lock();
         let id = state.names.file(path)?;
         Ok(state.files.get(&id).map(|content| content.visible().to_vec()).unwrap_or_default())
-    }
-
-    fn lock_state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn handle(&self, id: u64, boot: u64) -> FileHandle {
@@ -281,13 +278,13 @@ fn stopped() -> io::Error {
 
 impl Disk for SimDisk {
     fn open(&self, path: &Path) -> io::Result<FileHandle> {
-        let state = self.lock_state();
+        let state = self.0.lock();
         state.check_running()?;
         Ok(self.handle(state.names.file(path)?, state.boot))
     }
 
     fn create(&self, path: &Path) -> io::Result<FileHandle> {
-        let mut state = self.lock_state();
+        let mut state = self.0.lock();
         let boot = state.boot;
         let id = state.name(|state| {
             if let Ok(id) = state.names.file(path) {
@@ -307,11 +304,11 @@ impl Disk for SimDisk {
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        self.lock_state().name(|state| state.names.rename(from, to))
+        self.0.lock().name(|state| state.names.rename(from, to))
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
-        self.lock_state().name(|state| {
+        self.0.lock().name(|state| {
             let id = state.names.file(path)?;
             state.names.remove(path);
             state.used -= state.content(id)?.visible().len() as u64;
@@ -320,21 +317,21 @@ impl Disk for SimDisk {
     }
 
     fn remove_dir_all(&self, path: &Path) -> io::Result<()> {
-        self.lock_state().names.check_dir(path)?;
+        self.0.lock().names.check_dir(path)?;
         // Remove one name at a time, as a file system does, so that a crash can leave any of them. Start with
         // the last.
         for entry in self.list(path)?.into_iter().rev() {
             let path = path.join(entry.name);
             if entry.is_dir { self.remove_dir_all(&path)? } else { self.remove_file(&path)? }
         }
-        self.lock_state().name(|state| {
+        self.0.lock().name(|state| {
             state.names.remove(path);
             Ok(())
         })
     }
 
     fn create_dir_all(&self, path: &Path) -> io::Result<()> {
-        let mut state = self.lock_state();
+        let mut state = self.0.lock();
         state.check_running()?;
         let missing: Vec<PathBuf> = state.names.missing_dirs(path);
         for dir in missing {
@@ -344,13 +341,13 @@ impl Disk for SimDisk {
     }
 
     fn list(&self, path: &Path) -> io::Result<Vec<DirEntry>> {
-        let state = self.lock_state();
+        let state = self.0.lock();
         state.check_running()?;
         state.names.list(path)
     }
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
-        let mut state = self.lock_state();
+        let mut state = self.0.lock();
         match state.effect(Operation::SyncDir)? {
             Effect::Done if state.lie == Lie::SkipSyncDir => Ok(()),
             Effect::Done => state.names.sync_dir(path),
@@ -360,7 +357,7 @@ impl Disk for SimDisk {
     }
 
     fn lock(&self, path: &Path) -> io::Result<Box<dyn DiskLock>> {
-        let mut state = self.lock_state();
+        let mut state = self.0.lock();
         state.check_running()?;
         // A real lock is held by the operating system, so its file need not be simulated.
         if !state.locks.insert(path.to_owned()) {
@@ -371,7 +368,7 @@ impl Disk for SimDisk {
     }
 
     fn available_bytes(&self, _path: &Path) -> io::Result<u64> {
-        let state = self.lock_state();
+        let state = self.0.lock();
         state.check_running()?;
         Ok(state.capacity.saturating_sub(state.used))
     }

@@ -1,7 +1,8 @@
 //! Caches what was verified for one receipt, so that it is not verified again for the next.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::{Verification, verify_cached};
 use crate::checkpoint::{Checkpoint, CheckpointError, CosignedAt};
@@ -73,13 +74,13 @@ struct Entries {
 impl Cache {
     /// The cached result for a checkpoint, if there is one.
     pub(super) fn checkpoint(&self, checkpoint: &Checkpoint) -> Option<CosignedAt> {
-        let entries = self.lock();
+        let entries = self.entries.lock();
         let known = entries.checkpoints.iter().rev().find(|(known, _)| known == checkpoint);
         known.map(|(_, cosigned)| cosigned.clone())
     }
 
     pub(super) fn remember_checkpoint(&self, checkpoint: &Checkpoint, cosigned: &CosignedAt) {
-        let checkpoints = &mut self.lock().checkpoints;
+        let checkpoints = &mut self.entries.lock().checkpoints;
         if checkpoints.len() == CHECKPOINTS_MAX {
             checkpoints.pop_front();
         }
@@ -88,17 +89,12 @@ impl Cache {
 
     /// Digest of a member list.
     pub(super) fn members_digest(&self, members: &MemberList, suite: Suite) -> Hash {
-        let known = &mut self.lock().members;
+        let known = &mut self.entries.lock().members;
         if let Some((_, digest)) = known.as_ref().filter(|(list, _)| list == members) {
             return *digest;
         }
         let digest = members.digest(suite);
         *known = Some((members.clone(), digest));
         digest
-    }
-
-    /// The lock is held only for one lookup or insertion.
-    fn lock(&self) -> MutexGuard<'_, Entries> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

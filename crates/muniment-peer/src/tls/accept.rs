@@ -7,11 +7,12 @@
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use futures::Stream;
+use parking_lot::Mutex;
 use rustls::ServerConfig;
 use rustls_pki_types::UnixTime;
 use thiserror::Error;
@@ -253,7 +254,7 @@ impl AcceptLoop {
     }
 
     fn should_log(&self) -> bool {
-        let mut logged = self.logged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged = self.logged.lock();
         let is_due = logged.is_none_or(|logged| logged.elapsed() >= LOG_INTERVAL);
         if is_due {
             *logged = Some(Instant::now());

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use muniment_core::BureauNumber;
+use parking_lot::Mutex;
 use thiserror::Error;
 use tokio::task::AbortHandle;
 
@@ -183,7 +184,7 @@ impl Connections {
     /// one host cannot block all others, or else the oldest if that is slow. Otherwise it returns `None`, and
     /// the connection is closed.
     pub(super) fn begin_handshake(&self, from: IpAddr) -> Option<Handshake> {
-        let (mut table, host) = (self.shared.lock(), host(from));
+        let (mut table, host) = (self.shared.table.lock(), host(from));
         let mut evicted = None;
         if table.handshakes.len() >= self.shared.options.handshakes_max {
             self.shared.counts.count(Closed::Handshakes);
@@ -200,7 +201,7 @@ impl Connections {
 
     /// Stores the task of a handshake, which may already have ended.
     pub(super) fn set_handshake_task(&self, id: u64, task: AbortHandle) {
-        if let Some(pending) = self.shared.lock().handshakes.get_mut(&id) {
+        if let Some(pending) = self.shared.table.lock().handshakes.get_mut(&id) {
             pending.task = Some(task);
         }
     }
@@ -212,7 +213,7 @@ impl Connections {
     pub(super) fn enter(&self, of: Option<BureauNumber>, cutter: Cutter) -> Result<ConnectionSlot, Full> {
         let AcceptOptions { connections_max, connections_per_bureau_max, anonymous_connections_max, .. } =
             self.shared.options;
-        let mut table = self.shared.lock();
+        let mut table = self.shared.table.lock();
         if table.open.len() >= connections_max {
             return Err(Full::Port(connections_max));
         }
@@ -237,7 +238,7 @@ impl Connections {
     /// Cuts every connection that is too old, or has been silent for too long since its handshake.
     pub(super) fn sweep(&self) {
         let AcceptOptions { handshake_timeout, age_max, .. } = self.shared.options;
-        for open in self.shared.lock().open.values() {
+        for open in self.shared.table.lock().open.values() {
             let age = open.since.elapsed();
             let reason = if !open.spoke.load(Ordering::Relaxed) && age > handshake_timeout {
                 Closed::Silent
@@ -260,11 +261,7 @@ impl WeakConnections {
     }
 }
 
-impl Shared {
-    fn lock(&self) -> MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
+impl Shared {}
 
 /// The host of an address. In IPv6 that is its /64, because each host has 2^64 addresses.
 fn host(address: IpAddr) -> IpAddr {
@@ -313,13 +310,13 @@ impl Handshake {
 
 impl Drop for Handshake {
     fn drop(&mut self) {
-        self.shared.lock().handshakes.remove(&self.id);
+        self.shared.table.lock().handshakes.remove(&self.id);
     }
 }
 
 impl Drop for ConnectionSlot {
     fn drop(&mut self) {
-        let mut table = self.shared.lock();
+        let mut table = self.shared.table.lock();
         table.open.remove(&self.id);
         if let Some(own) = table.of.get_mut(&self.of) {
             *own -= 1;

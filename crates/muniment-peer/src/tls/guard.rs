@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::task::Context;
 
 use futures::task::AtomicWaker;
+use parking_lot::Mutex;
 use rustls_pki_types::{CertificateDer, UnixTime};
 use x509_parser::parse_x509_certificate;
 
@@ -55,7 +56,7 @@ impl OpenConnections {
         let verify_at = AtomicU64::new(next_expiry(&chain, UnixTime::now()));
         let (cut, reader, writer) = (AtomicBool::new(false), AtomicWaker::new(), AtomicWaker::new());
         let bearer = Arc::new(Bearer { chain, purpose, verify_at, cut, reader, writer });
-        let mut table = self.lock();
+        let mut table = self.shared.lock();
         let id = table.next;
         table.next += 1;
         table.open.insert(id, Arc::clone(&bearer));
@@ -65,12 +66,7 @@ impl OpenConnections {
 
     /// The chains of all open connections.
     pub(super) fn bearers(&self) -> Vec<Arc<Bearer>> {
-        self.lock().open.values().cloned().collect()
-    }
-
-    // Held only to insert, to remove and to list.
-    fn lock(&self) -> MutexGuard<'_, Table> {
-        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.lock().open.values().cloned().collect()
     }
 }
 
@@ -143,7 +139,7 @@ fn next_expiry(chain: &[CertificateDer<'_>], now: UnixTime) -> u64 {
 
 impl Drop for Guard {
     fn drop(&mut self) {
-        self.table.lock().open.remove(&self.id);
+        self.table.shared.lock().open.remove(&self.id);
     }
 }
 

@@ -5,12 +5,13 @@ mod lists;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use muniment_core::BureauNumber;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::roster::{Roster, Standing};
+use parking_lot::Mutex;
 use rustls::RootCertStore;
 use rustls::crypto::CryptoProvider;
 use rustls_pki_types::{CertificateDer, UnixTime};
@@ -252,7 +253,7 @@ impl Trust {
     /// `prepare` is called with each new CA and the full set, before any certificate is verified under the
     /// new one.
     fn set_authorities(&self, roster: &Roster, prepare: impl Fn(&Bureau, &[Arc<Bureau>])) {
-        let _guard = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.reloading.lock();
         let is_removed = |node: &NodeEntry| roster.standing(node.node_id) == Some(Standing::Removed);
         let mut wanted: Vec<BureauTrust> =
             roster.nodes().map(|node| BureauTrust::of(node, is_removed(node))).collect();
@@ -393,7 +394,7 @@ impl Trust {
             }
         }
         // Remember only the verified path, because other certificates in the chain prove nothing.
-        let mut issuers = bureau.issuers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut issuers = bureau.issuers.lock();
         for issuer in path.intermediate_certificates() {
             if issuers.len() < ISSUERS_MAX && !issuers.contains(&*issuer.der()) {
                 issuers.insert(issuer.der().to_vec());
@@ -425,14 +426,14 @@ impl Trust {
         if let Some(bureau) = self.bureaus.load().iter().find(|it| it.about.trust_domain == id.trust_domain)
             && let Some(Ok((_, leaf))) = chain.first().map(|leaf| parse_x509_certificate(leaf))
         {
-            let mut newest = bureau.newest.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut newest = bureau.newest.lock();
             if newest.len() < BEARERS_MAX || newest.contains_key(&id.to_string()) {
                 newest.insert(id.to_string(), chain[0].to_vec());
             }
             drop(newest);
             let issuer = (leaf.issuer().as_raw().to_vec(), issuer_key(leaf.extensions()));
             let chain = chain.iter().map(|certificate| certificate.clone().into_owned()).collect();
-            let mut last = bureau.last.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut last = bureau.last.lock();
             if last.len() < ISSUERS_MAX || last.contains_key(&issuer) {
                 last.insert(issuer, Arc::new(PresentedChain { chain, purpose }));
             }

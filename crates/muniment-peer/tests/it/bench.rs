@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -22,6 +22,7 @@ use muniment_peer::{
 };
 use muniment_proto::peer::v1::peer_service_client::PeerServiceClient;
 use muniment_raft::PeerService;
+use parking_lot::Mutex;
 use rustls::SignatureScheme;
 use rustls::client::ResolvesClientCert;
 use rustls::sign::CertifiedKey;
@@ -52,7 +53,7 @@ pub(crate) struct Started(pub(crate) Mutex<Vec<&'static str>>);
 
 impl Supervisor for Started {
     fn spawn(&self, name: &'static str, task: BoxFuture<'static, ()>) -> JoinHandle<()> {
-        self.0.lock().expect("no panic").push(name);
+        self.0.lock().push(name);
         tokio::spawn(task)
     }
 }

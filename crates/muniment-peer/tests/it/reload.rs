@@ -62,7 +62,7 @@ async fn every_task_that_lives_as_long_as_the_node_is_started_by_it() {
     let served = bench.serve_with(1, bench.trust(), |options| options.supervisor = started.clone()).await;
     let _watch = FileWatch::start(&served.trust, &[], &*started);
     assert_eq!(
-        *started.0.lock().expect("no panic"),
+        *started.0.lock(),
         ["ending old connections", "accepting connections", "the peer port", "watching certificates"]
     );
 }

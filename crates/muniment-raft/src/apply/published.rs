@@ -1,11 +1,12 @@
 //! The view that readers see. Each applied entry replaces it atomically.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::{Hash, LogIndex, RaftTerm, TreeSize};
 use muniment_ledger::StateView;
 use muniment_store::ledger::View;
+use parking_lot::Mutex;
 use thiserror::Error;
 use tokio::sync::Notify;
 
@@ -73,12 +74,12 @@ impl Published {
     }
 
     pub(crate) fn publish(&self, view: LedgerView) {
-        *self.shared.view.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(view);
+        *self.shared.view.lock() = Arc::new(view);
         self.shared.changed.notify_waiters();
     }
 
     pub(crate) fn view(&self) -> Arc<LedgerView> {
-        Arc::clone(&self.shared.view.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.shared.view.lock())
     }
 
     /// Waits until the entry at `index` is applied.

@@ -1,6 +1,6 @@
 //! Reopens the evidence files of a running node, after a snapshot installation or a repair.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use muniment_core::founding::Founding;
 use muniment_ledger::Ledger;
@@ -93,7 +93,7 @@ fn put_in_place(data_dir: &DataDir, files: &SnapshotFiles) -> Result<Option<Ledg
                 install::install(data_dir, &manifest, *expected, &source, &check_leaves).map(|()| None)
             }),
         SnapshotFiles::Fetched(fetched) => {
-            let taken = fetched.lock().unwrap_or_else(PoisonError::into_inner).take();
+            let taken = fetched.lock().take();
             let FetchedSnapshot { files, state } = taken.ok_or("the fetched files are already installed")?;
             files.install(data_dir).map(|()| Some(state))
         }

@@ -3,13 +3,14 @@
 //! It shares no worker with Raft and keeps no state for its callers, so they can delay neither replication
 //! nor the purging of the log.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use muniment_core::{LogIndex, TreeSize, UnixMillis};
 use muniment_store::manifest::{DirectorySource, FileSource as _};
+use parking_lot::Mutex;
 use thiserror::Error;
 use tokio::sync::Semaphore;
 
@@ -117,7 +118,7 @@ impl FeedServer {
         let view = self.node.core.published.view();
         let offered = view.files.certified_snapshot().map(|snapshot| snapshot.size);
         {
-            let mut last_request = self.last_request.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut last_request = self.last_request.lock();
             if last_request
                 .is_some_and(|(at, size)| at.elapsed() < SNAPSHOT_RETRY_INTERVAL && offered < Some(size))
             {
@@ -126,7 +127,7 @@ impl FeedServer {
             *last_request = Some((Instant::now(), view.size));
         }
         if !self.node.core.request_snapshot().await {
-            *self.last_request.lock().unwrap_or_else(PoisonError::into_inner) = None;
+            *self.last_request.lock() = None;
         }
     }
 }

@@ -1,10 +1,11 @@
 //! How far a snapshot has been copied and checked.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use muniment_core::TreeSize;
 use muniment_ledger::StateView;
+use parking_lot::Mutex;
 
 use crate::shared::snapshots::CatchUpProgress;
 use crate::shared::state_check::StateCheck;
@@ -21,29 +22,27 @@ impl Progress {
     #[must_use]
     pub fn now(&self) -> Option<CatchUpProgress> {
         let checked_leaves = self.checked_leaves.load(Ordering::Relaxed);
-        self.lock().map(|work| CatchUpProgress { checked_leaves: checked_leaves.min(work.leaves), ..work })
+        self.work
+            .lock()
+            .map(|work| CatchUpProgress { checked_leaves: checked_leaves.min(work.leaves), ..work })
     }
 
     pub(crate) fn begin(&self, size: TreeSize, bytes: u64) {
-        *self.lock() = Some(CatchUpProgress { size, bytes, ..CatchUpProgress::default() });
+        *self.work.lock() = Some(CatchUpProgress { size, bytes, ..CatchUpProgress::default() });
     }
 
     pub(crate) fn add_bytes(&self, bytes: u64) {
-        self.lock().iter_mut().for_each(|work| work.fetched_bytes += bytes);
+        self.work.lock().iter_mut().for_each(|work| work.fetched_bytes += bytes);
     }
 
     /// Begins the check of `leaves` leaves against a state.
     pub(crate) fn check(&self, leaves: u64, state: StateView) -> StateCheck {
         self.checked_leaves.store(0, Ordering::Relaxed);
-        self.lock().iter_mut().for_each(|work| work.leaves = leaves);
+        self.work.lock().iter_mut().for_each(|work| work.leaves = leaves);
         StateCheck { state, checked_leaves: Arc::clone(&self.checked_leaves) }
     }
 
     pub(crate) fn end(&self) {
-        *self.lock() = None;
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<CatchUpProgress>> {
-        self.work.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.work.lock() = None;
     }
 }

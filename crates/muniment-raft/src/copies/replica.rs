@@ -1,7 +1,7 @@
 //! A read replica, as the rest of its process sees it.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use muniment_core::checkpoint::Checkpoint;
@@ -11,6 +11,7 @@ use muniment_core::verify::ReceiptVerifier;
 use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk as _;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
@@ -138,7 +139,7 @@ fn members_of(roster: Roster) -> (Arc<Roster>, Arc<ReceiptVerifier>) {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 async fn within<T>(waited: Duration, what: String, wait: impl Future<Output = T>) -> Result<T, ReadError> {

@@ -4,11 +4,12 @@
 use std::collections::VecDeque;
 use std::io;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use muniment_core::LogIndex;
 use muniment_store::raft_log::{Intent, LogReader};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::log::codec::{self, CodecError};
 use crate::log::type_config::{RaftEntry, RaftLogId, RaftPayload, RaftVote};
@@ -254,7 +255,7 @@ impl LogTail {
 
     fn lock(&self) -> MutexGuard<'_, State> {
         // No code under the lock panics between two changes that belong together.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -1,7 +1,7 @@
 //! openraft's snapshot, which is a node's newest certified snapshot.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use muniment_core::{Hash, TreeSize};
 use muniment_ledger::Ledger;
@@ -11,6 +11,7 @@ use muniment_store::install::Fetched;
 use muniment_store::ledger::{RecoveryPoint, View};
 use muniment_store::manifest::Manifest;
 use openraft::impls::EmptyNode;
+use parking_lot::Mutex;
 
 use crate::log::codec::{self, CodecError};
 use crate::log::type_config::{RaftLogId, RaftLogLeader, RaftStoredMembership};
@@ -121,7 +122,7 @@ impl CurrentSnapshot {
                 expected: (point.size, point.root),
             }),
         };
-        *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = Some(newest);
+        *self.newest.lock() = Some(newest);
         Ok(())
     }
 
@@ -141,7 +142,7 @@ impl CurrentSnapshot {
     pub(crate) fn ensure_covers(&self, purged: Option<RaftLogId>, own: RaftSnapshotMeta) {
         if self.snapshot().and_then(|point| point.meta.last_log_id) < purged {
             let placeholder = RaftSnapshot { meta: own, ..self.empty() };
-            *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = Some(placeholder);
+            *self.newest.lock() = Some(placeholder);
         }
     }
 
@@ -168,6 +169,6 @@ impl CurrentSnapshot {
 
     /// The current snapshot, even that of an empty ledger.
     pub(crate) fn snapshot_or_empty(&self) -> Option<RaftSnapshot> {
-        self.newest.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.newest.lock().clone()
     }
 }

@@ -5,10 +5,11 @@
 //! the worst-off member that a quorum needs.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use muniment_core::NodeId;
+use parking_lot::Mutex;
 
 use crate::log::codec::CodecError;
 
@@ -32,19 +33,19 @@ pub(crate) struct PeerCapacities {
 
 impl PeerCapacities {
     pub(crate) fn note(&self, peer: NodeId, report: Capacity) {
-        self.reports.lock().unwrap_or_else(PoisonError::into_inner).insert(peer, report);
+        self.reports.lock().insert(peer, report);
     }
 
     /// The one of `members` that last reported the most spare bytes, with that number.
     pub(crate) fn most_spare(&self, members: &[NodeId]) -> Option<(NodeId, u64)> {
-        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let reports = self.reports.lock();
         let rooms = members.iter().filter_map(|member| Some((*member, reports.get(member)?.spare_bytes)));
         rooms.max_by_key(|(_, room)| *room)
     }
 
     /// The `present` members that have fewer than `bytes` to spare.
     pub(crate) fn without_space(&self, present: &[NodeId], bytes: u64) -> Vec<NodeId> {
-        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let reports = self.reports.lock();
         let lacks = |node: &&NodeId| reports.get(node).is_some_and(|report| report.spare_bytes < bytes);
         present.iter().filter(lacks).copied().collect()
     }
@@ -54,7 +55,7 @@ impl PeerCapacities {
     /// and empty. If they are no majority the result sets no limit, because a lost majority is reported
     /// elsewhere.
     pub(crate) fn of_quorum(&self, own: Capacity, present: &[NodeId], members: usize) -> Capacity {
-        let reports = self.reports.lock().unwrap_or_else(PoisonError::into_inner);
+        let reports = self.reports.lock();
         let worst_needed = |burden: fn(&Capacity) -> u64| {
             let others = present.iter().map(|peer| reports.get(peer).map_or(0, burden));
             let mut burdens: Vec<u64> = others.chain([burden(&own)]).collect();

@@ -4,8 +4,8 @@
 //! detection").
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use muniment_core::checkpoint::CheckpointBody;
@@ -13,6 +13,7 @@ use muniment_core::cosignature;
 use muniment_core::note::VerifierKey;
 use muniment_core::reader::Reader;
 use muniment_core::{NodeId, TreeSize};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 use crate::log::codec::{
@@ -159,7 +160,7 @@ impl DurableStates {
     }
 
     fn lock(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock()
     }
 }
 
@@ -342,7 +343,7 @@ impl RollbackCheck {
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, Responses> {
-        self.responses.lock().unwrap_or_else(PoisonError::into_inner)
+        self.responses.lock()
     }
 }
 

@@ -3,12 +3,13 @@
 //! kind can fail alone.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use muniment_core::NodeId;
 use muniment_core::reader::Reader;
+use parking_lot::Mutex;
 
 use crate::log::codec::CodecError;
 use crate::peers::peer_clocks::Silence;
@@ -108,7 +109,7 @@ impl HealthReport {
 impl HealthReports {
     /// Records a peer's report.
     pub(crate) fn note(&self, peer: NodeId, report: HealthReport, at_ms: u64) {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         let seen = known.peers.entry(peer).or_default();
         if !seen.fault.is_empty() || at_ms.saturating_sub(seen.responded_at_ms) > FRESH_MS {
             seen.responds_since_ms = at_ms;
@@ -120,30 +121,30 @@ impl HealthReports {
 
     /// A peer's tree size in its previous report.
     pub(crate) fn size_before(&self, peer: NodeId) -> Option<u64> {
-        self.lock().peers.get(&peer)?.size_before
+        self.known.lock().peers.get(&peer)?.size_before
     }
 
     /// Records why a peer did not respond. Its last report no longer counts.
     pub(crate) fn note_fault(&self, peer: NodeId, fault: String) {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         let seen = known.peers.entry(peer).or_default();
         (seen.report, seen.fault) = (None, fault);
     }
 
     /// Notes that a member called this one.
     pub(crate) fn note_call(&self, peer: NodeId, at_ms: u64) {
-        self.lock().called_at_ms.insert(peer, at_ms);
+        self.known.lock().called_at_ms.insert(peer, at_ms);
     }
 
     /// Records that a write through this member would have succeeded at that time.
     pub(crate) fn note_written(&self, at_ms: u64) {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         known.written_at_ms = known.written_at_ms.max(at_ms);
     }
 
     /// Records that this node was paused. The silence of the others meanwhile says nothing about them.
     pub(crate) fn note_pause(&self, lasted_ms: u64) {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         known.written_at_ms += lasted_ms;
         known.called_at_ms.values_mut().for_each(|called| *called += lasted_ms);
         known.peers.values_mut().for_each(|seen| (seen.report, seen.size_before) = (None, None));
@@ -151,17 +152,17 @@ impl HealthReports {
 
     /// When a member last called this one.
     pub(crate) fn called_at_ms(&self, peer: NodeId) -> u64 {
-        self.lock().called_at_ms.get(&peer).copied().unwrap_or_default()
+        self.known.lock().called_at_ms.get(&peer).copied().unwrap_or_default()
     }
 
     /// Since when a peer has responded to every request.
     pub(crate) fn responds_since_ms(&self, peer: NodeId) -> u64 {
-        self.lock().peers.get(&peer).map_or(0, |seen| seen.responds_since_ms)
+        self.known.lock().peers.get(&peer).map_or(0, |seen| seen.responds_since_ms)
     }
 
     /// When a write through this member was last known to succeed.
     pub(crate) fn written_at_ms(&self) -> u64 {
-        self.lock().written_at_ms
+        self.known.lock().written_at_ms
     }
 
     /// Whether a peer is a healthy voter, according to its last report.
@@ -171,7 +172,7 @@ impl HealthReports {
 
     /// The latest reports that have not expired.
     pub(crate) fn reports(&self, now_ms: u64) -> PeerReports {
-        let known = self.lock();
+        let known = self.known.lock();
         let fresh =
             known.peers.iter().filter(|(_, seen)| now_ms.saturating_sub(seen.responded_at_ms) <= FRESH_MS);
         fresh.filter_map(|(peer, seen)| Some((*peer, seen.report.clone()?))).collect()
@@ -179,15 +180,11 @@ impl HealthReports {
 
     /// How long a peer has not responded.
     pub(crate) fn silence(&self, node: NodeId, now_ms: u64) -> Silence {
-        let known = self.lock();
+        let known = self.known.lock();
         let (responded_at_ms, fault) =
             known.peers.get(&node).map_or((0, ""), |seen| (seen.responded_at_ms, &seen.fault));
         let lasting = Duration::from_millis(now_ms.saturating_sub(responded_at_ms));
         Silence { node, lasting, fault: fault.to_owned() }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

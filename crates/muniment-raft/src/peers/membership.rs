@@ -4,8 +4,8 @@
 //! leader may have joined meanwhile. So proven epochs also come from the file `MEMBERS` and from peers.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use muniment_core::handover::Handover;
 use muniment_core::invitation::NodeEntry;
@@ -16,6 +16,7 @@ use muniment_core::verify::ReceiptVerifier;
 use muniment_core::{LedgerId, NodeId, Suite, TreeSize};
 use muniment_ledger::StateView;
 use muniment_ledger::state::changes::Changes;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::notary::CheckpointContext;
 use crate::peers::transport::Transport;
@@ -295,5 +296,5 @@ impl Sources {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,6 +12,7 @@ use futures::{FutureExt as _, StreamExt as _};
 use muniment_core::NodeId;
 use openraft::AsyncRuntime;
 use openraft::async_runtime::{Instant as _, Select2};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use crate::environment::Environment;
@@ -100,8 +101,8 @@ impl<R: Environment> MemoryNetwork<R> {
         self.services().remove(&node);
     }
 
-    fn services(&self) -> std::sync::MutexGuard<'_, BTreeMap<NodeId, Arc<dyn PeerService>>> {
-        self.shared.services.lock().unwrap_or_else(PoisonError::into_inner)
+    fn services(&self) -> parking_lot::MutexGuard<'_, BTreeMap<NodeId, Arc<dyn PeerService>>> {
+        self.shared.services.lock()
     }
 
     fn service(&self, node: NodeId) -> Result<Arc<dyn PeerService>, Unreachable> {

@@ -1,10 +1,11 @@
 //! The other members' clocks, this node's offset from them, and which members respond.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::{NodeId, UnixMillis};
+use parking_lot::Mutex;
 
 /// The age at which a response expires.
 const FRESH_MS: u64 = 10_000;
@@ -76,12 +77,12 @@ impl ClockReading {
 
 impl Clocks {
     pub(crate) fn note(&self, peer: NodeId, heard: ClockSample) {
-        self.lock().insert(peer, heard);
-        let mut took = self.took.lock().unwrap_or_else(PoisonError::into_inner);
+        self.heard.lock().insert(peer, heard);
+        let mut took = self.took.lock();
         let last = took.entry(peer).or_insert([heard.took; ROUND_TRIPS]);
         last.rotate_right(1);
         last[0] = heard.took;
-        self.lock_faults().remove(&peer);
+        self.faults.lock().remove(&peer);
     }
 
     /// How far this node's clock is ahead of the median of the recent samples and its own, in milliseconds.
@@ -90,7 +91,7 @@ impl Clocks {
     /// With an even number of clocks, the middle one that disagrees more counts, because it is unknown which
     /// of the two is right.
     pub(crate) fn ahead_ms(&self, members: usize, now: ClockReading) -> Option<i64> {
-        let heard = self.lock();
+        let heard = self.heard.lock();
         let fresh = heard.values().filter(|heard| now.uptime_ms.saturating_sub(heard.at_ms) <= FRESH_MS);
         let ahead = fresh.map(|heard| heard.at_start.saturating_sub(now.at_start()));
         let mut ahead: Vec<i64> = ahead.chain([0]).collect();
@@ -112,7 +113,7 @@ impl Clocks {
 
     /// Whether a peer's clock was about `ahead_ms` ahead of this node's at its last sample.
     pub(crate) fn is_near(&self, peer: NodeId, ahead_ms: i64, now: ClockReading) -> bool {
-        let heard = self.lock().get(&peer).copied();
+        let heard = self.heard.lock().get(&peer).copied();
         heard.is_some_and(|heard| {
             heard.at_start.saturating_sub(now.at_start()).abs_diff(ahead_ms) <= OFF_MAX_MS
         })
@@ -120,28 +121,20 @@ impl Clocks {
 
     /// The shortest recent round-trip time to a peer.
     pub(crate) fn round_trip(&self, peer: NodeId) -> Option<Duration> {
-        let took = self.took.lock().unwrap_or_else(PoisonError::into_inner);
+        let took = self.took.lock();
         took.get(&peer).and_then(|last| last.iter().min().copied())
     }
 
     /// How long a peer has not responded.
     pub(crate) fn silence(&self, node: NodeId, uptime_ms: u64) -> Silence {
-        let heard_at = self.lock().get(&node).map_or(0, |heard| heard.at_ms);
+        let heard_at = self.heard.lock().get(&node).map_or(0, |heard| heard.at_ms);
         let lasting = Duration::from_millis(uptime_ms.saturating_sub(heard_at));
-        Silence { node, lasting, fault: self.lock_faults().get(&node).cloned().unwrap_or_default() }
+        Silence { node, lasting, fault: self.faults.lock().get(&node).cloned().unwrap_or_default() }
     }
 
     /// Records why a peer did not respond.
     pub(crate) fn note_fault(&self, peer: NodeId, fault: String) {
-        self.lock_faults().insert(peer, fault);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, ClockSample>> {
-        self.heard.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn lock_faults(&self) -> MutexGuard<'_, BTreeMap<NodeId, String>> {
-        self.faults.lock().unwrap_or_else(PoisonError::into_inner)
+        self.faults.lock().insert(peer, fault);
     }
 }
 

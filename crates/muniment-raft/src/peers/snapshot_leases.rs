@@ -1,10 +1,11 @@
 //! Tracks the peers for which this node keeps its newest snapshot and the log after it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::NodeId;
+use parking_lot::Mutex;
 
 /// How long a snapshot is kept for a peer after its last offer request. The peer repeats the request while it
 /// fetches and checks.
@@ -20,20 +21,16 @@ pub(crate) struct SnapshotLeases {
 impl SnapshotLeases {
     /// The peers that are assumed to be fetching. The snapshot and the log after it must be kept for them.
     pub(crate) fn holders(&self, now_ms: u64) -> Vec<NodeId> {
-        self.leases().iter().filter(|(_, until)| now_ms < **until).map(|(peer, _)| *peer).collect()
+        self.leases.lock().iter().filter(|(_, until)| now_ms < **until).map(|(peer, _)| *peer).collect()
     }
 
     pub(crate) fn lease(&self, peer: NodeId, now_ms: u64) {
         let until = now_ms.saturating_add(u64::try_from(LEASE_DURATION.as_millis()).unwrap_or(u64::MAX));
-        self.leases().insert(peer, until);
+        self.leases.lock().insert(peer, until);
     }
 
     /// Ends the lease of a peer that no longer needs the snapshot.
     pub(crate) fn release(&self, peer: NodeId) {
-        self.leases().remove(&peer);
-    }
-
-    fn leases(&self) -> MutexGuard<'_, BTreeMap<NodeId, u64>> {
-        self.leases.lock().unwrap_or_else(PoisonError::into_inner)
+        self.leases.lock().remove(&peer);
     }
 }

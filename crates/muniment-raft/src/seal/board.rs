@@ -1,7 +1,7 @@
 //! Collects cosignatures over the checkpoints that this node has formed itself.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
 use muniment_core::cosignature;
@@ -10,6 +10,7 @@ use muniment_core::members::MemberList;
 use muniment_core::note::{KeyId, Line};
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::{BureauNumber, TreeSize};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::peers::durable_state::DurableStates;
@@ -72,8 +73,8 @@ impl Cosigned {
         }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, (TreeSize, Option<Arc<Checkpoint>>)> {
-        self.shared.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> parking_lot::MutexGuard<'_, (TreeSize, Option<Arc<Checkpoint>>)> {
+        self.shared.state.lock()
     }
 }
 

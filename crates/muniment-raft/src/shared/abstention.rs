@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 /// Why a node does not campaign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,7 +42,7 @@ impl Abstentions {
     /// Records whether a reason applies. On a change, calls `elect` with whether the node may campaign. The
     /// calls are made under the lock, so that the last one is always right.
     pub(crate) fn set(&self, why: Abstention, applies: bool, elect: impl FnOnce(bool)) {
-        let mut reasons = self.reasons.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reasons = self.reasons.lock();
         let changed = if applies { reasons.insert(why) } else { reasons.remove(&why) };
         if changed {
             elect(reasons.is_empty());

@@ -1,10 +1,11 @@
 //! One node as its tasks see it: their shared state, and the operations that all of them use.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::{NodeId, RaftTerm, UnixMillis};
 use openraft::AsyncRuntime;
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use crate::apply::published::Published;
@@ -101,11 +102,11 @@ impl<R: Environment> Core<R> {
 
     /// Whether entries from the leader of this Raft term are refused.
     pub(crate) fn refuses_term(&self, raft_term: u64) -> bool {
-        *self.refused_term.lock().unwrap_or_else(PoisonError::into_inner) == Some(RaftTerm(raft_term))
+        *self.refused_term.lock() == Some(RaftTerm(raft_term))
     }
 
     pub(crate) fn refuse_term(&self, raft_term: RaftTerm) {
-        *self.refused_term.lock().unwrap_or_else(PoisonError::into_inner) = Some(raft_term);
+        *self.refused_term.lock() = Some(raft_term);
     }
 
     /// The bytes of Raft log up to which a member catches up faster by the log than by a snapshot. Checking

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use futures::future::BoxFuture;
 use muniment_core::keys::SigningKey;
 use muniment_core::{LeafIndex, NodeId, v1};
+use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::apply::published::LedgerView;
@@ -50,13 +51,13 @@ impl Answering {
     }
 
     pub(crate) fn set_evaluator(&self, evaluator: Weak<dyn Evaluator>) {
-        *self.evaluator.lock().unwrap_or_else(PoisonError::into_inner) = Some(evaluator);
+        *self.evaluator.lock() = Some(evaluator);
     }
 
     /// The evaluator, unless there is none or the peer has too many questions under way.
     pub(crate) fn admit(&self, peer: NodeId) -> Option<(Arc<dyn Evaluator>, OwnedSemaphorePermit)> {
-        let evaluator = self.evaluator.lock().unwrap_or_else(PoisonError::into_inner).as_ref()?.upgrade()?;
-        let mut all = self.permits.lock().unwrap_or_else(PoisonError::into_inner);
+        let evaluator = self.evaluator.lock().as_ref()?.upgrade()?;
+        let mut all = self.permits.lock();
         let permits = all.entry(peer).or_insert_with(|| Arc::new(Semaphore::new(PER_PEER_MAX)));
         Some((evaluator, Arc::clone(permits).try_acquire_owned().ok()?))
     }

@@ -2,12 +2,13 @@
 //! another's.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use muniment_core::{NodeId, TreeSize};
 use muniment_store::ledger::LedgerFile;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc};
 
 use crate::log::snapshot::RaftSnapshot;
@@ -49,24 +50,24 @@ impl Snapshots {
     }
 
     pub(crate) fn repair(&self) -> Option<CatchUpProgress> {
-        *self.repair.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.repair.lock()
     }
 
     pub(crate) fn set_repair(&self, progress: Option<CatchUpProgress>) {
-        *self.repair.lock().unwrap_or_else(PoisonError::into_inner) = progress;
+        *self.repair.lock() = progress;
     }
 
     /// Records that a state dump is damaged, so that it is no longer served.
     pub(crate) fn note_damage(&self, name: String) {
-        *self.damaged.lock().unwrap_or_else(PoisonError::into_inner) = Some(name);
+        *self.damaged.lock() = Some(name);
     }
 
     pub(crate) fn has_damage(&self) -> bool {
-        self.damaged.lock().unwrap_or_else(PoisonError::into_inner).is_some()
+        self.damaged.lock().is_some()
     }
 
     pub(crate) fn is_damaged(&self, name: &str) -> bool {
-        self.damaged.lock().unwrap_or_else(PoisonError::into_inner).as_deref() == Some(name)
+        self.damaged.lock().as_deref() == Some(name)
     }
 }
 
@@ -85,7 +86,7 @@ impl Suspects {
     /// Queues a file. Names that are not replicated files are ignored. If the queue is full, the file waits
     /// for its turn in the scrub.
     pub(crate) fn add(&self, name: &str) {
-        let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.files.lock();
         if let Some(file) = LedgerFile::parse(name).filter(|file| file.is_common())
             && files.len() < SUSPECTS_MAX
         {
@@ -97,7 +98,7 @@ impl Suspects {
     /// Waits for the next one.
     pub(crate) async fn next(&self) -> LedgerFile {
         loop {
-            let file = self.files.lock().unwrap_or_else(PoisonError::into_inner).pop_first();
+            let file = self.files.lock().pop_first();
             match file {
                 Some(file) => return file,
                 None => self.added.notified().await,
@@ -153,12 +154,12 @@ impl CatchUp {
     }
 
     pub(crate) fn set_fault(&self, fault: Option<(RaftLogId, String)>) {
-        *self.fault.lock().unwrap_or_else(PoisonError::into_inner) = fault;
+        *self.fault.lock() = fault;
     }
 
     /// Why the last attempt failed, unless Raft has committed up to its snapshot since.
     pub(crate) fn fault(&self, committed: Option<RaftLogId>) -> Option<String> {
-        let fault = self.fault.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let fault = self.fault.lock().clone();
         fault.filter(|(snapshot_id, _)| committed < Some(*snapshot_id)).map(|(_, why)| why)
     }
 
@@ -225,7 +226,7 @@ impl CatchUp {
         self.changed.notify_waiters();
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, CatchUpState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> parking_lot::MutexGuard<'_, CatchUpState> {
+        self.state.lock()
     }
 }

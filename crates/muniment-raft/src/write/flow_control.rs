@@ -1,8 +1,6 @@
 //! Flow control: decides which submissions and entries this node refuses before Raft sees them. One failed
 //! append stops openraft permanently, and an entry in the log cannot be taken back.
 
-use std::sync::PoisonError;
-
 use muniment_core::NodeId;
 use muniment_core::batch::{BATCH_HEADER_LENGTH, Batch};
 use muniment_core::roster::Standing;
@@ -171,7 +169,7 @@ impl<R: Environment> Core<R> {
             ));
             return None;
         }
-        self.contact.lock().unwrap_or_else(PoisonError::into_inner).note(from, self.read_clocks());
+        self.contact.lock().note(from, self.read_clocks());
         let sent = request.entries.len();
         if sent == 0 {
             return Some(Accepted { request, is_complete: true });
@@ -246,7 +244,7 @@ impl<R: Environment> Core<R> {
         };
         let first = request.entries.iter().position(is_unproven)?;
         self.membership.note_behind();
-        let mut contact = self.contact.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut contact = self.contact.lock();
         if contact.refuses_for_ms(request.entries[first].log_id, self.clock.now_ms()) > ROSTER_WAIT_MS {
             let text = format!(
                 "refused an entry from node {from} that sets voters which no handover proves; investigate that \
@@ -333,7 +331,7 @@ impl<R: Environment> Core<R> {
     fn stamps(&self, request: &Append<R>) -> Vec<Stamped> {
         let (committed, last) = (request.leader_commit.map(|log_id| log_id.index), self.tail.last());
         let (now, ledger_time) = (self.environment.now().0, self.ledger_time().0);
-        let contact = self.contact.lock().unwrap_or_else(PoisonError::into_inner);
+        let contact = self.contact.lock();
         let stamped = |entry: &RaftEntry| match &entry.payload {
             RaftPayload::Normal(data) if Some(entry.log_id.index) > committed && !is_in_log(entry, last) => {
                 // Apply refuses an entry that is not a batch, in the same way on every member.

@@ -1,11 +1,11 @@
 //! At which leaves licences were issued. Read rights depend on that, and the state does not record it.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 
 use muniment_core::v1::record::Body;
 use muniment_core::{Hash, Kind, LeafIndex, Suite, v1};
 use muniment_raft::LedgerView;
+use parking_lot::Mutex;
 
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
@@ -34,7 +34,7 @@ impl LicenceIssues {
         used: &v1::LicenceUsed,
     ) -> ApiResult<bool> {
         let key = key(&used.issuer, &used.licence);
-        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.0.lock();
         while !cache.leaves.contains_key(&key) && cache.size < leaf.0 {
             cache.extend(index, view, leaf)?;
         }

@@ -16,14 +16,15 @@ mod terms;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, Reason, RequestId, Suite, TreeSize};
 use muniment_raft::LedgerView;
 use muniment_store::ledger::View;
+use parking_lot::{Mutex, MutexGuard};
 use sled::IVec;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -328,7 +329,7 @@ fn unavailable(what: &str) -> Refused {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 #[cfg(test)]

@@ -6,7 +6,6 @@ use muniment_core::TreeSize;
 
 use super::checkpoint_notes::Note;
 use super::checkpoint_segments::CheckpointFrame;
-use super::lock::lock;
 use super::shared::Shared;
 use super::thinning::{CheckpointAges, Tier};
 use crate::error::StorageError;
@@ -28,7 +27,7 @@ impl Checkpoints {
 
     /// Replaces the retention times, which start as [`CheckpointAges::DEFAULT`].
     pub fn set_ages(&self, ages: CheckpointAges) {
-        lock(&self.shared.checkpoints).ages = ages;
+        self.shared.checkpoints.lock().ages = ages;
     }
 
     /// Stores a note for a tree of `size`. It becomes the newest of that size.
@@ -42,7 +41,7 @@ impl Checkpoints {
             return Err(StorageError::refused("a checkpoint note of 4 GiB"));
         }
         let frame = CheckpointFrame::note(size, note);
-        let mut state = lock(&self.shared.checkpoints);
+        let mut state = self.shared.checkpoints.lock();
         state.append(files, Tier::Recent, &frame).map_err(|error| files.health.fail(error))
     }
 
@@ -51,7 +50,7 @@ impl Checkpoints {
     /// # Errors
     /// [`StorageError::Corrupt`] if its frame fails its checksum, or a disk error.
     pub fn latest(&self) -> Result<Option<(TreeSize, Vec<u8>)>, StorageError> {
-        let state = lock(&self.shared.checkpoints);
+        let state = self.shared.checkpoints.lock();
         self.read(state.notes.last_key_value())
     }
 
@@ -60,14 +59,14 @@ impl Checkpoints {
     /// # Errors
     /// As [`Checkpoints::latest`].
     pub fn at_or_above(&self, size: TreeSize) -> Result<Option<(TreeSize, Vec<u8>)>, StorageError> {
-        let state = lock(&self.shared.checkpoints);
+        let state = self.shared.checkpoints.lock();
         self.read(state.notes.range(size..).next())
     }
 
     /// The sizes that have a note, ascending.
     #[must_use]
     pub fn sizes(&self) -> Vec<TreeSize> {
-        lock(&self.shared.checkpoints).notes.keys().copied().collect()
+        self.shared.checkpoints.lock().notes.keys().copied().collect()
     }
 
     /// Reads a note. The caller holds the lock, so that thinning cannot remove it meanwhile.

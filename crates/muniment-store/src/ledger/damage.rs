@@ -2,11 +2,11 @@
 
 use std::fmt;
 use std::path::Path;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use parking_lot::Mutex;
+
 use super::file::LedgerFile;
-use super::lock::lock;
 use crate::error::StorageError;
 
 /// A damaged range of a file.
@@ -37,11 +37,11 @@ impl Damage {
     }
 
     pub(crate) fn findings(&self) -> Vec<Finding> {
-        lock(&self.findings).clone()
+        self.findings.lock().clone()
     }
 
     pub(crate) fn add(&self, finding: Finding) {
-        let mut findings = lock(&self.findings);
+        let mut findings = self.findings.lock();
         let is_known = |known: &Finding| (&known.file, known.offset) == (&finding.file, finding.offset);
         if !findings.iter().any(is_known) {
             findings.push(finding);
@@ -60,7 +60,7 @@ impl Damage {
         if !self.is_known() {
             return Ok(());
         }
-        match lock(&self.findings).iter().find(|finding| finding.overlaps(name, offset, length)) {
+        match self.findings.lock().iter().find(|finding| finding.overlaps(name, offset, length)) {
             None => Ok(()),
             Some(found) => {
                 Err(StorageError::corrupt(&ledger_dir.join(name), found.offset, found.what.as_str()))

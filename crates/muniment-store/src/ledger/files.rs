@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::damage::{Damage, Finding};
 use super::file::{LedgerFile, directories};
-use super::lock::lock;
 use crate::disk::{Disk, FileHandle};
 use crate::error::{At, Health, StorageError};
 
@@ -52,7 +53,7 @@ impl Files {
 
     /// Opens an existing file.
     pub(crate) fn open(&self, file: LedgerFile) -> Result<FileHandle, StorageError> {
-        if let Some(handle) = lock(&self.handles).get(&file) {
+        if let Some(handle) = self.handles.lock().get(&file) {
             return Ok(Arc::clone(handle));
         }
         let handle = self.disk.open(&self.path(file)).map_err(|error| self.io_error("open", file, error))?;
@@ -65,10 +66,10 @@ impl Files {
         let dir = path.parent().unwrap_or(&self.dir).to_owned();
         if let LedgerFile::Tree(_, 0) = file {
             self.disk.create_dir_all(&dir).at("create", &dir)?;
-            lock(&self.dirty).dirs.insert(self.dir.join("tree"));
+            self.dirty.lock().dirs.insert(self.dir.join("tree"));
         }
         let handle = self.disk.create(&path).at("create", &path)?;
-        lock(&self.dirty).dirs.insert(dir);
+        self.dirty.lock().dirs.insert(dir);
         self.cache_handle(file, &handle);
         Ok(handle)
     }
@@ -79,7 +80,7 @@ impl Files {
         handle.write_at(bytes, offset).map_err(|error| self.io_error("write", file, error))?;
         // Mark the file dirty only after the write. Otherwise a concurrent flush could mark it clean without
         // these bytes.
-        lock(&self.dirty).files.insert(file);
+        self.dirty.lock().files.insert(file);
         Ok(())
     }
 
@@ -104,9 +105,9 @@ impl Files {
     /// Flushes every dirty file and directory. On return, everything written before the call is durable. An
     /// earlier crash may keep any part of it, which the next open truncates to `CURRENT`.
     pub(crate) fn sync(&self) -> Result<(), StorageError> {
-        let _guard = lock(&self.syncing);
+        let _guard = self.syncing.lock();
         self.health.check()?;
-        let dirty = std::mem::take(&mut *lock(&self.dirty));
+        let dirty = std::mem::take(&mut *self.dirty.lock());
         let result = self.sync_all(&dirty);
         result.map_err(|error| self.health.fail(error))
     }
@@ -123,8 +124,8 @@ impl Files {
 
     /// Removes a file that is no longer referenced. The directory is not flushed.
     pub(crate) fn remove(&self, file: LedgerFile) -> Result<(), StorageError> {
-        lock(&self.handles).remove(&file);
-        lock(&self.dirty).files.remove(&file);
+        self.handles.lock().remove(&file);
+        self.dirty.lock().files.remove(&file);
         let path = self.path(file);
         self.disk.remove_file(&path).at("remove", &path)
     }
@@ -140,7 +141,7 @@ impl Files {
     }
 
     fn cache_handle(&self, file: LedgerFile, handle: &FileHandle) {
-        let mut handles = lock(&self.handles);
+        let mut handles = self.handles.lock();
         if handles.len() >= HANDLES_MAX {
             handles.clear();
         }

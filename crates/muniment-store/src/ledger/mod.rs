@@ -18,7 +18,6 @@ mod file;
 pub(crate) mod files;
 mod lengths;
 mod locations;
-mod lock;
 mod open;
 mod open_notes;
 mod ranges;

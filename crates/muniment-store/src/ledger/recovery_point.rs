@@ -11,7 +11,6 @@ use super::current::{Current, RecoveryPoint, record_bytes};
 use super::cursor::Cursors;
 use super::entry_position::EntryPosition;
 use super::file::LedgerFile;
-use super::lock::lock;
 use super::shared::Shared;
 use super::snapshots::{DERIVED_FILE, DERIVING_FILE, Snapshots};
 use super::state_dump::{StateDump, write_dump};
@@ -63,7 +62,7 @@ impl RecoveryPointJob {
     pub fn run(self) -> Result<RecoveryPoint, StorageError> {
         let shared = Arc::clone(&self.shared);
         // Write one recovery point at a time, and never go back to an older one.
-        let _guard = lock(&shared.recovery_point_lock);
+        let _guard = shared.recovery_point_lock.lock();
         shared.files.health.check()?;
         let newest = shared.recovery_point();
         if newest.position > Some(self.meta.position) {
@@ -76,7 +75,7 @@ impl RecoveryPointJob {
         let files = &self.shared.files;
         // Take the lengths before the flush, so that all bytes that they cover become durable.
         let snapshot_size = self.is_snapshot.then_some(self.size);
-        let Thinned { lengths, dropped } = lock(&self.shared.checkpoints).thin(files, snapshot_size)?;
+        let Thinned { lengths, dropped } = self.shared.checkpoints.lock().thin(files, snapshot_size)?;
         self.lengths.extend(lengths);
         files.sync()?;
         let ledger_id = self.shared.ledger_id;
@@ -120,7 +119,7 @@ impl std::fmt::Debug for RecoveryPointJob {
 fn store_pending(shared: &Shared, current: &Current) -> Result<(), StorageError> {
     let files = &shared.files;
     current.store_as(&*files.disk, &files.dir.join(DERIVING_FILE))?;
-    lock(&shared.snapshots).pending = Some(current.point.clone());
+    shared.snapshots.lock().pending = Some(current.point.clone());
     Ok(())
 }
 
@@ -128,7 +127,7 @@ impl View {
     /// The newest certified snapshot.
     #[must_use]
     pub fn certified_snapshot(&self) -> Option<RecoveryPoint> {
-        lock(&self.shared.snapshots).certified.clone()
+        self.shared.snapshots.lock().certified.clone()
     }
 
     /// Records that `leaf` is the derived leaf of the snapshot at log index `at`. Returns the snapshot if it
@@ -143,9 +142,9 @@ impl View {
     ) -> Result<Option<RecoveryPoint>, StorageError> {
         let shared = &self.shared;
         // Exclude a concurrent recovery point, which could replace the pending snapshot.
-        let _guard = lock(&shared.recovery_point_lock);
+        let _guard = shared.recovery_point_lock.lock();
         let is_at = |point: &RecoveryPoint| point.position.is_some_and(|position| position.log_index == at);
-        if !lock(&shared.snapshots).pending.as_ref().is_some_and(is_at) {
+        if !shared.snapshots.lock().pending.as_ref().is_some_and(is_at) {
             return Ok(None);
         }
         shared.files.health.check()?;
@@ -162,7 +161,7 @@ impl View {
             Ok(current.point)
         };
         let point = certify().map_err(|error| shared.files.health.fail(error))?;
-        *lock(&shared.snapshots) = Snapshots { certified: Some(point.clone()), pending: None };
+        *shared.snapshots.lock() = Snapshots { certified: Some(point.clone()), pending: None };
         shared.remove_other_dumps().map_err(|error| shared.files.health.fail(error))?;
         Ok(Some(point))
     }

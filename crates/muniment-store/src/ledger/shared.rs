@@ -1,13 +1,12 @@
 //! The state that the writer, views and jobs of one ledger directory share.
 
-use std::sync::Mutex;
+use parking_lot::Mutex;
 
 use muniment_core::{Hash, LedgerId, TreeSize};
 
 use super::checkpoint_notes::CheckpointNotes;
 use super::current::RecoveryPoint;
 use super::files::Files;
-use super::lock::lock;
 use super::snapshots::Snapshots;
 use super::state_dump::{StateDumpRef, directory, names};
 use super::upper_nodes::UpperNodes;
@@ -57,17 +56,17 @@ impl Shared {
     }
 
     pub(super) fn publish(&self, size: TreeSize, root: Hash) {
-        *lock(&self.published) = (size, root);
+        *self.published.lock() = (size, root);
     }
 
     pub(super) fn recovery_point(&self) -> RecoveryPoint {
-        lock(&self.recovery_point).clone()
+        self.recovery_point.lock().clone()
     }
 
     pub(super) fn set_recovery_point(&self, point: RecoveryPoint) {
-        let before = std::mem::replace(&mut *lock(&self.recovery_point), point.clone()).dump;
+        let before = std::mem::replace(&mut *self.recovery_point.lock(), point.clone()).dump;
         if let Some(before) = before.filter(|before| point.dump.is_some_and(|dump| dump != *before)) {
-            *lock(&self.older_dump) = Some(before.file_name());
+            *self.older_dump.lock() = Some(before.file_name());
         }
     }
 
@@ -76,7 +75,7 @@ impl Shared {
         let newest = self.recovery_point().dump.as_ref().map(StateDumpRef::file_name);
         let mut names = names(&*self.files.disk, &self.files.dir)?;
         names.retain(|name| newest.as_ref().is_some_and(|newest| name < newest));
-        *lock(&self.older_dump) = names.pop_last();
+        *self.older_dump.lock() = names.pop_last();
         Ok(())
     }
 
@@ -85,9 +84,9 @@ impl Shared {
     pub(super) fn remove_other_dumps(&self) -> Result<(), StorageError> {
         let Files { disk, dir, .. } = &self.files;
         let recovery_point = self.recovery_point();
-        let before = lock(&self.older_dump).clone();
+        let before = self.older_dump.lock().clone();
         let mut others = names(&**disk, dir)?;
-        let Snapshots { certified, pending } = lock(&self.snapshots).clone();
+        let Snapshots { certified, pending } = self.snapshots.lock().clone();
         let points = [Some(recovery_point), certified, pending].into_iter().flatten();
         let referenced = points.filter_map(|point| point.dump.as_ref().map(StateDumpRef::file_name));
         for name in referenced.chain(before) {

@@ -1,11 +1,9 @@
 //! A cache of the hashes of the tree's upper levels, which every inclusion path uses.
 
 use std::collections::HashMap;
-use std::sync::Mutex;
 
 use muniment_core::Hash;
-
-use super::lock::lock;
+use parking_lot::Mutex;
 
 /// The lowest cached level. A path has the same number of hashes below it in a ledger of any size.
 const LEVEL_MIN: u8 = 8;
@@ -28,11 +26,11 @@ impl UpperNodes {
         if level < LEVEL_MIN {
             return read();
         }
-        if let Some(hash) = lock(&self.0).get(&(level, index)) {
+        if let Some(hash) = self.0.lock().get(&(level, index)) {
             return Ok(*hash);
         }
         let hash = read()?;
-        let mut cache = lock(&self.0);
+        let mut cache = self.0.lock();
         if cache.len() >= CACHED_MAX {
             cache.clear();
         }
@@ -62,7 +60,7 @@ mod tests {
         let nodes = UpperNodes::default();
         for index in 0..3 * CACHED_MAX as u64 {
             nodes.get(LEVEL_MIN, index, || Ok::<_, ()>(Hash([0; 32]))).expect("read");
-            assert!(lock(&nodes.0).len() <= CACHED_MAX);
+            assert!(nodes.0.lock().len() <= CACHED_MAX);
         }
     }
 }

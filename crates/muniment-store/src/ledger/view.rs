@@ -13,7 +13,6 @@ use super::damage::Finding;
 use super::extents::locate_row;
 use super::file::LedgerFile;
 use super::locations::{AdmissionLocation, AdmissionOfLeaf, AdmissionSlot, LeafAddress};
-use super::lock::lock;
 use super::shared::Shared;
 use super::state_dump::log_index_of;
 use crate::error::StorageError;
@@ -30,19 +29,19 @@ impl View {
     /// The number of published leaves.
     #[must_use]
     pub fn size(&self) -> TreeSize {
-        lock(&self.shared.published).0
+        self.shared.published.lock().0
     }
 
     /// The number of published leaves, and their root.
     #[must_use]
     pub fn tree_head(&self) -> (TreeSize, Hash) {
-        *lock(&self.shared.published)
+        *self.shared.published.lock()
     }
 
     /// The root of the published leaves (RFC 9162 2.1.1).
     #[must_use]
     pub fn root(&self) -> Hash {
-        lock(&self.shared.published).1
+        self.shared.published.lock().1
     }
 
     /// The newest recovery point.
@@ -61,7 +60,7 @@ impl View {
     /// whole log is needed.
     #[must_use]
     pub fn purgeable_index(&self) -> Option<LogIndex> {
-        lock(&self.shared.older_dump).as_deref().and_then(log_index_of)
+        self.shared.older_dump.lock().as_deref().and_then(log_index_of)
     }
 
     /// The smallest checkpoint note that covers a leaf. After a crash its size may exceed [`View::size`].

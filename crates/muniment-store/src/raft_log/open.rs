@@ -1,9 +1,10 @@
 //! Opens a Raft log by replaying its frames in order, up to the end of the CRC chain.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, RwLock};
+use std::sync::Arc;
 
 use muniment_core::LogIndex;
+use parking_lot::RwLock;
 
 use super::frames::{Frame, Group};
 use super::index::{Index, Segment, Slot};

@@ -1,9 +1,10 @@
 //! Reads a Raft log concurrently with its writer.
 
 use std::ops::Range;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::Arc;
 
 use muniment_core::{LogIndex, RaftTerm};
+use parking_lot::RwLock;
 
 use super::frames::{Frame, Intent, Purged};
 use super::index::{Index, Segment, Slot};
@@ -40,14 +41,14 @@ impl LogReader {
     /// The first entry held.
     #[must_use]
     pub fn first_index(&self) -> Option<LogIndex> {
-        let index = self.lock();
+        let index = self.index.read();
         (!index.slots.is_empty()).then_some(LogIndex(index.first))
     }
 
     /// The last entry held.
     #[must_use]
     pub fn last_index(&self) -> Option<LogIndex> {
-        let index = self.lock();
+        let index = self.index.read();
         let count = index.slots.len() as u64;
         (count > 0).then(|| LogIndex(index.first + count - 1))
     }
@@ -57,7 +58,7 @@ impl LogReader {
     /// because nothing else frees disk space.
     #[must_use]
     pub fn first_index_kept(&self, bytes: u64, segment_bytes: u64) -> Option<LogIndex> {
-        let index = self.lock();
+        let index = self.index.read();
         let newest = *index.segments.last_key_value()?.0;
         let kept = u32::try_from(bytes.div_ceil(segment_bytes.max(1))).unwrap_or(u32::MAX);
         let oldest_kept = newest.checked_sub(kept)?;
@@ -68,25 +69,25 @@ impl LogReader {
     /// How far the log was purged.
     #[must_use]
     pub fn purged(&self) -> Option<Purged> {
-        self.lock().purged.clone()
+        self.index.read().purged.clone()
     }
 
     /// The newest vote.
     #[must_use]
     pub fn vote(&self) -> Option<Vec<u8>> {
-        self.lock().vote.clone()
+        self.index.read().vote.clone()
     }
 
     /// The newest committed hint.
     #[must_use]
     pub fn committed(&self) -> Option<Vec<u8>> {
-        self.lock().committed.clone()
+        self.index.read().committed.clone()
     }
 
     /// The newest signing intent.
     #[must_use]
     pub fn last_intent(&self) -> Option<Intent> {
-        self.lock().intent
+        self.index.read().intent
     }
 
     /// Reads the entries of `range` that the log holds, in order, up to `max_bytes` in total but at least
@@ -104,7 +105,7 @@ impl LogReader {
 
     /// Collects slots and file handles under the lock; a segment whose handle is held here is not recycled.
     fn runs(&self, range: Range<LogIndex>, max_bytes: u64) -> Result<Vec<Run>, StorageError> {
-        let index = self.lock();
+        let index = self.index.read();
         let mut runs: Vec<Run> = Vec::new();
         let mut bytes = 0_u64;
         for number in range.start.0.max(index.first)..range.end.0 {
@@ -123,11 +124,6 @@ impl LogReader {
             }
         }
         Ok(runs)
-    }
-
-    fn lock(&self) -> RwLockReadGuard<'_, Index> {
-        // Poisoning is harmless: `apply` does not panic, so the index is never left half changed.
-        self.index.read().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

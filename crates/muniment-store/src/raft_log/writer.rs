@@ -1,7 +1,8 @@
 //! The one writer of a Raft log.
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
+use parking_lot::RwLock;
 use tracing::warn;
 
 use super::frames::{Frame, GROUP_PAYLOAD, Group};
@@ -111,7 +112,7 @@ impl LogWriter {
     /// Checks what later reads rely on, before anything is written.
     fn validate_frames(&self, frames: &[Frame<'_>]) -> Result<(), StorageError> {
         let (mut next, first) = {
-            let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+            let index = self.index.read();
             (index.next(), index.first)
         };
         for frame in frames {
@@ -169,7 +170,7 @@ impl LogWriter {
         self.offset += self.buffer.len() as u64;
         self.chain = chain;
         self.is_unsynced |= !frames.is_empty();
-        let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
+        let mut index = self.index.write();
         for (frame, BufferedFrame { offset, length, seed }) in frames.iter().zip(buffered) {
             index.apply(frame, Slot { segment, offset: start + offset, length, seed });
         }
@@ -190,7 +191,7 @@ impl LogWriter {
             first_sequence: self.chain.sequence,
         };
         let (purged, vote, committed, intent) = {
-            let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+            let index = self.index.read();
             (index.purged.clone(), index.vote.clone(), index.committed.clone(), index.intent)
         };
         let mut state = Vec::with_capacity(4);
@@ -205,7 +206,7 @@ impl LogWriter {
         let mut chain = header.chain();
         push_group(&mut chain, self.durable, &state, &mut self.buffer);
         self.active = self.segments.activate(generation, &self.buffer)?;
-        let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
+        let mut index = self.index.write();
         index.segments.insert(slot_key(generation)?, self.active.clone());
         drop(index);
         self.chain = chain;
@@ -224,7 +225,7 @@ impl LogWriter {
     fn retire_unneeded(&mut self) -> Result<(), StorageError> {
         loop {
             let segment = {
-                let mut index = self.index.write().unwrap_or_else(PoisonError::into_inner);
+                let mut index = self.index.write();
                 let active = slot_key(self.active.generation)?;
                 let needed = index.slots.front().map_or(active, |slot| slot.segment);
                 match index.segments.first_entry() {

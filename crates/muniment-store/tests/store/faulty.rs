@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Debug, Formatter};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 
 use muniment_store::FileDisk;
 use muniment_store::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
+use parking_lot::Mutex;
 
 /// A disk that fails selected calls on request, and counts flushes and reads.
 #[derive(Clone, Debug, Default)]
@@ -66,27 +67,27 @@ impl FaultyDisk {
 
     /// Runs `job` just before the next write to a file whose path contains `part`.
     pub(crate) fn interrupt(&self, part: &'static str, job: impl FnOnce() + Send + 'static) {
-        *self.0.interrupt.lock().unwrap() = Some(Interrupt(part, Box::new(job)));
+        *self.0.interrupt.lock() = Some(Interrupt(part, Box::new(job)));
     }
 
     /// Whether the job given to [`Self::interrupt`] has run.
     pub(crate) fn was_interrupted(&self) -> bool {
-        self.0.interrupt.lock().unwrap().is_none()
+        self.0.interrupt.lock().is_none()
     }
 
     /// The files that a rename committed although a power cut could have lost some of their bytes.
     pub(crate) fn committed_unflushed(&self) -> BTreeSet<PathBuf> {
-        self.0.committed_unflushed.lock().unwrap().clone()
+        self.0.committed_unflushed.lock().clone()
     }
 
     /// Allows this many more changes and fails all later ones, which leaves the files as a crash would.
     pub(crate) fn stop_after(&self, changes: u64) {
-        *self.0.changes_left.lock().unwrap() = Some(changes);
+        *self.0.changes_left.lock() = Some(changes);
     }
 
     /// Returns and resets the number of bytes read from each file.
     pub(crate) fn take_read(&self) -> BTreeMap<PathBuf, u64> {
-        std::mem::take(&mut *self.0.read.lock().unwrap())
+        std::mem::take(&mut *self.0.read.lock())
     }
 
     fn wrap(&self, path: &Path, file: FileHandle) -> FileHandle {
@@ -97,7 +98,7 @@ impl FaultyDisk {
 impl Switches {
     /// Counts one change, or fails after the simulated crash.
     fn change(&self) -> io::Result<()> {
-        match self.changes_left.lock().unwrap().as_mut() {
+        match self.changes_left.lock().as_mut() {
             Some(0) => Err(io::Error::other("the machine has stopped")),
             Some(left) => {
                 *left -= 1;
@@ -125,10 +126,10 @@ impl Disk for FaultyDisk {
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         self.0.change()?;
-        let unsynced = self.0.unsynced.lock().unwrap().clone();
+        let unsynced = self.0.unsynced.lock().clone();
         // Renaming to `CURRENT` commits all evidence files. Any other rename commits only its own file.
         let is_committed = |file: &PathBuf| to.ends_with("CURRENT") || file == from;
-        self.0.committed_unflushed.lock().unwrap().extend(unsynced.into_iter().filter(is_committed));
+        self.0.committed_unflushed.lock().extend(unsynced.into_iter().filter(is_committed));
         FileDisk.rename(from, to)
     }
 
@@ -166,7 +167,7 @@ impl Disk for FaultyDisk {
 
 impl DiskFile for FaultyFile {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-        *self.2.read.lock().unwrap().entry(self.1.clone()).or_default() += buffer.len() as u64;
+        *self.2.read.lock().entry(self.1.clone()).or_default() += buffer.len() as u64;
         self.0.read_at(buffer, offset)
     }
 
@@ -175,12 +176,12 @@ impl DiskFile for FaultyFile {
             return Err(io::ErrorKind::StorageFull.into());
         }
         let is_target = |interrupt: &mut Interrupt| self.1.to_string_lossy().contains(interrupt.0);
-        let interrupt = self.2.interrupt.lock().unwrap().take_if(is_target);
+        let interrupt = self.2.interrupt.lock().take_if(is_target);
         if let Some(Interrupt(_, job)) = interrupt {
             job();
         }
         self.2.change()?;
-        self.2.unsynced.lock().unwrap().insert(self.1.clone());
+        self.2.unsynced.lock().insert(self.1.clone());
         self.0.write_at(bytes, offset)
     }
 
@@ -202,7 +203,7 @@ impl DiskFile for FaultyFile {
         if take_failure(&self.2.fail_syncs) {
             return Err(io::Error::from_raw_os_error(5));
         }
-        self.2.unsynced.lock().unwrap().remove(&self.1);
+        self.2.unsynced.lock().remove(&self.1);
         self.0.sync_data()
     }
 }

@@ -7,8 +7,8 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -19,6 +19,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Outcome, Record, Side, Time};
 use muniment_core::{Hash, LeafIndex, UnixMillis};
 use muniment_proto::submission::Level;
+use parking_lot::Mutex;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
@@ -66,7 +67,7 @@ impl Drop for Bureaus {
             drop(member.kill());
             drop(member.wait());
         }
-        for code in self.ports.lock().unwrap().keys().filter(|_| thread::panicking()) {
+        for code in self.ports.lock().keys().filter(|_| thread::panicking()) {
             let log = self.log(code);
             let last: Vec<&str> = log.lines().rev().take(25).collect();
             crate::muniment::print_note(&format!("--- {code}, newest first\n{}", last.join("\n")));
@@ -123,18 +124,18 @@ impl Bureaus {
 
     pub(crate) fn ports(&self, code: &str) -> [u16; 3] {
         let next = || {
-            let mut next = self.next_port.lock().unwrap();
+            let mut next = self.next_port.lock();
             let end = self.reservation.local_addr().unwrap().port() + 50;
             let port = (*next..end).find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap();
             *next = port + 1;
             port
         };
-        *self.ports.lock().unwrap().entry(code.to_owned()).or_insert_with(|| [next(), next(), next()])
+        *self.ports.lock().entry(code.to_owned()).or_insert_with(|| [next(), next(), next()])
     }
 
     /// Gives a bureau other ports, for the commands from now on.
     pub(crate) fn move_ports(&self, code: &str) -> [u16; 3] {
-        self.ports.lock().unwrap().remove(code);
+        self.ports.lock().remove(code);
         self.ports(code)
     }
 

@@ -5,8 +5,9 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
+use parking_lot::Mutex;
 use tempfile::TempDir;
 
 use crate::ledger::munimentd;
@@ -64,7 +65,7 @@ pub(crate) fn demo(dir: &Path, arguments: &[&OsStr]) -> Ended {
     let fixed =
         ["demo".as_ref(), "--munimentd".as_ref(), program.as_os_str(), "--dir".as_ref(), dir.as_os_str()];
     // A test that panicked while it held the lock leaves nothing that affects the next one.
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = TURN.lock();
     muniment(fixed.iter().chain(arguments))
 }
 

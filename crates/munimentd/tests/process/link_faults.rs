@@ -2,7 +2,6 @@
 //! signatures, and one for Raft and forwarded writes. A firewall or an expired certificate may break one and
 //! leave the other.
 
-use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -62,7 +61,7 @@ impl Links {
             let carried: Vec<_> = carried.collect();
             let most = carried.iter().max_by_key(|(_, bytes)| *bytes).expect("members are connected").0;
             let is_leaders = [link.from, link.to].contains(&leader);
-            let connections = link.connections.lock().unwrap_or_else(PoisonError::into_inner);
+            let connections = link.connections.lock();
             for (at, connection) in connections.iter().enumerate() {
                 let found = if (at == most) == is_leaders { Lane::Entries } else { Lane::Clocks };
                 if found == lane {

@@ -1,11 +1,12 @@
 //! Proxies between members, with which a test can cut, delay or throttle their links.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::pending;
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
@@ -65,7 +66,7 @@ impl Bottleneck {
     /// Queues `bytes` behind all earlier ones, and returns when they will have been sent.
     fn reserve(&self, bytes: usize) -> Instant {
         let takes = Duration::from_secs(bytes as u64) / self.bytes_per_second;
-        let mut free_at = self.free_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut free_at = self.free_at.lock();
         *free_at = (*free_at).max(Instant::now() - TIMER_SLACK) + takes;
         *free_at
     }
@@ -105,7 +106,7 @@ impl Link {
                     }
                 });
                 let connection = Connection { bytes, task: carrying.abort_handle() };
-                carried.lock().unwrap_or_else(PoisonError::into_inner).push(connection);
+                carried.lock().push(connection);
             }
         }));
         Self { from, to, address, connections, shut, shaping }
@@ -114,13 +115,13 @@ impl Link {
     /// Closes the open connections and refuses new ones.
     pub(crate) fn shut(&self) {
         self.shut.store(true, Ordering::Relaxed);
-        let connections = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
+        let connections = self.connections.lock();
         connections.iter().for_each(|connection| connection.task.abort());
     }
 
     /// The bytes carried by each open connection, oldest first.
     pub(crate) fn bytes(&self) -> Vec<u64> {
-        let mut connections = self.connections.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut connections = self.connections.lock();
         connections.retain(|connection| !connection.task.is_finished());
         connections.iter().map(|connection| connection.bytes.load(Ordering::Relaxed)).collect()
     }

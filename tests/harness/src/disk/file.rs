@@ -1,9 +1,9 @@
 //! An open file of a simulated disk.
 
 use std::io;
-use std::sync::MutexGuard;
 
 use muniment_store::disk::DiskFile;
+use parking_lot::MutexGuard;
 
 use super::fault::{Lie, Operation};
 use super::{Effect, SimDisk, State, stopped};
@@ -18,7 +18,7 @@ pub(super) struct SimFile {
 
 impl SimFile {
     fn state(&self) -> io::Result<MutexGuard<'_, State>> {
-        let state = self.disk.lock_state();
+        let state = self.disk.0.lock();
         if state.boot == self.boot { Ok(state) } else { Err(stopped()) }
     }
 }

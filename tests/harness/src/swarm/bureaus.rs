@@ -1,12 +1,12 @@
 //! The bureaus of a simulated ledger: founding file and keys in one place.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 
 use muniment_core::founding::Founding;
 use muniment_core::invitation::{Invitation, JoinRequest};
 use muniment_core::{BureauNumber, NodeId, Suite};
 use muniment_raft::NodeKeys;
+use parking_lot::Mutex;
 
 use crate::ledger;
 use crate::swarm::machine::lock;

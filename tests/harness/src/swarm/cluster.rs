@@ -4,7 +4,7 @@ mod members;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::NodeId;
@@ -12,6 +12,7 @@ use muniment_core::roster::Roster;
 use muniment_raft::{AlarmCode, Handle, MemoryNetwork, Node, NodeState, Options, Role, Status};
 use openraft::AsyncRuntime as _;
 use openraft_rt_sim::SimRuntime;
+use parking_lot::Mutex;
 
 use self::members::Tenure;
 use crate::disk::{Fault, SimDisk};

@@ -2,7 +2,9 @@
 //! nothing.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use crate::swarm::machine::lock;
 

@@ -1,11 +1,12 @@
 //! The simulated network's links and their faults.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::NodeId;
 use muniment_raft::{Links, Message, Transit};
+use parking_lot::Mutex;
 
 use crate::random::Random;
 use crate::swarm::landed::{FaultKind, Landed};

@@ -1,13 +1,14 @@
 //! Runs that measure performance without the nemesis. Every node but one follower has a client, which submits
 //! one record after another and waits for COSIGNED.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::{NodeId, TreeSize};
 use muniment_raft::{NodeState, Wait};
 use openraft::AsyncRuntime as _;
 use openraft_rt_sim::SimRuntime;
+use parking_lot::Mutex;
 
 use crate::ledger::submission;
 use crate::random::Random;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use muniment_core::{NodeId, UnixMillis};
 use muniment_raft::Environment;
 use openraft::{AsyncRuntime, Instant as _};
 use openraft_rt_sim::{SimInstant, SimRuntime, SimSleep};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::swarm::landed::{FaultKind, Landed};
 
@@ -127,7 +128,7 @@ impl Machine {
 }
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 /// A node's environment on a simulated machine: virtual time, workers as tasks.

@@ -1,6 +1,6 @@
 //! A machine's access to the network. It records votes and signatures, and goes silent after a power cut.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::StreamExt as _;
@@ -11,6 +11,7 @@ use muniment_core::checkpoint::{Checkpoint, CheckpointBody};
 use muniment_core::note::{KeyId, Line};
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_raft::{Lane, Transport, Unreachable};
+use parking_lot::Mutex;
 
 use crate::swarm::history::{Event, History};
 use crate::swarm::machine::{Machine, lock, now};

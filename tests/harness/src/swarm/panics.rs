@@ -2,7 +2,9 @@
 
 use std::cell::RefCell;
 use std::panic;
-use std::sync::{Arc, Mutex, Once};
+use std::sync::{Arc, Once};
+
+use parking_lot::Mutex;
 
 use crate::swarm::machine::lock;
 

@@ -7,8 +7,8 @@
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, PoisonError};
 
 use arc_swap::ArcSwap;
 use muniment_core::BureauNumber;
@@ -88,7 +88,7 @@ impl Trust {
     /// covers. The previous lists stay in use for those. All other lists take effect, and have cut
     /// connections.
     pub fn reload_revocations(&self) -> Result<usize, RevocationErrors> {
-        let _guard = self.reloading.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = self.reloading.lock();
         self.lists.is_stale.store(false, Ordering::Relaxed);
         let (listed, all) = (self.lists.list(), self.bureaus.load());
         let mut findings = unassigned(&listed, &all);
@@ -137,9 +137,9 @@ impl Trust {
     fn uncovered(&self, bureau: &Bureau, lists: &RevocationLists, file: &Path) -> Option<RevocationError> {
         let now = UnixTime::now();
         let open = self.open.bearers();
-        let newest = bureau.newest.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let newest = bureau.newest.lock().clone();
         let is_newest = |shown: &Arc<PresentedChain>| newest.values().any(|leaf| **leaf == *shown.chain[0]);
-        let last = bureau.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = bureau.last.lock();
         let last: Vec<_> = last.values().filter(|shown| is_newest(shown)).cloned().collect();
         let open = open.iter().map(|bearer| (&bearer.chain, bearer.purpose));
         for (chain, purpose) in open.chain(last.iter().map(|last| (&last.chain, last.purpose))) {
@@ -279,7 +279,7 @@ impl Bureau {
     }
 
     fn load_lists(&self, files: &[PathBuf], all: &[Arc<Self>]) -> (RevocationLists, Findings) {
-        let issuers = self.issuers.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let issuers = self.issuers.lock().clone();
         let issuers: Vec<_> =
             issuers.iter().filter_map(|der| Some(parse_x509_certificate(der).ok()?.1)).collect();
         let is_own = |other: &Self| other.about.bureau == self.about.bureau;

@@ -1,9 +1,10 @@
 //! The rows of the newest leaves, kept in memory until their block is written to the database.
 
 use std::mem::take;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use muniment_core::{Hash, LeafIndex};
+use parking_lot::Mutex;
 
 use super::lock;
 use super::rows::{RowKey, digest_key};

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::sync::{Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use muniment_core::{Kind, LeafIndex, Stub, canonical, v1};
 use muniment_store::ledger::View;
+use parking_lot::{Mutex, RwLock};
 
 use super::lock;
 use super::postings::{Block, TIMES_ROW, TermFilter};
@@ -75,14 +75,6 @@ impl TermIndex {
         Ok(StoredBlock { first, seed: crc32c::crc32c_append(self.block_leaves, &last.0) })
     }
 
-    fn tail(&self) -> RwLockReadGuard<'_, Block> {
-        self.tail.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn tail_mut(&self) -> RwLockWriteGuard<'_, Block> {
-        self.tail.write().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The candidates from the start of a range on. Where the index cannot tell, every leaf is one.
     pub(super) fn candidates(
         &self,
@@ -90,7 +82,7 @@ impl TermIndex {
         filter: &TermFilter,
         range: Range<u64>,
     ) -> Candidates {
-        let (block, tail) = (self.block_of(range.start), self.tail());
+        let (block, tail) = (self.block_of(range.start), self.tail.read());
         let (offsets, until) = if block.start < tail.first {
             drop(tail);
             let found = self
@@ -134,29 +126,29 @@ impl TermIndex {
             );
         }
         *lock(&self.to_rebuild) = missing;
-        *self.tail_mut() = Block::at(newest);
+        *self.tail.write() = Block::at(newest);
     }
 
     /// The number of indexed leaves.
     pub(super) fn indexed(&self) -> u64 {
         let missing = lock(&self.to_rebuild).len() as u64 * u64::from(self.block_leaves);
-        self.tail().next().saturating_sub(missing)
+        self.tail.read().next().saturating_sub(missing)
     }
 
     /// Indexes some new leaves, and stores the newest block if it is then full. Returns whether more are
     /// left.
     pub(super) fn advance(&self, files: &View, size: u64, store: &mut Store<'_>) -> ApiResult<bool> {
         // The block may be full already, if storing it failed.
-        let block = self.block_of(self.tail().first);
-        let next = self.tail().next();
+        let block = self.block_of(self.tail.read().first);
+        let next = self.tail.read().next();
         let until = size.clamp(next, block.end.min(next + STEP_LEAVES));
         if until > next {
-            read_into(&mut self.tail_mut(), files, until)?;
+            read_into(&mut self.tail.write(), files, until)?;
         }
         if until == block.end {
             let stored = self.stored(files, block.start)?;
-            store(&|rows| stored.write(rows, &self.tail()));
-            *self.tail_mut() = Block::at(until);
+            store(&|rows| stored.write(rows, &self.tail.read()));
+            *self.tail.write() = Block::at(until);
         }
         Ok(until < size)
     }

@@ -2,11 +2,11 @@
 
 use std::io;
 use std::mem::{Discriminant, discriminant};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use muniment_import::{Observer, Progress};
+use parking_lot::Mutex;
 
 use crate::console;
 
@@ -39,7 +39,7 @@ impl Observer for Bar {
             Progress::Verifying(records) => (records, "verifying the import: {pos} records"),
         };
         let phase = discriminant(&progress);
-        if self.phase.lock().unwrap_or_else(PoisonError::into_inner).replace(phase) != Some(phase) {
+        if self.phase.lock().replace(phase) != Some(phase) {
             self.bar.reset();
             self.bar.set_style(ProgressStyle::with_template(template).expect("a valid template"));
             self.bar.enable_steady_tick(Duration::from_millis(200));
