@@ -65,7 +65,7 @@ pub mod v1 {
 pub use kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
 pub use numbers::{
     Blind, BureauNumber, LeafIndex, LedgerId, LogIndex, NodeId, RaftTerm, RequestId, RulesVersion, TreeSize,
-    UnixMillis,
+    UnixMillis, hex,
 };
 pub use reason::Reason;
 pub use record::RecordError;

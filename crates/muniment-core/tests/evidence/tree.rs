@@ -77,7 +77,7 @@ const REFERENCE_CONSISTENCY: [(u64, u64, &[&str]); 4] = [
 ];
 
 pub(crate) fn unhex(text: &str) -> Vec<u8> {
-    (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).expect("hex")).collect()
+    data_encoding::HEXLOWER.decode(text.as_bytes()).expect("hexadecimal")
 }
 
 fn hash(text: &str) -> Hash {

@@ -52,7 +52,7 @@ fn text_of(value: &Value) -> String {
 }
 
 fn hex(bytes: impl AsRef<[u8]>) -> Value {
-    Value::String(bytes.as_ref().iter().map(|byte| format!("{byte:02x}")).collect())
+    Value::String(muniment_core::hex(bytes.as_ref()))
 }
 
 fn hashes(hashes: &[Hash]) -> Value {

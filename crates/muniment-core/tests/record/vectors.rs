@@ -9,7 +9,7 @@ use muniment_core::identifier::Identifier;
 use muniment_core::v1::Record;
 use muniment_core::{
     Blind, BureauNumber, Flag, Hash, Judged, RetentionClass, RulesVersion, Stub, Suite, UnixMillis, Verdict,
-    record, terms,
+    hex, record, terms,
 };
 use prost::Message as _;
 use serde_json::Value;
@@ -32,12 +32,7 @@ fn text<'a>(row: &'a Value, field: &str) -> &'a str {
 }
 
 fn bytes(hex: &str) -> Vec<u8> {
-    let digits = hex.as_bytes().chunks(2).map(|pair| std::str::from_utf8(pair).expect("hexadecimal"));
-    digits.map(|pair| u8::from_str_radix(pair, 16).expect("hexadecimal")).collect()
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    data_encoding::HEXLOWER.decode(hex.as_bytes()).expect("hexadecimal")
 }
 
 fn flags(codes: &str) -> Verdict {
