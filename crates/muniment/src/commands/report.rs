@@ -3,6 +3,7 @@
 pub(super) mod effectiveness;
 mod exchange;
 mod lines;
+mod other_ids;
 mod owners;
 mod pairing;
 mod reading;

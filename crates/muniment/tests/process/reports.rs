@@ -51,6 +51,29 @@ fn the_totals_name_the_bureau_whose_synthetic_x_road_rows_are_missing() {
     check_x_road((0..200).map(row).collect());
 }
 
+#[test]
+fn x_road_halves_that_were_imported_under_different_ids_are_not_missing() {
+    let (ledger, text) = (audited(), fs::read_to_string(synthetic("xroad-opmon.jsonl")).unwrap());
+    for (bureau, line) in ["bozhou", "hefei"].into_iter().zip(text.lines()) {
+        let row = |number: u64| {
+            let mut row: Value = serde_json::from_str(line).unwrap();
+            row["requestInTs"] = (TENTH + number * 500).into();
+            row["messageId"] = format!("message-{number}").into();
+            row["xRequestId"] = format!("request-{number}").into();
+            // Release 0.2.0 made the same record of a row as today's mapping does without this field.
+            row.as_object_mut().unwrap().retain(|name, _| bureau == "hefei" || name != "xRequestId");
+            format!("{row}\n")
+        };
+        let rows: String = (u64::from(bureau == "bozhou")..30).map(row).collect();
+        fs::write(ledger.dir.join(bureau).join("rows"), rows).unwrap();
+        run(&ledger, bureau, &format!("record import {bureau}/rows --mapping xroad-opmon")).expect_code(0);
+    }
+    let found = reconcile(&ledger, "auditor", "");
+    assert_eq!(counts(&found), json!({"ambiguous": 29, "one_sided": 1}));
+    assert_eq!(by_bureau(&found["totals"], &["missing"]), json!([["bozhou", 1], ["hefei", 0]]));
+    ledger.stop();
+}
+
 /// Hefei imports the producers' rows. Bozhou imports the clients', without 46 and with one changed.
 fn check_x_road(rows: Vec<Value>) {
     let (mut clients, producers): (Vec<_>, Vec<_>) =

@@ -69,11 +69,14 @@ pub(super) struct Exchange {
     /// its own.
     #[prost(bool, tag = "5")]
     pub(super) is_claim: bool,
+    /// Whether the other side has a report that may be the missing half, under another ID.
+    #[prost(bool, tag = "6")]
+    pub(super) has_other_id: bool,
 }
 
 impl Exchange {
     pub(super) fn new(status: Status, reports: Vec<Report>, id_reused: bool) -> Self {
-        Self { status: status.into(), reports, id_reused, awaited: None, is_claim: false }
+        Self { status: status.into(), reports, id_reused, ..Self::default() }
     }
 
     /// Two reports that belong together.

@@ -101,6 +101,7 @@ impl Line<'_> {
             "consumer_leaves": leaves(1),
             "independent": exchange.is_independent(),
             "id_reused": exchange.id_reused,
+            "other_id": exchange.has_other_id,
             "differences": differences.collect::<Vec<_>>(),
             "reports": reports.collect::<Vec<_>>(),
             "missing": missing,
@@ -170,6 +171,8 @@ impl Line<'_> {
         let cited = self.exchange.reports.last().filter(|_| self.exchange.is_claim);
         notes.extend(cited.map(|it| format!("leaf {} is counted in its own line", it.leaf)));
         notes.extend(self.exchange.id_reused.then(|| "ID used more than once".to_owned()));
+        notes
+            .extend(self.exchange.has_other_id.then(|| "the other side may have used another ID".to_owned()));
         notes
     }
 }

@@ -12,12 +12,13 @@ use muniment_core::limits::{CLAIMED_TIME_MS, FUTURE_MS, LATE_REPORT_MS};
 use muniment_core::{Kind, UnixMillis};
 
 use super::exchange::{Exchange, Status};
+use super::other_ids::OtherIds;
 use super::side::Report;
 use super::spool::Spool;
 
 pub(super) const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// The most reports with one ID that are compared with each other at a time.
-const GROUP_MAX: usize = 1_000;
+pub(super) const GROUP_MAX: usize = 1_000;
 /// A pair's neighbours in time must be at least this far away.
 const SEPARATION_MS: u64 = 1_000;
 
@@ -73,6 +74,16 @@ impl Pairing {
 
     /// Visits every exchange and every third party's report, in no particular order.
     pub(super) fn finish(
+        self,
+        viewpoint: &Viewpoint<'_>,
+        mut visit: impl FnMut(Exchange) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let mut other_ids = OtherIds::new();
+        self.pair_by_id(viewpoint, |exchange| other_ids.offer(exchange)?.map_or(Ok(()), &mut visit))?;
+        other_ids.finish(visit)
+    }
+
+    fn pair_by_id(
         mut self,
         viewpoint: &Viewpoint<'_>,
         mut visit: impl FnMut(Exchange) -> anyhow::Result<()>,
@@ -149,7 +160,7 @@ fn without_repeats(reports: Vec<Report>) -> Vec<Report> {
 
 /// Whether two reports can be the halves of one exchange. A former owner cannot reach a later exchange by
 /// claiming an early time.
-fn may_pair(one: &Report, other: &Report) -> bool {
+pub(super) fn may_pair(one: &Report, other: &Report) -> bool {
     let is_near = one.distance_ms(other) <= margin_ms(one.is_delivery);
     let is_counterpart = |report: &Report, to: &Report| {
         to.other().accepts(report.submitter) || (is_near && report.own().was_open)

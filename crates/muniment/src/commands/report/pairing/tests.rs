@@ -179,6 +179,40 @@ fn a_bureau_s_two_names_and_the_case_of_a_hexadecimal_id_make_no_difference() {
 }
 
 #[test]
+fn x_road_halves_under_different_ids_accuse_nobody_and_excuse_one_report_each() {
+    let x_road = |mut draft: Draft, id: &str, after_ms: u64| {
+        if let Body::AccessExecuted(access) = &mut draft.body {
+            access.data_set = "xroad:DEV/ORG/1/a/service".to_owned();
+        }
+        draft.id(id).after(after_ms)
+    };
+    let provider = |id, rows, after_ms| x_road(provided(HEFEI, BETWEEN, rows), id, after_ms);
+    let consumer = |id, rows, after_ms| x_road(consumed(BOZHOU, BETWEEN, rows), id, after_ms);
+    check(&[provider("r1", 5, 0), consumer("m1", 5, 10)], &["ambiguous 1 2"]);
+    check(&[provider("r1", 5, 0), consumer("m1", 4, 10)], &["ambiguous 1 2, rows: 5 | 4"]);
+    check(
+        &[provider("r1", 4, 0), provider("r2", 5, 5), provider("r3", 6, 7), consumer("m2", 5, 10)],
+        &["one-sided 1, awaits 2", "ambiguous 2 4", "one-sided 3, awaits 2"],
+    );
+    check(
+        &[provider("r1", 5, 0), provider("r2", 5, 20), consumer("m", 5, 10), consumer("m", 5, 30)],
+        &["ambiguous 1", "ambiguous 2", "ambiguous 3 4"],
+    );
+    check(
+        &[provider("r1", 5, 0), consumer("m1", 5, FUTURE_MS + 1)],
+        &["one-sided 1, awaits 2", "one-sided 2, awaits 1"],
+    );
+    check(
+        &[provider("r1", 5, 0), provider("r2", 5, 5), consumer("r2", 5, 10)],
+        &["one-sided 1, awaits 2", "matched 2 3"],
+    );
+    check(
+        &[provider("r1", 5, 0), x_road(consumed(WUHU, BETWEEN, 5), "m1", 10)],
+        &["one-sided 1, awaits 2", "third-party 2"],
+    );
+}
+
+#[test]
 fn rows_are_compared_only_if_both_sides_state_them() {
     check(&[provided(HEFEI, BETWEEN, 5), consumed(BOZHOU, BETWEEN, 0)], &["matched 1 2"]);
     check(&[consumed(BOZHOU, BETWEEN, 4), provided(HEFEI, BETWEEN, 5)], &["mismatched 2 1, rows: 5 | 4"]);
