@@ -43,3 +43,5 @@ mod swarm;
 mod thinning;
 #[cfg(test)]
 mod thinning_crash;
+#[cfg(test)]
+mod wording;
