@@ -20,8 +20,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     let descriptors = protox::compile(FILES, [root])?;
     let messages: Vec<_> = descriptors.file.iter().flat_map(|file| &file.message_type).collect();
-    // A table of each message's fields and nested messages, with which `src/schema.rs` detects a later
-    // schema.
+    // A table of each message's fields and nested messages, with which `src/records/schema.rs` detects
+    // a later schema.
     let mut table = String::from("static MESSAGES: &[&[(u64, Option<usize>)]] = &[\n");
     let mut impls = String::new();
     for (index, message) in messages.iter().enumerate() {
@@ -42,8 +42,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// The source of `Schema::read`: see `src/canonical/fields.rs`. Like prost's encoder, it puts a `oneof` at
-/// its lowest number.
+/// The source of `Schema::read`: see `src/records/canonical/fields.rs`. Like prost's encoder, it puts a
+/// `oneof` at its lowest number.
 fn reader(message: &DescriptorProto) -> String {
     let mut fields: Vec<&FieldDescriptorProto> = message.field.iter().collect();
     fields.sort_by_key(|field| field.number());

@@ -7,54 +7,81 @@
 //! equal input gives equal output on every machine; nothing here needs a server.
 //!
 //! Must never: do I/O, read a clock, run async code, generate random numbers, or depend on gRPC.
+//!
+//! | Source folder | Contents |
+//! |---|---|
+//! | `records/` | a record's encoding, identifiers, digests, index terms and verdict; admissions and batches |
+//! | `trees/` | hash suites, Merkle trees and their proofs, stubs and leaves |
+//! | `checkpoints/` | signing keys, signed notes, checkpoints, cosignatures and state digests |
+//! | `membership/` | the founding file, member lists, invitations, handovers and the roster |
+//! | `queries/` | what a query matches, and the signed answer |
+//! | `verification/` | trust files, receipts, conflict files and the offline verifier |
+//! | `encoding/` | readers of untrusted bytes and text |
+//!
+//! `record.rs` is the record codec, and `shape/` has the limits of each field. The folders in the table are
+//! not part of public paths: `trees/leaf.rs` is [`leaf`].
 
-pub mod admission;
-pub mod answer;
-pub mod batch;
-pub mod canonical;
-pub mod checkpoint;
-pub mod conflict;
-pub mod contact;
-pub mod cosignature;
-pub mod digest;
-pub mod format_8001;
-pub mod founding;
-pub mod handover;
-pub mod identifier;
-pub mod index;
-pub mod invitation;
-pub mod key_file;
-pub mod keys;
-mod kind;
-pub mod leaf;
-pub mod limits;
-mod lines;
-pub mod mailed;
-pub mod members;
-pub mod note;
+mod checkpoints {
+    pub mod checkpoint;
+    pub mod cosignature;
+    pub mod key_file;
+    pub mod keys;
+    pub mod note;
+    pub mod signatures;
+    pub mod state_digest;
+}
+mod encoding {
+    pub(crate) mod lines;
+    pub mod mailed;
+    pub mod pem;
+    pub mod reader;
+}
+mod membership {
+    pub mod contact;
+    pub mod founding;
+    pub mod handover;
+    pub mod invitation;
+    pub mod members;
+    pub mod possession;
+    pub mod roster;
+}
+mod queries {
+    pub mod answer;
+    pub mod question;
+}
+mod records {
+    pub mod admission;
+    pub mod batch;
+    pub mod canonical;
+    pub mod digest;
+    pub mod identifier;
+    pub(crate) mod kind;
+    pub mod limits;
+    pub mod parties;
+    pub mod personal_data;
+    pub mod schema;
+    pub mod spelling;
+    pub mod terms;
+    pub(crate) mod verdict;
+}
+mod trees {
+    pub mod index;
+    pub mod leaf;
+    pub(crate) mod stub;
+    pub(crate) mod suite;
+    pub mod tree;
+}
+mod verification {
+    pub mod conflict;
+    pub mod format_8001;
+    pub mod receipt;
+    pub mod trust;
+    pub mod verify;
+}
 mod numbers;
-pub mod parties;
-pub mod pem;
-pub mod personal_data;
-pub mod possession;
-pub mod question;
-pub mod reader;
 mod reason;
-pub mod receipt;
 pub mod record;
-pub mod roster;
-pub mod schema;
 mod shape;
-pub mod signatures;
-pub mod spelling;
-pub mod state_digest;
-mod stub;
-mod suite;
-pub mod terms;
-pub mod tree;
-pub mod trust;
-mod verdict;
-pub mod verify;
 
 /// Messages generated from `proto/muniment/v1`.
 #[expect(clippy::pedantic, clippy::doc_markdown, reason = "generated")]
@@ -62,13 +89,22 @@ pub mod v1 {
     include!(concat!(env!("OUT_DIR"), "/muniment.v1.rs"));
 }
 
-pub use kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
+pub use checkpoints::{checkpoint, cosignature, key_file, keys, note, signatures, state_digest};
+pub use encoding::{mailed, pem, reader};
+pub use membership::{contact, founding, handover, invitation, members, possession, roster};
 pub use numbers::{
     Blind, BureauNumber, LeafIndex, LedgerId, LogIndex, NodeId, RaftTerm, RequestId, RulesVersion, TreeSize,
     UnixMillis, hex,
 };
+pub use queries::{answer, question};
 pub use reason::Reason;
 pub use record::RecordError;
-pub use stub::{Stub, StubError};
-pub use suite::{Hash, HashInputs, HashSuite, Suite, Tree};
-pub use verdict::{Flag, Judged, Verdict};
+pub use records::kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
+pub use records::verdict::{Flag, Judged, Verdict};
+pub use records::{
+    admission, batch, canonical, digest, identifier, limits, parties, personal_data, schema, spelling, terms,
+};
+pub use trees::stub::{Stub, StubError};
+pub use trees::suite::{Hash, HashInputs, HashSuite, Suite, Tree};
+pub use trees::{index, leaf, tree};
+pub use verification::{conflict, format_8001, receipt, trust, verify};

@@ -3,8 +3,8 @@
 
 use super::{AnswerFailure, AnswerLeaf, AnswerVerifier};
 use crate::canonical::{self, CanonicalError};
+use crate::encoding::lines::{from_base64, to_base64};
 use crate::handover::Handover;
-use crate::lines::{from_base64, to_base64};
 use crate::members::MemberList;
 use crate::schema::Schema;
 use crate::trust::TrustFile;

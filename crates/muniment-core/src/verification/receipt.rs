@@ -6,9 +6,9 @@ use thiserror::Error;
 
 use crate::canonical::{self, CanonicalError};
 use crate::checkpoint::{Checkpoint, CheckpointError};
+use crate::encoding::lines::{LineError, Lines, array_from_base64, decimal, from_base64, to_base64};
 use crate::handover::Handover;
 use crate::leaf::{Content, LeafProof};
-use crate::lines::{LineError, Lines, array_from_base64, decimal, from_base64, to_base64};
 use crate::v1::receipt_extra;
 use crate::{Blind, Hash, LeafIndex, Suite, v1};
 

@@ -10,10 +10,10 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
 use thiserror::Error;
 
+use crate::encoding::lines::{array_from_base64, to_base64};
 use crate::format_8001::{self, VERIFY_ADVICE};
 use crate::founding::{Founding, cosigning_key_type};
 use crate::handover::{Handover, HandoverError};
-use crate::lines::{array_from_base64, to_base64};
 use crate::members::{Member, MemberList, MembersError};
 use crate::note::VerifierKey;
 use crate::{BureauNumber, Hash, LedgerId, NodeId, Suite, TreeSize};

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::lines::{LineError, Lines, from_base64, to_base64};
+use crate::encoding::lines::{LineError, Lines, from_base64, to_base64};
 
 /// The maximum length of a trust domain (SPIFFE-ID 2.1).
 const TRUST_DOMAIN_BYTES_MAX: usize = 255;
@@ -90,7 +90,7 @@ pub fn is_address(text: &str) -> bool {
             (1..=HOST_BYTES_MAX).contains(&host.len()) && host.bytes().all(allowed)
         }
     };
-    is_host && crate::lines::decimal::<u16>(port).is_some_and(|port| port != 0)
+    is_host && crate::encoding::lines::decimal::<u16>(port).is_some_and(|port| port != 0)
 }
 
 /// Whether the bytes are one definite-length SEQUENCE and nothing more (X.690 8.1.3).

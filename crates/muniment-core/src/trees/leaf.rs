@@ -11,9 +11,9 @@ use crate::digest::{Salt, content_digest, record_digest, terms_digest};
 use crate::reader::Reader;
 use crate::record::{self, ReadError};
 use crate::state_digest::StateDigest;
-use crate::stub::StubError;
 use crate::terms::{Term, term_keys, terms_of};
 use crate::tree::{ProofError, TreeAt};
+use crate::trees::stub::StubError;
 use crate::{Blind, Hash, Kind, LeafIndex, LedgerId, RetentionClass, Stub, Suite, Tree, v1};
 
 /// The length of a prune record: the class (u8) and the leaf below which bodies are pruned (u64).

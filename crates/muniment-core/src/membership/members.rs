@@ -5,8 +5,8 @@ use std::fmt;
 
 use thiserror::Error;
 
+use crate::encoding::lines::{LineError, Lines, array_from_base64, decimal, to_base64};
 use crate::keys::{PUBLIC_KEY_LENGTH, PublicKey};
-use crate::lines::{LineError, Lines, array_from_base64, decimal, to_base64};
 use crate::note::{KeyType, Line, VerifierKey, is_code, is_origin};
 use crate::{BureauNumber, Hash, NodeId, Suite, TreeSize};
 

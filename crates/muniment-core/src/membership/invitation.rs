@@ -5,9 +5,9 @@ use std::fmt;
 
 use thiserror::Error;
 
+use crate::encoding::lines::{LineError, Lines, array_from_base64, decimal, to_base64, without_blank_lines};
 use crate::founding::{Founder, Founding, FoundingError};
 use crate::keys::{PublicKey, SIGNATURE_LENGTH, SigningKey};
-use crate::lines::{LineError, Lines, array_from_base64, decimal, to_base64, without_blank_lines};
 use crate::v1::record::Body;
 use crate::v1::{MemberAdmitted, PolicyAdopted};
 use crate::{BureauNumber, NodeId, RulesVersion, Suite};

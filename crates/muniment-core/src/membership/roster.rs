@@ -6,10 +6,10 @@ use std::fmt;
 
 use thiserror::Error;
 
+use crate::encoding::lines::{LineError, Lines, decimal, to_base64, without_blank_lines};
 use crate::founding::{Founding, FoundingError};
 use crate::handover::{Handover, HandoverError};
 use crate::invitation::{Invitation, InvitationError, NodeEntry};
-use crate::lines::{LineError, Lines, decimal, to_base64, without_blank_lines};
 use crate::members::MemberList;
 use crate::trust::TrustFile;
 use crate::{NodeId, TreeSize};

@@ -6,10 +6,10 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::contact::Contact;
+use crate::encoding::lines::{LineError, Lines, decimal};
 use crate::format_8001::{self, EXPORT_ADVICE};
 use crate::identifier::Identifier;
 use crate::keys::PUBLIC_KEY_LENGTH;
-use crate::lines::{LineError, Lines, decimal};
 use crate::members::{MEMBERS_MAX, Member, MemberList, MembersError, quorum};
 use crate::note::{KeyType, VerifierKey};
 use crate::{BureauNumber, LedgerId, NodeId, RulesVersion, Suite, TreeSize};

@@ -3,7 +3,7 @@
 use thiserror::Error;
 
 use crate::cosignature::{self, CosignatureError};
-use crate::lines::{LineError, Lines, array_from_base64, decimal, to_base64};
+use crate::encoding::lines::{LineError, Lines, array_from_base64, decimal, to_base64};
 use crate::members::MemberList;
 use crate::note::{Line, Note, NoteError, is_origin};
 use crate::signatures::HeldSignatures;

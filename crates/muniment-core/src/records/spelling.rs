@@ -96,7 +96,7 @@ mod tests {
     #[test]
     fn the_shared_vectors_hold() {
         let vectors: Value =
-            serde_json::from_str(include_str!("../../../tests/vectors/spelling.json")).unwrap();
+            serde_json::from_str(include_str!("../../../../tests/vectors/spelling.json")).unwrap();
         for case in vectors["text"].as_array().unwrap() {
             let input = case["input"].as_str().unwrap();
             assert_eq!(json!({"input": input, "text": text(input), "part": part(input)}), *case);

@@ -5,7 +5,7 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::checkpoint::{Checkpoint, CheckpointError};
-use crate::lines::{LineError, Lines, to_base64};
+use crate::encoding::lines::{LineError, Lines, to_base64};
 use crate::members::{MemberList, MembersError};
 use crate::receipt::ExtraError;
 use crate::signatures::HeldSignatures;

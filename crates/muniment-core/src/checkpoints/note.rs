@@ -5,8 +5,8 @@ use std::fmt;
 use sha2::Digest as _;
 use thiserror::Error;
 
+use crate::encoding::lines::{LineError, Lines, from_base64, to_base64};
 use crate::keys::{PUBLIC_KEY_LENGTH, PublicKey};
-use crate::lines::{LineError, Lines, from_base64, to_base64};
 
 /// The maximum number of signatures in a note, as in Go's `sumdb/note`. It leaves room for sixteen members to
 /// add a key of another algorithm each.

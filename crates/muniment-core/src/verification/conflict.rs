@@ -6,7 +6,7 @@ use thiserror::Error;
 
 use crate::checkpoint::{Checkpoint, CheckpointBody, CheckpointError};
 use crate::cosignature::{self, CosignatureError};
-use crate::lines::{LineError, Lines, array_from_base64, decimal, from_base64, to_base64};
+use crate::encoding::lines::{LineError, Lines, array_from_base64, decimal, from_base64, to_base64};
 use crate::note::{KeyType, Line, VerifierKey};
 use crate::tree::{ProofError, TreeAt};
 use crate::{Hash, Tree};

@@ -1,7 +1,7 @@
 //! Explains to an operator what is wrong with a PEM file (RFC 7468). Parsers report only what they did not
 //! find.
 
-use crate::lines::to_base64;
+use crate::encoding::lines::to_base64;
 
 /// The PEM form of a certificate.
 #[must_use]
