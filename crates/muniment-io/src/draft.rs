@@ -40,25 +40,40 @@ impl Draft {
             Err(error) if error.kind() == io::ErrorKind::NotFound => path.to_owned(),
             Err(error) => return Err(error),
         };
-        let dir = target.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
         // The name is not hidden, because after a kill the file may hold the only copy of rejected rows.
         let draft = Builder::new()
             .prefix("unfinished-")
             .permissions(Permissions::from_mode(readers as u32))
-            .tempfile_in(dir)?;
+            .tempfile_in(directory_of(&target))?;
         Ok(Self::Temporary(draft, target))
     }
 
-    /// Flushes the file to disk and renames it into place.
+    /// Flushes the file to disk, renames it into place and flushes its directory.
     ///
     /// # Errors
-    /// If either step fails; the previous file is then unchanged.
+    /// If a step fails. The path then has either the previous file or the whole new one.
     pub fn finish(self) -> io::Result<()> {
         if let Self::Temporary(draft, target) = self {
             draft.as_file().sync_all()?;
-            draft.persist(target)?;
+            draft.persist(&target)?;
+            // A crash before this flush may undo the rename and leave the temporary file.
+            sync_directory(directory_of(&target))?;
         }
         Ok(())
+    }
+}
+
+fn directory_of(file: &Path) -> &Path {
+    file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// Flushes a directory where that is possible. A user may be allowed to write to a directory but not to open
+/// it, and some network file systems cannot flush one.
+fn sync_directory(dir: &Path) -> io::Result<()> {
+    use io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
+    match File::open(dir).and_then(|dir| dir.sync_all()) {
+        Err(error) if matches!(error.kind(), PermissionDenied | InvalidInput | Unsupported) => Ok(()),
+        result => result,
     }
 }
 
