@@ -52,23 +52,25 @@ def commands(programs: Path, words: list[str]) -> Iterator[str]:
         yield from details(f"{name} {flag}{' VALUE' if value else ''}", about)
         if short:
             yield f"{name} {short} is {flag}"
-    for subcommand, _ in entries(text, "Commands", r"([a-z][\w-]*)"):
+    for subcommand, _ in entries(text, r"[\w ]*[Cc]ommands", r"([a-z][\w-]*)"):
         if subcommand != "help":
             yield from commands(programs, [*words, subcommand])
 
 
 def entries(text: str, heading: str, start: str) -> list[tuple[str, ...]]:
-    """The entries of one section of a help text: the groups of `start`, then the description."""
+    """The entries of the sections that match `heading`: the groups of `start`, then the description."""
     section = "".join(re.findall(rf"^{heading}:\n(.*?)(?=^\S|\Z)", text, re.MULTILINE | re.DOTALL))
     return re.findall(rf"^  {start}(.*?)(?=^  (?:\S| {{4}}--)|\Z)", section, re.MULTILINE | re.DOTALL)
 
 
 def details(name: str, about: str) -> Iterator[str]:
+    # The help wraps to the terminal, so a line may end anywhere within brackets.
+    unwrapped = " ".join(about.split())
     yield name
-    yield from (f"{name} default {value}" for value in re.findall(r"\[default: ([^]]*)\]", about))
-    yield from (f"{name} from ${variable}" for variable in re.findall(r"\[env: (\w+)=", about))
+    yield from (f"{name} default {value}" for value in re.findall(r"\[default: ([^]]*)\]", unwrapped))
+    yield from (f"{name} from ${variable}" for variable in re.findall(r"\[env: (\w+)=", unwrapped))
     values = re.findall(r"^ +- ([\w-]+)(?::|$)", about.partition("Possible values:")[2], re.MULTILINE)
-    for listed in re.findall(r"\[possible values: ([^]]*)\]", about):
+    for listed in re.findall(r"\[possible values: ([^]]*)\]", unwrapped):
         values += re.split(r",\s+", listed)
     yield from (f"{name} accepts {value}" for value in values)
 

@@ -14,6 +14,7 @@ mod demo;
 mod exit;
 mod failure;
 mod generate;
+mod help;
 mod mappings;
 mod output_file;
 mod processes;
@@ -26,12 +27,13 @@ mod verify;
 
 use std::process::ExitCode;
 
-use clap::Parser as _;
+use clap::FromArgMatches as _;
 
 use cli::{Cli, Command};
 
 fn main() -> ExitCode {
-    let Cli { connection, command } = Cli::parse();
+    let Cli { connection, command } =
+        Cli::from_arg_matches(&help::command().get_matches()).unwrap_or_else(|error| error.exit());
     let result = match command {
         Command::Bench(arguments) => bench::run(&arguments),
         Command::Demo(arguments) => demo::run(&arguments),

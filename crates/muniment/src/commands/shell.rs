@@ -4,12 +4,12 @@ use std::io::{self, Write as _};
 use std::path::PathBuf;
 
 use anyhow::Context as _;
-use clap::{Args, CommandFactory as _};
+use clap::Args;
 use clap_complete::Shell;
 
-use crate::cli::Cli;
 use crate::console;
 use crate::exit::Exit;
+use crate::help;
 
 /// Arguments of `muniment completions`.
 #[derive(Debug, Args)]
@@ -30,7 +30,7 @@ pub(crate) struct ManArguments {
 /// Prints completions: `muniment completions bash > /etc/bash_completion.d/muniment`.
 pub(crate) fn completions(arguments: &CompletionsArguments) -> anyhow::Result<Exit> {
     let mut script = Vec::new();
-    clap_complete::generate(arguments.shell, &mut Cli::command(), "muniment", &mut script);
+    clap_complete::generate(arguments.shell, &mut help::command(), "muniment", &mut script);
     io::stdout().lock().write_all(&script)?;
     Ok(Exit::Ok)
 }
@@ -39,7 +39,7 @@ pub(crate) fn completions(arguments: &CompletionsArguments) -> anyhow::Result<Ex
 pub(crate) fn man(arguments: &ManArguments) -> anyhow::Result<Exit> {
     let dir = &arguments.dir;
     std::fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
-    clap_mangen::generate_to(Cli::command(), dir)
+    clap_mangen::generate_to(help::command(), dir)
         .with_context(|| format!("write man pages into {}", dir.display()))?;
     console::note(format_args!("wrote man pages into {}", dir.display()))?;
     Ok(Exit::Ok)

@@ -1,0 +1,184 @@
+//! The layout of the help: the commands grouped by task, and examples.
+
+use clap::{Command, CommandFactory as _};
+
+use crate::cli::Cli;
+
+/// The width of the help on a wide terminal, and in the reference page.
+const COLUMNS_MAX: usize = 110;
+
+/// The headings of `muniment --help`, each with its commands. A heading ends in "commands", by which
+/// `tests/compat/interface.py` finds it.
+const GROUPS: [(&str, &[&str]); 7] = [
+    ("Everyday commands", &["record", "query", "receipt", "verify", "access", "explore"]),
+    ("Audit commands", &["report", "flag", "authorisation", "licence", "audit", "checkpoint"]),
+    ("Governance commands", &["proposal", "bureau", "party"]),
+    ("Operator commands", &["cluster", "member", "key"]),
+    ("Setup commands", &["context", "trust", "mapping"]),
+    ("Demo and test commands", &["demo", "bench", "generate"]),
+    ("Shell commands", &["completions", "man"]),
+];
+
+/// Examples, each with its command. Lines stay within 78 columns, so that a terminal of 80 does not wrap them.
+const EXAMPLES: [(&str, &str); 15] = [
+    ("record submit", "muniment record submit access.json --receipt receipt.txt"),
+    (
+        "record import",
+        "muniment record import opmon.log --mapping xroad-opmon --dry-run\n\
+         muniment record import access.log* --mapping nginx.toml --terminal web-1",
+    ),
+    ("record get", "muniment record get 3 -o json"),
+    ("record list", "muniment record list --kind access_executed --since 2026-12 --limit 20"),
+    (
+        "query",
+        "muniment query --consumer bureau:bozhou --since 2026-12 -o csv\n\
+         muniment query --authorisation 3 --save uses.answer",
+    ),
+    ("receipt", "muniment receipt get 3 --out receipt.txt"),
+    ("receipt get", "muniment receipt get 3 --out receipt.txt"),
+    (
+        "verify",
+        "muniment verify receipt.txt --trust trust.json\n\
+         muniment verify uses.answer --trust trust.json",
+    ),
+    ("report reconcile", "muniment report reconcile --since 2026-12 --by bureau"),
+    (
+        "access check",
+        "muniment access check --authorisation 1 --data-set dataset:vaccinations \\\n  \
+         --provider bureau:hefei --consumer bureau:bozhou --purpose care",
+    ),
+    ("context", "muniment context list\nmuniment context use hefei"),
+    (
+        "context set",
+        "muniment context set hefei --endpoint hefei.example:7443 --ca ca.pem \\\n  \
+         --certificate service.pem --key service.key --trust trust.json --bureau 1",
+    ),
+    ("explore", "muniment --context auditor explore"),
+    ("audit run", "muniment audit run\nmuniment audit run --dir wuhu/data --founding founding"),
+    ("cluster status", "muniment --context hefei-admin cluster status"),
+];
+
+/// The whole command line. Its help wraps to the terminal.
+pub(crate) fn command() -> Command {
+    laid_out(|command| command.max_term_width(COLUMNS_MAX))
+}
+
+/// The command line with groups and examples. `set_width` says where a command's help wraps.
+fn laid_out(set_width: fn(Command) -> Command) -> Command {
+    let names = || GROUPS.into_iter().flat_map(|(_, names)| names.iter().copied());
+    let root = set_width(Cli::command()).mut_subcommands(|command| {
+        let position = names().position(|name| name == command.get_name());
+        with_examples(command, "").display_order(position)
+    });
+
+    // clap has no headings for subcommands. It renders one aligned list, and the headings are inserted here.
+    let summary = |name| Some(Command::new(name).about(root.find_subcommand(name)?.get_about()?.clone()));
+    let list = set_width(Command::new("list")).subcommands(names().filter_map(summary));
+    let list = list.disable_help_subcommand(true).help_template("{subcommands}").render_help();
+    let style = root.get_styles().get_header();
+    let mut entries = names();
+    let mut groups = String::new();
+    for line in list.ansi().to_string().lines() {
+        let is_continuation = line.starts_with("   ");
+        if !is_continuation
+            && let Some(name) = entries.next()
+            && let Some((heading, _)) = GROUPS.iter().find(|(_, names)| names[0] == name)
+        {
+            groups += &format!("\n{style}{heading}:{style:#}\n");
+        }
+        groups += &format!("{line}\n");
+    }
+    let template = format!(
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{groups}\n\
+         Run `muniment help COMMAND` for the details of a command.\n\n\
+         {style}Options:{style:#}\n{{options}}{{after-help}}"
+    );
+    root.help_template(template)
+}
+
+/// Adds the examples to a command and its subcommands. `parents` is the words between `muniment` and its name.
+fn with_examples(mut command: Command, parents: &str) -> Command {
+    let path = format!("{parents}{}", command.get_name());
+    if let Some((_, lines)) = EXAMPLES.iter().find(|(of, _)| *of == path) {
+        let style = *command.get_styles().get_header();
+        command = command.after_help(format!("{style}Examples:{style:#}\n  {}", lines.replace('\n', "\n  ")));
+    }
+    command.mut_subcommands(|below| with_examples(below, &format!("{path} ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/cli.md");
+    const INTRODUCTION: &str = "\
+# Command line
+
+This page is generated from `muniment --help`. To change it, edit the help text and run
+`MUNIMENT_UPDATE_DOCS=1 cargo test -p muniment --bin muniment`. See [errors](errors.md) for the reasons that
+a ledger returns, and the [glossary](../glossary.md) for terms.
+";
+
+    /// The help of a command and its subcommands. Global options appear only at the top.
+    fn sections(command: &Command, name: &str, depth: usize) -> String {
+        let shown = command.clone().bin_name(name).disable_help_subcommand(true).disable_help_flag(depth > 0);
+        let mut shown = shown.term_width(COLUMNS_MAX).mut_args(|argument| argument.hide_env_values(true));
+        let help = shown.render_long_help().to_string();
+        let help = help.lines().map(str::trim_end).collect::<Vec<_>>().join("\n");
+        let mut text = format!("\n{} {name}\n\n```text\n{help}\n```\n", "#".repeat(depth.max(1) + 1));
+        let mut subcommands: Vec<&Command> = command.get_subcommands().collect();
+        subcommands.sort_by_key(|below| below.get_display_order());
+        for below in subcommands {
+            text += &sections(below, &format!("{name} {}", below.get_name()), depth + 1);
+        }
+        text
+    }
+
+    #[test]
+    fn the_reference_page_is_current() {
+        let root = laid_out(|command| command.term_width(COLUMNS_MAX));
+        let page = INTRODUCTION.to_owned() + &sections(&root, "muniment", 0);
+        if std::env::var_os("MUNIMENT_UPDATE_DOCS").is_some_and(|value| value == "1") {
+            std::fs::write(PAGE, &page).expect("the page is writable");
+        }
+        let is_current = std::fs::read_to_string(PAGE).is_ok_and(|found| found == page);
+        assert!(is_current, "docs/reference/cli.md is out of date: rerun with MUNIMENT_UPDATE_DOCS=1");
+    }
+
+    #[test]
+    fn every_command_is_in_exactly_one_group() {
+        let root = Cli::command();
+        let mut all: Vec<&str> = root.get_subcommands().map(Command::get_name).collect();
+        let mut grouped = GROUPS.map(|(_, names)| names).concat();
+        all.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, all);
+    }
+
+    #[test]
+    fn a_narrow_help_lists_each_command_under_its_heading() {
+        let help = laid_out(|command| command.term_width(60)).render_help().to_string();
+        for (heading, names) in GROUPS {
+            let group = help.split("\n\n").find_map(|it| it.strip_prefix(&format!("{heading}:\n")));
+            let lines = group.expect(heading).lines();
+            assert!(lines.clone().all(|line| line.len() <= 60), "{help}");
+            let listed = lines.filter_map(|line| line[2..].split(' ').next()).filter(|it| !it.is_empty());
+            assert_eq!(listed.collect::<Vec<_>>(), names, "{help}");
+        }
+    }
+
+    #[test]
+    fn every_example_parses_and_is_in_the_help_of_its_command() {
+        let root = command();
+        for (path, lines) in EXAMPLES {
+            let shown = path.split(' ').try_fold(&root, Command::find_subcommand).expect(path);
+            assert!(shown.get_after_help().is_some(), "{path}");
+            assert!(lines.lines().all(|line| line.len() <= 78), "{lines}");
+            for example in lines.replace("\\\n", "").lines() {
+                assert!(example.contains(path), "{example}");
+                let parsed = root.clone().try_get_matches_from(example.split_whitespace());
+                parsed.unwrap_or_else(|error| panic!("{example}: {error}"));
+            }
+        }
+    }
+}
