@@ -15,6 +15,7 @@ use x509_parser::time::ASN1Time;
 use crate::cli::ConfigArguments;
 use crate::config::{LinkConfig, ReplicaConfig};
 use crate::link::LinkFiles;
+use crate::output::{Outcome, Output};
 use crate::progress::{size, with_progress};
 use crate::{access, describe, founding, fsck, init, print_line};
 
@@ -25,6 +26,9 @@ pub(crate) enum Command {
     ///
     /// Use the member's configuration or a replica's. The backup has all records, and no keys. If the command
     /// is interrupted, the previous backup in DIR stays valid.
+    #[command(
+        after_help = "Example:\n  munimentd backup create /backups/hefei --config hefei/munimentd.toml"
+    )]
     Create {
         /// A new or empty directory, or an earlier backup.
         dir: PathBuf,
@@ -34,10 +38,14 @@ pub(crate) enum Command {
     /// Check every byte of a backup against its cosigned checkpoint, offline.
     ///
     /// Exit code: 0 intact, 1 damaged or incomplete, 2 not checked.
+    #[command(after_help = "Example:\n  munimentd backup verify /backups/hefei --trust hefei/trust.json")]
     Verify(VerifyArguments),
     /// Fill a new data directory from a backup, checking every byte.
     ///
     /// A restored member does not vote until all other members have responded and it has caught up.
+    #[command(
+        after_help = "Example:\n  munimentd backup restore /backups/hefei --config hefei/munimentd.toml"
+    )]
     Restore(RestoreArguments),
 }
 
@@ -49,7 +57,7 @@ pub(crate) struct VerifyArguments {
     /// Require the backup to be of this trust file's ledger. Without it, compare the printed ledger ID.
     #[arg(long, value_name = "FILE")]
     trust: Option<PathBuf>,
-    /// Print the report as JSON.
+    /// Same as `-o json`.
     #[arg(long)]
     json: bool,
 }
@@ -73,35 +81,36 @@ pub(crate) struct RestoreArguments {
 ///
 /// # Errors
 /// Those of `create` and `restore`.
-pub(crate) fn run(command: &Command) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(command: &Command, output: Output) -> anyhow::Result<ExitCode> {
     match command {
         Command::Create { dir, given } => {
-            print_line(&create(dir, given).context("the backup is not complete")?)?
+            output.print(create(dir, given).context("the backup is not complete")?)?
         }
-        Command::Restore(arguments) => print_line(&restore(arguments)?)?,
+        Command::Restore(arguments) => output.print(restore(arguments)?)?,
         Command::Verify(arguments) => {
-            return Ok(verify(arguments).unwrap_or_else(|error| fsck::not_checked(&describe(&error))));
+            return Ok(verify(arguments, output).unwrap_or_else(|error| fsck::not_checked(&describe(&error))));
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn create(dir: &Path, given: &ConfigArguments) -> anyhow::Result<String> {
+fn create(dir: &Path, given: &ConfigArguments) -> anyhow::Result<Outcome> {
     let files = LinkFiles::of_backup(&LinkConfig::of_backup(&given.layers()?)?)?;
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     let runtime = runtime.worker_threads(1).enable_all().build().context("cannot start threads")?;
     let link = files.connect(runtime.handle().clone())?;
     let (backup, copied) = with_progress(|progress| Backup::create(dir, &files.roster, &*link, progress))?;
     let leaves = backup.checkpoint().body.size;
-    Ok(format!(
+    let text = format!(
         "backed up {leaves} leaves to {}: copied {} of {}",
         dir.display(),
         size(copied),
         size(backup.bytes())
-    ))
+    );
+    Ok(Outcome { text, json: json!({ "leaves": leaves.0, "copied_bytes": copied, "bytes": backup.bytes() }) })
 }
 
-fn verify(arguments: &VerifyArguments) -> anyhow::Result<ExitCode> {
+fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCode> {
     let read_trust = |file: &Path| {
         let trust = muniment_io::read_small(file, muniment_core::trust::TRUST_BYTES_MAX)
             .map_err(anyhow::Error::from)
@@ -117,7 +126,7 @@ fn verify(arguments: &VerifyArguments) -> anyhow::Result<ExitCode> {
         report.findings.insert(0, Finding { file: "founding".to_owned(), offset: 0, length: 0, what });
     }
     let is_interrupted = !report.notes.is_empty();
-    if arguments.json {
+    if arguments.json || output.is_json() {
         let body = backup.as_ref().map(|backup| &backup.checkpoint().body);
         let value = json!({
             "intact": report.is_sound(),
@@ -153,7 +162,9 @@ fn summary(backup: &Backup) -> String {
     format!("{leaves} leaves of {}, ledger ID {}, backed up {time}", founding.origin, founding.ledger_id())
 }
 
-fn restore(RestoreArguments { dir, given, replica, if_needed }: &RestoreArguments) -> anyhow::Result<String> {
+fn restore(
+    RestoreArguments { dir, given, replica, if_needed }: &RestoreArguments,
+) -> anyhow::Result<Outcome> {
     let (data, roster, identity, log_segment_bytes) = if *replica {
         let ReplicaConfig { data, link, .. } = ReplicaConfig::read(&given.layers()?)?;
         let LinkFiles { roster, .. } = LinkFiles::of_replica(&link, &data)?;
@@ -169,7 +180,8 @@ fn restore(RestoreArguments { dir, given, replica, if_needed }: &RestoreArgument
     };
     access::check_owner(&data)?;
     if *if_needed && has_been_used(&data) {
-        return Ok(format!("{} has been used, and is left as it is", data.display()));
+        let text = format!("{} has been used, and is left as it is", data.display());
+        return Ok(Outcome::with_message(text, json!({ "restored": false })));
     }
     ensure!(
         Backup::is_at(dir)?,
@@ -183,5 +195,6 @@ fn restore(RestoreArguments { dir, given, replica, if_needed }: &RestoreArgument
         true => "the replica fetches the rest from its member",
         false => "the member votes once all others have responded and it has caught up",
     };
-    Ok(format!("restored {}\nStart the node on {}: {next}.", summary(&backup), data.display()))
+    let text = format!("restored {}\nStart the node on {}: {next}.", summary(&backup), data.display());
+    Ok(Outcome::with_message(text, json!({ "restored": true, "leaves": backup.checkpoint().body.size.0 })))
 }

@@ -9,11 +9,12 @@ use crate::config::{Config, Layers, ReplicaConfig};
 use crate::files::{self, Files};
 use crate::founding::{FoundingArguments, KeysArguments};
 use crate::init::{self, InitArguments};
+use crate::output::Output;
 use crate::{access, backup, dev, fsck, recover, setup};
 
 /// The Muniment node: one member of a replicated, tamper-evident audit log.
 #[derive(Debug, Parser)]
-#[command(version = env!("MUNIMENT_BUILD_VERSION"))]
+#[command(version = env!("MUNIMENT_BUILD_VERSION"), max_term_width = 110)]
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Command,
@@ -22,23 +23,43 @@ pub(crate) struct Cli {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Set up a member for a bureau that has no CA: certificates, keys, configuration and contexts.
-    #[command(subcommand)]
-    Setup(setup::Command),
+    #[command(after_help = r"Examples:
+  munimentd setup finish hefei --founding founding --first
+  munimentd setup issue hefei --client gateway")]
+    Setup {
+        #[command(subcommand)]
+        command: setup::Command,
+        #[command(flatten)]
+        output: Output,
+    },
     /// Generate a node's signing keys, with the public files for founding a ledger and for joining one.
-    Keys(KeysArguments),
+    Keys {
+        #[command(flatten)]
+        arguments: KeysArguments,
+        #[command(flatten)]
+        output: Output,
+    },
     /// Assemble the founding file, which all members share, from the founder files.
-    Founding(FoundingArguments),
+    Founding {
+        #[command(flatten)]
+        arguments: FoundingArguments,
+        #[command(flatten)]
+        output: Output,
+    },
     /// Create the node's data directory.
     Init {
         #[command(flatten)]
         given: ConfigArguments,
         #[command(flatten)]
-        manner: InitArguments,
+        arguments: InitArguments,
+        #[command(flatten)]
+        output: Output,
     },
     /// Run the node.
     ///
     /// SIGTERM or SIGINT stops it gracefully; a second signal exits immediately. SIGHUP reloads certificates
     /// and revocation lists.
+    #[command(after_help = "Example:\n  munimentd serve --config hefei/munimentd.toml --set log.format=json")]
     Serve(ConfigArguments),
     /// Run a read replica of this bureau's member.
     ///
@@ -52,8 +73,15 @@ pub(crate) enum Command {
         offline: bool,
     },
     /// Create, verify and restore backups.
-    #[command(subcommand)]
-    Backup(backup::Command),
+    #[command(after_help = r"Examples:
+  munimentd backup create /backups/hefei --config hefei/munimentd.toml
+  munimentd backup verify /backups/hefei --trust hefei/trust.json")]
+    Backup {
+        #[command(subcommand)]
+        command: backup::Command,
+        #[command(flatten)]
+        output: Output,
+    },
     /// Report what survives of a ledger that has lost its majority, and prepare its successor.
     ///
     /// Writes each surviving history as a directory that `replica --offline` serves, the anchor records for
@@ -62,6 +90,9 @@ pub(crate) enum Command {
     /// Exit code: 0 done, 1 failed, 3 done, but a source or a part of one could not be used.
     Recover(recover::Arguments),
     /// Run a development cluster in one process, with generated CAs and certificates.
+    #[command(after_help = r"Examples:
+  munimentd dev
+  munimentd dev --sample --data ledger")]
     Dev(dev::Arguments),
     /// Check or print the configuration.
     #[command(subcommand)]
@@ -69,6 +100,7 @@ pub(crate) enum Command {
     /// Verify the whole data directory of a stopped node.
     ///
     /// Exit code: 0 sound, 1 damaged, 2 not checked.
+    #[command(after_help = "Example:\n  munimentd fsck hefei/data -o json")]
     Fsck(fsck::Arguments),
     /// Print a shell completion script.
     Completions {
@@ -91,6 +123,8 @@ pub(crate) enum ConfigCommand {
         /// The configuration is a read replica's.
         #[arg(long)]
         replica: bool,
+        #[command(flatten)]
+        output: Output,
     },
     /// Print the effective value of every key.
     Show {
@@ -99,6 +133,8 @@ pub(crate) enum ConfigCommand {
         /// Also print where each value was set.
         #[arg(long)]
         origin: bool,
+        #[command(flatten)]
+        output: Output,
     },
     /// Print a configuration file with every key, its description and its default.
     Default,
@@ -159,5 +195,31 @@ impl ConfigArguments {
         files::check_disk(config)?;
         let remarks = files.remarks(config).into_iter().chain(missing).collect();
         Ok((files, remarks))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    use super::*;
+
+    fn examples(command: &clap::Command) -> Vec<String> {
+        let text = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        assert!(text.lines().all(|line| line.len() <= 80), "a terminal of 80 columns would wrap: {text}");
+        let text = text.replace("\\\n", "");
+        text.lines().skip(1).map(str::to_owned).chain(command.get_subcommands().flat_map(examples)).collect()
+    }
+
+    #[test]
+    fn the_common_commands_have_examples_that_parse() {
+        let examples = examples(&Cli::command());
+        for name in ["serve", "dev", "setup", "fsck", "backup"] {
+            assert!(examples.iter().any(|it| it.starts_with(&format!("  munimentd {name}"))), "{name}");
+        }
+        for example in examples {
+            Cli::try_parse_from(example.split_whitespace())
+                .unwrap_or_else(|error| panic!("{example}: {error}"));
+        }
     }
 }

@@ -18,7 +18,9 @@ use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::{BureauNumber, NodeId, RulesVersion, Suite};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
+use crate::output::Outcome;
 use crate::{own_ca, secrets, setup};
 
 /// Name of a founder's file beside its keys.
@@ -126,11 +128,31 @@ pub(crate) fn suite(name: &str) -> Result<Suite, String> {
     Suite::from_name(name).ok_or_else(|| format!("{name:?} is not blake3, sha256 or sm3"))
 }
 
-/// Makes a node's keys, its founder file and its join request, and returns that request.
+/// What an operator needs to know about a node's new keys.
+pub(crate) struct NewKeys {
+    /// The fingerprint of the join request.
+    pub(crate) fingerprint: String,
+    /// A remark about the CA certificate.
+    remark: Option<String>,
+}
+
+impl NewKeys {
+    /// The result of a command that wrote the keys to `dir`.
+    pub(crate) fn outcome(self, dir: &Path) -> Outcome {
+        let fields = json!({
+            "founder_file": dir.join(FOUNDER_FILE).to_string_lossy(),
+            "join_request": dir.join(JOIN_REQUEST).to_string_lossy(),
+            "fingerprint": self.fingerprint,
+        });
+        Outcome::with_message(self.remark.unwrap_or_default(), fields)
+    }
+}
+
+/// Makes a node's keys, its founder file and its join request.
 ///
 /// # Errors
 /// If keys are there already, or the result would not be valid in a founding file.
-pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest> {
+pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<NewKeys> {
     let bureau = &arguments.bureau;
     let BureauArguments { origin, suite, code, .. } = bureau;
     let (ca_certificate, remark) = own_ca::root(&arguments.ca)?;
@@ -170,8 +192,7 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<JoinRequest
     } else {
         secrets::write_new(&arguments.out, &files)?;
     }
-    remark.map_or(Ok(()), |remark| crate::print_line(&remark))?;
-    Ok(request)
+    Ok(NewKeys { fingerprint: request.fingerprint(), remark })
 }
 
 /// Writes a founding file and its trust file. Returns the ledger ID as text.

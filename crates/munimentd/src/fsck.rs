@@ -11,12 +11,16 @@ use muniment_store::disk::Disk;
 use muniment_store::fsck::{Finding, Report, check_leaves, fsck};
 use serde_json::json;
 
+use crate::output::Output;
+
 /// Arguments of `munimentd fsck`.
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
     /// The node's data directory, which contains the file `identity`.
     dir: PathBuf,
-    /// Print the report as JSON.
+    #[command(flatten)]
+    output: Output,
+    /// Same as `-o json`.
     #[arg(long)]
     json: bool,
 }
@@ -34,7 +38,8 @@ pub(crate) fn run(arguments: &Arguments) -> ExitCode {
         Ok(report) => report,
         Err(error) => return not_checked(&error.to_string()),
     };
-    let written = if arguments.json { print_json(&report) } else { print_text(&report) };
+    let written =
+        if arguments.json || arguments.output.is_json() { print_json(&report) } else { print_text(&report) };
     match written {
         // The report was not printed, so the exit code must not suggest that there is one.
         Err(_) => ExitCode::from(NOT_CHECKED),

@@ -15,6 +15,7 @@ mod fsck;
 mod in_use;
 mod init;
 mod link;
+mod output;
 mod own_ca;
 mod progress;
 mod recover;
@@ -29,8 +30,10 @@ use std::io::{self, Write as _};
 use std::process::ExitCode;
 
 use clap::Parser as _;
+use serde_json::json;
 
-use crate::cli::{Cli, Command, ConfigCommand};
+use crate::cli::{Cli, Command, ConfigArguments, ConfigCommand};
+use crate::output::Outcome;
 
 #[cfg(feature = "jemalloc")]
 #[global_allocator]
@@ -42,40 +45,45 @@ const EXIT_REMOVED: u8 = 3;
 fn main() -> ExitCode {
     let Cli { command } = Cli::parse();
     let is_serve = matches!(command, Command::Serve(_));
-    let result = match command {
-        Command::Fsck(arguments) => return fsck::run(&arguments),
-        Command::Setup(command) => setup::run(&command).and_then(|result| print_line(&result)),
-        Command::Keys(arguments) => founding::make_keys(&arguments).map(drop),
-        Command::Founding(arguments) => founding::assemble(&arguments).and_then(|id| print_line(&id)),
-        Command::Init { given, manner } => given
-            .config()
-            .and_then(|config| init::run(&config, manner))
-            .and_then(|message| message.map_or(Ok(()), |message| print_line(&message))),
-        Command::Serve(given) => given.config().and_then(|config| serve::run(&config, given)),
-        Command::Replica { given, offline } => {
-            given.replica_config().and_then(|it| serve::replica(&it, offline))
+    run(command).unwrap_or_else(|error| {
+        // If standard error is closed, there is nowhere to report that.
+        drop(writeln!(io::stderr(), "munimentd: {}", describe(&error)));
+        if is_serve && serve::was_removed(&error) { EXIT_REMOVED.into() } else { ExitCode::FAILURE }
+    })
+}
+
+fn run(command: Command) -> anyhow::Result<ExitCode> {
+    match command {
+        Command::Fsck(arguments) => return Ok(fsck::run(&arguments)),
+        Command::Backup { command, output } => return backup::run(&command, output),
+        Command::Recover(arguments) => return recover::run(&arguments),
+        Command::Setup { command, output } => output.print(setup::run(&command)?),
+        Command::Keys { arguments, output } => {
+            output.print(founding::make_keys(&arguments)?.outcome(&arguments.out))
         }
-        Command::Backup(command) => match backup::run(&command) {
-            Ok(code) => return code,
-            Err(error) => Err(error),
-        },
-        Command::Recover(arguments) => match recover::run(&arguments) {
-            Ok(code) => return code,
-            Err(error) => Err(error),
-        },
+        Command::Founding { arguments, output } => {
+            let ledger_id = founding::assemble(&arguments)?;
+            output.print(Outcome { json: json!({ "ledger_id": ledger_id }), text: ledger_id })
+        }
+        Command::Init { given, arguments, output } => {
+            let config = given.config()?;
+            let message = init::run(&config, arguments)?.unwrap_or_default();
+            output.print(Outcome::with_message(message, json!({ "data": config.data.to_string_lossy() })))
+        }
+        Command::Serve(given) => serve::run(&given.config()?, given),
+        Command::Replica { given, offline } => serve::replica(&given.replica_config()?, offline),
         Command::Dev(arguments) => dev::run(&arguments),
-        Command::Config(command) => run_config(&command),
+        Command::Config(ConfigCommand::Check { given, replica, output }) => {
+            output.print(check_config(&given, replica)?)
+        }
+        Command::Config(ConfigCommand::Show { given, origin, output }) => {
+            output.print(show_config(&given, origin)?)
+        }
+        Command::Config(ConfigCommand::Default) => print_line(config::default_file().trim_end()),
         Command::Completions { shell } => shell::completions(shell),
         Command::Man { dir } => shell::man(&dir),
-    };
-    match result {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            // If standard error is closed, there is nowhere to report that.
-            drop(writeln!(io::stderr(), "munimentd: {}", describe(&error)));
-            if is_serve && serve::was_removed(&error) { EXIT_REMOVED.into() } else { ExitCode::FAILURE }
-        }
-    }
+    }?;
+    Ok(ExitCode::SUCCESS)
 }
 
 /// An error followed by its causes. A cause that an outer error already quotes is not repeated.
@@ -85,41 +93,29 @@ fn describe(error: &anyhow::Error) -> String {
     })
 }
 
-/// `munimentd config`.
-fn run_config(command: &ConfigCommand) -> anyhow::Result<()> {
-    match command {
-        ConfigCommand::Check { given, replica: true } => {
-            let config = given.replica_config()?;
-            let link = link::LinkFiles::of_replica(&config.link, &config.data)?;
-            files::list_remarks(&link.trust).iter().try_for_each(|remark| print_line(remark))?;
-            print_line("the configuration is valid")
-        }
-        ConfigCommand::Check { given, replica: false } => {
-            let config = given.config()?;
-            let owner = access::become_owner(&config.data)?;
-            let (_, remarks) = given.check(&config, &[])?;
-            remarks.iter().try_for_each(|remark| print_line(remark))?;
-            match owner {
-                Some(user) => {
-                    print_line(&format!("the configuration is valid if user {user} runs the member"))
-                }
-                None => print_line("the configuration is valid"),
-            }
-        }
-        ConfigCommand::Show { given, origin } => {
-            for (key, value) in given.layers()?.values() {
-                let Some((value, source)) = value else { continue };
-                let name = key.name;
-                print_line(&if *origin {
-                    format!("{name} = {value}    # {source}")
-                } else {
-                    format!("{name} = {value}")
-                })?;
-            }
-            Ok(())
-        }
-        ConfigCommand::Default => print_line(config::default_file().trim_end()),
+fn check_config(given: &ConfigArguments, is_replica: bool) -> anyhow::Result<Outcome> {
+    let (user, warnings) = if is_replica {
+        let config = given.replica_config()?;
+        (None, files::list_remarks(&link::LinkFiles::of_replica(&config.link, &config.data)?.trust))
+    } else {
+        let config = given.config()?;
+        (access::become_owner(&config.data)?, given.check(&config, &[])?.1)
+    };
+    let json = json!({ "valid": true, "user": user, "warnings": warnings });
+    let condition = user.map(|user| format!(" if user {user} runs the member")).unwrap_or_default();
+    let text = [warnings, vec![format!("the configuration is valid{condition}")]].concat().join("\n");
+    Ok(Outcome { text, json })
+}
+
+fn show_config(given: &ConfigArguments, with_origin: bool) -> anyhow::Result<Outcome> {
+    let (mut lines, mut json) = (Vec::new(), json!({}));
+    for (key, value) in given.layers()?.values() {
+        let Some((value, origin)) = value else { continue };
+        let comment = if with_origin { format!("    # {origin}") } else { String::new() };
+        lines.push(format!("{} = {value}{comment}", key.name));
+        json[key.name] = json!({ "value": value, "origin": origin.to_string() });
     }
+    Ok(Outcome { text: lines.join("\n"), json })
 }
 
 /// Prints a line to standard output.

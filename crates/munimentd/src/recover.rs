@@ -18,9 +18,10 @@ use clap::Args;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_raft::{Environment as _, SystemEnvironment};
+use serde_json::json;
 
 use crate::founding::{self, TRUST_FILE};
-use crate::print_line;
+use crate::output::{Outcome, Output};
 use crate::setup::write;
 use histories::{History, Survey};
 use sources::Sources;
@@ -44,13 +45,17 @@ pub(crate) struct Arguments {
     /// A new directory for the results. It needs space for a copy of each source.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
+    #[command(flatten)]
+    output: Output,
 }
 
 /// Writes the results, and prints the report.
 ///
 /// # Errors
 /// If the new origin is the old one, no source has a cosigned checkpoint, or a file cannot be written.
-pub(crate) fn run(Arguments { sources, founding, new_origin, out }: &Arguments) -> anyhow::Result<ExitCode> {
+pub(crate) fn run(
+    Arguments { sources, founding, new_origin, out, output }: &Arguments,
+) -> anyhow::Result<ExitCode> {
     let roster = founding::read(founding)?;
     ensure!(
         !new_origin.trim().eq_ignore_ascii_case(&roster.founding().origin),
@@ -68,7 +73,7 @@ pub(crate) fn run(Arguments { sources, founding, new_origin, out }: &Arguments) 
         fs::remove_dir_all(&work).with_context(|| format!("cannot remove {}", work.display()))?;
     }
     let (report, is_complete) = recovered?;
-    print_line(&report)?;
+    output.print(Outcome::with_message(report, json!({ "complete": is_complete })))?;
     if is_complete {
         return Ok(ExitCode::SUCCESS);
     }

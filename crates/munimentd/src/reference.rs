@@ -68,7 +68,8 @@ fn describe_subcommands(parent: &mut Command, page: &mut String) {
         let about = command.get_long_about().or(command.get_about()).expect("every command is described");
         let about = format!("{}.", about.to_string().trim_end_matches('.'));
         let usage = command.render_usage().to_string().replace("Usage: ", "");
-        *page += &format!("\n## {name}\n\n{about}\n\n```\n{usage}\n```\n");
+        let examples = command.get_after_help().map(|text| format!("\n\n{text}")).unwrap_or_default();
+        *page += &format!("\n## {name}\n\n{about}\n\n```\n{usage}{examples}\n```\n");
         let mut head = "\n| Argument | Description |\n|---|---|\n";
         for argument in command.get_arguments().filter(|argument| argument.get_id() != "help") {
             let help = argument.get_help().expect("every argument is described");
@@ -91,7 +92,9 @@ fn the_command_page_is_current() {
         "# munimentd\n\n{GENERATED}\n\n\
          `munimentd` is the node. It exits with code 0 on success, 1 on failure and 2 on a usage error; `fsck` has its\n\
          own codes. `serve` exits with code 3 if the node was removed or replaced, which no restart changes.\n\
-         [Configuration](configuration.md) lists the keys for `--config` and `--set`.\n"
+         [Configuration](configuration.md) lists the keys for `--config` and `--set`.\n\n\
+         With `-o json`, a command prints one JSON object. Its field `message`, if any, is text for people and may\n\
+         change. Errors go to standard error as text.\n"
     );
     let mut command = Cli::command().bin_name("munimentd");
     command.build();

@@ -19,10 +19,12 @@ use muniment_core::contact::{ADDRESS_SHAPE, is_address};
 use muniment_core::founding::Founder;
 use muniment_core::roster::Standing;
 use muniment_core::{LedgerId, pem};
+use serde_json::json;
 
 use crate::config::{Config, Layers};
 use crate::founding::{self, BureauArguments, FOUNDER_FILE, JOIN_REQUEST, KeysArguments, TRUST_FILE};
 use crate::init::{self, InitArguments};
+use crate::output::Outcome;
 use crate::secrets;
 use authority::Authority;
 use issue::{Bearer, issue};
@@ -40,6 +42,10 @@ const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 pub(crate) enum Command {
     /// Create a directory with a CA, certificates, signing keys, and the files to send for founding or
     /// joining.
+    #[command(after_help = r"Example:
+  munimentd setup new hefei --origin anhui.example/ledger/2026 --suite sha256 \
+    --code hefei --region gbt2260:340100 --trust-domain hefei.example \
+    --peer-address hefei.example:7444 --client-address hefei.example:7443")]
     New {
         /// The directory to create.
         dir: PathBuf,
@@ -58,6 +64,7 @@ pub(crate) enum Command {
     ///
     /// Until the member has run, repeat it to use a corrected founding file. An existing configuration is
     /// then replaced.
+    #[command(after_help = "Example:\n  munimentd setup finish hefei --founding founding --first")]
     Finish(FinishArguments),
     /// Renew the certificates of the member, the service and the administrator, each with a new key.
     ///
@@ -122,29 +129,30 @@ pub(crate) struct FinishArguments {
 ///
 /// # Errors
 /// Names the file or the argument.
-pub(crate) fn run(command: &Command) -> anyhow::Result<String> {
-    match command {
+pub(crate) fn run(command: &Command) -> anyhow::Result<Outcome> {
+    let message = match command {
         Command::New { dir, bureau, from, new_ca } => {
             let old = from.as_deref().map(|old| Predecessor::open(old, bureau, *new_ca)).transpose()?;
-            new(dir, bureau, old.as_ref())
+            return new(dir, bureau, old.as_ref());
         }
-        Command::Finish(arguments) => finish(arguments),
-        Command::Revoke { dir, certificates, days } => revoke::run(dir, certificates, *days),
+        Command::Finish(arguments) => return finish(arguments),
+        Command::Revoke { dir, certificates, days } => revoke::run(dir, certificates, *days)?,
         Command::Issue { dir, replica: Some(address), days, .. } => {
             let next = copy_config::for_replica(dir, address)?;
-            Ok(format!("{}\n{next}", issue(dir, Bearer::Replica(address), *days)?))
+            format!("{}\n{next}", issue(dir, Bearer::Replica(address), *days)?)
         }
         Command::Issue { dir, backup: true, days, .. } => {
             let next = copy_config::for_backup(dir)?;
-            Ok(format!("{}\n{next}", issue(dir, Bearer::Backup, *days)?))
+            format!("{}\n{next}", issue(dir, Bearer::Backup, *days)?)
         }
         Command::Issue { dir, client, days, .. } => {
-            issue(dir, client.as_deref().map_or(Bearer::Bureau, Bearer::Service), *days)
+            issue(dir, client.as_deref().map_or(Bearer::Bureau, Bearer::Service), *days)?
         }
-    }
+    };
+    Ok(Outcome::with_message(message, json!({})))
 }
 
-fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyhow::Result<String> {
+fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyhow::Result<Outcome> {
     let is_used = fs::read_dir(dir).is_ok_and(|mut entries| entries.next().is_some());
     ensure!(!is_used, "{} is not empty, and keys are never overwritten; name a new directory", dir.display());
     // Build it next to the target and then rename it, so that a mistyped argument leaves nothing behind.
@@ -167,7 +175,7 @@ fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyho
         out: at("keys"),
         reuse: false,
     };
-    let fingerprint = founding::make_keys(&keys)?.fingerprint();
+    let keys = founding::make_keys(&keys)?;
     write(&at("stream.key"), secrets::random()?)?;
     issue(draft.path(), Bearer::Bureau, DAYS)?;
     let kept = old.map(|old| old.copy_into(draft.path(), dir)).transpose()?.unwrap_or_default();
@@ -175,16 +183,19 @@ fn new(dir: &Path, bureau: &BureauArguments, old: Option<&Predecessor>) -> anyho
         .and_then(|()| File::open(parent)?.sync_all())
         .with_context(|| format!("cannot create {}", dir.display()))?;
     let [founder_file, request] = [FOUNDER_FILE, JOIN_REQUEST].map(|name| dir.join("keys").join(name));
-    Ok(format!(
+    let fingerprint = &keys.fingerprint;
+    let next = format!(
         "to found a ledger, send {} to the bureau that assembles the founding file\n\
          to join one, send {} to a member; its fingerprint is {fingerprint}\n\
          neither file has secrets{kept}",
         founder_file.display(),
         request.display()
-    ))
+    );
+    let Outcome { text: remark, json } = keys.outcome(&dir.join("keys"));
+    Ok(Outcome::with_message(format!("{remark}\n{next}").trim_start().to_owned(), json))
 }
 
-fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
+fn finish(arguments: &FinishArguments) -> anyhow::Result<Outcome> {
     let dir = path::absolute(&arguments.dir)?;
     let (own, roster) = (own_founder(&dir)?, founding::read(&arguments.founding)?);
     let is_own = |listed: &&Founder| {
@@ -248,7 +259,9 @@ fn finish(arguments: &FinishArguments) -> anyhow::Result<String> {
     // Written last, so that an interrupted step can be repeated.
     write(&dir.join("founding"), text)?;
     write(&dir.join(TRUST_FILE), trust)?;
-    Ok(after_finish(arguments, founding.ledger_id(), &dir.join(CONFIG)))
+    let (ledger_id, config) = (founding.ledger_id(), dir.join(CONFIG));
+    let fields = json!({ "ledger_id": ledger_id.to_string(), "config": config.to_string_lossy() });
+    Ok(Outcome::with_message(after_finish(arguments, ledger_id, &config), fields))
 }
 
 fn after_finish(arguments: &FinishArguments, ledger_id: LedgerId, config: &Path) -> String {

@@ -43,6 +43,7 @@ fn a_sound_directory_exits_0_a_damaged_one_1_and_one_that_can_not_be_checked_2()
     drop(data);
     check(&[], dir.path(), 0, "sound: 0 leaves");
     check(&["--json"], dir.path(), 0, "\"sound\": true");
+    check(&["-o", "json"], dir.path(), 0, "\"sound\": true");
     check(&[], &dir.path().join("nothing"), 2, "is not a directory");
     let above = tempfile::tempdir().expect("a temporary directory");
     check(&[], above.path(), 2, "has neither an `identity` file nor a ledger");

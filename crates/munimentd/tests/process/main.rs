@@ -29,6 +29,8 @@ mod honest;
 #[cfg(test)]
 mod idle;
 #[cfg(test)]
+mod json_output;
+#[cfg(test)]
 mod kills;
 #[cfg(test)]
 mod ledger;
