@@ -54,7 +54,8 @@ impl std::fmt::Debug for Client {
 }
 
 impl Client {
-    /// Reads certificate, key, authorities and trust file. It does not connect yet.
+    /// Reads certificate, key, authorities and trust file. It does not connect yet. The
+    /// [crate's documentation](crate) has an example.
     ///
     /// # Errors
     /// [`OptionsError`] names the file or the option.

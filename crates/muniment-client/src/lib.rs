@@ -22,6 +22,70 @@
 //! Nothing proves that a filtered list is complete; [`Client::query`] does. Statistics, access checks,
 //! authorisations and cluster status have no proof: they rely on the member that responded.
 //! [`Client::read_raw`] verifies nothing, and leaves that to its caller.
+//!
+//! # Connect and write a record
+//!
+//! `munimentd dev --data ledger` starts a ledger with these files. Use the address that it prints for Hefei.
+//!
+//! ```no_run
+//! use std::time::{SystemTime, UNIX_EPOCH};
+//!
+//! use muniment_client::{Authority, Client, IdentityFiles, Options};
+//! use muniment_core::{BureauNumber, UnixMillis, v1};
+//! use muniment_proto::submission::Level;
+//!
+//! #[tokio::main]
+//! async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//!     let identity = IdentityFiles {
+//!         certificate: "ledger/hefei/client.pem".into(),
+//!         key: "ledger/hefei/client.key".into(),
+//!     };
+//!     let authorities = vec![Authority { trust_domain: None, ca: "ledger/hefei/ca.pem".into() }];
+//!     let endpoints = vec!["localhost:7443".to_owned()];
+//!     let client = Client::new(&Options {
+//!         bureau: Some(BureauNumber(1)),
+//!         state_dir: Some("state".into()),
+//!         ..Options::new(endpoints, identity, authorities, "ledger/trust.json".into())
+//!     })?;
+//!
+//!     let now = UnixMillis(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis().try_into()?);
+//!     let record = v1::Record {
+//!         actor: Some(v1::Actor { system: "system:gateway".into(), ..Default::default() }),
+//!         occurred_at: Some(v1::Time::at(now)),
+//!         body: Some(v1::record::Body::AccessExecuted(v1::AccessExecuted {
+//!             side: v1::Side::Provider.into(),
+//!             exchange: "request-1".into(),
+//!             provider: "bureau:hefei".into(),
+//!             consumer: "bureau:bozhou".into(),
+//!             data_set: "dataset:vaccinations".into(),
+//!             ..Default::default()
+//!         })),
+//!         ..Default::default()
+//!     };
+//!     let submitted = client.submit(&client.prepare(record)?, Level::Committed).await?;
+//!     println!("{:?}", submitted.place);
+//!     Ok(())
+//! }
+//! ```
+//!
+//! [`Client::submit`], [`Client::submit_batch`], [`Client::submit_stream`], [`Client::receipt`],
+//! [`Client::query`] and [`Client::check_access`] have examples too.
+//!
+//! # Verify a receipt offline
+//!
+//! This needs only a trust file, and no client.
+//!
+//! ```
+//! use muniment_core::trust::TrustFile;
+//! use muniment_core::verify::{Outcome, verify};
+//!
+//! # let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/compat/releases/023e893e/receipts/sha256");
+//! # let [trust_file, receipt_file] = ["trust.json", "open.txt"].map(|name| format!("{dir}/{name}"));
+//! let trust = TrustFile::from_json(&std::fs::read(trust_file)?)?;
+//! let verification = verify(&std::fs::read(receipt_file)?, &trust);
+//! assert_eq!(verification.outcome, Outcome::Verified);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
 mod call;
 mod client;

@@ -84,6 +84,23 @@ impl Client {
     ///
     /// # Errors
     /// [`QueryError`]; NOT_PERMITTED, NO_QUORUM, or NOT_FOUND if the ledger is empty.
+    ///
+    /// # Examples
+    /// ```no_run
+    /// # async fn run(client: muniment_client::Client) -> Result<(), Box<dyn std::error::Error>> {
+    /// use muniment_client::QueryOptions;
+    /// use muniment_core::v1::Question;
+    ///
+    /// let question = Question { providers: vec!["bureau:hefei".into()], ..Question::default() };
+    /// let mut answer = client.query(QueryOptions { question, ..QueryOptions::default() }).await?;
+    /// // The answer is proven complete only once the last page has been read.
+    /// while let Some(page) = answer.next_page().await? {
+    ///     for record in page.records {
+    ///         println!("{}", record.leaf);
+    ///     }
+    /// }
+    /// # Ok(()) }
+    /// ```
     pub async fn query(&self, options: QueryOptions) -> Result<Answer, QueryError> {
         self.ask(options, false).await
     }

@@ -128,6 +128,14 @@ impl Client {
     ///
     /// # Errors
     /// [`Error`]; NOT_FOUND, NO_QUORUM, or evidence that fails verification.
+    ///
+    /// # Examples
+    /// ```no_run
+    /// # async fn run(client: muniment_client::Client) -> Result<(), Box<dyn std::error::Error>> {
+    /// let receipt = client.receipt(muniment_core::LeafIndex(3)).await?;
+    /// std::fs::write("receipt.txt", &receipt.text)?;
+    /// # Ok(()) }
+    /// ```
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<VerifiedReceipt, Error> {
         let (endpoint, text) = self.receipt_text(leaf).await?;
         self.accept_receipt("GetReceipt", &endpoint, leaf, text).await
@@ -343,6 +351,26 @@ impl Client {
     ///
     /// # Errors
     /// [`Error`].
+    ///
+    /// # Examples
+    /// ```no_run
+    /// # async fn run(client: muniment_client::Client) -> Result<(), Box<dyn std::error::Error>> {
+    /// use muniment_proto::v1::{CheckAccessRequest, check_access_request::Access};
+    ///
+    /// let access = Some(Access::AccessExecuted(muniment_core::v1::AccessExecuted {
+    ///     side: muniment_core::v1::Side::Provider.into(),
+    ///     exchange: "request-1".into(),
+    ///     provider: "bureau:hefei".into(),
+    ///     consumer: "bureau:bozhou".into(),
+    ///     data_set: "dataset:vaccinations".into(),
+    ///     ..Default::default()
+    /// }));
+    /// let response = client.check_access(CheckAccessRequest { access, ..Default::default() }).await?;
+    /// if response.verdict.is_some_and(|verdict| verdict.flags.is_empty()) {
+    ///     println!("the access would get no flags");
+    /// }
+    /// # Ok(()) }
+    /// ```
     pub async fn check_access(
         &self,
         request: v1::CheckAccessRequest,

@@ -48,6 +48,21 @@ impl Client {
     /// For [`Error::Refused`], the reason says whether anything was written. After [`Error::OutcomeUnknown`],
     /// submit the same record again. After an evidence error, the record may be in the ledger, but its
     /// receipt is invalid.
+    ///
+    /// # Examples
+    /// ```no_run
+    /// # async fn run(client: muniment_client::Client, record: muniment_core::v1::Record)
+    /// # -> Result<(), Box<dyn std::error::Error>> {
+    /// use muniment_proto::submission::Level;
+    ///
+    /// // Prepare once: submitting the same `Prepared` again does not append a second record.
+    /// let prepared = client.prepare(record)?;
+    /// match client.submit(&prepared, Level::Cosigned).await?.receipt {
+    ///     Some(receipt) => std::fs::write("receipt.txt", &receipt.text)?,
+    ///     None => println!("committed, but not cosigned yet"),
+    /// }
+    /// # Ok(()) }
+    /// ```
     pub async fn submit(&self, prepared: &Prepared, wait_for: Level) -> Result<Submitted, Error> {
         if wait_for == Level::Cosigned {
             self.pins().check_writable()?;
@@ -155,6 +170,22 @@ impl Client {
     ///
     /// # Errors
     /// As [`Self::submit`], for all records.
+    ///
+    /// # Examples
+    /// ```no_run
+    /// # async fn run(client: muniment_client::Client, records: Vec<muniment_core::v1::Record>)
+    /// # -> Result<(), Box<dyn std::error::Error>> {
+    /// use muniment_proto::submission::Level;
+    ///
+    /// let batch = client.prepare_batch(records)?;
+    /// for result in client.submit_batch(&batch, Level::Committed).await? {
+    ///     match result {
+    ///         Ok(submitted) => println!("appended: {:?}", submitted.place),
+    ///         Err(error) => eprintln!("not appended: {error}"),
+    ///     }
+    /// }
+    /// # Ok(()) }
+    /// ```
     pub async fn submit_batch(
         &self,
         batch: &Batch,

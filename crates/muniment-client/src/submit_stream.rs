@@ -71,6 +71,22 @@ impl Client {
     /// A lost connection or a change of leader only pauses the stream, as long as some result arrives within
     /// the deadline. It ends at once if every member refuses the certificate. Dropping the returned stream
     /// also ends it.
+    ///
+    /// # Examples
+    /// ```no_run
+    /// # async fn run(client: muniment_client::Client, records: Vec<muniment_core::v1::Record>)
+    /// # -> Result<(), Box<dyn std::error::Error>> {
+    /// use futures::{TryStreamExt as _, stream};
+    /// use muniment_client::StreamOptions;
+    ///
+    /// let prepared: Result<Vec<_>, _> = records.into_iter().map(|record| client.prepare(record)).collect();
+    /// let results = client.submit_stream(stream::iter(prepared?), StreamOptions::default());
+    /// let mut results = std::pin::pin!(results);
+    /// while let Some(answered) = results.try_next().await? {
+    ///     println!("{}: {:?}", answered.digest, answered.result?.place);
+    /// }
+    /// # Ok(()) }
+    /// ```
     pub fn submit_stream<S>(
         &self,
         submissions: S,
