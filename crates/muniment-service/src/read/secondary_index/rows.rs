@@ -1,5 +1,5 @@
-//! The secondary index's rows, stored in sled 0.34.7. Keys are inserted and never changed, because sled can
-//! deadlock under a load that overwrites them.
+//! The secondary index's rows, stored in sled 0.34.7. sled can deadlock under a load that overwrites keys, so
+//! a key is written again only after a crash, or to repair a block of the term index.
 //!
 //! One sled key per leaf would cost more than everything else that a node does with a record. So rows are
 //! stored by *block*: the 65,536 leaves between two watermarks. A block's rows are split into 256 buckets by
@@ -205,7 +205,7 @@ impl Rows {
         Ok(tree.apply_batch(batch)?)
     }
 
-    /// Stores the rows of one block of the term index, in place of any that are there.
+    /// Stores the rows of one block of the term index, and overwrites any damaged ones that are there.
     pub(super) fn insert_term_rows(
         &self,
         first: u64,
