@@ -86,7 +86,6 @@ pub(crate) enum Fault {
     Bare { code: Code, message: String },
 }
 
-/// Calls members.
 pub(crate) struct Caller {
     pub(crate) members: Vec<Arc<Member>>,
     pub(crate) dialler: Dialler,

@@ -29,7 +29,6 @@ pub(crate) enum Bureau {
     Other = 2,
 }
 
-/// A member.
 pub(crate) struct Member {
     /// `host:port`.
     pub(crate) address: String,

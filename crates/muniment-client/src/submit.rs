@@ -239,7 +239,6 @@ impl Client {
         }
     }
 
-    /// One record's result.
     pub(crate) fn result(
         &self,
         call: &'static str,

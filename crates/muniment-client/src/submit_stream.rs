@@ -320,7 +320,6 @@ impl Run {
         Ok(Session { member: Arc::clone(member), messages: Some(messages), responses })
     }
 
-    /// Resends the pending records.
     async fn resend(&mut self, session: &mut Session) -> Result<(), End> {
         self.progress = Instant::now();
         let mut from = 0;

@@ -18,7 +18,6 @@ use parking_lot::Mutex;
 use crate::evidence::{EvidenceError, Summary};
 use crate::record::LedgerRecord;
 
-/// Verifies members' responses.
 pub(crate) struct Verifier {
     trust: TrustFile,
     /// Verifies with the trust file's epochs, and those that handovers have proven since.

@@ -10,9 +10,7 @@ use crate::request_validator::Identified;
 /// A caller whose certificate was issued by its bureau's CA, for that bureau's trust domain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Caller {
-    /// The caller's bureau.
     pub(crate) bureau: BureauNumber,
-    /// Its role.
     pub(crate) role: Role,
     /// Its name within the bureau; for logs.
     pub(crate) name: String,

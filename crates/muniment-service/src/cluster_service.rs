@@ -6,9 +6,9 @@ use muniment_peer::ProbeResult;
 use muniment_proto::admin::v1;
 use muniment_proto::admin::v1::cluster_service_server::ClusterService;
 use muniment_raft::{NodeState, Role, Status as NodeStatus};
-use tonic::{Request, Response, Status};
+use tonic::Request;
 
-use crate::ledger_service::{call_of, result};
+use crate::ledger_service::{GrpcResult, call_of, result};
 use crate::members;
 use crate::refused::ApiResult;
 use crate::service::Service;
@@ -18,10 +18,7 @@ pub(crate) struct ClusterApi(pub(crate) Arc<Service>);
 
 #[tonic::async_trait]
 impl ClusterService for ClusterApi {
-    async fn get_status(
-        &self,
-        request: Request<v1::GetStatusRequest>,
-    ) -> Result<Response<v1::GetStatusResponse>, Status> {
+    async fn get_status(&self, request: Request<v1::GetStatusRequest>) -> GrpcResult<v1::GetStatusResponse> {
         call_of(&request)?;
         let node = self.0.node.member()?;
         let (status, introduced) = if request.get_ref().ask_members {
@@ -44,7 +41,7 @@ impl ClusterService for ClusterApi {
     async fn list_members(
         &self,
         request: Request<v1::ListMembersRequest>,
-    ) -> Result<Response<v1::ListMembersResponse>, Status> {
+    ) -> GrpcResult<v1::ListMembersResponse> {
         call_of(&request)?;
         result(members::list_members(&self.0))
     }
@@ -52,7 +49,7 @@ impl ClusterService for ClusterApi {
     async fn draft_invitation(
         &self,
         request: Request<v1::DraftInvitationRequest>,
-    ) -> Result<Response<v1::DraftInvitationResponse>, Status> {
+    ) -> GrpcResult<v1::DraftInvitationResponse> {
         let call = call_of(&request)?;
         result(members::draft_invitation(&self.0, &call, request.into_inner()).await)
     }

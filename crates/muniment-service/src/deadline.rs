@@ -22,9 +22,6 @@ pub(crate) struct InvalidDeadline;
 
 impl Deadline {
     /// The deadline that a call's headers state, at most `longest` from now.
-    ///
-    /// # Errors
-    /// [`InvalidDeadline`].
     pub(crate) fn of(headers: &HeaderMap, longest: Duration) -> Result<Self, InvalidDeadline> {
         let stated = match headers.get(HEADER) {
             None => None,

@@ -26,8 +26,10 @@ pub(crate) fn call_of<T>(request: &Request<T>) -> Result<Call, Status> {
     call.ok_or_else(|| Refused::internal("the call was not validated").into())
 }
 
-/// Converts an `ApiResult` to a gRPC result.
-pub(crate) fn result<T>(result: ApiResult<T>) -> Result<Response<T>, Status> {
+/// What a gRPC method returns.
+pub(crate) type GrpcResult<T> = Result<Response<T>, Status>;
+
+pub(crate) fn result<T>(result: ApiResult<T>) -> GrpcResult<T> {
     Ok(Response::new(result?))
 }
 
@@ -36,10 +38,7 @@ impl LedgerService for LedgerApi {
     type SubmitStreamStream = BoxStream<'static, Result<v1::SubmitStreamResponse, Status>>;
     type WatchRecordsStream = BoxStream<'static, Result<v1::WatchRecordsResponse, Status>>;
 
-    async fn submit(
-        &self,
-        request: Request<v1::SubmitRequest>,
-    ) -> Result<Response<v1::SubmitResponse>, Status> {
+    async fn submit(&self, request: Request<v1::SubmitRequest>) -> GrpcResult<v1::SubmitResponse> {
         let call = call_of(&request)?;
         let answered = submit::submit(&self.0, &call, request.into_inner()).await;
         result(delay_if_limited(answered, call.deadline).await)
@@ -48,7 +47,7 @@ impl LedgerService for LedgerApi {
     async fn submit_batch(
         &self,
         request: Request<v1::SubmitBatchRequest>,
-    ) -> Result<Response<v1::SubmitBatchResponse>, Status> {
+    ) -> GrpcResult<v1::SubmitBatchResponse> {
         let call = call_of(&request)?;
         let answered = submit::submit_batch(&self.0, &call, request.into_inner()).await;
         result(delay_if_limited(answered, call.deadline).await)
@@ -57,7 +56,7 @@ impl LedgerService for LedgerApi {
     async fn submit_stream(
         &self,
         request: Request<Streaming<v1::SubmitStreamRequest>>,
-    ) -> Result<Response<Self::SubmitStreamStream>, Status> {
+    ) -> GrpcResult<Self::SubmitStreamStream> {
         let call = call_of(&request)?;
         let deadline = call.deadline;
         let answered = submit_stream::submit_stream(&self.0, call, request.into_inner());
@@ -67,7 +66,7 @@ impl LedgerService for LedgerApi {
     async fn check_access(
         &self,
         request: Request<v1::CheckAccessRequest>,
-    ) -> Result<Response<v1::CheckAccessResponse>, Status> {
+    ) -> GrpcResult<v1::CheckAccessResponse> {
         let call = call_of(&request)?;
         result(check_access::check_access(&self.0, &call, request.into_inner()).await)
     }
@@ -75,15 +74,12 @@ impl LedgerService for LedgerApi {
     async fn encode_record(
         &self,
         request: Request<v1::EncodeRecordRequest>,
-    ) -> Result<Response<v1::EncodeRecordResponse>, Status> {
+    ) -> GrpcResult<v1::EncodeRecordResponse> {
         let call = call_of(&request)?;
         result(encode_record::encode_record(&self.0, &call, request.into_inner()))
     }
 
-    async fn get_record(
-        &self,
-        request: Request<v1::GetRecordRequest>,
-    ) -> Result<Response<v1::GetRecordResponse>, Status> {
+    async fn get_record(&self, request: Request<v1::GetRecordRequest>) -> GrpcResult<v1::GetRecordResponse> {
         let call = call_of(&request)?;
         result(get_record::get_record(&self.0, &call, request.into_inner()).await)
     }
@@ -91,12 +87,12 @@ impl LedgerService for LedgerApi {
     async fn list_records(
         &self,
         request: Request<v1::ListRecordsRequest>,
-    ) -> Result<Response<v1::ListRecordsResponse>, Status> {
+    ) -> GrpcResult<v1::ListRecordsResponse> {
         let call = call_of(&request)?;
         result(list_records::list_records(&self.0, &call, request.into_inner()).await)
     }
 
-    async fn query(&self, request: Request<v1::QueryRequest>) -> Result<Response<v1::QueryResponse>, Status> {
+    async fn query(&self, request: Request<v1::QueryRequest>) -> GrpcResult<v1::QueryResponse> {
         let call = call_of(&request)?;
         result(query::query(&self.0, &call, request.into_inner()).await)
     }
@@ -104,7 +100,7 @@ impl LedgerService for LedgerApi {
     async fn get_receipt(
         &self,
         request: Request<v1::GetReceiptRequest>,
-    ) -> Result<Response<v1::GetReceiptResponse>, Status> {
+    ) -> GrpcResult<v1::GetReceiptResponse> {
         let call = call_of(&request)?;
         result(proofs::get_receipt(&self.0, &call, request.into_inner()).await)
     }
@@ -112,7 +108,7 @@ impl LedgerService for LedgerApi {
     async fn get_inclusion_proof(
         &self,
         request: Request<v1::GetInclusionProofRequest>,
-    ) -> Result<Response<v1::GetInclusionProofResponse>, Status> {
+    ) -> GrpcResult<v1::GetInclusionProofResponse> {
         let call = call_of(&request)?;
         result(proofs::get_inclusion_proof(&self.0, &call, request.into_inner()).await)
     }
@@ -120,7 +116,7 @@ impl LedgerService for LedgerApi {
     async fn get_consistency_proof(
         &self,
         request: Request<v1::GetConsistencyProofRequest>,
-    ) -> Result<Response<v1::GetConsistencyProofResponse>, Status> {
+    ) -> GrpcResult<v1::GetConsistencyProofResponse> {
         let call = call_of(&request)?;
         result(proofs::get_consistency_proof(&self.0, &call, request.into_inner()).await)
     }
@@ -128,7 +124,7 @@ impl LedgerService for LedgerApi {
     async fn get_checkpoint(
         &self,
         request: Request<v1::GetCheckpointRequest>,
-    ) -> Result<Response<v1::GetCheckpointResponse>, Status> {
+    ) -> GrpcResult<v1::GetCheckpointResponse> {
         let call = call_of(&request)?;
         result(proofs::get_checkpoint(&self.0, &call, request.into_inner()).await)
     }
@@ -136,7 +132,7 @@ impl LedgerService for LedgerApi {
     async fn watch_records(
         &self,
         request: Request<v1::WatchRecordsRequest>,
-    ) -> Result<Response<Self::WatchRecordsStream>, Status> {
+    ) -> GrpcResult<Self::WatchRecordsStream> {
         let call = call_of(&request)?;
         let answered = watch_records::watch_records(&self.0, &call, request.into_inner()).await;
         result(delay_if_limited(answered, call.deadline).await)
@@ -145,7 +141,7 @@ impl LedgerService for LedgerApi {
     async fn get_statistics(
         &self,
         request: Request<v1::GetStatisticsRequest>,
-    ) -> Result<Response<v1::GetStatisticsResponse>, Status> {
+    ) -> GrpcResult<v1::GetStatisticsResponse> {
         let call = call_of(&request)?;
         result(statistics::get_statistics(&self.0, &call, request.into_inner()).await)
     }
@@ -153,15 +149,12 @@ impl LedgerService for LedgerApi {
     async fn get_authorisation(
         &self,
         request: Request<v1::GetAuthorisationRequest>,
-    ) -> Result<Response<v1::GetAuthorisationResponse>, Status> {
+    ) -> GrpcResult<v1::GetAuthorisationResponse> {
         let call = call_of(&request)?;
         result(authorisation::get_authorisation(&self.0, &call, request.into_inner()).await)
     }
 
-    async fn get_bureau(
-        &self,
-        request: Request<v1::GetBureauRequest>,
-    ) -> Result<Response<v1::GetBureauResponse>, Status> {
+    async fn get_bureau(&self, request: Request<v1::GetBureauRequest>) -> GrpcResult<v1::GetBureauResponse> {
         let call = call_of(&request)?;
         result(bureau::get_bureau(&self.0, &call, request.into_inner()).await)
     }
@@ -169,7 +162,7 @@ impl LedgerService for LedgerApi {
     async fn list_parties(
         &self,
         request: Request<v1::ListPartiesRequest>,
-    ) -> Result<Response<v1::ListPartiesResponse>, Status> {
+    ) -> GrpcResult<v1::ListPartiesResponse> {
         let call = call_of(&request)?;
         result(parties::list_parties(&self.0, &call, request.into_inner()).await)
     }
@@ -177,7 +170,7 @@ impl LedgerService for LedgerApi {
     async fn count_holdings(
         &self,
         request: Request<v1::CountHoldingsRequest>,
-    ) -> Result<Response<v1::CountHoldingsResponse>, Status> {
+    ) -> GrpcResult<v1::CountHoldingsResponse> {
         let call = call_of(&request)?;
         result(parties::count_holdings(&self.0, &call, request.into_inner()).await)
     }
@@ -185,7 +178,7 @@ impl LedgerService for LedgerApi {
     async fn list_proposals(
         &self,
         request: Request<v1::ListProposalsRequest>,
-    ) -> Result<Response<v1::ListProposalsResponse>, Status> {
+    ) -> GrpcResult<v1::ListProposalsResponse> {
         let call = call_of(&request)?;
         result(proposals::list_proposals(&self.0, &call, request.into_inner()).await)
     }
@@ -193,7 +186,7 @@ impl LedgerService for LedgerApi {
     async fn get_members(
         &self,
         request: Request<v1::GetMembersRequest>,
-    ) -> Result<Response<v1::GetMembersResponse>, Status> {
+    ) -> GrpcResult<v1::GetMembersResponse> {
         let call = call_of(&request)?;
         result(members::get_members(&self.0, &call, request.into_inner()).await)
     }

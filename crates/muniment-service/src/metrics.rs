@@ -69,7 +69,6 @@ pub(crate) struct Metrics {
     pub(crate) resume_points_beyond: Counter,
     /// Streams that were cut off because their reader was too slow.
     pub(crate) slow_readers: Counter,
-    /// Open watches.
     pub(crate) watches: Gauge,
     log_lines_dropped: Counter,
     tree_size: Gauge,
@@ -332,9 +331,6 @@ impl Metrics {
     }
 
     /// Encodes all metrics in the OpenMetrics text format.
-    ///
-    /// # Errors
-    /// If formatting fails.
     pub(crate) fn text(
         &self,
         status: &Status,

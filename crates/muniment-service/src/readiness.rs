@@ -148,7 +148,6 @@ fn damage(status: &Status) -> Option<String> {
     Some(format!("{first}; {more} more damaged ranges; signing is suspended during repair from a peer"))
 }
 
-/// Whether all checks passed.
 pub(crate) fn all_pass(checks: &[Check]) -> bool {
     checks.iter().all(|check| check.fault.is_none())
 }

@@ -23,7 +23,6 @@ impl Refused {
         ErrorReport::new(reason, message).into()
     }
 
-    /// A NOT_FOUND error.
     pub(crate) fn not_found(message: impl Into<String>) -> Self {
         Self::new(Reason::NotFound, message)
     }
@@ -33,7 +32,6 @@ impl Refused {
         Self::new(Reason::Internal, message)
     }
 
-    /// The reason.
     pub(crate) const fn reason(&self) -> Reason {
         self.0.reason
     }

@@ -104,7 +104,6 @@ impl Service {
         }))
     }
 
-    /// The ledger's hash suite.
     pub(crate) const fn suite(&self) -> Suite {
         self.founding.suite
     }

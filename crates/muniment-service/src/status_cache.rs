@@ -62,7 +62,6 @@ impl StatusCache {
         }
     }
 
-    /// The latest sample.
     pub(crate) fn latest(&self) -> StatusSample {
         self.newest.lock().clone()
     }

@@ -19,7 +19,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
     ("Shell commands", &["completions", "man"]),
 ];
 
-/// Examples, each with its command. Lines stay within 78 columns, so that a terminal of 80 does not wrap them.
+/// Examples, each with its command. Lines have at most 78 columns, so a terminal of 80 does not wrap them.
 const EXAMPLES: [(&str, &str); 15] = [
     ("record submit", "muniment record submit access.json --receipt receipt.txt"),
     (
@@ -96,7 +96,7 @@ fn laid_out(set_width: fn(Command) -> Command) -> Command {
     root.help_template(template)
 }
 
-/// Adds the examples to a command and its subcommands. `parents` is the words between `muniment` and its name.
+/// Adds the examples to a command and its subcommands. `parents` is the words after `muniment` so far.
 fn with_examples(mut command: Command, parents: &str) -> Command {
     let path = format!("{parents}{}", command.get_name());
     if let Some((_, lines)) = EXAMPLES.iter().find(|(of, _)| *of == path) {

@@ -33,9 +33,6 @@ fn non_root_owner(data: &Path) -> Option<(PathBuf, Metadata)> {
 
 /// Refuses to run as root on another user's data directory, because that user could not open the files that
 /// root creates.
-///
-/// # Errors
-/// Names that user and the remedy.
 pub(crate) fn check_owner(data: &Path) -> anyhow::Result<()> {
     let Some((path, found)) = non_root_owner(data) else { return Ok(()) };
     let (path, user) = (path.display(), found.uid());
@@ -76,9 +73,6 @@ fn groups(found: &Metadata) -> Vec<Gid> {
 
 /// Checks that this user can read files. Each comes with the path whose permissions the remedy would change:
 /// the file itself, or one of the member's directories.
-///
-/// # Errors
-/// Names each unreadable file and the remedy.
 pub(crate) fn check_readable<'a>(files: impl Iterator<Item = (PathBuf, &'a PathBuf)>) -> anyhow::Result<()> {
     let denied = files.filter_map(|(file, fix_path)| check_access(&file, Access::READ_OK, fix_path).err());
     // A set, because two ports may share one certificate.
@@ -88,9 +82,6 @@ pub(crate) fn check_readable<'a>(files: impl Iterator<Item = (PathBuf, &'a PathB
 
 /// Checks that this user can read and write all of a member's files, or create the data directory if it does
 /// not exist. One run as root can leave files that the member opens only days later, and then fails on.
-///
-/// # Errors
-/// Names the first inaccessible file and the remedy.
 pub(crate) fn check_data_dir(data: &Path) -> anyhow::Result<()> {
     let absolute = path::absolute(data)?;
     if let Some(above) = absolute.ancestors().find(|dir| dir.exists()).filter(|above| *above != absolute) {

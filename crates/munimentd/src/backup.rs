@@ -78,9 +78,6 @@ pub(crate) struct RestoreArguments {
 }
 
 /// Runs a subcommand.
-///
-/// # Errors
-/// Those of `create` and `restore`.
 pub(crate) fn run(command: &Command, output: Output) -> anyhow::Result<ExitCode> {
     match command {
         Command::Create { dir, given } => {

@@ -153,9 +153,6 @@ pub(crate) struct ConfigArguments {
 
 impl ConfigArguments {
     /// All configuration layers, merged.
-    ///
-    /// # Errors
-    /// Names the key and where it was set.
     pub(crate) fn layers(&self) -> anyhow::Result<Layers> {
         let variables = std::env::vars_os()
             .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
@@ -163,26 +160,17 @@ impl ConfigArguments {
     }
 
     /// The member's parsed configuration.
-    ///
-    /// # Errors
-    /// As [`ConfigArguments::layers`], and for a missing value.
     pub(crate) fn config(&self) -> anyhow::Result<Config> {
         Config::read(&self.layers()?)
     }
 
     /// The same for a read replica.
-    ///
-    /// # Errors
-    /// As [`ConfigArguments::config`].
     pub(crate) fn replica_config(&self) -> anyhow::Result<ReplicaConfig> {
         ReplicaConfig::read(&self.layers()?)
     }
 
     /// Checks everything that a start with this configuration would read, as this process's user. Returns the
     /// loaded files and any warnings. The member may be running and have `own_ports` open.
-    ///
-    /// # Errors
-    /// Anything that would make a start fail.
     pub(crate) fn check(
         &self,
         config: &Config,

@@ -54,9 +54,6 @@ pub(crate) struct Arguments {
 }
 
 /// Runs a ledger until the process gets a stop signal.
-///
-/// # Errors
-/// If a member cannot start.
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let _log = logging::start_quietly();
     // All members share one process. The limit is raised but not checked, because development needs few

@@ -34,9 +34,6 @@ pub(crate) struct Files {
 
 impl Files {
     /// Reads and checks all files.
-    ///
-    /// # Errors
-    /// Names the invalid file and what it must contain.
     pub(crate) fn read(config: &Config) -> anyhow::Result<Self> {
         let Config { client, peer, .. } = config;
         let single = [&config.founding, &client.certificate, &client.key, &peer.certificate, &peer.key];
@@ -167,9 +164,6 @@ fn check_peer_addresses(config: &Config, roster: &Roster) -> anyhow::Result<()> 
 
 /// Checks that the data directory's disk is large enough for the reserve and two log segments, and has room
 /// for the current segment.
-///
-/// # Errors
-/// Names both sizes, and what to change.
 pub(crate) fn check_disk(config: &Config) -> anyhow::Result<()> {
     let Limits { disk_reserve_bytes: reserve, log_segment_bytes: segment, .. } = config.limits;
     let data = path::absolute(&config.data)?;

@@ -121,9 +121,6 @@ struct FounderFile {
 }
 
 /// Parses a hash suite's name.
-///
-/// # Errors
-/// Lists the valid names.
 pub(crate) fn suite(name: &str) -> Result<Suite, String> {
     Suite::from_name(name).ok_or_else(|| format!("{name:?} is not blake3, sha256 or sm3"))
 }
@@ -196,9 +193,6 @@ pub(crate) fn make_keys(arguments: &KeysArguments) -> anyhow::Result<NewKeys> {
 }
 
 /// Writes a founding file and its trust file. Returns the ledger ID as text.
-///
-/// # Errors
-/// Names the invalid founder file.
 pub(crate) fn assemble(arguments: &FoundingArguments) -> anyhow::Result<String> {
     let founders: anyhow::Result<Vec<Founder>> = arguments
         .founders
@@ -243,9 +237,6 @@ pub(crate) fn assemble(arguments: &FoundingArguments) -> anyhow::Result<String> 
 }
 
 /// Reads a founder file, for the founder at a position from 1.
-///
-/// # Errors
-/// Names the file and what is wrong with it.
 pub(crate) fn read_founder(path: &Path, number: u32) -> anyhow::Result<Founder> {
     let text =
         muniment_io::read_small_text(path).with_context(|| format!("cannot read {}", path.display()))?;
@@ -254,9 +245,6 @@ pub(crate) fn read_founder(path: &Path, number: u32) -> anyhow::Result<Founder> 
 }
 
 /// Reads a founding file, an invitation file or a roster.
-///
-/// # Errors
-/// Names the line, the founder or the proof that is invalid.
 pub(crate) fn read(path: &Path) -> anyhow::Result<Roster> {
     let bytes = muniment_io::read_small(path, muniment_core::roster::ROSTER_BYTES_MAX)
         .with_context(|| format!("cannot read {}", path.display()))?;

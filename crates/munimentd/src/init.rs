@@ -104,9 +104,6 @@ pub(crate) fn run(config: &Config, arguments: InitArguments) -> anyhow::Result<O
 }
 
 /// The incarnation of a new data directory.
-///
-/// # Errors
-/// If the system gives no random numbers.
 pub(crate) fn new_incarnation() -> anyhow::Result<u64> {
     getrandom::u64().context("cannot generate an incarnation ID")
 }
@@ -225,9 +222,6 @@ pub(crate) fn is_first(data: &Path) -> bool {
 }
 
 /// Removes the bootstrap marker, so that this node never bootstraps again.
-///
-/// # Errors
-/// If the file cannot be removed or the directory flushed.
 pub(crate) fn unmark_first(data: &Path) -> anyhow::Result<()> {
     let path = data.join(FIRST);
     std::fs::remove_file(&path).with_context(|| format!("cannot remove {}", path.display()))?;

@@ -26,17 +26,11 @@ pub(crate) struct LinkFiles {
 
 impl LinkFiles {
     /// For a replica, whose directory may know later members. It must have the replicas' certificate.
-    ///
-    /// # Errors
-    /// Names the file, and what must be in it.
     pub(crate) fn of_replica(config: &LinkConfig, data: &Path) -> anyhow::Result<Self> {
         Self::read(config, read_roster(config, Some(data))?, false, &[Purpose::Server, Purpose::Client])
     }
 
     /// For a backup, which may have its own certificate, the replicas' or the member's.
-    ///
-    /// # Errors
-    /// Names the file, and what must be in it.
     pub(crate) fn of_backup(config: &LinkConfig) -> anyhow::Result<Self> {
         let link =
             Self::read(config, read_roster(config, config.data.as_deref())?, true, &[Purpose::Client])?;

@@ -46,9 +46,6 @@ pub(crate) fn root(file: &Path) -> anyhow::Result<(CertificateDer<'static>, Opti
 }
 
 /// Checks that a CA certificate is valid for long enough, and of a kind that members can use.
-///
-/// # Errors
-/// Names the cause.
 pub(crate) fn check_usable(der: &[u8]) -> anyhow::Result<()> {
     ensure!(has_usable_key(der), "its key type is not supported; create a CA with one of {KINDS_OF_KEYS}");
     let (_, certificate) = parse_x509_certificate(der)?;
@@ -69,9 +66,6 @@ pub(crate) fn check_usable(der: &[u8]) -> anyhow::Result<()> {
 }
 
 /// Checks that members would accept a certificate for the only founder of `alone`.
-///
-/// # Errors
-/// The reason why they would refuse it.
 pub(crate) fn check_member_certificate(file: &Path, alone: Founding) -> anyhow::Result<()> {
     let wanted =
         alone.founders.first().map(|it| format!("spiffe://{}/node/{}", it.contact.trust_domain, it.code));

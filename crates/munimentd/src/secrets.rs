@@ -40,9 +40,6 @@ pub(crate) fn generate(origin: &str, code: &str, suite: Suite) -> anyhow::Result
 }
 
 /// 32 random bytes.
-///
-/// # Errors
-/// If the system gives no random numbers.
 pub(crate) fn random() -> anyhow::Result<[u8; 32]> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).context("cannot generate a key")?;
@@ -79,9 +76,6 @@ pub(crate) fn write_new(dir: &Path, files: &Files) -> anyhow::Result<()> {
 }
 
 /// Reads a node's keys.
-///
-/// # Errors
-/// Names the file that is missing, readable by others, or not a key.
 pub(crate) fn load(dir: &Path, origin: &str, code: &str, suite: Suite) -> anyhow::Result<NodeKeys> {
     of_seeds(origin, code, suite, |name| read(&dir.join(name)))
 }
@@ -108,9 +102,6 @@ fn of_seeds(
 }
 
 /// Checks that the keys are those that the founding file lists for this node.
-///
-/// # Errors
-/// Names the key that differs.
 pub(crate) fn check_keys(keys: &NodeKeys, founder: &Founder) -> anyhow::Result<()> {
     let log = keys.log.as_ref().map(LogKey::verifier_key);
     let same = [

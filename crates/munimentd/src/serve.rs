@@ -46,9 +46,6 @@ pub(crate) trait Served {
 }
 
 /// Runs the node until it gets a stop signal or fails.
-///
-/// # Errors
-/// Why it could not start, or why it failed.
 pub(crate) fn run(config: &Config, given: ConfigArguments) -> anyhow::Result<()> {
     let _log = logging::start(config.log);
     descriptors::raise();
@@ -91,9 +88,6 @@ pub(crate) fn was_removed(error: &anyhow::Error) -> bool {
 }
 
 /// Runs a read replica until it gets a stop signal or fails.
-///
-/// # Errors
-/// Why it could not start, or why it failed.
 pub(crate) fn replica(config: &ReplicaConfig, is_offline: bool) -> anyhow::Result<()> {
     let _log = logging::start(config.log);
     descriptors::raise();

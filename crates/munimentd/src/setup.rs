@@ -126,9 +126,6 @@ pub(crate) struct FinishArguments {
 }
 
 /// Runs a step, and returns what to tell the operator.
-///
-/// # Errors
-/// Names the file or the argument.
 pub(crate) fn run(command: &Command) -> anyhow::Result<Outcome> {
     let message = match command {
         Command::New { dir, bureau, from, new_ca } => {

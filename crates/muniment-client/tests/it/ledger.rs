@@ -29,7 +29,6 @@ use tempfile::TempDir;
 /// Hash suite of the ledger.
 const SUITE: Suite = Suite::Blake3;
 
-/// A CA.
 pub(crate) struct Ca {
     issuer: Issuer<'static, KeyPair>,
     der: Vec<u8>,

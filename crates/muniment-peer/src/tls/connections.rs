@@ -83,7 +83,6 @@ struct Table {
     of: BTreeMap<Option<BureauNumber>, usize>,
 }
 
-/// A handshake under way.
 struct PendingHandshake {
     host: IpAddr,
     since: Instant,

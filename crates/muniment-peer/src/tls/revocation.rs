@@ -73,7 +73,6 @@ pub(super) struct Findings {
     pub(super) remarks: Vec<RevocationError>,
 }
 
-/// Who signed a list.
 enum Signer<'a> {
     /// The CA, or an intermediate CA, judging by the issuer's name.
     Wanted,

@@ -29,7 +29,6 @@ const MESSAGE_RECORDS_MAX: usize = 2_048;
 /// How long a new watch waits for the node's newest checkpoint.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(200);
 
-/// One watch.
 struct Watch {
     service: Arc<Service>,
     scan: Scan,

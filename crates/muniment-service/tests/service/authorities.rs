@@ -10,7 +10,6 @@ use rcgen::{
     KeyUsagePurpose, SanType, date_time_ymd,
 };
 
-/// A bureau's CA.
 pub(crate) struct Authority {
     trust_domain: String,
     der: Vec<u8>,

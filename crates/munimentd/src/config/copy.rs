@@ -40,9 +40,6 @@ pub(crate) struct ReplicaConfig {
 
 impl LinkConfig {
     /// Reads a backup's link settings from its own configuration, a member's or a replica's.
-    ///
-    /// # Errors
-    /// Names the key.
     pub(crate) fn of_backup(layers: &Layers) -> anyhow::Result<Self> {
         // A member's certificate for its client port may not allow `clientAuth`.
         Self::read(layers, if layers.require("peer.certificate").is_ok() { "peer" } else { "client" })
@@ -66,9 +63,6 @@ impl LinkConfig {
 
 impl ReplicaConfig {
     /// Reads the configuration from the merged layers.
-    ///
-    /// # Errors
-    /// Names the key.
     pub(crate) fn read(layers: &Layers) -> anyhow::Result<Self> {
         let (listen, internal) = (layers.parse("client.listen")?, layers.parse("internal.listen")?);
         anyhow::ensure!(

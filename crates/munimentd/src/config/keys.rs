@@ -255,7 +255,6 @@ impl Key {
         KEYS.iter().find(|key| key.name == name)
     }
 
-    /// Its environment variable.
     pub(crate) fn variable(&self) -> String {
         format!("MUNIMENT_{}", self.name.replace('.', "_").to_uppercase())
     }

@@ -102,9 +102,6 @@ impl Layers {
     }
 
     /// The value of a required key.
-    ///
-    /// # Errors
-    /// Names the key, and the flag and variable that can set it.
     pub(crate) fn require(&self, name: &str) -> anyhow::Result<&str> {
         let value = self.0.get(name).map(|(value, _)| value.as_str());
         value.with_context(|| {
@@ -116,9 +113,6 @@ impl Layers {
     }
 
     /// The value of a key, parsed.
-    ///
-    /// # Errors
-    /// As [`Layers::require`], and for a value that does not parse.
     pub(crate) fn parse<T: FromStr>(&self, name: &str) -> anyhow::Result<T>
     where
         T::Err: std::error::Error + Send + Sync + 'static,

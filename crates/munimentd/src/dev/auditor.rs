@@ -10,9 +10,6 @@ use muniment_raft::{Environment as _, Handle, SystemEnvironment};
 use super::submit::submit;
 
 /// Has one member after another propose the role, until it is in force. `members` are the founders' nodes.
-///
-/// # Errors
-/// If the ledger does not take the proposals.
 pub(super) async fn appoint(members: &[&Handle<SystemEnvironment>], name: &str) -> anyhow::Result<()> {
     let roster = members.first().context("a member")?.roster();
     let founding = roster.founding();

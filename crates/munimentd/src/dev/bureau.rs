@@ -26,7 +26,6 @@ const PORTS: u16 = 32_768 - LOWEST_PORT;
 /// One city's bureau.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct City {
-    /// The display name.
     pub(super) name: &'static str,
     /// The name used for files and keys.
     pub(super) code: &'static str,
@@ -97,9 +96,6 @@ impl Bureau {
 }
 
 /// Creates every bureau's CA, certificates and keys, the founding file, and each member's configuration.
-///
-/// # Errors
-/// If a file cannot be written.
 pub(super) fn create_ledger_files(root: &Path, bureaus: &[Bureau], suite: Suite) -> anyhow::Result<()> {
     let mut ports = free_ports(bureaus.len() * 3)?.into_iter();
     let mut port = || ports.next().context("a free port");

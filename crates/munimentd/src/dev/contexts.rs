@@ -16,9 +16,6 @@ pub(super) fn file(root: &Path) -> PathBuf {
 
 /// Writes `contexts.toml`, with a service context and an operator context for each bureau. Each lists all
 /// members, the bureau's own first. Paths are relative to the file, so that the directory can be moved.
-///
-/// # Errors
-/// If the file cannot be written.
 pub(super) fn write(root: &Path, founding: &Founding) -> anyhow::Result<()> {
     let text = text(
         &founding.founders,

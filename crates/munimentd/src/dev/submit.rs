@@ -10,9 +10,6 @@ use muniment_raft::{Environment as _, Handle, Submission, SystemEnvironment, Wai
 use crate::secrets;
 
 /// Appends records through their submitter's member, and returns their leaves.
-///
-/// # Errors
-/// If one of them is not appended.
 pub(super) async fn submit(
     member: &Handle<SystemEnvironment>,
     records: &[Record],

@@ -32,7 +32,6 @@ pub(super) struct ProvenLeaf {
 pub(super) struct Proof {
     /// Its checkpoint, with verified signatures.
     pub(super) checkpoint: Checkpoint,
-    /// Its decisions.
     pub(super) leaves: Vec<ProvenLeaf>,
     /// Why some of its records were not used.
     pub(super) damage: Option<String>,

@@ -19,9 +19,6 @@ const NAMED_MAX: usize = 20;
 
 /// Writes `resubmit/CODE.jsonl` and `review/CODE.jsonl` for each bureau into the directory `history` of
 /// `out`, and returns the report's lines about them.
-///
-/// # Errors
-/// If a file cannot be written.
 pub(super) fn write_files(
     decisions: Vec<Decision>,
     roster: &Roster,

@@ -22,9 +22,6 @@ pub(crate) fn raise() {
 }
 
 /// Checks that the current limit allows all connections that the client port may accept.
-///
-/// # Errors
-/// States the needed and the actual limit, and what to change.
 pub(crate) fn insist_on(accept: &AcceptOptions) -> anyhow::Result<()> {
     let AcceptOptions { connections_max, handshakes_max, .. } = accept;
     let other = handshakes_max.saturating_add(NODE_FILES);

@@ -67,9 +67,6 @@ fn transport_options(config: &Config, files: &Files, runtime: Runtime) -> Transp
 }
 
 /// The peer connection settings that a start with these files would use.
-///
-/// # Errors
-/// Names the member whose address is invalid.
 pub(crate) fn introductions(config: &Config, files: &Files, runtime: &Runtime) -> anyhow::Result<PeerProbe> {
     Ok(PeerProbe::of(&transport_options(config, files, runtime.clone()))?)
 }

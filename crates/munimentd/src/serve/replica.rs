@@ -23,9 +23,6 @@ pub(crate) struct RunningReplica {
 
 impl RunningReplica {
     /// Opens the directory and the ports. If `is_offline`, it follows no member.
-    ///
-    /// # Errors
-    /// The first part that does not start.
     pub(crate) async fn start(config: &ReplicaConfig, is_offline: bool) -> anyhow::Result<Self> {
         access::check_owner(&config.data)?;
         let files = LinkFiles::of_replica(&config.link, &config.data)?;

@@ -21,9 +21,6 @@ pub(crate) struct Signals {
 
 impl Signals {
     /// Listens from now on.
-    ///
-    /// # Errors
-    /// If the operating system refuses.
     pub(crate) fn listen() -> anyhow::Result<Self> {
         let stream = |kind| signal(kind).context("cannot install signal handlers");
         Ok(Self {

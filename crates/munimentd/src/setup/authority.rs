@@ -23,9 +23,6 @@ pub(crate) struct Issued {
 
 impl Authority {
     /// A new CA and its certificate. It does not expire, because changing it needs a new node.
-    ///
-    /// # Errors
-    /// If the system gives no random numbers.
     pub(crate) fn create(name: &str) -> anyhow::Result<(Self, String)> {
         let (params, key) =
             (authority_params(name), KeyPair::generate().context("cannot generate a CA key")?);
@@ -58,9 +55,6 @@ impl Authority {
 
     /// Issues a certificate with a new key, for a SPIFFE ID and any host names. One without host names is for
     /// a client only. Without `days` it does not expire.
-    ///
-    /// # Errors
-    /// If a name is invalid.
     pub(crate) fn issue(
         &self,
         name: &str,
@@ -89,9 +83,6 @@ impl Authority {
     }
 
     /// Issues a revocation list, in PEM.
-    ///
-    /// # Errors
-    /// If it cannot be signed.
     pub(crate) fn revoke(
         &self,
         revoked: Vec<RevokedCertParams>,

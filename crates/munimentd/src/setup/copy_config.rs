@@ -28,9 +28,6 @@ pub(super) fn for_replica(dir: &Path, address: &str) -> anyhow::Result<String> {
 }
 
 /// Writes the founding file and the configuration for backups.
-///
-/// # Errors
-/// As [`for_replica`].
 pub(super) fn for_backup(dir: &Path) -> anyhow::Result<String> {
     let (file, message) = configure(dir, BACKUP, |_, _| {})?;
     Ok(format!("{message}to back up, run:\n  munimentd backup create DIR --config {}", file.display()))

@@ -7,9 +7,6 @@ use muniment_core::NodeId;
 use toml::{Table, Value};
 
 /// The text of `munimentd.toml`. `listen` has the addresses of the client, peer and internal ports.
-///
-/// # Errors
-/// If TOML cannot hold the node ID.
 pub(crate) fn text(dir: &Path, founding: &Path, node: NodeId, listen: [String; 3]) -> anyhow::Result<String> {
     let path = |name: &str| Value::from(dir.join(name).display().to_string());
     let listener = |address: String| {

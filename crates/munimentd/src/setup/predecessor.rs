@@ -84,9 +84,6 @@ impl Predecessor {
 
     /// Copies what is kept into `draft`, which will be named `dir`. Returns lines for the operator, each
     /// after a line break.
-    ///
-    /// # Errors
-    /// If a file exists and cannot be copied.
     pub(super) fn copy_into(&self, draft: &Path, dir: &Path) -> anyhow::Result<String> {
         let (old, list) = (self.dir.display(), revoke::file_name(&self.code));
         let mut lines = Vec::new();

@@ -187,12 +187,10 @@ impl Ledger {
         self.founding.founders[member].contact.client_address.clone()
     }
 
-    /// A member's data directory.
     pub(crate) fn data_dir(&self, member: usize) -> PathBuf {
         self.bureau_dir(member).join("data")
     }
 
-    /// The ledger's trust file.
     pub(crate) fn trust(&self) -> TrustFile {
         TrustFile::of_founding(&self.founding)
     }

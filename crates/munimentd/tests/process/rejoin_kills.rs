@@ -27,7 +27,6 @@ const CALLERS: u64 = 1;
 const SETTINGS: [&str; 2] = ["disk.log_segment_bytes=2097152", "disk.log_keep_bytes=2097152"];
 /// Records of one call: about 150 KiB.
 const BATCH: u64 = 256;
-/// The pause between calls.
 const CALL_INTERVAL: Duration = Duration::from_millis(100);
 /// How many attempts in a row may miss a step.
 const MISSES_MAX: usize = 5;

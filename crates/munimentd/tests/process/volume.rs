@@ -11,7 +11,6 @@ use rustix::fs::statvfs;
 
 use crate::ledger::TIMEOUT;
 
-/// Bytes of a volume.
 pub(crate) const VOLUME_BYTES: u64 = 128 << 20;
 
 /// A small ext4 file system, as members run on. It is unmounted on drop.

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use muniment_core::reader::{Reader, ShapeError};
 use muniment_core::{BureauNumber, Stub};
 
-/// Milliseconds of a day.
 pub(crate) const DAY_MS: u64 = 86_400_000;
 /// Days that are counted. Without a limit, a submitter could make the table as large as it likes.
 const DAYS: u64 = 366;
@@ -13,11 +12,9 @@ const DAYS: u64 = 366;
 /// Counts of leaves.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
-    /// By kind.
     pub(crate) kinds: BTreeMap<u8, u64>,
     /// By bit of the verdict.
     pub(crate) flags: BTreeMap<u8, u64>,
-    /// By submitter.
     pub(crate) submitters: BTreeMap<BureauNumber, u64>,
     /// Leaves with at least one flag.
     pub(crate) flagged: u64,
@@ -69,9 +66,6 @@ impl Counts {
     }
 
     /// Reads what [`Counts::encode`] wrote.
-    ///
-    /// # Errors
-    /// Too few bytes.
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, ShapeError> {
         let mut counts = Self::default();
         for _ in 0..reader.u32()? {

@@ -103,7 +103,6 @@ pub(super) fn digest_key(digest: &Hash) -> [u8; DIGEST_KEY_BYTES] {
     std::array::from_fn(|at| digest.0[at])
 }
 
-/// Submitter and request id.
 pub(super) fn request_key(
     submitter: muniment_core::BureauNumber,
     id: &muniment_core::RequestId,

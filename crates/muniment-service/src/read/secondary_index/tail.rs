@@ -70,7 +70,6 @@ impl NewRows {
 }
 
 impl Tail {
-    /// Adds rows.
     pub(super) fn add(&self, add: impl FnOnce(&mut NewRows)) {
         add(&mut lock(&self.0).newest);
     }
