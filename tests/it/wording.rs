@@ -35,6 +35,8 @@ const FIXED: &[(&str, &str)] = &[
     ("sync_point_size", ""),
     ("carrier_node_ids", ""),
     ("verb", "muniment-client/src/pin.rs"),
+    ("insist_on", "munimentd/src/serve"),
+    ("insist_on_machine", "munimentd/src/cli.rs"),
 ];
 
 const COLUMNS_MAX: usize = 110;
