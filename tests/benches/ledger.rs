@@ -22,12 +22,10 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use muniment_core::v1::{self, Record, Stream};
-use muniment_core::{BureauNumber, LeafIndex, LogIndex, NodeId, RaftTerm, Stub, Suite, Verdict, record};
-use muniment_ledger::{EntryPosition, Ledger, verify_batch};
-use muniment_store::disk::Disk;
-use muniment_store::ledger::{
-    self, AppendBatch, AppendLeaf, BackgroundSync, RecoveryPointJob, RecoveryPointMeta, StateDump, Writer,
-};
+use muniment_core::{BureauNumber, LeafIndex, NodeId, Stub, Suite, Verdict, record};
+use muniment_ledger::{Ledger, verify_batch};
+use muniment_raft::standalone::{Machine, log_id};
+use muniment_store::ledger::{self, BackgroundSync, RecoveryPointJob, StateDump};
 use muniment_store::{FileDisk, Identity, StorageError};
 
 #[path = "ledger/away.rs"]
@@ -64,17 +62,15 @@ enum Sync {
 struct Stages {
     /// Decoding, canonical check, digests, index terms, signatures.
     verify: Duration,
-    /// Deduplication, rules, state, stubs.
+    /// Deduplication, rules, state, stubs, tree and files.
     apply: Duration,
-    /// Tree and files.
-    store: Duration,
     /// Freeing the batch's memory.
     release: Duration,
 }
 
 impl Stages {
     fn total(&self) -> Duration {
-        self.verify + self.apply + self.store + self.release
+        self.verify + self.apply + self.release
     }
 }
 
@@ -82,16 +78,13 @@ impl AddAssign for Stages {
     fn add_assign(&mut self, other: Self) {
         self.verify += other.verify;
         self.apply += other.apply;
-        self.store += other.store;
         self.release += other.release;
     }
 }
 
 /// State machine and files of one member.
 struct Member {
-    ledger: Ledger,
-    writer: Writer,
-    log_index: u64,
+    machine: Machine,
     syncs: Sender<Sync>,
 }
 
@@ -99,51 +92,31 @@ impl Member {
     /// Verifies, applies and stores one entry. Returns this thread's CPU time for each stage.
     fn apply(&mut self, batch: bytes::Bytes) -> Outcome<Stages> {
         let start = thread_cpu_time()?;
-        self.log_index += 1;
-        let verified = verify_batch(&self.ledger.context(), batch);
+        let verified = verify_batch(&self.machine.ledger.context(), batch);
         let at_verified = thread_cpu_time()?;
-        let at = EntryPosition { log_index: LogIndex(self.log_index), raft_term: RaftTerm(1) };
-        let applied = self.ledger.apply(at, &verified)?;
+        let mut step = self.machine.apply(log_id(1, self.machine.next_index().0), &verified)?;
+        self.machine.writer.publish();
         let at_applied = thread_cpu_time()?;
-        let leaves: Vec<AppendLeaf<'_>> = applied
-            .leaves
-            .iter()
-            .map(|leaf| AppendLeaf {
-                stub: leaf.stub.encode(),
-                class: leaf.stub.class,
-                blind: leaf.blind,
-                record: &leaf.record,
-                record_digest: leaf.record_digest,
-                admission: Some(leaf.admission),
-                position: leaf.position,
-            })
-            .collect();
-        let admissions: Vec<&[u8]> = applied.admissions.iter().map(Vec::as_slice).collect();
-        let appended = self.writer.append(&AppendBatch { admissions: &admissions, leaves: &leaves })?;
-        self.writer.publish();
-        let at_stored = thread_cpu_time()?;
-        drop((leaves, admissions));
-        drop((applied, verified));
+        let background_sync = step.background_sync.take();
+        drop((step, verified));
         let at_released = thread_cpu_time()?;
-        if let Some(job) = appended.background_sync {
+        if let Some(job) = background_sync {
             self.syncs.send(Sync::Background(job))?;
         }
         Ok(Stages {
             verify: at_verified.saturating_sub(start),
             apply: at_applied.saturating_sub(at_verified),
-            store: at_stored.saturating_sub(at_applied),
-            release: at_released.saturating_sub(at_stored),
+            release: at_released.saturating_sub(at_applied),
         })
     }
 
     /// Sends a recovery point to the syncing thread, optionally with a state dump.
     fn recovery_point(&mut self, with_dump: bool) -> Outcome<()> {
-        let position = ledger::EntryPosition { log_index: LogIndex(self.log_index), raft_term: RaftTerm(1) };
-        let (state, ledger_id) = (self.ledger.view(), self.ledger.ledger_id());
+        let (state, ledger_id) = (self.machine.ledger.view(), self.machine.ledger.ledger_id());
         let dump = with_dump
             .then(|| Box::new(move |out: &mut dyn FnMut(&[u8])| state.dump(&ledger_id, out)) as StateDump);
-        let meta = RecoveryPointMeta { position, membership: Vec::new() };
-        let job = self.writer.prepare_recovery_point(meta, dump)?;
+        let meta = self.machine.recovery_point_meta().ok_or("an entry was applied")?;
+        let job = self.machine.writer.prepare_recovery_point(meta, dump)?;
         Ok(self.syncs.send(Sync::RecoveryPoint(Box::new(job)))?)
     }
 }
@@ -188,12 +161,16 @@ fn measure(suite: Suite, dir: &Path) -> Outcome<()> {
         node_id: NodeId(1),
         incarnation: 1,
     };
-    let disk: Arc<dyn Disk> = Arc::new(FileDisk);
-    let opened = ledger::open(Arc::clone(&disk), dir, &identity)?;
+    let opened = ledger::open(Arc::new(FileDisk), dir, &identity)?;
     let (syncs, due) = channel();
     let syncer = thread::spawn(move || run_syncs(&due));
-    let founded = Ledger::found(&scene.founding);
-    let mut member = Member { ledger: founded, writer: opened.writer, log_index: 0, syncs };
+    let machine = Machine::after(
+        Ledger::found(&scene.founding),
+        opened.writer,
+        opened.view.clone(),
+        Some(log_id(1, 0)),
+    );
+    let mut member = Member { machine, syncs };
     for (bureau, body) in
         [(HEFEI, BodyOf::from(published(DATA_SET))), (HEFEI, grant(&[DATA_SET], 0, 0).into())]
     {
@@ -218,7 +195,7 @@ fn measure(suite: Suite, dir: &Path) -> Outcome<()> {
         }
     }
     member.recovery_point(true)?;
-    let Member { ledger, writer, syncs, .. } = member;
+    let Member { machine, syncs } = member;
     drop(syncs);
     syncer.join().map_err(|_| "the syncing thread panicked")??;
     let records = BATCHES * BATCH;
@@ -228,10 +205,9 @@ fn measure(suite: Suite, dir: &Path) -> Outcome<()> {
     println!("{suite}: {records} records, {clean} of {BATCHES} batches begin without a flag");
     println!("{suite}: {:.0} records/s on one core, {micros:.2} us CPU a record", 1e6 / micros);
     println!(
-        "{suite}: {:.2} us to verify, {:.2} to apply, {:.2} for tree and files, {:.2} to free",
+        "{suite}: {:.2} us to verify, {:.2} to apply and store, {:.2} to free",
         each(cpu.verify),
         each(cpu.apply),
-        each(cpu.store),
         each(cpu.release)
     );
     println!(
@@ -240,13 +216,17 @@ fn measure(suite: Suite, dir: &Path) -> Outcome<()> {
     );
     println!("{suite}: {:.2}x of the record bytes kept in ledger/", kept_bytes(dir)? as f64 / record_bytes);
     println!("{suite}: {} kB resident with the state of the last 2^20 exchange sides", status_kb("VmRSS:")?);
-    drop((ledger, writer, opened.view, opened.checkpoints));
-    let start = Instant::now();
-    let opened = ledger::open(disk, dir, &identity)?;
-    let dumped = opened.state.ok_or("the sync point has a world dump")?;
+    drop((machine, opened.view, opened.checkpoints));
+    reopen(&scene, dir, &identity)
+}
+
+fn reopen(scene: &Scene, dir: &Path, identity: &Identity) -> Outcome<()> {
+    let (suite, start) = (identity.suite, Instant::now());
+    let opened = ledger::open(Arc::new(FileDisk), dir, identity)?;
+    let dumped = opened.state.ok_or("the recovery point has a state dump")?;
     let restored = Ledger::restore(&scene.founding, &dumped.state)?;
     let took = start.elapsed().as_secs_f64();
-    println!("{suite}: open files and world of {} leaves: {took:.2} s", restored.state().head().size);
+    println!("{suite}: open files and state of {} leaves: {took:.2} s", restored.state().head().size);
     Ok(())
 }
 

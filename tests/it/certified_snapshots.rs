@@ -9,37 +9,28 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use bytes::Bytes;
-use futures::future::BoxFuture;
-use futures::stream::BoxStream;
-use futures::{FutureExt as _, StreamExt as _};
 use harness::cluster::ClusterOptions;
 use muniment_core::index::root_of_no_runs;
 use muniment_core::leaf::Content;
 use muniment_core::reader::Reader;
 use muniment_core::state_digest::StateDigest;
 use muniment_core::verify::{Outcome as Verified, verify};
-use muniment_core::{Kind, NodeId, Suite, TreeSize};
-use muniment_raft::{
-    AlarmCode, Handle, Lane, NodeState, Silence, Status, SystemEnvironment, Transport, Unreachable,
-};
+use muniment_core::{Kind, Suite, TreeSize};
+use muniment_raft::{AlarmCode, Handle, NodeState, Silence, Status, SystemEnvironment};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{check_leaves, fsck};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use crate::intercept::{FILE_RANGE, SNAPSHOT_OFFER, intercept};
 use crate::rollbacks::copy;
 use crate::scene::{Scene, TIMEOUT, until};
 
-/// First byte of a request for a file range (`muniment-raft`, peer messages).
-const FILE_RANGE: u8 = 13;
-/// First byte of a request for a snapshot offer.
-const SNAPSHOT_OFFER: u8 = 12;
 type Node = Handle<SystemEnvironment>;
 
 /// Three members with small log segments that keep no more log than they must.
-async fn bootstrap(change: impl FnOnce(&mut ClusterOptions)) -> Scene {
+pub(crate) async fn bootstrap(change: impl FnOnce(&mut ClusterOptions)) -> Scene {
     Scene::bootstrap(|options| {
         options.limits.log_segment_bytes = 256 * 1024;
         options.limits.log_keep_bytes = 0;
@@ -65,10 +56,9 @@ pub(crate) async fn certify(scene: &Scene) -> TreeSize {
 /// that follow.
 async fn leave_behind(scene: &mut Scene, batches: usize) {
     let size = scene.submit(3, 20).await;
-    until("member 3 has them", || scene.cluster.node(3).status().size == size).await;
-    scene.cluster.node(3).trigger_recovery_point().await.expect("it runs");
-    scene.stop(3).await;
-    let last_known = scene.cluster.node(1).status().last_log_index;
+    until("member 3 has them", || scene.status(3).size == size).await;
+    scene.stop_cleanly(3).await;
+    let last_known = scene.status(1).last_log_index;
     for _ in 0..batches {
         scene.submit(1, 300).await;
     }
@@ -145,9 +135,7 @@ async fn a_member_behind_the_purged_log_installs_a_snapshot() {
     let roots: Vec<_> = scene.cluster.running().iter().map(|node| node.cosigned()).collect();
     assert!(roots.iter().all(Option::is_some));
     certify(&scene).await;
-    for id in 1..=3 {
-        scene.stop(id).await;
-    }
+    scene.cluster.stop_all().await;
     for id in 1..=3 {
         assert_eq!(findings(&scene.dir(id)), Vec::<String>::new(), "node {id}");
     }
@@ -181,7 +169,7 @@ async fn a_member_gets_a_snapshot_if_that_is_faster_than_the_log() {
         .await;
     let size = scene.submit(2, 5).await;
     scene.start(3).await;
-    until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
+    until("it has caught up", || scene.status(3).size >= size).await;
     // If the leader changed, both members may have purged.
     if nodes[0].status().raft_term == raft_term {
         assert!(nodes.iter().any(|node| node.status().purged_index.is_none()), "the other one keeps its log");
@@ -218,7 +206,7 @@ async fn a_crashed_member_serves_a_snapshot_to_the_one_that_it_needs_for_a_major
     copy(&crashed, &ledger);
     scene.start(3).await;
     scene.start(1).await;
-    until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
+    until("it has caught up", || scene.status(3).size >= size).await;
     scene.submit(3, 1).await;
 }
 
@@ -254,8 +242,7 @@ async fn a_member_recovers_from_damage_in_an_older_log_segment() {
         assert!(alarms.iter().any(|alarm| alarm.text.contains(name)), "{alarms:?}");
         scene.stop(2).await;
         scene.submit(3, 5).await;
-        scene.start(2).await;
-        scene.cluster.node(2).wait_running().await.expect("it runs");
+        scene.start_running(2).await;
     }
     scene.stop(3).await;
     assert_eq!(findings(&scene.dir(3)), Vec::<String>::new());
@@ -332,12 +319,12 @@ async fn a_member_recovers_from_losing_its_evidence_files_or_state_dumps() {
         }),
     ];
     for (lost, lose) in losses {
-        let before = scene.cluster.node(3).status().purged_index;
+        let before = scene.status(3).purged_index;
         for _ in 0..12 {
             scene.submit(1, 300).await;
         }
         certify(&scene).await;
-        until("its log is purged", || scene.cluster.node(3).status().purged_index > before).await;
+        until("its log is purged", || scene.status(3).purged_index > before).await;
         scene.submit(3, 30).await;
         scene.stop(3).await;
         lose(&scene.dir(3).join("ledger"));
@@ -349,12 +336,10 @@ async fn a_member_recovers_from_losing_its_evidence_files_or_state_dumps() {
         scene.stop(2).await;
         scene.submit(3, 5).await;
         until("its own point", || node.status().offered_size.is_some_and(|size| size.0 > 0)).await;
-        scene.start(2).await;
-        scene.cluster.node(2).wait_running().await.expect("it runs");
+        scene.start_running(2).await;
         scene.stop(3).await;
         assert_eq!(findings(&scene.dir(3)), Vec::<String>::new(), "{lost}");
-        scene.start(3).await;
-        scene.cluster.node(3).wait_running().await.expect("it runs");
+        scene.start_running(3).await;
     }
 }
 
@@ -373,51 +358,20 @@ async fn a_new_snapshot_is_made_if_all_peers_have_damaged_state_dumps() {
     scene.start(3).await;
     let node = scene.cluster.node(3);
     until("it has caught up", || node.status().size >= size).await;
-    let has_alarm = |id: u64| scene.cluster.node(id).status().has_alarm(AlarmCode::SnapshotDamaged);
+    let has_alarm = |id: u64| scene.status(id).has_alarm(AlarmCode::SnapshotDamaged);
     assert!(has_alarm(1) || has_alarm(2), "whose disk is damaged says so");
-}
-
-/// Damages a byte of every file range that a node fetches, while `is_on` is set.
-struct Damaging {
-    inner: Arc<dyn Transport>,
-    is_on: Arc<AtomicBool>,
-    damaged: Arc<AtomicU64>,
-}
-
-impl Transport for Damaging {
-    fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
-        let asks_for_range = request.first() == Some(&FILE_RANGE);
-        let response = self.inner.call(to, lane, request);
-        let (is_on, damaged) = (Arc::clone(&self.is_on), Arc::clone(&self.damaged));
-        async move {
-            let mut bytes = response.await?.to_vec();
-            if asks_for_range && is_on.load(Ordering::SeqCst) {
-                let middle = bytes.len() / 2;
-                bytes[middle] ^= 1;
-                damaged.fetch_add(1, Ordering::SeqCst);
-            }
-            Ok(bytes.into())
-        }
-        .boxed()
-    }
-
-    fn stream(
-        &self,
-        to: NodeId,
-        requests: BoxStream<'static, Bytes>,
-    ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
-        self.inner.stream(to, requests).boxed()
-    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_files_of_peers_are_reported_and_never_installed() {
     let (is_on, damaged) = (Arc::new(AtomicBool::new(true)), Arc::new(AtomicU64::new(0)));
-    let (on, count) = (Arc::clone(&is_on), Arc::clone(&damaged));
-    let mut scene = bootstrap(move |options| {
-        options.transport = Arc::new(move |id, inner| {
-            let (is_on, damaged) = (Arc::clone(&on), Arc::clone(&count));
-            if id == NodeId(3) { Arc::new(Damaging { inner, is_on, damaged }) } else { inner }
+    let mut scene = bootstrap(|options| {
+        let state = (Arc::clone(&is_on), Arc::clone(&damaged));
+        intercept(options, 3, &[FILE_RANGE], &state, |(is_on, damaged), call| async move {
+            if !is_on.load(Ordering::SeqCst) {
+                return call.send().await;
+            }
+            call.send_and_damage().await.inspect(|_| _ = damaged.fetch_add(1, Ordering::SeqCst))
         });
     })
     .await;
@@ -438,42 +392,16 @@ async fn damaged_files_of_peers_are_reported_and_never_installed() {
     scene.submit(3, 1).await;
 }
 
-/// Delays a member's requests for a snapshot offer until `is_open` is set.
-struct Delaying {
-    inner: Arc<dyn Transport>,
-    is_open: watch::Sender<bool>,
-}
-
-impl Transport for Delaying {
-    fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
-        if request.first() != Some(&SNAPSHOT_OFFER) {
-            return self.inner.call(to, lane, request);
-        }
-        let (inner, mut is_open) = (Arc::clone(&self.inner), self.is_open.subscribe());
-        async move {
-            is_open.wait_for(|is_open| *is_open).await.expect("the test goes on");
-            inner.call(to, lane, request).await
-        }
-        .boxed()
-    }
-
-    fn stream(
-        &self,
-        to: NodeId,
-        requests: BoxStream<'static, Bytes>,
-    ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
-        self.inner.stream(to, requests)
-    }
-}
-
 /// A busy ledger may certify a newer snapshot between the leader's order to install and the member's request.
 /// That is not a fault, and raises no alarm.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_installs_a_newer_snapshot_than_the_leader_announced() {
     let is_open = watch::Sender::new(false);
-    let shared = is_open.clone();
-    let mut scene = bootstrap(move |options| {
-        options.transport = Arc::new(move |_, inner| Arc::new(Delaying { inner, is_open: shared.clone() }));
+    let mut scene = bootstrap(|options| {
+        intercept(options, 3, &[SNAPSHOT_OFFER], &is_open, |is_open, call| async move {
+            is_open.subscribe().wait_for(|is_open| *is_open).await.expect("the test goes on");
+            call.send().await
+        });
         options.timings.peer_call = TIMEOUT;
     })
     .await;
@@ -483,8 +411,7 @@ async fn a_member_installs_a_newer_snapshot_than_the_leader_announced() {
     let size = scene.submit(2, 5).await;
     let newer = scene.derive_leaf().await;
     for id in [1, 2] {
-        until("the newer point is offered", || scene.cluster.node(id).status().offered_size == Some(newer))
-            .await;
+        until("the newer point is offered", || scene.status(id).offered_size == Some(newer)).await;
     }
     is_open.send_replace(true);
     let node = scene.cluster.node(3);
@@ -494,48 +421,24 @@ async fn a_member_installs_a_newer_snapshot_than_the_leader_announced() {
     assert!(!alarms.iter().any(|alarm| alarm.code == AlarmCode::SnapshotFetchFailed), "{alarms:?}");
 }
 
-/// Changes one byte of each snapshot offer that a member receives, at the offset that `offset_of` returns.
-struct Lying {
-    inner: Arc<dyn Transport>,
-    offset_of: Arc<Mutex<Option<OffsetInOffer>>>,
-}
-
-/// Chooses an offset, from the range of an offer's receipt and the offer's length.
+/// Chooses the byte to change, from the range of an offer's receipt and the offer's length.
 type OffsetInOffer = fn(Range<usize>, usize) -> usize;
 
-impl Transport for Lying {
-    fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
-        let offset_of = self.offset_of.lock().filter(|_| request.first() == Some(&SNAPSHOT_OFFER));
-        let response = self.inner.call(to, lane, request);
-        let Some(offset_of) = offset_of else { return response };
-        async move {
-            let mut offer = response.await?.to_vec();
+#[tokio::test(flavor = "multi_thread")]
+async fn nothing_is_fetched_for_an_offer_that_proves_less_than_it_must() {
+    let offset_of = Arc::new(Mutex::new(None::<OffsetInOffer>));
+    let mut scene = bootstrap(|options| {
+        intercept(options, 3, &[SNAPSHOT_OFFER], &offset_of, |offset_of, call| async move {
+            let offset_of = *offset_of.lock();
+            let Some(offset_of) = offset_of else { return call.send().await };
+            let mut offer = call.send().await?.to_vec();
             let mut reader = Reader::new(&offer);
             let [_, receipt] = [(); 2].map(|()| reader.block().expect("manifest and receipt").len());
             let end = offer.len() - reader.left();
             let at = offset_of(end - receipt..end, offer.len());
             offer[at] ^= 1;
             Ok(offer.into())
-        }
-        .boxed()
-    }
-
-    fn stream(
-        &self,
-        to: NodeId,
-        requests: BoxStream<'static, Bytes>,
-    ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
-        self.inner.stream(to, requests)
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn nothing_is_fetched_for_an_offer_that_proves_less_than_it_must() {
-    let offset_of = Arc::new(Mutex::new(None));
-    let shared = Arc::clone(&offset_of);
-    let mut scene = bootstrap(move |options| {
-        options.transport =
-            Arc::new(move |_, inner| Arc::new(Lying { inner, offset_of: Arc::clone(&shared) }));
+        });
     })
     .await;
     leave_behind(&mut scene, 8).await;
@@ -560,7 +463,7 @@ async fn nothing_is_fetched_for_an_offer_that_proves_less_than_it_must() {
     }
     *offset_of.lock() = None;
     scene.start(3).await;
-    until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
+    until("it has caught up", || scene.status(3).size >= size).await;
 }
 
 /// The fetching member must notify the damaged one, which would otherwise not know until its next scrub.
@@ -568,7 +471,7 @@ async fn nothing_is_fetched_for_an_offer_that_proves_less_than_it_must() {
 async fn a_member_that_served_damaged_bytes_is_notified_and_repaired() {
     let mut scene = bootstrap(|options| options.timings.scrub = Duration::from_secs(1_000_000)).await;
     leave_behind(&mut scene, 8).await;
-    let leader = scene.cluster.node(1).status().leader.expect("somebody leads").0;
+    let leader = scene.status(1).leader.expect("somebody leads").0;
     let classes = fs::read_dir(scene.dir(leader).join("ledger/records")).expect("it is there");
     let mut files = classes.map(|class| class.expect("it is readable").path().join("00000000"));
     let path = files.find(|path| path.exists()).expect("there are records");
@@ -581,5 +484,5 @@ async fn a_member_that_served_damaged_bytes_is_notified_and_repaired() {
     let damaged = scene.cluster.node(leader);
     until("it is repaired", || damaged.status().has_alarm(AlarmCode::EvidenceRepaired)).await;
     let size = scene.submit(1, 1).await;
-    until("the other one has caught up", || scene.cluster.node(3).status().size >= size).await;
+    until("the other one has caught up", || scene.status(3).size >= size).await;
 }

@@ -9,11 +9,12 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use harness::ledger::{founding, keys, submission};
+use harness::network::{MemoryNetwork, PerfectLinks};
 use muniment_core::founding::Founding;
 use muniment_core::{NodeId, Suite, UnixMillis};
 use muniment_raft::{
-    AlarmCode, Environment, Handle, Limits, MemoryNetwork, Node, NodeState, Options, OwnState, PerfectLinks,
-    ReadError, Refusal, SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
+    AlarmCode, Environment, Handle, Limits, Node, NodeState, Options, OwnState, ReadError, Refusal,
+    SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
 };
 use muniment_store::FileDisk;
 use muniment_store::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
@@ -52,7 +53,6 @@ struct TestDisk {
     log_reads: Arc<LogReads>,
 }
 
-/// Controls the blocking of Raft log reads.
 #[derive(Debug, Default)]
 struct LogReads {
     are_held: AtomicBool,
@@ -197,6 +197,19 @@ impl ThreeNodes {
         three
     }
 
+    /// All clocks are right, and member 1 leads.
+    async fn running() -> Self {
+        let three = Self::bootstrap(0).await;
+        three.led_by_1().await;
+        three
+    }
+
+    async fn with_a_record() -> Self {
+        let three = Self::running().await;
+        three.submit(1).await;
+        three
+    }
+
     async fn start(&mut self, id: u64) {
         let options = Options {
             environment: self.machines[&id].clone(),
@@ -291,9 +304,7 @@ impl ThreeNodes {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_clock_jumps_ahead_steps_down_without_moving_the_ledger_time() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
-    three.submit(1).await;
+    let three = ThreeNodes::with_a_record().await;
     three.machines[&1].ahead_ms.store(TEN_YEARS_MS, Ordering::SeqCst);
     // It notices at once, because it tracks the others' clocks against a monotonic one.
     let early = three.try_submit(1).await.expect_err("its time is in nobody's entry");
@@ -304,16 +315,13 @@ async fn a_leader_whose_clock_jumps_ahead_steps_down_without_moving_the_ledger_t
     assert!(status.has_alarm(AlarmCode::ClockUnsynced), "{:?}", status.alarms);
     let hindrance = status.hindrance().expect("it leads no more");
     assert!(hindrance.contains("ahead of the members' median"), "{hindrance}");
-    let outcome = three.submit(2).await;
-    three.assert_applied_on_time(&outcome).await;
+    three.assert_applied_on_time(&three.submit(2).await).await;
     // It continues as a follower, and forwards its own bureau's records to the leader.
-    let outcome = three.submit(1).await;
-    three.assert_applied_on_time(&outcome).await;
+    three.assert_applied_on_time(&three.submit(1).await).await;
     three.machines[&1].ahead_ms.store(0, Ordering::SeqCst);
     until("its clock is believed again", || !three.nodes[&1].status().clock_unsynced).await;
     three.led_by_1().await;
-    let outcome = three.submit(1).await;
-    three.assert_applied_on_time(&outcome).await;
+    three.assert_applied_on_time(&three.submit(1).await).await;
 }
 
 /// All members followed one wrong time server. The wrong time stays in the ledger, but writes must not have
@@ -379,15 +387,13 @@ async fn an_uncommitted_entry_from_the_future_blocks_the_ledger_only_briefly() {
     three.start(2).await;
     until("member 1 leads", || three.leader() == Some(NodeId(1))).await;
     three.start(3).await;
-    let outcome = three.submit(2).await;
-    three.assert_applied_on_time(&outcome).await;
+    three.assert_applied_on_time(&three.submit(2).await).await;
 }
 
 /// An admission signed with a time ten years ahead would be refused today, and be valid in ten years.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_whose_clock_jumps_signs_with_the_others_time() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
+    let three = ThreeNodes::running().await;
     three.submit(2).await;
     three.machines[&2].ahead_ms.store(TEN_YEARS_MS, Ordering::SeqCst);
     let outcome = three.try_submit(2).await.expect("the first try counts");
@@ -398,11 +404,9 @@ async fn a_follower_whose_clock_jumps_signs_with_the_others_time() {
 /// majority is old too, so they raise an alarm.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_entry_stamped_behind_a_followers_clock_is_accepted_and_raises_an_alarm() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
+    let three = ThreeNodes::running().await;
     three.machines[&3].ahead_ms.store(60_000, Ordering::SeqCst);
-    let outcome = three.submit(1).await;
-    three.assert_applied_on_time(&outcome).await;
+    three.assert_applied_on_time(&three.submit(1).await).await;
     let alarm = "node 1 are timestamped more than 10000 ms";
     let raised = |id: u64| {
         three.nodes[&id].status().alarm_texts(AlarmCode::LeaderClockBehind).any(|text| text.contains(alarm))
@@ -415,8 +419,7 @@ async fn an_entry_stamped_behind_a_followers_clock_is_accepted_and_raises_an_ala
 async fn a_founder_whose_clock_is_ten_years_ahead_from_the_start_does_not_lead_for_long() {
     let three = ThreeNodes::bootstrap(TEN_YEARS_MS).await;
     three.led_by_another().await;
-    let outcome = three.submit(3).await;
-    three.assert_applied_on_time(&outcome).await;
+    three.assert_applied_on_time(&three.submit(3).await).await;
     assert!(three.nodes[&1].status().clock_unsynced);
 }
 
@@ -424,9 +427,7 @@ async fn a_founder_whose_clock_is_ten_years_ahead_from_the_start_does_not_lead_f
 /// entry must not move the ledger's time.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_clock_is_off_moves_no_ledger_time_by_empty_entries() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
-    three.submit(1).await;
+    let three = ThreeNodes::with_a_record().await;
     three.nodes[&3].shutdown().await;
     // Wait until member 3's last clock reading has expired.
     tokio::time::sleep(Duration::from_secs(11)).await;
@@ -443,9 +444,7 @@ async fn a_leader_whose_clock_is_off_moves_no_ledger_time_by_empty_entries() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_with_a_full_disk_refuses_writes_and_keeps_running() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
-    three.submit(1).await;
+    let three = ThreeNodes::with_a_record().await;
     // The others have too little space to lead instead.
     for (id, available) in [(1, RESERVE - 1), (2, 2 * RESERVE), (3, 2 * RESERVE)] {
         three.disks[&id].available.store(available, Ordering::SeqCst);
@@ -473,8 +472,7 @@ async fn a_leader_with_a_full_disk_refuses_writes_and_keeps_running() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_full_leader_transfers_leadership_to_the_running_member_with_the_most_space() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
+    let three = ThreeNodes::running().await;
     three.disks[&3].available.store(10 * RESERVE, Ordering::SeqCst);
     three.submit(1).await;
     // Stop the member with the most space. The leader still has its last report of that space.
@@ -486,8 +484,7 @@ async fn a_full_leader_transfers_leadership_to_the_running_member_with_the_most_
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_full_follower_refuses_entries_and_catches_up_when_it_has_space() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
+    let three = ThreeNodes::running().await;
     let before = three.submit(1).await;
     until("member 3 has it", || three.nodes[&3].status().size >= before.size).await;
     // A follower accepts entries that the others could commit without it, until only half of its reserve is
@@ -514,8 +511,7 @@ async fn a_full_follower_refuses_entries_and_catches_up_when_it_has_space() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_with_full_followers_refuses_new_submissions_and_completes_accepted_ones() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
+    let three = ThreeNodes::running().await;
     let before = three.submit(1).await;
     for id in [2, 3] {
         three.disks[&id].available.store(RESERVE, Ordering::SeqCst);
@@ -545,8 +541,7 @@ async fn a_leader_with_full_followers_refuses_new_submissions_and_completes_acce
 /// The free space that a stopped member last reported must not count.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_with_one_full_and_one_stopped_follower_refuses_writes() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
+    let three = ThreeNodes::running().await;
     let before = three.submit(1).await;
     three.disks[&2].available.store(RESERVE - 1, Ordering::SeqCst);
     three.nodes[&3].shutdown().await;
@@ -569,8 +564,7 @@ async fn a_leader_with_one_full_and_one_stopped_follower_refuses_writes() {
 /// on a follower.
 #[tokio::test(flavor = "multi_thread")]
 async fn all_members_serve_reads_under_a_new_leader_whose_followers_are_full() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
+    let three = ThreeNodes::running().await;
     let before = three.submit(1).await;
     for node in three.nodes.values() {
         until("all have it", || node.status().size >= before.size).await;
@@ -589,15 +583,12 @@ async fn all_members_serve_reads_under_a_new_leader_whose_followers_are_full() {
     for disk in three.disks.values() {
         disk.available.store(u64::MAX, Ordering::SeqCst);
     }
-    let outcome = three.submit(3).await;
-    three.assert_applied_on_time(&outcome).await;
+    three.assert_applied_on_time(&three.submit(3).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_whose_flush_hangs_transfers_leadership_and_later_fails() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
-    three.submit(1).await;
+    let three = ThreeNodes::with_a_record().await;
     three.disks[&1].is_stuck.store(true, Ordering::SeqCst);
     // The others commit these without it, which shows that their disks are quicker.
     while three.leader().is_none_or(|leader| leader == NodeId(1)) {
@@ -615,9 +606,7 @@ async fn a_leader_whose_flush_hangs_transfers_leadership_and_later_fails() {
 /// for 30 s.
 #[tokio::test(flavor = "multi_thread")]
 async fn members_that_all_had_a_slow_flush_elect_one_of_them_when_their_leader_is_gone() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
-    three.submit(1).await;
+    let three = ThreeNodes::with_a_record().await;
     let stick = |is_stuck| [2, 3].map(|id| three.disks[&id].is_stuck.store(is_stuck, Ordering::SeqCst));
     stick(true);
     let slow_flushes = async {
@@ -633,9 +622,7 @@ async fn members_that_all_had_a_slow_flush_elect_one_of_them_when_their_leader_i
 /// one thread, so blocking it pauses them.
 #[tokio::test]
 async fn a_process_pause_is_not_mistaken_for_a_hung_flush() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
-    three.submit(1).await;
+    let three = ThreeNodes::with_a_record().await;
     let is_stuck = &three.disks[&3].is_stuck;
     is_stuck.store(true, Ordering::SeqCst);
     three.submit(1).await;
@@ -650,8 +637,7 @@ async fn a_process_pause_is_not_mistaken_for_a_hung_flush() {
 /// A state dump that used up the disk's last free space would stop its member.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_state_dump_that_would_use_the_reserve_is_skipped_until_there_is_space() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
+    let three = ThreeNodes::running().await;
     let (node, state) = (&three.nodes[&3], three.root.path().join("node-3/ledger/world"));
     let newest_after = async |records: u64| {
         let size = three.try_submit_many(1, records).await.expect("the others have room").size;
@@ -676,8 +662,7 @@ async fn a_state_dump_that_would_use_the_reserve_is_skipped_until_there_is_space
 /// All of openraft's tasks share one thread here, as in a member's process.
 #[tokio::test]
 async fn a_leader_that_waits_for_its_disk_to_read_old_entries_goes_on_with_new_ones() {
-    let three = ThreeNodes::bootstrap(0).await;
-    three.led_by_1().await;
+    let three = ThreeNodes::running().await;
     let before = three.submit(1).await;
     until("member 3 has it", || three.nodes[&3].status().size >= before.size).await;
     // Member 3 accepts no entries until it has space again. By then, the first ones that it lacks are no

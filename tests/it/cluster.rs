@@ -40,9 +40,7 @@ async fn what_is_cosigned_survives_a_restart_of_every_node_and_verifies_offline(
         }
         let receipt = cluster.node(2).receipt(LeafIndex(7)).await.expect("the proof holds");
         let trust = cluster.node(2).trust_file();
-        for id in cluster.ids() {
-            cluster.remove(id).expect("it runs").shutdown().await;
-        }
+        cluster.stop_all().await;
         assert_eq!(verify(&receipt.text, &trust).outcome, Verified::Verified);
         start(&mut cluster, root.path()).await;
         for node in cluster.running() {
@@ -58,9 +56,7 @@ async fn what_is_cosigned_survives_a_restart_of_every_node_and_verifies_offline(
                 (receipt.receipt.leaf.stub, &receipt.receipt.leaf.content)
             );
         }
-        for id in cluster.ids() {
-            cluster.remove(id).expect("it runs").shutdown().await;
-        }
+        cluster.stop_all().await;
     }
 }
 
@@ -127,9 +123,7 @@ async fn a_retry_before_an_idle_period_does_not_stop_the_ledger() {
         assert!(begun.elapsed() < Duration::from_secs(10), "refused for good: {error}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    for id in cluster.ids() {
-        cluster.remove(id).expect("it runs").shutdown().await;
-    }
+    cluster.stop_all().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -24,12 +24,10 @@ use muniment_store::{DataDir, Identity, StorageError};
 
 const SUITE: Suite = Suite::Blake3;
 const DATA: &str = "/data";
-/// Entries of the script.
 const ENTRIES: u32 = 28;
 /// Small, so that the log rolls and recycles.
 const OPTIONS: Options = Options { segment_bytes: 20 * 1024, spare_segments: 1 };
 
-/// The identity of the scripted node.
 pub(crate) fn identity() -> Identity {
     Identity {
         ledger_id: LedgerId([4; 32]),

@@ -6,16 +6,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use harness::cluster::ClusterOptions;
-use muniment_core::checkpoint::CheckpointBody;
 use muniment_core::{Flag, NodeId, RulesVersion, TreeSize};
 use muniment_ledger::LedgerState;
 use muniment_ledger::judge::{Candidate, Judgement, Rules};
 use muniment_ledger::rules::V1;
-use muniment_raft::{
-    AlarmCode, CheckpointContext, NodeState, Notary, OwnState, Refusal, SubmitError, Timings, Wait,
-};
-use muniment_store::StorageError;
-use muniment_store::ledger::View;
+use muniment_raft::{AlarmCode, NodeState, Notary, OwnState, Refusal, SubmitError, Timings, Wait};
 
 use crate::scene::{Scene, TIMEOUT, until};
 
@@ -49,34 +44,34 @@ async fn a_member_with_another_tree_than_the_majority_signs_nothing_and_halts() 
         scene.try_submit(1, 2, Wait::Committed).await.expect("it is written");
     }
     until("node 3 halts", || matches!(scene.state(3), NodeState::Halted(_))).await;
-    let status = scene.cluster.node(3).status();
+    let status = scene.status(3);
     assert_eq!(status.signed_size, TreeSize(0), "divergence is found before anything is signed");
     assert!(status.has_alarm(AlarmCode::RootMismatch), "{:?}", status.alarms);
     // It keeps its data and serves local reads. The others continue, and reach q without it.
     assert!(scene.cluster.node(3).view().expect("reads go on").size.0 > 0);
     let outcome = scene.try_submit(2, 1, Wait::Cosigned).await.expect("it is written");
     scene.cluster.node(2).wait_cosigned(outcome.size).await.expect("q bureaus sign");
-    assert_eq!(scene.cluster.node(1).status().alarms, []);
+    assert_eq!(scene.status(1).alarms, []);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_with_another_tree_than_the_majority_steps_down_and_halts() {
     let mut scene = Scene::bootstrap(|options| diverge(options, 1)).await;
     scene.make_leader(1).await;
-    let term = scene.cluster.node(2).status().raft_term;
+    let term = scene.status(2).raft_term;
     for _ in 0..2 {
         // The second write may already find no quorum, because the followers have seen the divergence.
         drop(scene.try_submit(1, 2, Wait::Committed).await);
     }
     until("another node leads", || {
-        let leader = scene.cluster.node(2).status().leader;
+        let leader = scene.status(2).leader;
         leader.is_some_and(|leader| leader != NodeId(1))
     })
     .await;
     let outcome = scene.try_submit(2, 1, Wait::Cosigned).await.expect("the others are a majority");
     scene.cluster.node(3).wait_cosigned(outcome.size).await.expect("q bureaus sign");
     until("node 1 halts", || matches!(scene.state(1), NodeState::Halted(_))).await;
-    let alarms = scene.cluster.node(2).status().alarms;
+    let alarms = scene.status(2).alarms;
     let seen = format!("that of the leader of Raft term {term} ");
     assert!(
         alarms.iter().any(|alarm| alarm.code == AlarmCode::RootMismatch && alarm.text.contains(&seen)),
@@ -155,7 +150,7 @@ async fn a_leader_that_halts_lets_another_one_lead() {
     drop(scene.try_submit(1, 1, Wait::Committed).await);
     until("node 1 halts", || matches!(scene.state(1), NodeState::Halted(_))).await;
     scene.try_submit(2, 1, Wait::Cosigned).await.expect("the others are a majority");
-    assert_ne!(scene.cluster.node(2).status().leader, Some(NodeId(1)));
+    assert_ne!(scene.status(2).leader, Some(NodeId(1)));
 }
 
 /// Panics in apply, outside the rules, from some size on.
@@ -165,15 +160,6 @@ impl Notary for Panicking {
     fn seals(&self, marked: bool, size: TreeSize) -> bool {
         assert!(size < self.0, "a fault of this build");
         marked
-    }
-
-    fn body(
-        &self,
-        context: &CheckpointContext,
-        size: TreeSize,
-        files: &View,
-    ) -> Result<CheckpointBody, StorageError> {
-        OwnState.body(context, size, files)
     }
 }
 
@@ -187,7 +173,7 @@ async fn a_node_that_panicked_twice_at_one_entry_stays_up_for_reads_and_names_th
     })
     .await;
     scene.try_submit(1, 5, Wait::Committed).await.expect("it is written");
-    until("node 3 has it", || scene.cluster.node(3).status().size == TreeSize(5)).await;
+    until("node 3 has it", || scene.status(3).size == TreeSize(5)).await;
     scene.cluster.node(3).trigger_recovery_point().await.expect("it runs");
     scene.try_submit(1, 5, Wait::Committed).await.expect("it is written");
     for _ in 0..2 {
@@ -217,15 +203,6 @@ impl Notary for Blocking {
             std::thread::sleep(Duration::from_millis(1));
         }
         marked
-    }
-
-    fn body(
-        &self,
-        context: &CheckpointContext,
-        size: TreeSize,
-        files: &View,
-    ) -> Result<CheckpointBody, StorageError> {
-        OwnState.body(context, size, files)
     }
 }
 

@@ -12,7 +12,6 @@ fn checkout() -> &'static Path {
     folders.find(|folder| folder.join("Cargo.lock").is_file()).expect("the crate is in the workspace")
 }
 
-/// A file in `tests/synthetic/`.
 pub(crate) fn synthetic(name: &str) -> PathBuf {
     checkout().join("tests/synthetic").join(name)
 }

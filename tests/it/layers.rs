@@ -67,7 +67,6 @@ impl Source {
         }
     }
 
-    /// The module that a path leads to.
     fn module_of(&self, path: &[String]) -> Option<Name> {
         let starts = || (1..=path.len()).rev().map(|length| path.split_at(length));
         if let Some((start, _)) = starts().find(|(start, _)| self.modules.contains_key(*start)) {
@@ -77,7 +76,6 @@ impl Source {
         self.module_of(&[shown, rest].concat())
     }
 
-    /// The other modules that a module uses.
     fn used_by(&self, module: &Name) -> BTreeSet<Name> {
         let code = &self.modules[module];
         let from_root =

@@ -6,13 +6,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use harness::cluster::ClusterOptions;
 use muniment_core::TreeSize;
 use muniment_raft::{AlarmCode, NodeState, Wait};
 use muniment_store::FileDisk;
 use muniment_store::raft_log::{self, Options};
 
-use crate::certified_snapshots::{certify, findings};
+use crate::certified_snapshots::{bootstrap, certify, findings};
 use crate::scene::{Scene, until};
 
 /// The newest segment of a stopped member's log, and the middle of its frames. The rest of the file is
@@ -44,18 +43,10 @@ const LOSSES: [Loss; 5] = [
     ("the whole disk", |dir| fs::remove_dir_all(dir).expect("removed")),
 ];
 
-fn small_segments(options: &mut ClusterOptions) {
-    options.limits.log_segment_bytes = 256 * 1024;
-    options.limits.log_keep_bytes = 0;
-    options.timings.state_dump = Duration::from_secs(1);
-    options.timings.derive_again = Duration::from_secs(3);
-}
-
 /// Stops a member with a recovery point, as the server does, and inflicts a loss. Only the recovery point
 /// shows that the log was longer.
 async fn stop_and_lose(scene: &mut Scene, id: u64, lose: fn(&Path)) {
-    scene.cluster.node(id).trigger_recovery_point().await.expect("it runs");
-    scene.stop(id).await;
+    scene.stop_cleanly(id).await;
     lose(&scene.dir(id));
 }
 
@@ -83,7 +74,7 @@ async fn a_member_without_its_raft_directory_reports_the_log_as_lost_and_then_as
     scene.submit(3, 5).await;
     stop_and_lose(&mut scene, 3, |dir| fs::remove_dir_all(dir.join("raft")).expect("removed")).await;
     scene.start(3).await;
-    let alarms = || scene.cluster.node(3).status().alarms;
+    let alarms = || scene.status(3).alarms;
     until("it says that it is done", || {
         alarms().iter().any(|alarm| alarm.code == AlarmCode::RaftLogRestored)
     })
@@ -105,13 +96,13 @@ async fn a_member_without_its_raft_directory_reports_the_log_as_lost_and_then_as
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_member_that_lost_all_or_part_of_its_log_rejoins_with_all_its_evidence() {
-    let mut scene = Scene::bootstrap(small_segments).await;
+    let mut scene = bootstrap(|_| {}).await;
     for round in 0..2 {
         for (lost, lose) in LOSSES {
             for _ in 0..3 {
                 scene.submit(1, 300).await;
             }
-            let leader = scene.cluster.node(1).status().leader.expect("there is one").0;
+            let leader = scene.status(1).leader.expect("there is one").0;
             // Test both the leader and a follower.
             for id in [leader, leader % 3 + 1] {
                 let size = scene.submit(id, 5).await;
@@ -119,8 +110,8 @@ async fn a_member_that_lost_all_or_part_of_its_log_rejoins_with_all_its_evidence
                 stop_and_lose(&mut scene, id, lose).await;
                 scene.start(id).await;
                 wait_recovered(&scene, id, lost).await;
-                assert!(scene.cluster.node(id).status().size >= size);
-                let alarms = scene.cluster.node(id).status().alarms;
+                assert!(scene.status(id).size >= size);
+                let alarms = scene.status(id).alarms;
                 assert!(
                     alarms.iter().any(|alarm| alarm.code == AlarmCode::Rejoining
                         || alarm.text.contains("the leader will resend its entries")),
@@ -131,14 +122,12 @@ async fn a_member_that_lost_all_or_part_of_its_log_rejoins_with_all_its_evidence
                 scene.submit(id, 1).await;
                 scene.stop(other).await;
                 scene.submit(id, 5).await;
-                scene.start(other).await;
-                scene.cluster.node(other).wait_running().await.expect("it runs");
+                scene.start_running(other).await;
                 let now = fs::read(scene.dir(id).join("ledger/stubs/0000")).expect("it is there");
                 assert!(now.starts_with(&records), "{lost}: what it had is what it has");
                 scene.stop(id).await;
                 assert_eq!(findings(&scene.dir(id)), Vec::<String>::new(), "{lost}");
-                scene.start(id).await;
-                scene.cluster.node(id).wait_running().await.expect("it runs");
+                scene.start_running(id).await;
             }
         }
         if round == 0 {
@@ -162,14 +151,14 @@ async fn a_member_that_lost_its_log_elects_nobody_who_may_lack_what_it_acknowled
         scene.make_leader(1).await;
         scene.stop(2).await;
         let outcome = scene.try_submit(1, 30, Wait::Committed).await.expect("1 and 3 are a majority");
-        until("member 3 has it", || scene.cluster.node(3).status().size >= outcome.size).await;
+        until("member 3 has it", || scene.status(3).size >= outcome.size).await;
         stop_and_lose(&mut scene, 3, lose).await;
         scene.stop(1).await;
         scene.start(2).await;
         scene.start(3).await;
         tokio::time::sleep(Duration::from_secs(4)).await;
         // Member 1 is the last leader that they heard of.
-        let leader = scene.cluster.node(2).status().leader;
+        let leader = scene.status(2).leader;
         assert!(leader.is_none_or(|leader| leader.0 == 1), "{lost}: {leader:?} leads");
         scene.start(1).await;
         let size: TreeSize = scene.submit(2, 1).await;
@@ -185,14 +174,14 @@ async fn a_member_that_lost_its_last_log_frames_rejoins_when_all_others_are_up()
     let mut scene = Scene::bootstrap(|_| {}).await;
     for round in 0..3 {
         scene.submit(1, 20).await;
-        let leader = scene.cluster.node(1).status().leader.expect("there is one").0;
+        let leader = scene.status(1).leader.expect("there is one").0;
         let id = leader % 3 + 1;
         let other = id % 3 + 1;
         scene.cluster.node(id).trigger_recovery_point().await.expect("it runs");
         for _ in 0..5 {
             scene.submit(id, 5).await;
         }
-        let size = scene.cluster.node(id).status().size;
+        let size = scene.status(id).size;
         scene.stop(id).await;
         scene.stop(other).await;
         lose_last_frames(&scene.dir(id));
@@ -200,16 +189,14 @@ async fn a_member_that_lost_its_last_log_frames_rejoins_when_all_others_are_up()
         until("it is told", || matches!(scene.state(id), NodeState::RolledBack(_))).await;
         scene.start(other).await;
         wait_recovered(&scene, id, "the last moments").await;
-        assert!(scene.cluster.node(id).status().size >= size, "round {round}");
+        assert!(scene.status(id).size >= size, "round {round}");
         // With the other member stopped, a write succeeds only if this one votes and signs.
         scene.stop(other).await;
         scene.submit(id, 5).await;
-        scene.start(other).await;
-        scene.cluster.node(other).wait_running().await.expect("it runs");
+        scene.start_running(other).await;
         scene.stop(id).await;
         assert_eq!(findings(&scene.dir(id)), Vec::<String>::new(), "round {round}");
-        scene.start(id).await;
-        scene.cluster.node(id).wait_running().await.expect("it runs");
+        scene.start_running(id).await;
     }
 }
 

@@ -18,6 +18,7 @@ mod inputs;
 #[cfg(test)]
 mod install_crash;
 #[cfg(test)]
+mod intercept;
 mod layers;
 #[cfg(test)]
 mod load;

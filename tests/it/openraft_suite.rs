@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use harness::ledger::{founding, keys};
+use harness::network::{MemoryNetwork, PerfectLinks};
 use muniment_core::{NodeId, Suite as HashSuite};
 use muniment_raft::{
-    Limits, LogStorage, MemoryNetwork, Node, Options, OwnState, PerfectLinks, StateMachine,
-    SystemEnvironment, Timings, TypeConfig,
+    Limits, LogStorage, Node, Options, OwnState, StateMachine, SystemEnvironment, Timings, TypeConfig,
 };
 use muniment_store::FileDisk;
 use openraft::StorageError;

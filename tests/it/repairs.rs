@@ -7,26 +7,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::time::Duration;
 
-use bytes::Bytes;
-use futures::future::BoxFuture;
-use futures::stream::BoxStream;
-use futures::{FutureExt as _, StreamExt as _};
 use harness::cluster::ClusterOptions;
 use muniment_core::verify::{Outcome as Verified, verify};
 use muniment_core::{LeafIndex, NodeId, Suite, TreeSize};
-use muniment_raft::{
-    AlarmCode, CheckpointContext, Lane, NodeState, Notary as _, OwnState, ReadError, Transport, Unreachable,
-    Wait,
-};
-use muniment_store::FileDisk;
+use muniment_raft::{AlarmCode, CheckpointContext, NodeState, Notary as _, OwnState, ReadError, Wait};
 use muniment_store::StorageError;
-use muniment_store::disk::Disk;
-use muniment_store::fsck::{check_leaves, fsck};
 
+use crate::certified_snapshots::findings;
+use crate::intercept::{FILE_RANGE, intercept};
 use crate::scene::{Scene, TIMEOUT, until};
-
-/// First byte of a request for a file range (`muniment-raft`, peer messages).
-const FILE_RANGE: u8 = 13;
 
 /// Counts and intercepts a node's requests for file ranges.
 #[derive(Clone, Default)]
@@ -51,43 +40,6 @@ impl Tap {
     }
 }
 
-struct Tapped {
-    inner: Arc<dyn Transport>,
-    tap: Tap,
-}
-
-impl Transport for Tapped {
-    fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
-        let asks_for_range = request.first() == Some(&FILE_RANGE);
-        let (response, tap) = (self.inner.call(to, lane, request), self.tap.clone());
-        async move {
-            if !asks_for_range {
-                return response.await;
-            }
-            tap.requests.fetch_add(1, Ordering::SeqCst);
-            match tap.state.load(Ordering::SeqCst) {
-                OPEN => response.await,
-                CLOSED => Err(Unreachable { to, reason: "the tap is closed".to_owned() }),
-                _ => {
-                    let mut bytes = response.await?.to_vec();
-                    let middle = bytes.len() / 2;
-                    bytes[middle] ^= 1;
-                    Ok(bytes.into())
-                }
-            }
-        }
-        .boxed()
-    }
-
-    fn stream(
-        &self,
-        to: NodeId,
-        requests: BoxStream<'static, Bytes>,
-    ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
-        self.inner.stream(to, requests).boxed()
-    }
-}
-
 /// Starts three members with the scrub interval `scrub`. Member 2's requests go through the tap.
 async fn bootstrap(scrub: Duration) -> (Scene, Tap) {
     bootstrap_with(scrub, |_| {}).await
@@ -95,16 +47,19 @@ async fn bootstrap(scrub: Duration) -> (Scene, Tap) {
 
 async fn bootstrap_with(scrub: Duration, change: impl FnOnce(&mut ClusterOptions)) -> (Scene, Tap) {
     let tap = Tap::default();
-    let shared = tap.clone();
-    let scene =
-        Scene::bootstrap(move |options| {
-            change(options);
-            options.timings.scrub = scrub;
-            options.transport = Arc::new(move |id, inner| {
-                if id == NodeId(2) { Arc::new(Tapped { inner, tap: shared.clone() }) } else { inner }
-            });
-        })
-        .await;
+    let scene = Scene::bootstrap(|options| {
+        change(options);
+        options.timings.scrub = scrub;
+        intercept(options, 2, &[FILE_RANGE], &tap, |tap, call| async move {
+            tap.requests.fetch_add(1, Ordering::SeqCst);
+            match tap.state.load(Ordering::SeqCst) {
+                OPEN => call.send().await,
+                CLOSED => call.fail(),
+                _ => call.send_and_damage().await,
+            }
+        });
+    })
+    .await;
     (scene, tap)
 }
 
@@ -117,7 +72,7 @@ async fn filled(scene: &mut Scene) -> TreeSize {
         scene.submit(1, 50).await;
     }
     let size = scene.submit(3, 5).await;
-    until("member 2 has them", || scene.cluster.node(2).status().size >= size).await;
+    until("member 2 has them", || scene.status(2).size >= size).await;
     scene.cluster.node(2).trigger_recovery_point().await.expect("it runs");
     size
 }
@@ -142,12 +97,6 @@ fn flip(path: &Path, at: usize) {
     file.write_all_at(&[byte[0] ^ 0x20], at as u64).expect("it can be written");
 }
 
-fn findings(dir: &Path) -> Vec<String> {
-    let disk: Arc<dyn Disk> = Arc::new(FileDisk);
-    let report = fsck(&disk, dir, &check_leaves).expect("the directory is free");
-    report.findings.iter().map(ToString::to_string).collect()
-}
-
 /// Checks that member 2 serves and signs again, has the same data as the others, and has kept the damaged
 /// file.
 async fn recovered(scene: &mut Scene, name: &str, damaged: &[u8]) {
@@ -157,11 +106,11 @@ async fn recovered(scene: &mut Scene, name: &str, damaged: &[u8]) {
 /// As `recovered`, for damage in the file `name` that was detected in the file `found`.
 async fn recovered_from(scene: &mut Scene, found: &str, name: &str, damaged: &[u8]) {
     until("member 2 is repaired", || {
-        let status = scene.cluster.node(2).status();
+        let status = scene.status(2);
         status.damaged.is_empty() && status.signs
     })
     .await;
-    let alarms = scene.cluster.node(2).status().alarms;
+    let alarms = scene.status(2).alarms;
     let has_alarm = |code| alarms.iter().any(|alarm| alarm.code == code);
     assert_eq!(
         has_alarm(AlarmCode::FullCheckStarted),
@@ -213,7 +162,7 @@ async fn damage_while_stopped(
     assert!(!status.signs && status.signed_size == TreeSize(0), "{name}: signed {}", status.signed_size);
     until("an alarm", || node.status().alarms.iter().any(|alarm| alarm.text.contains(&name))).await;
     until("it asks peers", || tap.requests() > requests).await;
-    let status = scene.cluster.node(2).status();
+    let status = scene.status(2);
     assert!(!status.signs && status.signed_size == TreeSize(0), "{name}: signed {}", status.signed_size);
     assert!(!matches!(status.state, NodeState::Halted(_) | NodeState::Failed(_)), "{}", status.state);
     // Writes that were in progress when the damage was found may have extended the file.
@@ -336,7 +285,7 @@ async fn a_leader_steps_down_when_the_scrub_finds_a_damaged_tree_hash() {
         .await;
     let found = node.status().damaged.swap_remove(0).file;
     until("another leads", || {
-        let leader = scene.cluster.node(1).status().leader;
+        let leader = scene.status(1).leader;
         leader.is_some_and(|leader| leader != NodeId(2))
     })
     .await;
@@ -387,16 +336,16 @@ async fn a_damaged_member_acknowledges_entries_and_applies_them_after_its_repair
         for _ in 0..20 {
             scene.try_submit(1, 50, Wait::Committed).await.expect("the others go on");
         }
-        let held = scene.cluster.node(1).status().last_log_index;
-        until("it takes in what is written", || scene.cluster.node(2).status().last_log_index >= held).await;
-        assert!(!scene.cluster.node(2).status().damaged.is_empty());
+        let held = scene.status(1).last_log_index;
+        until("it takes in what is written", || scene.status(2).last_log_index >= held).await;
+        assert!(!scene.status(2).damaged.is_empty());
         if start == "first" {
             scene.stop(2).await;
         }
     }
     tap.turn(OPEN);
-    let size = scene.cluster.node(1).status().size;
-    until("it has applied all", || scene.cluster.node(2).status().size >= size).await;
+    let size = scene.status(1).size;
+    until("it has applied all", || scene.status(2).size >= size).await;
     recovered(&mut scene, name, &damaged).await;
 }
 
@@ -416,16 +365,14 @@ async fn members_that_are_all_damaged_close_together_repair_each_other() {
         let size = filled(&mut scene).await;
         let name = records(&scene, 1);
         for id in 1..=3 {
-            until("it has all", || scene.cluster.node(id).status().size >= size).await;
+            until("it has all", || scene.status(id).size >= size).await;
             scene.cluster.node(id).trigger_recovery_point().await.expect("it runs");
         }
         for id in 1..=3 {
             scene.stop(id).await;
             damage(&file(&scene, id, &name), usize::try_from(id).expect("small"));
         }
-        for id in 1..=3 {
-            scene.start(id).await;
-        }
+        scene.start_all().await;
         for id in 1..=3 {
             let node = scene.cluster.node(id);
             until("it is repaired", || node.status().damaged.is_empty() && node.status().signs).await;

@@ -8,22 +8,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use bytes::Bytes;
-use futures::FutureExt as _;
-use futures::future::BoxFuture;
-use futures::stream::BoxStream;
 use harness::cluster::ClusterOptions;
-use muniment_core::NodeId;
 use muniment_core::reader::{Reader, ShapeError};
-use muniment_raft::{Lane, Transport, Unreachable};
 use parking_lot::Mutex;
 use tokio::time::{sleep, timeout};
 
 use crate::certified_snapshots::certify;
+use crate::intercept::{Call, FILE_RANGE, Response, intercept};
 use crate::scene::{Scene, slow_elections, until};
-
-/// First byte of a request for a file range (`muniment-raft`, peer messages).
-const FILE_RANGE: u8 = 13;
 
 /// How long a snapshot is kept for a member after its last request.
 const LEASE: Duration = Duration::from_secs(60);
@@ -62,66 +54,40 @@ impl Meter {
     }
 }
 
-struct Metered {
-    inner: Arc<dyn Transport>,
-    meter: Meter,
-}
-
 fn range(request: &[u8]) -> Result<(String, u64), ShapeError> {
     let mut reader = Reader::new(&request[1..]);
     let name = String::from_utf8_lossy(reader.block()?).into_owned();
     Ok((name, reader.u64()?))
 }
 
-impl Transport for Metered {
-    fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
-        let (response, meter) = (self.inner.call(to, lane, request.clone()), self.meter.clone());
-        if request.first() != Some(&FILE_RANGE) {
-            return response;
-        }
-        if meter.frozen.load(Ordering::SeqCst) == to.0 {
-            meter.ignored.fetch_add(1, Ordering::SeqCst);
-            return std::future::pending().boxed();
-        }
-        async move {
-            if !meter.allows() {
-                meter.refused.fetch_add(1, Ordering::SeqCst);
-                return Err(Unreachable { to, reason: "enough for now".to_owned() });
-            }
-            sleep(Duration::from_secs(meter.slow_s.load(Ordering::SeqCst))).await;
-            let mut bytes = response.await?.to_vec();
-            let range = range(&request).expect("a question for a range");
-            if range.0.starts_with("tree/03") && meter.corrupts_tree.load(Ordering::SeqCst) {
-                bytes[0] ^= 1;
-            }
-            let mut served = meter.served.lock();
-            let (times, sum) = served.entry(range).or_default();
-            *times += 1;
-            *sum += bytes.len() as u64;
-            drop(served);
-            Ok(bytes.into())
-        }
-        .boxed()
+async fn metered(meter: Meter, call: Call) -> Response {
+    if meter.frozen.load(Ordering::SeqCst) == call.to.0 {
+        meter.ignored.fetch_add(1, Ordering::SeqCst);
+        return std::future::pending().await;
     }
-
-    fn stream(
-        &self,
-        to: NodeId,
-        requests: BoxStream<'static, Bytes>,
-    ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
-        self.inner.stream(to, requests)
+    if !meter.allows() {
+        meter.refused.fetch_add(1, Ordering::SeqCst);
+        return call.fail();
     }
+    sleep(Duration::from_secs(meter.slow_s.load(Ordering::SeqCst))).await;
+    let mut bytes = call.send().await?.to_vec();
+    let range = range(&call.request).expect("a request for a range");
+    if range.0.starts_with("tree/03") && meter.corrupts_tree.load(Ordering::SeqCst) {
+        bytes[0] ^= 1;
+    }
+    let mut served = meter.served.lock();
+    let (times, sum) = served.entry(range).or_default();
+    *times += 1;
+    *sum += bytes.len() as u64;
+    drop(served);
+    Ok(bytes.into())
 }
 
 /// Three members; what member 3 fetches is metered.
 async fn bootstrap(change: impl FnOnce(&mut ClusterOptions)) -> (Scene, Meter) {
     let meter = Meter::default();
-    let shared = meter.clone();
-    let scene = Scene::bootstrap(move |options| {
-        options.transport = Arc::new(move |id, inner| {
-            let meter = shared.clone();
-            if id == NodeId(3) { Arc::new(Metered { inner, meter }) } else { inner }
-        });
+    let scene = Scene::bootstrap(|options| {
+        intercept(options, 3, &[FILE_RANGE], &meter, metered);
         change(options);
     })
     .await;
@@ -198,7 +164,7 @@ async fn left_behind() -> (Scene, Meter) {
     .await;
     scene.submit(3, 20).await;
     scene.stop(3).await;
-    let last_known = scene.cluster.node(1).status().last_log_index;
+    let last_known = scene.status(1).last_log_index;
     // More than one range of records.
     for _ in 0..16 {
         scene.submit(1, 600).await;
@@ -236,7 +202,7 @@ async fn an_unresponsive_source_is_waited_for_only_once() {
     meter.allowed.store(u64::MAX, Ordering::SeqCst);
     meter.frozen.store(1, Ordering::SeqCst);
     scene.start(3).await;
-    until("it has caught up", || scene.cluster.node(3).status().size >= size).await;
+    until("it has caught up", || scene.status(3).size >= size).await;
     assert_eq!(meter.ignored.load(Ordering::SeqCst), 1);
 }
 
@@ -310,9 +276,8 @@ async fn an_interrupted_repair_resumes() {
         scene.submit(1, 50).await;
     }
     let size = scene.submit(3, 5).await;
-    until("member 3 has them", || scene.cluster.node(3).status().size >= size).await;
-    scene.cluster.node(3).trigger_recovery_point().await.expect("it runs");
-    scene.stop(3).await;
+    until("member 3 has them", || scene.status(3).size >= size).await;
+    scene.stop_cleanly(3).await;
     for name in ["stubs/0000", "tree/03/0000"] {
         let path = scene.dir(3).join("ledger").join(name);
         let mut bytes = fs::read(&path).expect("it is there");

@@ -8,16 +8,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
-use futures::future::BoxFuture;
-use futures::stream::BoxStream;
 use muniment_core::{Hash, NodeId, Reason, TreeSize};
-use muniment_raft::{AlarmCode, Lane, NodeState, Status, Timings, Transport, Unreachable, Wait};
+use muniment_raft::{AlarmCode, NodeState, Status, Timings, Wait};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk;
 use muniment_store::raft_log::{self, Frame, Intent, LogReader, LogWriter};
 
 use crate::certified_snapshots::findings;
+use crate::intercept::{VOTES, intercept};
 use crate::scene::{Scene, remove_with_copy, slow_elections, until};
 
 /// Replaces the directory `to` with a copy of `from`.
@@ -50,7 +48,7 @@ async fn bootstrap() -> Scene {
 /// Waits until a member has detected its rollback. Returns its status and the reason.
 async fn refused(scene: &Scene, id: u64) -> (Status, String) {
     until("its disk is refused", || matches!(scene.state(id), NodeState::RolledBack(_))).await;
-    let status = scene.cluster.node(id).status();
+    let status = scene.status(id);
     let text = status.state.to_string();
     assert!(
         text.starts_with("DISK_ROLLED_BACK: ")
@@ -65,13 +63,13 @@ async fn refused(scene: &Scene, id: u64) -> (Status, String) {
 /// Checks that a rolled-back member takes no part while only one other member, `up`, is running, so that
 /// nothing is written.
 async fn takes_no_part(scene: &mut Scene, id: u64, up: u64) {
-    let before = scene.cluster.node(id).status();
+    let before = scene.status(id);
     let error = scene.try_submit(id, 1, Wait::Committed).await.expect_err("it takes nothing in");
     assert_eq!(error.reason(), Reason::DiskRolledBack, "{error}");
     scene.cluster.node(id).view().expect("it answers reads of what it holds");
     let error = scene.try_submit(up, 1, Wait::Committed).await.expect_err("nobody acknowledges");
     assert!(matches!(error.reason(), Reason::OutcomeUnknown | Reason::NoQuorum), "{error}");
-    let after = scene.cluster.node(id).status();
+    let after = scene.status(id);
     assert_eq!(after.last_log_index, before.last_log_index);
     assert_ne!(after.leader, Some(NodeId(id)), "it campaigned");
 }
@@ -85,29 +83,32 @@ async fn rejoins(scene: &mut Scene, id: u64, away: u64) {
     for other in (1..=3).filter(|other| *other != id) {
         scene.stop(other).await;
         scene.submit(id, 2).await;
-        scene.start(other).await;
-        scene.cluster.node(other).wait_running().await.expect("it runs");
+        scene.start_running(other).await;
     }
-    until("it signs", || scene.cluster.node(id).status().signed_size > size).await;
+    until("it signs", || scene.status(id).signed_size > size).await;
     scene.stop(id).await;
     assert_eq!(findings(&scene.dir(id)), Vec::<String>::new());
-    scene.start(id).await;
-    scene.cluster.node(id).wait_running().await.expect("it forgot nothing since");
+    scene.start_running(id).await;
+}
+
+/// Restarts member 3, and returns a copy of its directory from when it was stopped.
+async fn copy_aside(scene: &mut Scene) -> std::path::PathBuf {
+    scene.stop(3).await;
+    let aside = scene.dir(3).with_extension("aside");
+    copy(&scene.dir(3), &aside);
+    scene.start_running(3).await;
+    aside
 }
 
 /// Writes records, copies member 3's directory, and writes more, which member 3 signs. Returns the stale
 /// copy.
 async fn make_stale_copy(scene: &mut Scene) -> std::path::PathBuf {
     let size = scene.submit(1, 20).await;
-    until("member 3 has it", || scene.cluster.node(3).status().size == size).await;
+    until("member 3 has it", || scene.status(3).size == size).await;
     scene.cluster.node(3).trigger_recovery_point().await.expect("it runs");
-    scene.stop(3).await;
-    let aside = scene.dir(3).with_extension("aside");
-    copy(&scene.dir(3), &aside);
-    scene.start(3).await;
-    scene.cluster.node(3).wait_running().await.expect("an honest restart");
+    let aside = copy_aside(scene).await;
     let size = scene.submit(1, 30).await;
-    until("member 3 signs", || scene.cluster.node(3).status().signed_size >= size).await;
+    until("member 3 signs", || scene.status(3).signed_size >= size).await;
     aside
 }
 
@@ -127,10 +128,9 @@ async fn a_stale_directory_is_refused_until_all_others_are_up_or_the_newest_is_r
     takes_no_part(&mut scene, 3, 1).await;
     scene.stop(3).await;
     copy(&newest, &scene.dir(3));
-    scene.start(3).await;
-    scene.cluster.node(3).wait_running().await.expect("this disk forgot nothing");
+    scene.start_running(3).await;
     let size = scene.submit(3, 2).await;
-    until("it signs", || scene.cluster.node(3).status().signed_size >= size).await;
+    until("it signs", || scene.status(3).signed_size >= size).await;
     scene.stop(3).await;
     copy(&aside, &scene.dir(3));
     scene.start(3).await;
@@ -173,7 +173,7 @@ async fn a_wiped_member_that_no_peer_remembers_cannot_bootstrap_a_second_ledger(
     scene.start(3).await;
     let error = scene.cluster.node(3).initialize().await.expect_err("the ledger was begun before");
     assert!(error.to_string().contains("already bootstrapped"), "{error}");
-    assert_eq!(scene.cluster.node(3).status().last_log_index, None);
+    assert_eq!(scene.status(3).last_log_index, None);
 }
 
 /// Two founders lose their disks while the third is unreachable. They must not write other records under the
@@ -182,9 +182,7 @@ async fn a_wiped_member_that_no_peer_remembers_cannot_bootstrap_a_second_ledger(
 async fn a_majority_of_new_disks_cannot_bootstrap_a_second_ledger() {
     let mut scene = bootstrap().await;
     scene.submit(1, 20).await;
-    for id in [1, 2, 3] {
-        scene.stop(id).await;
-    }
+    scene.cluster.stop_all().await;
     for id in [1, 2] {
         fs::remove_dir_all(scene.dir(id)).expect("it is wiped");
         scene.start(id).await;
@@ -210,7 +208,7 @@ async fn a_vote_alone_that_was_rolled_back_is_refused_until_all_others_are_there
     // An election may be starting or ending, so take the Raft term and the leader from the same status.
     let mut followed = None;
     until("member 3 follows a leader", || {
-        let status = scene.cluster.node(3).status();
+        let status = scene.status(3);
         followed = status.leader.map(|leader| (status.raft_term, leader.0));
         followed.is_some()
     })
@@ -219,12 +217,12 @@ async fn a_vote_alone_that_was_rolled_back_is_refused_until_all_others_are_there
     let other = if leader == 1 { 2 } else { 1 };
     scene.make_leader(other).await;
     until("member 3 follows another leader", || {
-        let status = scene.cluster.node(3).status();
+        let status = scene.status(3);
         status.raft_term > first && status.leader == Some(NodeId(other))
     })
     .await;
     let size = scene.submit(1, 5).await;
-    until("member 3 signs", || scene.cluster.node(3).status().signed_size >= size).await;
+    until("member 3 signs", || scene.status(3).signed_size >= size).await;
     scene.stop(3).await;
     {
         let (mut writer, reader) = log(&scene, 3);
@@ -247,8 +245,8 @@ async fn an_honest_member_is_confirmed_as_soon_as_all_have_responded() {
     let mut timeout = Duration::ZERO;
     let mut scene = Scene::bootstrap(|options| timeout = slow_elections(&mut options.timings)).await;
     let leader = {
-        until("one leads", || scene.cluster.node(1).status().leader.is_some()).await;
-        scene.cluster.node(1).status().leader.expect("one leads").0
+        until("one leads", || scene.status(1).leader.is_some()).await;
+        scene.status(1).leader.expect("one leads").0
     };
     scene.submit(1, 20).await;
     for id in (1..=3).filter(|id| *id != leader) {
@@ -265,22 +263,18 @@ async fn a_ledger_whose_members_all_restart_goes_on_with_the_one_that_has_an_old
     let mut scene = bootstrap().await;
     let aside = make_stale_copy(&mut scene).await;
     for honest in [true, false] {
-        for id in 1..=3 {
-            scene.stop(id).await;
-        }
+        scene.cluster.stop_all().await;
         if !honest {
             copy(&aside, &scene.dir(3));
         }
         // All members are stopped, so each must check its durable state with peers that are also starting.
-        for id in 1..=3 {
-            scene.start(id).await;
-        }
+        scene.start_all().await;
         for id in 1..=3 {
             until("it runs", || scene.state(id) == NodeState::Running).await;
         }
         let size = scene.submit(2, 5).await;
-        until("member 3 signs", || scene.cluster.node(3).status().signed_size >= size).await;
-        let alarms = scene.cluster.node(3).status().alarms;
+        until("member 3 signs", || scene.status(3).signed_size >= size).await;
+        let alarms = scene.status(3).alarms;
         let has_lost_state = alarms.iter().any(|alarm| alarm.text.contains("disk has lost durable state"));
         assert_eq!(has_lost_state, !honest, "{alarms:?}");
     }
@@ -290,8 +284,8 @@ async fn a_ledger_whose_members_all_restart_goes_on_with_the_one_that_has_an_old
 async fn with_one_member_away_an_honest_one_goes_on_and_an_old_disk_is_refused_by_the_other() {
     let mut scene = bootstrap().await;
     let aside = make_stale_copy(&mut scene).await;
-    until("one leads", || scene.cluster.node(3).status().leader.is_some()).await;
-    let leader = scene.cluster.node(3).status().leader.expect("one leads").0;
+    until("one leads", || scene.status(3).leader.is_some()).await;
+    let leader = scene.status(3).leader.expect("one leads").0;
     let (witness, away) = if leader == 2 { (2, 1) } else { (1, 2) };
     scene.stop(away).await;
     scene.stop(3).await;
@@ -320,7 +314,7 @@ async fn a_member_takes_part_only_once_a_majority_has_responded() {
     let started = Instant::now();
     // Wait past its timeout for silent peers, and past any election timeout.
     until("its patience ends", || started.elapsed() > Timings::lan().election_max * 5).await;
-    let status = scene.cluster.node(3).status();
+    let status = scene.status(3);
     assert!(!status.confirmed && !status.signs && status.state == NodeState::Recovering, "{status:?}");
     scene.stop(3).await;
     assert_eq!(log(&scene, 3).1.vote(), term, "it campaigned");
@@ -330,43 +324,14 @@ async fn a_member_takes_part_only_once_a_majority_has_responded() {
     scene.submit(2, 5).await;
 }
 
-/// First bytes of a vote request and a pre-vote request (`muniment-raft`, peer messages).
-const VOTES: [u8; 2] = [2, 3];
-
-/// Blocks a member's vote and pre-vote requests while `is_on` is set.
-struct NoCampaign {
-    inner: Arc<dyn Transport>,
-    is_on: Arc<AtomicBool>,
-}
-
-impl Transport for NoCampaign {
-    fn call(&self, to: NodeId, lane: Lane, request: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
-        let asks = request.first().is_some_and(|kind| VOTES.contains(kind));
-        if asks && self.is_on.load(Ordering::SeqCst) {
-            return Box::pin(std::future::ready(Err(Unreachable { to, reason: "it is modest".to_owned() })));
-        }
-        self.inner.call(to, lane, request)
-    }
-
-    fn stream(
-        &self,
-        to: NodeId,
-        requests: BoxStream<'static, Bytes>,
-    ) -> BoxStream<'static, Result<Bytes, Unreachable>> {
-        self.inner.stream(to, requests)
-    }
-}
-
 /// Member 1 leads and writes entries that member 3 acknowledges and member 2 never sees. Member 3's disk then
 /// loses them, and no peer remembers its acknowledgement.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_undetected_rollback_does_not_undo_committed_entries() {
     let blocks_campaigns = Arc::new(AtomicBool::new(false));
-    let shared = Arc::clone(&blocks_campaigns);
     let mut scene = Scene::bootstrap(|options| {
-        options.transport = Arc::new(move |id, inner| {
-            let is_on = Arc::clone(&shared);
-            if id == NodeId(1) { Arc::new(NoCampaign { inner, is_on }) } else { inner }
+        intercept(options, 1, &VOTES, &blocks_campaigns, |is_on, call| async move {
+            if is_on.load(Ordering::SeqCst) { call.fail() } else { call.send().await }
         });
     })
     .await;
@@ -389,8 +354,8 @@ async fn an_undetected_rollback_does_not_undo_committed_entries() {
     blocks_campaigns.store(true, Ordering::SeqCst);
     scene.start(1).await;
     scene.start(3).await;
-    until("it is confirmed", || scene.cluster.node(3).status().confirmed).await;
-    let last = |id| scene.cluster.node(id).status().last_log_index;
+    until("it is confirmed", || scene.status(3).confirmed).await;
+    let last = |id| scene.status(id).last_log_index;
     assert!(last(3) < last(1), "it has caught up: this run proves nothing");
     scene.stop(1).await;
     scene.start(2).await;
@@ -398,7 +363,7 @@ async fn an_undetected_rollback_does_not_undo_committed_entries() {
     until("several elections could have been held", || began.elapsed() > Timings::lan().election_max * 10)
         .await;
     for id in 2..=3 {
-        let leader = scene.cluster.node(id).status().leader;
+        let leader = scene.status(id).leader;
         assert!(
             leader.is_none_or(|leader| leader == NodeId(1)),
             "{leader:?} leads without what was committed"
@@ -415,8 +380,7 @@ async fn a_ledger_of_one_member_asks_nobody_and_halts_when_its_log_ends_below_wh
     let mut scene = Scene::bootstrap(|options| options.nodes = 1).await;
     let size = scene.submit(1, 20).await;
     scene.stop(1).await;
-    scene.start(1).await;
-    scene.cluster.node(1).wait_running().await.expect("it has nobody to ask");
+    scene.start_running(1).await;
     scene.stop(1).await;
     {
         let (mut writer, reader) = log(&scene, 1);
@@ -436,7 +400,7 @@ async fn a_ledger_of_one_member_asks_nobody_and_halts_when_its_log_ends_below_wh
 async fn a_member_starts_that_knew_more_to_be_committed_than_its_log_holds() {
     let mut scene = bootstrap().await;
     let size = scene.submit(1, 20).await;
-    until("member 3 has it", || scene.cluster.node(3).status().size == size).await;
+    until("member 3 has it", || scene.status(3).size == size).await;
     scene.stop(3).await;
     {
         let (mut writer, reader) = log(&scene, 3);
@@ -450,7 +414,7 @@ async fn a_member_starts_that_knew_more_to_be_committed_than_its_log_holds() {
     }
     scene.start(3).await;
     let size = scene.submit(1, 1).await;
-    until("member 3 signs", || scene.cluster.node(3).status().signed_size >= size).await;
+    until("member 3 signs", || scene.status(3).signed_size >= size).await;
 }
 
 /// A rolled-back member restarts when no peer that knows of the rollback is up. If it voted then,
@@ -459,11 +423,7 @@ async fn a_member_starts_that_knew_more_to_be_committed_than_its_log_holds() {
 async fn a_detected_rollback_is_remembered_after_a_restart() {
     let mut scene = bootstrap().await;
     scene.submit(1, 5).await;
-    scene.stop(3).await;
-    let aside = scene.dir(3).with_extension("aside");
-    copy(&scene.dir(3), &aside);
-    scene.start(3).await;
-    scene.cluster.node(3).wait_running().await.expect("an honest restart");
+    let aside = copy_aside(&mut scene).await;
     scene.make_leader(1).await;
     scene.stop(2).await;
     let outcome = scene.try_submit(1, 7, Wait::Committed).await.expect("two of three are a majority");
@@ -477,10 +437,10 @@ async fn a_detected_rollback_is_remembered_after_a_restart() {
     scene.start(3).await;
     refused(&scene, 3).await;
     tokio::time::sleep(Timings::lan().election_max * 5).await;
-    let leader = scene.cluster.node(2).status().leader;
+    let leader = scene.status(2).leader;
     assert!(leader.is_none_or(|leader| leader == NodeId(1)), "{leader:?} leads without what was committed");
     rejoins(&mut scene, 3, 1).await;
-    assert!(scene.cluster.node(3).status().size > outcome.size);
+    assert!(scene.status(3).size > outcome.size);
 }
 
 /// If no running peer can detect its rollback, a member with a stale disk votes a second time. The member
@@ -489,14 +449,10 @@ async fn a_detected_rollback_is_remembered_after_a_restart() {
 async fn a_member_keeps_committed_records_that_the_others_lost_and_raises_an_alarm() {
     let mut scene = bootstrap().await;
     scene.submit(1, 5).await;
-    scene.stop(3).await;
-    let aside = scene.dir(3).with_extension("aside");
-    copy(&scene.dir(3), &aside);
-    scene.start(3).await;
-    scene.cluster.node(3).wait_running().await.expect("an honest restart");
+    let aside = copy_aside(&mut scene).await;
     scene.stop(2).await;
     scene.submit(1, 7).await;
-    let kept = scene.cluster.node(1).status().last_log_index;
+    let kept = scene.status(1).last_log_index;
     scene.stop(1).await;
     scene.stop(3).await;
     copy(&aside, &scene.dir(3));
@@ -505,7 +461,7 @@ async fn a_member_keeps_committed_records_that_the_others_lost_and_raises_an_ala
     scene.submit(2, 30).await;
     scene.start(1).await;
     until("it sees that they forgot", || matches!(scene.state(1), NodeState::Halted(_))).await;
-    let status = scene.cluster.node(1).status();
+    let status = scene.status(1);
     assert_eq!(status.last_log_index, kept, "{status:?}");
     assert!(status.has_alarm(AlarmCode::CommittedEntryLost), "{:?}", status.alarms);
     scene.submit(2, 1).await;

@@ -9,15 +9,13 @@ use harness::cluster::{Cluster, ClusterOptions};
 use harness::ledger::submission;
 use muniment_core::{NodeId, Suite, TreeSize};
 use muniment_raft::{
-    Environment, Handle, NodeState, SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
+    Environment, Handle, NodeState, Status, SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
 };
 use muniment_store::FileDisk;
 use tempfile::TempDir;
 
-/// The timeout of every wait.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The members and their directories.
 pub(crate) struct Scene {
     pub(crate) cluster: Cluster<SystemEnvironment>,
     /// Submissions so far.
@@ -34,11 +32,9 @@ impl Scene {
         let cluster = Cluster::new(SystemEnvironment, options);
         let mut scene =
             Self { cluster, root: tempfile::tempdir().expect("a temporary directory"), serial: 0 };
+        scene.start_all().await;
         for id in 1..=nodes {
-            scene.start(id).await;
-        }
-        for id in 1..=nodes {
-            until("it knows that it promised nothing", || scene.cluster.node(id).status().confirmed).await;
+            until("it has passed the rollback check", || scene.status(id).confirmed).await;
         }
         scene.cluster.node(1).initialize().await.expect("the ledger begins");
         scene.cluster.node(1).wait_running().await.expect("it runs");
@@ -60,8 +56,30 @@ impl Scene {
         self.cluster.remove(NodeId(id)).expect("it runs").shutdown().await;
     }
 
+    /// Stops a member with a recovery point, as the server does.
+    pub(crate) async fn stop_cleanly(&mut self, id: u64) {
+        self.cluster.node(id).trigger_recovery_point().await.expect("it runs");
+        self.stop(id).await;
+    }
+
+    /// Starts a member, and waits until it has recovered.
+    pub(crate) async fn start_running(&mut self, id: u64) {
+        self.start(id).await;
+        self.cluster.node(id).wait_running().await.expect("it runs");
+    }
+
+    pub(crate) async fn start_all(&mut self) {
+        for id in self.cluster.ids() {
+            self.start(id.0).await;
+        }
+    }
+
+    pub(crate) fn status(&self, id: u64) -> Status {
+        self.cluster.node(id).status()
+    }
+
     pub(crate) fn state(&self, id: u64) -> NodeState {
-        self.cluster.node(id).status().state
+        self.status(id).state
     }
 
     /// Makes a member the leader of all running members.
@@ -147,7 +165,6 @@ pub(crate) fn remove_with_copy(dir: &Path, name: &str) {
     }
 }
 
-/// Waits until a condition is true.
 pub(crate) async fn until(what: &str, mut holds: impl FnMut() -> bool) {
     let deadline = Instant::now() + TIMEOUT;
     while !holds() {

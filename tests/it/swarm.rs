@@ -29,7 +29,6 @@ const FOUND: [u64; 2] = [71, 349];
 /// the member.
 const FOUND_WITH_LOGS: [u64; 3] = [318, 1133, 1529];
 
-/// Seeds of a sweep.
 const SEEDS: u64 = 50;
 /// Seeds of the sweeps of one special scenario. The soak part runs many more.
 const FEW_SEEDS: u64 = 12;
@@ -73,7 +72,6 @@ fn report(run: &Run) {
 struct Landings {
     /// The number of seeds that were not void.
     runs: usize,
-    /// The void seeds.
     void: Vec<u64>,
     /// The number of runs in which each kind of fault took effect.
     kinds: BTreeMap<FaultKind, usize>,

@@ -126,7 +126,7 @@ async fn notes_are_thinned_in_a_running_node_and_receipts_restart_and_catch_up_g
     // keeps its notes.
     scene.stop(3).await;
     check_sound(&scene.dir(3));
-    let last_known = scene.cluster.node(1).status().last_log_index;
+    let last_known = scene.status(1).last_log_index;
     load(&mut scene, Duration::from_secs(3), &[1], &mut made).await;
     // Write more than a log segment, so that one can be purged.
     for _ in 0..8 {
@@ -146,7 +146,7 @@ async fn notes_are_thinned_in_a_running_node_and_receipts_restart_and_catch_up_g
     for id in 1..=3 {
         let last = segments(&scene.dir(id));
         assert!(last <= 9, "{last} segments of notes made last at node {id}");
-        assert_eq!(scene.cluster.node(id).status().alarms, []);
+        assert_eq!(scene.status(id).alarms, []);
         scene.stop(id).await;
         let (kept, seen) = (check_sound(&scene.dir(id)).counts.checkpoints, made[&1].len() as u64);
         assert!(kept < seen, "node {id} keeps {kept} notes, {seen} were seen");
@@ -155,9 +155,7 @@ async fn notes_are_thinned_in_a_running_node_and_receipts_restart_and_catch_up_g
     let at_or_above = |notes: &Notes| notes.range(snapshot_size..).next().map(|(size, _)| *size);
     assert!(at_or_above(&kept) <= at_or_above(&made[&1]), "the derived point's note is kept");
     check_kept(&scene, 3, &made[&3]);
-    for id in 1..=3 {
-        scene.start(id).await;
-    }
+    scene.start_all().await;
     for node in scene.cluster.running() {
         node.wait_running().await.expect("it recovers");
     }

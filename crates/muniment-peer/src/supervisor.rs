@@ -1,7 +1,8 @@
 //! Supervision of the tasks that run for a node's lifetime.
 
 use futures::future::BoxFuture;
-use muniment_raft::{Environment, Handle, Replica};
+use muniment_copies::Replica;
+use muniment_raft::{Environment, Handle};
 use tokio::task::JoinHandle;
 
 /// Starts the tasks that a node cannot run without. Tasks that serve a single connection are not among them.

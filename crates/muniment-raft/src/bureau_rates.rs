@@ -46,7 +46,8 @@ pub enum Rate {
 }
 
 /// A limit that a bureau has reached.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("over {limit} {rate}")]
 pub struct OverRate {
     /// The bureau.
     pub bureau: BureauNumber,
@@ -93,12 +94,6 @@ impl fmt::Display for Rate {
             Self::Bytes => "bytes per second",
             Self::InFlight => "submissions in flight",
         })
-    }
-}
-
-impl fmt::Display for OverRate {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "over {} {}", self.limit, self.rate)
     }
 }
 

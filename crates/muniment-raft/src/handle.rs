@@ -17,9 +17,11 @@ use tokio::sync::oneshot;
 
 use crate::answers::{self, Unsigned};
 use crate::apply::published::{LedgerView, ReadError};
-use crate::change::obstacles::NodeReport;
+use crate::catch_up::snapshot_server;
+use crate::change::obstacles::{self, NodeReport};
 use crate::environment::Environment;
-use crate::health::rollback_check::InitializeError;
+use crate::health::quorum;
+use crate::health::rollback_check::{self, InitializeError};
 use crate::health::status::{Role, Status};
 use crate::lifecycle::NodeState;
 use crate::messages::{ApplyCommand, Waiting};
@@ -32,6 +34,7 @@ use crate::shared::core::Core;
 use crate::shared::evaluator::Evaluator;
 use crate::submission::{PartResult, Refusal, SignedPart, Submission, SubmissionOutcome, SubmitError};
 use crate::write::admitter;
+use crate::write::flow_control;
 
 /// A running node. Cheap to clone; the node runs until [`Handle::shutdown`].
 pub struct Handle<R: Environment> {
@@ -74,7 +77,7 @@ impl<R: Environment> Handle<R> {
     /// [`InitializeError`] if this node or a reachable member knows of an earlier bootstrap, or this node has
     /// stopped.
     pub async fn initialize(&self) -> Result<(), InitializeError> {
-        self.core.ensure_can_bootstrap().await?;
+        rollback_check::ensure_can_bootstrap(&self.core).await?;
         let roster = self.roster();
         let members = roster.founding().founders.iter();
         let nodes: std::collections::BTreeMap<u64, _> =
@@ -105,10 +108,10 @@ impl<R: Environment> Handle<R> {
         admitter::check_member(&self.core)?;
         let records = submissions.iter().flat_map(|submission| &submission.records);
         let bytes = records.map(|record| record.bytes.len()).sum();
-        let _waiting = self.core.admit(bytes)?;
+        let _waiting = flow_control::admit(&self.core, bytes)?;
         let (done, result) = oneshot::channel();
         let stopped = |_| Refusal::NotRunning(self.core.lifecycle.state().to_string());
-        self.core.submissions.send(Waiting { submissions, done }).map_err(stopped)?;
+        self.core.workers.submissions.send(Waiting { submissions, done }).map_err(stopped)?;
         Self::outcome(result).await
     }
 
@@ -122,7 +125,7 @@ impl<R: Environment> Handle<R> {
             let what = "bytes of one admission with its records";
             return Err(Refusal::TooLarge { what, found: part.bytes.len(), limit }.into());
         }
-        let _waiting = self.core.admit(part.bytes.len())?;
+        let _waiting = flow_control::admit(&self.core, part.bytes.len())?;
         self.core.router.deliver(part).await
     }
 
@@ -189,14 +192,14 @@ impl<R: Environment> Handle<R> {
     /// Reports on the members, the invited nodes and a leaving node, ascending by node ID.
     #[must_use]
     pub fn node_reports(&self) -> Vec<NodeReport> {
-        self.core.node_reports()
+        obstacles::node_reports(&self.core)
     }
 
     /// Why a membership record must not be submitted now, such as a quorum that the change would lose. `None`
     /// for any other record.
     #[must_use]
     pub fn objection(&self, body: &Body) -> Option<String> {
-        self.core.objection(body)
+        obstacles::objection(&self.core, body)
     }
 
     /// The trust file for verifying this ledger's receipts, with all proven epochs.
@@ -256,7 +259,7 @@ impl<R: Environment> Handle<R> {
             if view.log_index >= Some(index) {
                 return Some(Ok(view));
             }
-            core.damage().map(|what| Err(ReadError::Damaged(what)))
+            core.lifecycle.first_damage().map(|what| Err(ReadError::Damaged(what)))
         };
         let applied = core.published.wait_for(poll);
         match core.space.full().filter(|_| core.space.is_stalled()) {
@@ -288,7 +291,8 @@ impl<R: Environment> Handle<R> {
         self.view().or_else(|error| {
             let (core, view) = (&self.core, self.core.published.view());
             let is_stranded = core.lifecycle.is_recovering() && core.quorum_lost().is_some();
-            let is_complete = core.damage().is_none() && (1..=view.size.0).contains(&core.cosigned.size().0);
+            let is_complete = core.lifecycle.first_damage().is_none()
+                && (1..=view.size.0).contains(&core.cosigned.size().0);
             if is_stranded && is_complete { Ok(view) } else { Err(error) }
         })
     }
@@ -339,13 +343,13 @@ impl<R: Environment> Handle<R> {
     /// The node's status.
     #[must_use]
     pub fn status(&self) -> Status {
-        self.status_from(&self.core.peers.reports.reports(self.core.clock.now_ms()))
+        self.status_from(&self.core.peers.reports.reports(self.core.time.uptime.now_ms()))
     }
 
     /// The status after the members have polled each other, so that their reports are current and not some
     /// seconds old. Takes up to 3 s if one does not respond.
     pub async fn status_now(&self) -> Status {
-        self.status_from(&self.core.peer_reports(POLL_ROUNDS).await)
+        self.status_from(&quorum::peer_reports(&self.core, POLL_ROUNDS).await)
     }
 
     fn status_from(&self, others: &PeerReports) -> Status {
@@ -384,7 +388,7 @@ impl<R: Environment> Handle<R> {
             raft_term: RaftTerm(metrics.current_term.max(voted_term)),
             last_log_index: metrics.last_log_index.map(LogIndex),
             committed_index: metrics.local_committed.map(|log_id| LogIndex(log_id.index)),
-            missing_leaves: core.missing_leaves(),
+            missing_leaves: quorum::missing_leaves(core),
             applied_index: view.log_index,
             size: view.size,
             // A restarted node has not applied a seal mark yet, but knows what was cosigned.
@@ -407,18 +411,18 @@ impl<R: Environment> Handle<R> {
                 damaged
             },
             signs: core.lifecycle.may_sign() && !view.files.is_damaged(),
-            clock_ahead_ms: core.ahead_ms(),
-            clock_unsynced: core.unsynced_ms().is_some(),
-            ledger_ahead: core.ledger_ahead(),
+            clock_ahead_ms: core.time.ahead_ms(),
+            clock_unsynced: core.time.unsynced_ms().is_some(),
+            ledger_ahead: core.time.ledger_ahead(),
             quorum_lost: core.quorum_lost(),
-            not_bootstrapped: core.not_bootstrapped(),
-            awaited: core.awaited_at_start(),
-            unreached: core.unreached(),
+            not_bootstrapped: rollback_check::not_bootstrapped(core),
+            awaited: rollback_check::awaited_at_start(core),
+            unreached: quorum::unreached(core),
             silences: core.peers.silences(),
-            healthy_voters: core.healthy_voters(others),
-            dispensable: core.dispensable(others),
+            healthy_voters: quorum::healthy_voters(core, others),
+            dispensable: quorum::known_dispensable(core, others),
             silent: peers.iter().copied().filter(|peer| !others.contains_key(peer)).collect(),
-            full: core.space.full().or_else(|| core.peer_disks_full()),
+            full: core.space.full().or_else(|| flow_control::peer_disks_full(core)),
             is_stalled: core.space.is_stalled(),
             disk_available_bytes,
             alarms,
@@ -433,7 +437,7 @@ impl<R: Environment> Handle<R> {
     pub async fn trigger_recovery_point(&self) -> Result<(), ReadError> {
         let (done, made) = oneshot::channel();
         let stopped = || ReadError::NotReadable(self.core.lifecycle.state().to_string());
-        self.core.apply.send(ApplyCommand::RecoveryPoint(done)).map_err(|_| stopped())?;
+        self.core.workers.apply.send(ApplyCommand::RecoveryPoint(done)).map_err(|_| stopped())?;
         let made = std::pin::pin!(made);
         let ended = std::pin::pin!(self.core.lifecycle.stopped());
         match futures::future::select(made, ended).await {
@@ -451,7 +455,11 @@ impl<R: Environment> Handle<R> {
     /// [`ReadError::NoQuorum`] if no leader responded.
     pub async fn request_snapshot(&self) -> Result<(), ReadError> {
         let core = &self.core;
-        if core.request_snapshot().await { Ok(()) } else { Err(ReadError::NoQuorum(core.timings.peer_call)) }
+        if snapshot_server::request_snapshot(core).await {
+            Ok(())
+        } else {
+            Err(ReadError::NoQuorum(core.timings.peer_call))
+        }
     }
 
     /// Asks this node to transfer leadership to another. It is only a hint to Raft.
@@ -466,13 +474,13 @@ impl<R: Environment> Handle<R> {
     /// Stops the node and waits until it no longer touches the disk. Its directory may then be opened again.
     pub async fn shutdown(&self) {
         if !self.core.lifecycle.has_stopped() {
-            self.core.store_durable_states().await;
+            rollback_check::store_durable_states(&self.core).await;
         }
         self.core.lifecycle.stop();
         if let Err(error) = self.core.raft.shutdown().await {
             tracing::warn!(%error, "Raft did not shut down cleanly");
         }
-        let mut workers = self.core.workers.lock().await;
+        let mut workers = self.core.workers.ended.lock().await;
         // Ends when the last worker has dropped its sender.
         while workers.recv().await.is_some() {}
     }
@@ -480,7 +488,7 @@ impl<R: Environment> Handle<R> {
     fn ensure_readable(&self) -> Result<(), ReadError> {
         match self.core.lifecycle.state() {
             NodeState::Running | NodeState::Halted(_) | NodeState::RolledBack(_) => Ok(()),
-            state => match self.core.damage() {
+            state => match self.core.lifecycle.first_damage() {
                 Some(what) => Err(ReadError::Damaged(what)),
                 None => Err(ReadError::NotReadable(state.to_string())),
             },
@@ -495,12 +503,5 @@ impl<R: Environment> Handle<R> {
             | NodeState::RolledBack(_)) => Err(ReadError::NotReadable(state.to_string())),
             NodeState::Running | NodeState::Recovering => Ok(()),
         }
-    }
-}
-
-impl<R: Environment> Core<R> {
-    /// The first damage that waits for a repair.
-    fn damage(&self) -> Option<String> {
-        self.lifecycle.damage().first().map(ToString::to_string)
     }
 }

@@ -13,11 +13,13 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc};
 
 use crate::alarm::{Alarm, AlarmCode};
+use crate::wait::wait_until;
 
 /// The states of a node, in the order in which they can follow each other.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeState {
-    /// Opening its files and applying its own log. Nothing is read or written through it.
+    /// Applying its own log, until a leader confirms it. It serves no reads, because its view may be older
+    /// than before the restart. It accepts writes: Raft orders them, and only applying judges them.
     Recovering,
     /// Voting, applying, signing.
     Running,
@@ -48,7 +50,7 @@ impl fmt::Display for NodeState {
 
 /// The node's state, shared by all its parts. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Lifecycle {
+pub struct Lifecycle {
     shared: Arc<Shared>,
 }
 
@@ -68,7 +70,6 @@ struct Shared {
     changed: Notify,
 }
 
-/// The alarms that were raised.
 #[derive(Default)]
 struct Alarms {
     /// The newest [`ALARMS_MAX`], oldest first.
@@ -80,7 +81,7 @@ struct Alarms {
 /// The number of alarms kept for `status`.
 const ALARMS_MAX: usize = 64;
 /// The Raft log's directory. A finding with this file name reports a lost log, not a damaged evidence file.
-pub(crate) const RAFT_DIR: &str = "raft";
+pub const RAFT_DIR: &str = "raft";
 
 impl fmt::Debug for Lifecycle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -89,21 +90,13 @@ impl fmt::Debug for Lifecycle {
 }
 
 /// The message of a panic.
-pub(crate) fn message(panic: &(dyn Any + Send)) -> String {
+pub fn panic_message(panic: &(dyn Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "no message".to_owned())
 }
 
-impl Lifecycle {
-    /// Runs one of the node's workers or tasks. A panic in it fails the node, since its work would otherwise
-    /// stop unnoticed.
-    pub(crate) async fn guard(self, name: &'static str, work: impl Future<Output = ()> + Send) {
-        if let Err(panic) = AssertUnwindSafe(work).catch_unwind().await {
-            self.fail(format!("{name} panicked: {}", message(&*panic)));
-        }
-    }
-
-    pub(crate) fn new() -> Self {
+impl Default for Lifecycle {
+    fn default() -> Self {
         let state = Mutex::new(NodeState::Recovering);
         let shared = Shared {
             state,
@@ -117,8 +110,19 @@ impl Lifecycle {
         };
         Self { shared: Arc::new(shared) }
     }
+}
 
-    pub(crate) fn state(&self) -> NodeState {
+impl Lifecycle {
+    /// Runs one of the node's workers or tasks. A panic in it fails the node, since its work would otherwise
+    /// stop unnoticed.
+    pub async fn guard(self, name: &'static str, work: impl Future<Output = ()> + Send) {
+        if let Err(panic) = AssertUnwindSafe(work).catch_unwind().await {
+            self.fail(format!("{name} panicked: {}", panic_message(&*panic)));
+        }
+    }
+
+    /// The current state.
+    pub fn state(&self) -> NodeState {
         self.shared.state.lock().clone()
     }
 
@@ -131,7 +135,7 @@ impl Lifecycle {
     }
 
     /// Whether the node has failed or was stopped.
-    pub(crate) fn has_stopped(&self) -> bool {
+    pub fn has_stopped(&self) -> bool {
         matches!(*self.shared.state.lock(), NodeState::Failed(_) | NodeState::Stopped)
     }
 
@@ -163,7 +167,7 @@ impl Lifecycle {
     }
 
     /// Whether the node has halted: it keeps its data, but takes no part in Raft.
-    pub(crate) fn is_halted(&self) -> bool {
+    pub fn is_halted(&self) -> bool {
         matches!(*self.shared.state.lock(), NodeState::Halted(_))
     }
 
@@ -182,9 +186,13 @@ impl Lifecycle {
         !self.damage().is_empty()
     }
 
-    /// The damage that is not yet repaired.
     pub(crate) fn damage(&self) -> Vec<Finding> {
         self.shared.damage.lock().clone()
+    }
+
+    /// The first damage that is not yet repaired, as text.
+    pub(crate) fn first_damage(&self) -> Option<String> {
+        self.damage().first().map(ToString::to_string)
     }
 
     /// Records damage. Until it is repaired, nothing is signed and the damaged bytes are not read.
@@ -227,7 +235,6 @@ impl Lifecycle {
         }
     }
 
-    /// Why the node failed, if it did.
     pub(crate) fn failure(&self) -> Option<String> {
         if let NodeState::Failed(reason) = &*self.shared.state.lock() { Some(reason.clone()) } else { None }
     }
@@ -241,11 +248,13 @@ impl Lifecycle {
         self.shared.root_disputed.store(root_disputed, Ordering::SeqCst);
     }
 
-    pub(crate) fn run(&self) {
+    /// Changes from recovering to running.
+    pub fn run(&self) {
         self.change(NodeState::Running, |state| matches!(state, NodeState::Recovering));
     }
 
-    pub(crate) fn halt(&self, code: AlarmCode, reason: String) {
+    /// Raises an alarm and halts, if the node is recovering or running.
+    pub fn halt(&self, code: AlarmCode, reason: String) {
         self.alarm(code, reason.clone());
         self.change(NodeState::Halted(reason), |state| {
             matches!(state, NodeState::Recovering | NodeState::Running)
@@ -272,19 +281,21 @@ impl Lifecycle {
         self.change(NodeState::Recovering, |state| matches!(state, NodeState::RolledBack(_)));
     }
 
-    pub(crate) fn fail(&self, reason: String) {
+    /// Raises an alarm and fails, unless the node has stopped.
+    pub fn fail(&self, reason: String) {
         self.alarm(AlarmCode::NodeFailed, reason.clone());
         self.change(NodeState::Failed(reason), |state| {
             !matches!(state, NodeState::Failed(_) | NodeState::Stopped)
         });
     }
 
-    pub(crate) fn stop(&self) {
+    /// Stops the node, unless it has failed.
+    pub fn stop(&self) {
         self.change(NodeState::Stopped, |state| !matches!(state, NodeState::Failed(_)));
     }
 
     /// Raises an alarm. The node keeps running.
-    pub(crate) fn alarm(&self, code: AlarmCode, text: String) {
+    pub fn alarm(&self, code: AlarmCode, text: String) {
         let alarm = Alarm { code, text };
         tracing::error!(%alarm, "alarm");
         let mut alarms = self.shared.alarms.lock();
@@ -301,7 +312,7 @@ impl Lifecycle {
     }
 
     /// Raises an alarm for each local file that was found damaged when it was opened.
-    pub(crate) fn report_repairs(&self, repaired: &[String]) {
+    pub fn report_repairs(&self, repaired: &[String]) {
         for repaired in repaired {
             match AlarmCode::RaftLogLost.text_of(repaired) {
                 Some(text) => self.alarm(AlarmCode::RaftLogLost, text.to_owned()),
@@ -311,22 +322,14 @@ impl Lifecycle {
     }
 
     /// The newest alarms, oldest first, and how many there were since the node started.
-    pub(crate) fn alarms(&self) -> (Vec<Alarm>, u64) {
+    pub fn alarms(&self) -> (Vec<Alarm>, u64) {
         let alarms = self.shared.alarms.lock();
         (alarms.kept.clone(), alarms.raised)
     }
 
     /// Completes when the node has failed or was stopped.
-    pub(crate) async fn stopped(&self) {
-        loop {
-            let mut changed = std::pin::pin!(self.shared.changed.notified());
-            // Register before checking, so that a change in between is not missed.
-            changed.as_mut().enable();
-            if self.has_stopped() {
-                return;
-            }
-            changed.await;
-        }
+    pub async fn stopped(&self) {
+        wait_until(&self.shared.changed, || self.has_stopped().then_some(())).await;
     }
 
     /// The next message; `None` once the channel is closed or the node has stopped.
@@ -355,7 +358,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_worker_that_panics_fails_the_node_with_its_name_in_the_reason() {
-        let lifecycle = Lifecycle::new();
+        let lifecycle = Lifecycle::default();
         lifecycle.clone().guard("sync", async {}).await;
         assert_eq!(lifecycle.failure(), None);
         lifecycle.clone().guard("sync", async { panic!("no such file") }).await;
@@ -364,7 +367,7 @@ mod tests {
 
     #[test]
     fn alarms_are_counted_beyond_those_that_are_kept() {
-        let lifecycle = Lifecycle::new();
+        let lifecycle = Lifecycle::default();
         for number in 0..100 {
             lifecycle.alarm(AlarmCode::PeerMessageRefused, format!("alarm {number}"));
             lifecycle.alarm(AlarmCode::PeerMessageRefused, format!("alarm {number}"));
@@ -378,7 +381,7 @@ mod tests {
 
     #[test]
     fn a_repeated_alarm_evicts_only_its_own_code() {
-        let lifecycle = Lifecycle::new();
+        let lifecycle = Lifecycle::default();
         lifecycle.alarm(AlarmCode::CheckpointConflict, "first".to_owned());
         for number in 0..100 {
             lifecycle.alarm(AlarmCode::PeerMessageRefused, "x".repeat(number));

@@ -26,7 +26,6 @@ pub(crate) struct Waiting {
     pub(crate) done: oneshot::Sender<PartResult>,
 }
 
-/// A part to propose.
 pub(crate) struct Proposal {
     /// The node that it came from. Parts of different nodes take turns.
     pub(crate) from: NodeId,
@@ -46,7 +45,6 @@ pub(crate) struct Payer {
     pub(crate) is_relayed: bool,
 }
 
-/// A command for the apply worker.
 pub(crate) enum ApplyCommand<Rt: AsyncRuntime> {
     /// The next committed entry.
     Entry(CommittedEntry<Rt>),
@@ -99,7 +97,6 @@ pub(crate) struct Backlog(Arc<Mutex<Option<BacklogExtent>>>);
 /// The end and size of a backlog.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct BacklogExtent {
-    /// The last entry.
     pub(crate) upto: RaftLogId,
     /// Bytes of the batches, which already count as unapplied.
     pub(crate) bytes: usize,
@@ -124,7 +121,6 @@ impl Backlog {
     }
 }
 
-/// A task for the sync worker.
 pub(crate) enum SyncTask {
     /// Flushes what was written, so that dirty pages don't pile up.
     Background(BackgroundSync),
@@ -141,7 +137,6 @@ pub(crate) enum SyncTask {
     },
 }
 
-/// First bytes of a root.
 pub(crate) type RootPrefix = [u8; 8];
 
 /// A leader and this node disagree about the tree at one size.
@@ -162,7 +157,6 @@ pub(crate) struct SealMark {
     pub(crate) at: Duration,
 }
 
-/// A task for the seal worker.
 pub(crate) enum SealTask {
     /// The log has a seal mark at this size.
     Mark(SealMark),
@@ -177,7 +171,6 @@ pub(crate) enum SealTask {
     Reopened(Checkpoints, oneshot::Sender<()>),
 }
 
-/// A message for the derive task.
 pub(crate) enum DeriveTask {
     /// This node computed and signed a state digest.
     Own(StateDigest, SnapshotSignature),

@@ -11,7 +11,6 @@ use muniment_core::signatures::HeldSignatures;
 use muniment_store::SideFile;
 use muniment_store::ledger::Checkpoints;
 use openraft::{Config, SnapshotPolicy};
-use parking_lot::Mutex;
 use tokio::sync::{Notify, mpsc};
 
 use crate::apply::apply_worker::{ApplyOutputs, ApplyWorker};
@@ -44,14 +43,13 @@ use crate::log::log_storage::LogStorage;
 use crate::log::snapshot::{CurrentSnapshot, RaftSnapshotMeta, SnapshotMode};
 use crate::options::{Options, Timings};
 use crate::peers::capacity::PeerCapacities;
-use crate::peers::durable_state::{DurableStates, RollbackCheck};
+use crate::peers::durable_state::DurableStates;
 use crate::peers::membership::Membership;
 use crate::peers::network::NetworkFactory;
 use crate::peers::snapshot_leases::SnapshotLeases;
 use crate::queues::Queues;
 use crate::seal::board::{Board, Cosigned};
 use crate::seal::seal_worker::SealWorker;
-use crate::shared::abstention::Abstentions;
 use crate::shared::core::Core;
 use crate::shared::disk_space::DiskSpace;
 use crate::shared::evaluator::Answering;
@@ -59,6 +57,9 @@ use crate::shared::files_worker::{Files, files};
 use crate::shared::peer_health::PeerHealth;
 use crate::shared::router::Router;
 use crate::shared::snapshots::Snapshots;
+use crate::shared::timekeeper::Timekeeper;
+use crate::shared::voting::Voting;
+use crate::shared::worker_queues::WorkerQueues;
 use crate::tasks;
 use crate::workers::Workers;
 use crate::write::admitter::Admitter;
@@ -110,7 +111,7 @@ type Prepared<R> = (Parts<R>, StateMachine<<R as Environment>::Runtime>, Queues<
 /// Opens the directory, replays, and starts every worker.
 fn prepare<R: Environment>(options: Options<R>, mode: SnapshotMode) -> Result<Prepared<R>, StartError> {
     let recovered = recover(&options)?;
-    let lifecycle = Lifecycle::new();
+    let lifecycle = Lifecycle::default();
     let clock = UptimeClock::<R>::start();
     let gauges = Gauges::default();
     let mut queues = Queues::<R>::new();
@@ -352,7 +353,7 @@ impl<R: Environment> Parts<R> {
         raft.map_err(|error| refused(&error))
     }
 
-    fn start_tasks(self, raft: RaftOf<R>, mut queues: Queues<R>) -> Arc<Core<R>> {
+    fn into_core(self, raft: RaftOf<R>, queues: &Queues<R>) -> Core<R> {
         let has_peers = self.has_peers();
         let options = self.options;
         let snapshots = Snapshots::new(queues.derive.sender(), self.leases, queues.fetches.sender());
@@ -372,53 +373,66 @@ impl<R: Environment> Parts<R> {
             options.limits.disk_reserve_bytes,
             self.lifecycle.clone(),
         );
-        let core = Arc::new(Core {
+        let peers = Arc::new(PeerHealth::new(
+            Arc::clone(&membership),
+            self.clock,
+            self.capacities,
+            self.durable_states,
+        ));
+        let time = Timekeeper {
+            environment: options.environment.clone(),
+            uptime: self.clock,
+            peers: Arc::clone(&peers),
+            membership: Arc::clone(&membership),
+            published: self.published.clone(),
+            submit_timeout: options.timings.submit,
+        };
+        let (lifecycle, tail) = (self.lifecycle, self.reads.tail);
+        let voting =
+            Voting::new(raft.clone(), Arc::clone(&membership), lifecycle.clone(), tail.clone(), has_peers);
+        Core {
             me,
-            peers: PeerHealth::new(Arc::clone(&membership), self.clock, self.capacities),
+            peers,
             membership,
             raft,
             router,
+            voting,
             transport: options.transport,
-            lifecycle: self.lifecycle,
+            lifecycle,
             published: self.published,
             cosigned: self.cosigned,
             gauges: self.gauges,
-            durable_states: self.durable_states,
-            rollback_check: RollbackCheck::default(),
-            environment: options.environment.clone(),
-            clock: self.clock,
+            time,
             timings: options.timings,
             limits: options.limits,
-            tail: self.reads.tail,
+            tail,
             current: self.current,
             snapshots,
-            files: self.files,
             answering: Answering::new(options.keys.admission.clone()),
             space,
-            submissions: queues.submissions.sender(),
-            apply: queues.apply.sender(),
-            seals: queues.seals.sender(),
-            contact: Mutex::default(),
-            refused_term: Mutex::new(None),
-            abstentions: Abstentions::at_start(has_peers),
-            workers: tokio::sync::Mutex::new(self.ended),
-        });
-        let proposer = Proposer::new(&core, options.environment.clone(), queues.proposals.take_receiver());
-        let admitter = Admitter {
-            submissions: queues.submissions.take_receiver(),
-            core: Arc::clone(&core),
-            key: options.keys.admission,
-            queue: VecDeque::new(),
-        };
+            workers: WorkerQueues {
+                files: self.files,
+                submissions: queues.submissions.sender(),
+                apply: queues.apply.sender(),
+                seals: queues.seals.sender(),
+                ended: tokio::sync::Mutex::new(self.ended),
+            },
+        }
+    }
+
+    fn start_tasks(self, raft: RaftOf<R>, mut queues: Queues<R>) -> Arc<Core<R>> {
+        let (key, founding) = (self.options.keys.admission.clone(), self.options.roster.founding().clone());
+        let snapshot_made = Arc::clone(&self.snapshot_made);
+        let core = Arc::new(self.into_core(raft, &queues));
+        let proposer = Proposer::new(&core, queues.proposals.take_receiver());
+        let submissions = queues.submissions.take_receiver();
+        let admitter = Admitter { submissions, core: Arc::clone(&core), key, queue: VecDeque::new() };
         core.spawn("proposer", proposer.run());
         core.spawn("admitter", admitter.run());
-        let (founding, fetches) = (options.roster.founding(), queues.fetches.take_receiver());
+        let fetches = queues.fetches.take_receiver();
         core.spawn("catch-up", fetch::run(Arc::clone(&core), founding.clone(), fetches));
-        core.spawn(
-            "repair",
-            repair::run(Arc::clone(&core), founding.clone(), queues.repairs.take_receiver()),
-        );
-        start_side_tasks(&core, queues, self.snapshot_made);
+        core.spawn("repair", repair::run(Arc::clone(&core), founding, queues.repairs.take_receiver()));
+        start_side_tasks(&core, queues, snapshot_made);
         core
     }
 }
@@ -435,8 +449,8 @@ fn start_side_tasks<R: Environment>(core: &Arc<Core<R>>, mut queues: Queues<R>, 
     core.spawn("gossip", tasks::gossip(Arc::clone(core), queues.gossip.take_receiver()));
     core.spawn("divergence", divergence::run(Arc::clone(core), queues.divergences.take_receiver()));
     core.spawn("derive", derive::run(Arc::clone(core), queues.derive.take_receiver()));
-    core.spawn("confirmation", rollback_check::run(Arc::clone(core)));
-    core.spawn("promises", rollback_check::store_periodically(Arc::clone(core)));
+    core.spawn("rollback check", rollback_check::run(Arc::clone(core)));
+    core.spawn("durable states", rollback_check::store_periodically(Arc::clone(core)));
     core.spawn("recovery", rejoin::finish_recovery(Arc::clone(core)));
     core.spawn("ticks", tasks::ticks(Arc::clone(core)));
     core.spawn("end of Raft", tasks::watch_raft(Arc::clone(core)));
@@ -444,7 +458,6 @@ fn start_side_tasks<R: Environment>(core: &Arc<Core<R>>, mut queues: Queues<R>, 
     core.spawn("retention", retention::run(Arc::clone(core)));
 }
 
-/// openraft's settings.
 fn raft_config(timings: &Timings, has_peers: bool) -> Result<Config, openraft::ConfigError> {
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let config = Config {

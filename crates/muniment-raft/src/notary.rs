@@ -20,38 +20,19 @@ pub struct CheckpointContext {
     pub members: MemberList,
 }
 
-/// Decides at which sizes checkpoints are made, and forms them. Tests substitute a dishonest implementation.
+/// Decides at which sizes checkpoints are made, and forms them. The provided methods are the honest ones, and
+/// tests override them.
 pub trait Notary: Send + Sync + 'static {
     /// Whether the members sign at the size reached by the entry just applied. `marked` is whether it has a
     /// seal mark.
-    fn seals(&self, marked: bool, size: TreeSize) -> bool;
+    fn seals(&self, marked: bool, _size: TreeSize) -> bool {
+        marked
+    }
 
     /// The checkpoint's body at `size`, which `files` has reached.
     ///
     /// # Errors
     /// If the tree cannot be read.
-    fn body(
-        &self,
-        context: &CheckpointContext,
-        size: TreeSize,
-        files: &View,
-    ) -> Result<CheckpointBody, StorageError>;
-
-    /// Computes the digest of this node's own state (leaf kind 200). It hashes the whole state.
-    fn state_digest(&self, context: &CheckpointContext, state: &StateView) -> StateDigest {
-        state.state_digest(root_of_no_runs(context.suite))
-    }
-}
-
-/// The honest notary: seals where the log says, and recomputes the root from this node's own tree.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct OwnState;
-
-impl Notary for OwnState {
-    fn seals(&self, marked: bool, _: TreeSize) -> bool {
-        marked
-    }
-
     fn body(
         &self,
         context: &CheckpointContext,
@@ -67,14 +48,25 @@ impl Notary for OwnState {
             members_digest: context.members.digest(context.suite),
         })
     }
+
+    /// Computes the digest of this node's own state (leaf kind 200). It hashes the whole state.
+    fn state_digest(&self, context: &CheckpointContext, state: &StateView) -> StateDigest {
+        state.state_digest(root_of_no_runs(context.suite))
+    }
 }
+
+/// The honest notary: seals where the log says, and recomputes the root from this node's own tree.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct OwnState;
+
+impl Notary for OwnState {}
 
 /// The root of the ledger's tree at `size`, which `files` has reached.
 ///
 /// # Errors
 /// [`StorageError::Corrupt`] if the stored hashes do not lead to the root computed while applying. Any other
 /// if the tree cannot be read.
-pub(crate) fn root_at(suite: Suite, size: TreeSize, files: &View) -> Result<Hash, StorageError> {
+pub fn root_at(suite: Suite, size: TreeSize, files: &View) -> Result<Hash, StorageError> {
     let (published, root) = files.tree_head();
     if published == size {
         return Ok(root);

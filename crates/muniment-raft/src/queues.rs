@@ -18,11 +18,8 @@ pub(crate) struct Queue<T> {
 
 /// All queues of a node, each named after what goes through it.
 pub(crate) struct Queues<R: Environment> {
-    /// To the apply worker.
     pub(crate) apply: Queue<ApplyCommand<R::Runtime>>,
-    /// To the seal worker.
     pub(crate) seals: Queue<SealTask>,
-    /// To the sync worker.
     pub(crate) syncs: Queue<SyncTask>,
     /// From the apply worker, when a leader's root differs.
     pub(crate) divergences: Queue<Divergence>,

@@ -18,9 +18,12 @@ use tokio::sync::oneshot;
 
 use crate::answers;
 use crate::apply::machine::prefix;
+use crate::catch_up::snapshot_server;
 use crate::change::roster_exchange;
 use crate::environment::Environment;
 use crate::health::clocks;
+use crate::health::quorum;
+use crate::health::rollback_check;
 use crate::log::codec::{self, CodecError};
 use crate::messages::{DeriveTask, SealTask};
 use crate::notary::root_at;
@@ -30,7 +33,7 @@ use crate::peers::raft_messages as raft;
 use crate::peers::transport::PeerService;
 use crate::shared::core::Core;
 use crate::submission::Refusal;
-use crate::write::flow_control::Append;
+use crate::write::flow_control::{self, Append};
 
 /// The node's side of the peer protocol.
 pub(crate) struct Service<R: Environment> {
@@ -57,7 +60,7 @@ impl<R: Environment> Service<R> {
             Ok(Kind::Snapshot) => Self::snapshot(&core, from, &mut reader).await,
             Ok(Kind::Derived) => Self::state_digest(&core, &mut reader).await,
             Ok(Kind::Point) => Self::offer(&core, from, &mut reader),
-            Ok(Kind::FileRange) => core.file_range(from, &mut reader).await,
+            Ok(Kind::FileRange) => snapshot_server::file_range(&core, from, &mut reader).await,
             Ok(Kind::DerivePoint) => {
                 core.gauges.want_snapshot();
                 Ok(Some(Bytes::new()))
@@ -68,12 +71,14 @@ impl<R: Environment> Service<R> {
             }),
             Ok(Kind::Question) => answers::respond(&core, from, &mut reader).await,
             Ok(Kind::Clock) => Ok(Some(clocks::response(&core))),
-            Ok(Kind::Account) => {
+            Ok(Kind::HealthReport) => {
                 // Members of older versions send no number of rounds.
                 let rounds = reader.u8().unwrap_or(0).min(POLL_ROUNDS - 1);
-                Ok(Some(core.health_report(&core.peer_reports(rounds).await).encode()))
+                Ok(Some(quorum::health_report(&core, &quorum::peer_reports(&core, rounds).await).encode()))
             }
-            Ok(Kind::Promised) => Ok(Some(core.rollback_response(from, reader.u8().unwrap_or(0)))),
+            Ok(Kind::RollbackCheck) => {
+                Ok(Some(rollback_check::rollback_response(&core, from, reader.u8().unwrap_or(0))))
+            }
             Ok(Kind::ReadIndex) => {
                 let index = core.router.read_log_index_as_leader().await.flatten();
                 Ok(index.map(|index| Bytes::copy_from_slice(&index.0.to_be_bytes())))
@@ -93,14 +98,16 @@ impl<R: Environment> Service<R> {
         reader: &mut Reader<'_>,
         message: &Bytes,
     ) -> Result<Option<Bytes>, CodecError> {
-        if !core.votes() || !core.accepts_raft_from(from) {
+        if !core.voting.votes() || !flow_control::accepts_raft_from(core, from) {
             return Ok(None);
         }
         let reply = match kind {
             Kind::Append => {
                 let request: Append<R> = raft::read_append(reader, message)?;
                 reader.end()?;
-                let Some(accepted) = core.filter_append(from, request) else { return Ok(None) };
+                let Some(accepted) = flow_control::filter_append(core, from, request) else {
+                    return Ok(None);
+                };
                 let last = accepted.request.entries.last().map(|entry| entry.log_id);
                 let response = match core.raft.append_entries(accepted.request).await {
                     Ok(AppendEntriesResponse::Success) if !accepted.is_complete => {
@@ -114,13 +121,13 @@ impl<R: Environment> Service<R> {
             Kind::Vote | Kind::PreVote => {
                 let request = raft::read_vote_request(reader)?;
                 reader.end()?;
-                if !core.is_plausible_term(from, request.vote.leader_id.term) {
+                if !flow_control::is_plausible_term(core, from, request.vote.leader_id.term) {
                     return Ok(None);
                 }
                 if kind == Kind::Vote && request.vote.leader_id.voted_for == from.0 {
-                    core.durable_states.note_vote(from, request.vote.leader_id.term);
+                    core.peers.durable_states.note_vote(from, request.vote.leader_id.term);
                 }
-                if !core.may_vote_for(request.last_log_id) {
+                if !core.voting.may_vote_for(request.last_log_id) {
                     return Ok(None);
                 }
                 let response = if kind == Kind::Vote {
@@ -146,7 +153,7 @@ impl<R: Environment> Service<R> {
         message: &Bytes,
     ) -> Result<Option<Bytes>, CodecError> {
         let part = peer::read_submit(reader, message)?;
-        let result = match core.admit(part.bytes.len()) {
+        let result = match flow_control::admit(core, part.bytes.len()) {
             Ok(_waiting) => core.router.propose(from, part).await,
             // This node has stepped down or is about to. The sender's next try finds the new leader.
             Err(Refusal::ClockUnsynced { .. } | Refusal::RolledBack(_) | Refusal::NoQuorum { .. }) => {
@@ -161,7 +168,7 @@ impl<R: Environment> Service<R> {
         let signed = peer::read_signed_body(reader)?;
         reader.end()?;
         let (sender, response) = oneshot::channel();
-        if core.seals.send(SealTask::Signatures(signed, Some(sender))).is_err() {
+        if core.workers.seals.send(SealTask::Signatures(signed, Some(sender))).is_err() {
             return Ok(None);
         }
         Ok(response.await.ok().map(|signed| {
@@ -188,11 +195,11 @@ impl<R: Environment> Service<R> {
         // openraft trusts any sender of a snapshot, so accept only the leader that the vote names.
         let is_leader = vote.committed
             && vote.leader_id.voted_for == from.0
-            && core.is_plausible_term(from, vote.leader_id.term);
+            && flow_control::is_plausible_term(core, from, vote.leader_id.term);
         let is_accepted = is_leader
-            && core.accepts_raft_from(from)
-            && core.votes()
-            && !core.refuses_term(vote.leader_id.term);
+            && flow_control::accepts_raft_from(core, from)
+            && core.voting.votes()
+            && !core.voting.refuses_term(vote.leader_id.term);
         if is_accepted && core.lifecycle.is_damaged() {
             core.snapshots.log_is_gone.store(true, Ordering::Relaxed);
             return Ok(None);
@@ -226,7 +233,7 @@ impl<R: Environment> Service<R> {
     fn offer(core: &Core<R>, from: NodeId, reader: &mut Reader<'_>) -> Result<Option<Bytes>, CodecError> {
         let (held, from_entry) = (TreeSize(reader.u64()?), LogIndex(reader.u64()?));
         reader.end()?;
-        Ok(core.offer(from, held, from_entry))
+        Ok(snapshot_server::offer(core, from, held, from_entry))
     }
 
     /// Receives a peer's signed state digest. The response is this node's own for that snapshot, if it has
@@ -263,7 +270,7 @@ impl<R: Environment> PeerService for Service<R> {
             if core.lifecycle.has_stopped() {
                 return None;
             }
-            core.peers.reports.note_call(from, core.clock.now_ms());
+            core.peers.reports.note_call(from, core.time.uptime.now_ms());
             Self::dispatch(core, from, request).await
         }
         .boxed()
@@ -282,7 +289,7 @@ impl<R: Environment> PeerService for Service<R> {
             let append = Kind::read(&mut reader).is_ok_and(|kind| kind == Kind::Append);
             let request: Option<Append<R>> =
                 append.then(|| raft::read_append(&mut reader, &message).ok()).flatten();
-            let accepted = node.filter_append(from, request?)?;
+            let accepted = flow_control::filter_append(&node, from, request?)?;
             Some((accepted.request, accepted.is_complete.then_some((requests, node))))
         });
         let responses = core.raft.stream_append(decoded.boxed());

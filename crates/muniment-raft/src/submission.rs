@@ -65,7 +65,6 @@ pub enum SubmitError {
     OutcomeUnknown(String),
 }
 
-/// The result of submitting a part.
 pub(crate) type PartResult = Result<SubmissionOutcome, SubmitError>;
 
 /// Why nothing was written.

@@ -40,7 +40,8 @@ pub(crate) async fn gossip<R: Environment>(
         let message = bytes::Bytes::from(message);
         for peer in core.membership.others() {
             let call = core.transport.call(peer, Lane::Urgent, message.clone());
-            let (call, seals) = (R::Runtime::timeout(core.timings.peer_call, call), core.seals.clone());
+            let (call, seals) =
+                (R::Runtime::timeout(core.timings.peer_call, call), core.workers.seals.clone());
             calls.push(async move {
                 if let Ok(Ok(response)) = call.await
                     && let Ok(signed) = read_signed_body(&mut muniment_core::reader::Reader::new(&response))
@@ -77,7 +78,7 @@ pub(crate) async fn ticks<R: Environment>(core: Arc<Core<R>>) {
     while !core.lifecycle.has_stopped() {
         R::Runtime::sleep(TICK_INTERVAL).await;
         // Sending fails only if the node has stopped.
-        drop(core.apply.send(ApplyCommand::Tick));
-        drop(core.seals.send(SealTask::Tick));
+        drop(core.workers.apply.send(ApplyCommand::Tick));
+        drop(core.workers.seals.send(SealTask::Tick));
     }
 }

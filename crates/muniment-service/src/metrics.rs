@@ -4,9 +4,10 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use muniment_copies::Following;
 use muniment_core::BureauNumber;
 use muniment_peer::tls::{Closed, Trust};
-use muniment_raft::{FeedServer, Following, NodeState, Status};
+use muniment_raft::{FeedServer, NodeState, Status};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::metrics::counter::Counter;

@@ -4,13 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, Either};
+use muniment_copies::{Following, Replica};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{LeafIndex, LogIndex, NodeId, TreeSize};
 use muniment_peer::{MemberLink, Supervisor};
-use muniment_raft::{
-    Following, Handle, LedgerView, ProvenReceipt, ReadError, ReceiptError, Replica, Status, SystemEnvironment,
-};
+use muniment_raft::{Handle, LedgerView, ProvenReceipt, ReadError, ReceiptError, Status, SystemEnvironment};
 use tokio::task::JoinHandle;
 
 use crate::refused::{ApiResult, Refused};

@@ -3,8 +3,9 @@
 use crate::metrics::lag_entries;
 use crate::options::ServiceLimits;
 use crate::status_cache::{LAG_MAX, StatusSample};
+use muniment_copies::Following;
 use muniment_peer::tls::Credentials;
-use muniment_raft::{CatchUpProgress, Following, NodeState, Status, off_by};
+use muniment_raft::{CatchUpProgress, NodeState, Status, off_by};
 
 /// The result of one check.
 pub(crate) struct Check {

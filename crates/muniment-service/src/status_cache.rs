@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use muniment_copies::Following;
 use muniment_core::TreeSize;
 use muniment_core::checkpoint::Checkpoint;
-use muniment_raft::{Following, LedgerView, NodeState, ReadError, Status};
+use muniment_raft::{LedgerView, NodeState, ReadError, Status};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, ensure};
 use clap::{Args, Subcommand};
+use muniment_copies::{Backup, BackupCheck, has_been_used};
 use muniment_core::trust::TrustFile;
-use muniment_raft::{Backup, BackupCheck, has_been_used};
 use muniment_store::fsck::Finding;
 use muniment_store::{FileDisk, Identity, SEGMENT_BYTES};
 use serde_json::json;

@@ -116,9 +116,7 @@ async fn rejoin(suite: Suite, dir: &Path, records: u64, way: Way) -> Outcome<()>
         bytes / 1_000_000,
         100.0 * copied / taken
     );
-    for id in cluster.ids() {
-        cluster.remove(id).ok_or("it runs")?.shutdown().await;
-    }
+    cluster.stop_all().await;
     Ok(())
 }
 

@@ -8,12 +8,12 @@ use muniment_core::founding::Founding;
 use muniment_core::{NodeId, Suite};
 use muniment_ledger::judge::Rules;
 use muniment_raft::{
-    Environment, Handle, Limits, MemoryNetwork, Node, Notary, Options, OwnState, PerfectLinks, StartError,
-    Timings, Transport,
+    Environment, Handle, Limits, Node, Notary, Options, OwnState, StartError, Timings, Transport,
 };
 use muniment_store::disk::Disk;
 
 use crate::ledger;
+use crate::network::{MemoryNetwork, PerfectLinks};
 
 /// Wraps a node's network endpoint, for example to inject faults.
 pub type TransportOf = Arc<dyn Fn(NodeId, Arc<dyn Transport>) -> Arc<dyn Transport>>;
@@ -120,6 +120,14 @@ impl<R: Environment> Cluster<R> {
     pub fn remove(&mut self, id: NodeId) -> Option<Handle<R>> {
         self.network.detach(id);
         self.nodes.remove(&id)
+    }
+
+    /// Removes and stops the running nodes, in the order of their IDs.
+    pub async fn stop_all(&mut self) {
+        while let Some((id, node)) = self.nodes.pop_first() {
+            self.network.detach(id);
+            node.shutdown().await;
+        }
     }
 
     /// A running node.

@@ -7,6 +7,7 @@
 pub mod cluster;
 pub mod disk;
 pub mod ledger;
+pub mod network;
 pub mod random;
 pub mod swarm;
 pub mod synthetic;

@@ -7,16 +7,14 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use harness::ledger::{access, founding, keys};
+use harness::network::{MemoryNetwork, PerfectLinks};
 use muniment_client::{Authority, Client, IdentityFiles, Options, Prepared};
 use muniment_core::founding::Founding;
 use muniment_core::trust::TrustFile;
 use muniment_core::{BureauNumber, NodeId, Suite, UnixMillis};
 use muniment_peer::PeerProbe;
 use muniment_peer::tls::{AcceptOptions, ClosedCounts, Credentials, Trust};
-use muniment_raft::{
-    Handle, Limits, MemoryNetwork, Node, Options as NodeOptions, OwnState, PerfectLinks, SystemEnvironment,
-    Timings,
-};
+use muniment_raft::{Handle, Limits, Node, Options as NodeOptions, OwnState, SystemEnvironment, Timings};
 use muniment_service::{ObservedPort, RunningServer, Server, ServerOptions, ServerTls, ServiceLimits};
 use muniment_store::FileDisk;
 use rcgen::{

@@ -21,7 +21,7 @@ use crate::apply::state_machine::batch_bytes;
 use crate::apply::verify_stage::VerifyStage;
 use crate::environment::{Environment, UptimeClock};
 use crate::gauges::Gauges;
-use crate::lifecycle::{Lifecycle, message};
+use crate::lifecycle::{Lifecycle, panic_message};
 use crate::log::outcome::EntryOutcome;
 use crate::log::snapshot::{SnapshotData, encode_raft_state};
 use crate::log::type_config::{EntryResponse, RaftEntry, RaftLogId, RaftStoredMembership};
@@ -194,7 +194,7 @@ impl<R: Environment> ApplyWorker<R> {
         // The rules catch their own panics. Any other panic must not leave a half-applied state in service.
         let applied = catch_unwind(AssertUnwindSafe(|| self.apply(log_id, batch)));
         let outcome = applied.unwrap_or_else(|panic| {
-            self.abort(index, &message(&*panic));
+            self.abort(index, &panic_message(&*panic));
             Err(ApplyError::Panicked)
         })?;
         if let Some(responder) = responder {
@@ -434,7 +434,6 @@ fn unreadable(index: u64, error: &dyn std::fmt::Display) -> ApplyError {
     StorageError::Refused { what: format!("cannot read entry {index} of the Raft log: {error}") }.into()
 }
 
-/// Whether a recovery point writes a state dump.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Dump {
     /// Refers to the existing dump.

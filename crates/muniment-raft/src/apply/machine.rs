@@ -5,13 +5,15 @@ use std::collections::VecDeque;
 
 use muniment_core::batch::BatchHeader;
 use muniment_core::{LogIndex, RaftTerm, TreeSize};
-use muniment_ledger::{Applied, EntryPosition, Halt, Ledger, VerifiedBatch};
-use muniment_store::ledger::{AppendBatch, AppendLeaf, BackgroundSync, View, Writer};
+use muniment_ledger::{Applied, EntryPosition, Halt, Ledger, VerifiedBatch, verify_batch};
+use muniment_store::ledger::{AppendBatch, AppendLeaf, BackgroundSync, RecoveryPointMeta, View, Writer};
 use muniment_store::{Aborts, StorageError};
 use thiserror::Error;
 
 use crate::apply::published::LedgerView;
-use crate::log::type_config::{RaftLogId, RaftStoredMembership};
+use crate::log::codec::CodecError;
+use crate::log::snapshot::{decode_raft_state, encode_raft_state};
+use crate::log::type_config::{RaftEntry, RaftLogId, RaftPayload, RaftStoredMembership};
 use crate::messages::{Divergence, RootPrefix};
 use crate::notary::root_at;
 
@@ -20,7 +22,7 @@ const PREFIXES_MAX: usize = 4096;
 
 /// Why an entry was not applied. No later entry may be applied either.
 #[derive(Debug, Error)]
-pub(crate) enum ApplyError {
+pub enum ApplyError {
     /// The entry needs another build.
     #[error(transparent)]
     Halt(#[from] Halt),
@@ -40,19 +42,23 @@ pub(crate) enum ApplyError {
 }
 
 /// The result of applying a batch.
-pub(crate) struct Step {
-    pub(crate) applied: Applied,
+pub struct Step {
+    /// The new leaves and the outcomes.
+    pub applied: Applied,
     /// A flush for the sync worker to run.
-    pub(crate) background_sync: Option<BackgroundSync>,
+    pub background_sync: Option<BackgroundSync>,
     /// Set if the leader's root prefix differs from this node's at the same size.
     pub(crate) diverged: Option<Divergence>,
 }
 
-/// The state machine of one node; one worker owns it.
-pub(crate) struct Machine {
-    pub(crate) ledger: Ledger,
-    pub(crate) writer: Writer,
-    pub(crate) files: View,
+/// The state and the evidence files of one node or copy. One thread owns it.
+pub struct Machine {
+    /// The state.
+    pub ledger: Ledger,
+    /// Appends to the evidence files.
+    pub writer: Writer,
+    /// Reads the evidence files.
+    pub files: View,
     /// The last entry applied.
     pub(crate) position: Option<RaftLogId>,
     pub(crate) membership: RaftStoredMembership,
@@ -73,17 +79,63 @@ impl Machine {
         Self { ledger, writer, files, position, membership, sealed_size, prefixes: VecDeque::new() }
     }
 
-    pub(crate) const fn size(&self) -> TreeSize {
+    /// A machine at the recovery point of `files`, whose state is `ledger`.
+    ///
+    /// # Errors
+    /// If the Raft state of the recovery point cannot be decoded.
+    pub fn at_recovery_point(ledger: Ledger, writer: Writer, files: View) -> Result<Self, CodecError> {
+        let (position, membership) = decode_raft_state(&files.recovery_point().membership)?;
+        Ok(Self::new(ledger, writer, files, position, membership))
+    }
+
+    /// A machine after the entry `last`, or before the first. It knows no Raft voters.
+    pub fn after(ledger: Ledger, writer: Writer, files: View, last: Option<RaftLogId>) -> Self {
+        Self::new(ledger, writer, files, last, RaftStoredMembership::default())
+    }
+
+    /// The index of the entry that is applied next.
+    pub fn next_index(&self) -> LogIndex {
+        LogIndex(self.position.map_or(0, |position| position.index + 1))
+    }
+
+    /// The position and the Raft state for a recovery point; `None` before the first entry.
+    pub fn recovery_point_meta(&self) -> Option<RecoveryPointMeta> {
+        let log_id = self.position?;
+        let (log_index, raft_term) = (LogIndex(log_id.index), RaftTerm(log_id.leader_id.term));
+        let position = muniment_store::ledger::EntryPosition { log_index, raft_term };
+        Some(RecoveryPointMeta { position, membership: encode_raft_state(&log_id, &self.membership) })
+    }
+
+    /// Verifies and applies the next entry. Readers do not see it yet.
+    ///
+    /// # Errors
+    /// [`ApplyError`].
+    pub fn apply_entry(&mut self, RaftEntry { log_id, payload }: RaftEntry) -> Result<(), ApplyError> {
+        match payload {
+            RaftPayload::Normal(data) => {
+                self.apply(log_id, &verify_batch(&self.ledger.context(), data.0))?;
+            }
+            RaftPayload::Membership(membership) => {
+                self.membership = RaftStoredMembership::new(Some(log_id), membership);
+            }
+            RaftPayload::Blank => {}
+        }
+        self.position = Some(log_id);
+        Ok(())
+    }
+
+    /// The tree size after the last entry applied.
+    pub const fn size(&self) -> TreeSize {
         self.writer.size()
     }
 
-    #[expect(
-        clippy::panic_in_result_fn,
-        reason = "a tree that grew otherwise than the state is a broken invariant"
-    )]
     /// Applies the batch of the entry at `log_id`. The state machine decides first, and its leaves are then
     /// appended to the files.
-    pub(crate) fn apply(&mut self, log_id: RaftLogId, batch: &VerifiedBatch) -> Result<Step, ApplyError> {
+    ///
+    /// # Errors
+    /// [`ApplyError`].
+    #[expect(clippy::panic_in_result_fn, reason = "the tree and the state must grow alike")]
+    pub fn apply(&mut self, log_id: RaftLogId, batch: &VerifiedBatch) -> Result<Step, ApplyError> {
         let at =
             EntryPosition { log_index: LogIndex(log_id.index), raft_term: RaftTerm(log_id.leader_id.term) };
         let diverged = match batch.header().map(|header| self.compare(at.raft_term, header)) {
@@ -94,7 +146,7 @@ impl Machine {
         };
         let applied = self.ledger.apply(at, batch)?;
         let appended = self.append(&applied)?;
-        assert_eq!(appended.size, applied.size, "world state and tree grow by the same leaves");
+        assert_eq!(appended.size, applied.size, "state and tree grow by the same leaves");
         self.position = Some(log_id);
         if applied.seal {
             self.sealed_size = applied.size;
@@ -104,12 +156,13 @@ impl Machine {
     }
 
     /// Lets readers see what was applied.
-    pub(crate) fn publish(&mut self) -> LedgerView {
+    pub fn publish(&mut self) -> LedgerView {
         self.writer.publish();
         self.view()
     }
 
-    pub(crate) fn view(&self) -> LedgerView {
+    /// The ledger after the last entry applied.
+    pub fn view(&self) -> LedgerView {
         LedgerView {
             log_index: self.position.map(|log_id| LogIndex(log_id.index)),
             raft_term: RaftTerm(self.position.map_or(0, |log_id| log_id.leader_id.term)),

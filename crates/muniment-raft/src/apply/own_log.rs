@@ -20,7 +20,6 @@ use crate::log::snapshot::decode_raft_state;
 use crate::log::type_config::{RaftLogId, RaftLogLeader};
 use crate::log::vote_file::{Lacks, VoteFile};
 
-/// An opened Raft log.
 pub(crate) struct OwnLog {
     pub(crate) writer: LogWriter,
     pub(crate) files: LogReader,
@@ -145,7 +144,10 @@ fn replace_lost_log(
 
 /// Starts the log of a directory that was seeded from a backup. A node that may have voted before records
 /// that it has lost its votes, and so waits for all other members.
-pub(crate) fn begin_restored_log(
+///
+/// # Errors
+/// If the disk fails.
+pub fn begin_restored_log(
     data_dir: &DataDir,
     segment_bytes: u64,
     may_have_voted: bool,

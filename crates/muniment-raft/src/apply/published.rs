@@ -10,6 +10,8 @@ use parking_lot::Mutex;
 use thiserror::Error;
 use tokio::sync::Notify;
 
+use crate::wait::wait_until;
+
 /// The ledger after one entry.
 #[derive(Clone)]
 pub struct LedgerView {
@@ -59,7 +61,7 @@ pub enum ReadError {
 
 /// Holds the newest view and wakes the tasks that wait for it. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Published {
+pub struct Published {
     shared: Arc<Shared>,
 }
 
@@ -69,38 +71,32 @@ struct Shared {
 }
 
 impl Published {
-    pub(crate) fn new(view: LedgerView) -> Self {
+    /// Starts with `view`.
+    pub fn new(view: LedgerView) -> Self {
         Self { shared: Arc::new(Shared { view: Mutex::new(Arc::new(view)), changed: Notify::new() }) }
     }
 
-    pub(crate) fn publish(&self, view: LedgerView) {
+    /// Replaces the view.
+    pub fn publish(&self, view: LedgerView) {
         *self.shared.view.lock() = Arc::new(view);
         self.shared.changed.notify_waiters();
     }
 
-    pub(crate) fn view(&self) -> Arc<LedgerView> {
+    /// The newest view.
+    pub fn view(&self) -> Arc<LedgerView> {
         Arc::clone(&self.shared.view.lock())
     }
 
     /// Waits until the entry at `index` is applied.
-    pub(crate) async fn wait_applied(&self, index: LogIndex) -> Arc<LedgerView> {
+    pub async fn wait_applied(&self, index: LogIndex) -> Arc<LedgerView> {
         self.wait_for(|| Some(self.view()).filter(|view| view.log_index >= Some(index))).await
     }
 
     /// Waits until `poll` returns a value. It is called again after each entry.
-    pub(crate) async fn wait_for<T>(&self, mut poll: impl FnMut() -> Option<T>) -> T {
-        loop {
-            let mut changed = std::pin::pin!(self.shared.changed.notified());
-            // Register before polling, so that a change in between is not missed.
-            changed.as_mut().enable();
-            if let Some(found) = poll() {
-                return found;
-            }
-            changed.await;
-        }
+    pub(crate) async fn wait_for<T>(&self, poll: impl FnMut() -> Option<T>) -> T {
+        wait_until(&self.shared.changed, poll).await
     }
 
-    /// Makes all waiters poll again.
     pub(crate) fn wake(&self) {
         self.shared.changed.notify_waiters();
     }

@@ -11,7 +11,7 @@ use muniment_core::members::MemberList;
 use muniment_core::roster::Roster;
 use muniment_core::{LogIndex, RaftTerm, TreeSize};
 use muniment_ledger::judge::Rules;
-use muniment_ledger::{Ledger, VerifyContext};
+use muniment_ledger::{Ledger, VerifyContext, verify_batch};
 use muniment_store::disk::Disk;
 use muniment_store::fsck::Finding;
 use muniment_store::ledger::{CheckpointAges, Checkpoints, OpenLedger, RecoveryPoint, View};
@@ -22,7 +22,6 @@ use crate::apply::machine::{ApplyError, Machine};
 use crate::apply::own_log::{OwnLog, open_own_log};
 use crate::apply::published::LedgerView;
 use crate::apply::start_error::StartError;
-use crate::apply::verify_stage::verify;
 use crate::lifecycle::RAFT_DIR;
 use crate::log::codec::CodecError;
 use crate::log::log_tail::LogTail;
@@ -31,7 +30,6 @@ use crate::log::type_config::{RaftLogId, RaftLogLeader, RaftMembership, RaftPayl
 use crate::messages::Missing;
 use crate::options::Options;
 
-/// Bytes of log that one step of replay reads.
 const REPLAY_BYTES: usize = 8 * 1024 * 1024;
 
 /// An opened directory, replayed to its recovery point.
@@ -39,7 +37,6 @@ pub(crate) struct Recovered {
     pub(crate) data_dir: Arc<DataDir>,
     /// The configured roster, merged with the stored one.
     pub(crate) roster: Roster,
-    /// This node.
     pub(crate) own: NodeEntry,
     pub(crate) log_writer: LogWriter,
     pub(crate) log_files: LogReader,
@@ -325,7 +322,7 @@ fn replay(
         }
         for entry in entries {
             if let RaftPayload::Normal(data) = &entry.payload {
-                machine.apply(entry.log_id, &verify(&context, &data.0)).map_err(failed)?;
+                machine.apply(entry.log_id, &verify_batch(&context, data.0.clone())).map_err(failed)?;
             }
             next = entry.log_id.index + 1;
         }

@@ -38,7 +38,6 @@ pub struct StateMachine<Rt: AsyncRuntime> {
     pub(crate) backlog: Option<Backlog>,
 }
 
-/// Bytes of an entry's batch.
 pub(crate) fn batch_bytes(payload: &RaftPayload) -> usize {
     if let RaftPayload::Normal(data) = payload { data.0.len() } else { 0 }
 }

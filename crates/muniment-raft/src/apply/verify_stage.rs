@@ -13,7 +13,6 @@ use crate::log::type_config::RaftPayload;
 use crate::messages::{Content, Verifying};
 use crate::workers::Workers;
 
-/// Workers of the verify stage.
 const VERIFY_WORKERS: usize = 2;
 
 /// Accepts batches in log order. Cheap to clone.
@@ -26,7 +25,6 @@ pub(crate) struct VerifyStage {
     next: usize,
 }
 
-/// Bytes of a batch, for a worker.
 struct ToVerify {
     bytes: Bytes,
     done: oneshot::Sender<VerifiedBatch>,
@@ -45,7 +43,7 @@ impl VerifyStage {
             workers.start("verify", async move {
                 while let Some(ToVerify { bytes, done }) = lifecycle.next(&mut jobs).await {
                     // The apply worker stops waiting when the node stops.
-                    drop(done.send(verify(&context, &bytes)));
+                    drop(done.send(verify_batch(&context, bytes)));
                 }
             });
             sender
@@ -86,12 +84,9 @@ impl Verifying {
     pub(crate) async fn finish(self) -> Option<VerifiedBatch> {
         match self {
             Self::ByWorker(verified) => verified.await.ok(),
-            Self::Inline(context, bytes) => catch_unwind(AssertUnwindSafe(|| verify(&context, &bytes))).ok(),
+            Self::Inline(context, bytes) => {
+                catch_unwind(AssertUnwindSafe(|| verify_batch(&context, bytes))).ok()
+            }
         }
     }
-}
-
-/// Verifies one batch.
-pub(crate) fn verify(context: &VerifyContext, bytes: &Bytes) -> VerifiedBatch {
-    verify_batch(context, bytes.clone())
 }

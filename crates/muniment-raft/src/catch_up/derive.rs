@@ -93,7 +93,7 @@ const fn id_of(state_digest: &StateDigest) -> SnapshotId {
 /// Collects signatures, sends them to peers and proposes complete statements, until the node stops.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut tasks: mpsc::UnboundedReceiver<DeriveTask>) {
     let mut board = DigestBoard { core: Arc::clone(&core), own: BTreeMap::new(), waiting: BTreeMap::new() };
-    let mut sent_at = core.clock.elapsed();
+    let mut sent_at = core.time.uptime.elapsed();
     while !core.lifecycle.has_stopped() {
         let next = R::Runtime::timeout(RESEND_INTERVAL, core.lifecycle.next(&mut tasks)).await;
         let has_new_digest = matches!(next, Ok(Some(DeriveTask::Own(..))));
@@ -112,7 +112,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>, mut tasks: mpsc::Unb
         }
         board.prune();
         board.propose();
-        let now = core.clock.elapsed();
+        let now = core.time.uptime.elapsed();
         if has_new_digest || now.saturating_sub(sent_at) >= RESEND_INTERVAL {
             sent_at = now;
             board.broadcast();

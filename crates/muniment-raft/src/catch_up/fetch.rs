@@ -5,7 +5,6 @@
 //! installs it in response to the leader's next request. Fetching never delays votes or heartbeats.
 
 use std::convert::Infallible;
-use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -27,7 +26,7 @@ use tokio::sync::{mpsc, oneshot};
 use crate::alarm::AlarmCode;
 use crate::catch_up::meter::{Meter, Purpose};
 use crate::catch_up::offer::{CheckedOffer, Offer, OfferError};
-use crate::catch_up::snapshot_server::range_request;
+use crate::catch_up::snapshot_server::{self, range_request};
 use crate::environment::Environment;
 use crate::log::codec::put_block;
 use crate::log::snapshot::{FetchedSnapshot, RaftSnapshot, RaftSnapshotMeta, SnapshotData};
@@ -52,23 +51,16 @@ const OFFER_TRIES: usize = 5;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Why a file did not arrive.
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum FetchError {
     /// No member responded.
+    #[error("{0}")]
     NoResponse(String),
     /// Storing or checking the fetched bytes failed.
+    #[error("{0}")]
     Storage(StorageError),
-    /// The node has stopped.
+    #[error("the node has stopped")]
     Stopped,
-}
-
-impl fmt::Display for FetchError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoResponse(what) => f.write_str(what),
-            Self::Storage(error) => error.fmt(f),
-            Self::Stopped => f.write_str("the node has stopped"),
-        }
-    }
 }
 
 /// Fetches each requested snapshot, until the node stops.
@@ -211,7 +203,7 @@ fn restore<R: Environment>(
     let (founding, offer) = (founding.clone(), offer.clone());
     // The receiver is gone only if the node has stopped.
     let work = async move { drop(done.send(offer.restore(&founding, &dump))) };
-    core.environment.spawn_worker("restore", core.lifecycle.clone().guard("restore", work));
+    core.time.environment.spawn_worker("restore", core.lifecycle.clone().guard("restore", work));
     restored
 }
 
@@ -220,7 +212,7 @@ async fn on_disk<R: Environment, T: Send + 'static>(
     core: &Core<R>,
     job: impl FnOnce(&DataDir) -> Result<T, StorageError> + Send + 'static,
 ) -> Result<T, FetchError> {
-    core.files.run(job).await.ok_or(FetchError::Stopped)?.map_err(FetchError::Storage)
+    core.workers.files.run(job).await.ok_or(FetchError::Stopped)?.map_err(FetchError::Storage)
 }
 
 /// Repeats the offer request, so that the peer keeps its snapshot and the log after it. If another member
@@ -318,9 +310,9 @@ pub(crate) async fn fetch_file<R: Environment>(
     loop {
         let free = at_once.saturating_sub(under_way.len());
         under_way.extend(missing.by_ref().take(free).map(|(offset, length)| async move {
-            let sent_at = core.clock.elapsed();
+            let sent_at = core.time.uptime.elapsed();
             let response = fetch_range(core, source, name, offset, length).await;
-            (response, core.clock.elapsed().saturating_sub(sent_at))
+            (response, core.time.uptime.elapsed().saturating_sub(sent_at))
         }));
         let Some((response, took)) = meter.wait(under_way.next()).await else { break };
         let bytes = response.map_err(FetchError::NoResponse)?;
@@ -387,11 +379,12 @@ async fn fetch_range<R: Environment>(
 
 /// This node's own bytes, unless they are known to be damaged. The caller checks them like fetched bytes.
 async fn own_range<R: Environment>(core: &Core<R>, name: &str, offset: u64, length: u64) -> Option<Bytes> {
-    if core.has_damage(name, offset, length) {
+    if snapshot_server::has_damage(core, name, offset, length) {
         return None;
     }
     let name = name.to_owned();
     let read = core
+        .workers
         .files
         .run(move |data| DirectorySource::new(data.disk(), &data.ledger_dir()).read(&name, offset, length));
     read.await?.ok().map(Bytes::from)

@@ -15,7 +15,6 @@ use crate::shared::state_check::StateCheck;
 
 /// The interval between progress updates while waiting for a range or a check.
 const UPDATE_INTERVAL: Duration = Duration::from_secs(1);
-/// The interval between log messages.
 const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Why files are fetched and checked.
@@ -41,26 +40,23 @@ pub(crate) struct Meter<'a, R: Environment> {
 impl<'a, R: Environment> Meter<'a, R> {
     /// Creates a meter for files that will have `size` leaves.
     pub(crate) fn new(core: &'a Core<R>, purpose: Purpose, size: TreeSize) -> Self {
-        let now = core.clock.elapsed();
+        let now = core.time.uptime.elapsed();
         let progress = CatchUpProgress { size, ..CatchUpProgress::default() };
         let checked_leaves = Arc::default();
         Self { core, purpose, progress, existing_bytes: 0, checked_leaves, step_begun: now, logged_at: now }
     }
 
-    /// Starts a step that fetches `bytes`.
     pub(crate) fn begin_fetch(&mut self, bytes: u64) {
         self.progress = CatchUpProgress { size: self.progress.size, bytes, ..CatchUpProgress::default() };
-        (self.existing_bytes, self.step_begun) = (0, self.core.clock.elapsed());
+        (self.existing_bytes, self.step_begun) = (0, self.core.time.uptime.elapsed());
     }
 
-    /// Counts bytes that were already on disk.
     pub(crate) fn add_existing(&mut self, bytes: u64) {
         self.existing_bytes += bytes;
         self.progress.fetched_bytes += bytes;
         self.publish();
     }
 
-    /// Counts bytes that have just arrived.
     pub(crate) fn add_fetched(&mut self, bytes: u64) {
         self.progress.fetched_bytes += bytes;
         self.core.snapshots.catch_up.set_fault(None);
@@ -75,7 +71,7 @@ impl<'a, R: Environment> Meter<'a, R> {
     /// Waits for a [`Self::state_check`] of `leaves` leaves.
     pub(crate) async fn track_check<T>(&mut self, leaves: u64, check: impl Future<Output = T> + Send) -> T {
         self.checked_leaves.store(0, Ordering::Relaxed);
-        (self.progress.leaves, self.step_begun) = (leaves, self.core.clock.elapsed());
+        (self.progress.leaves, self.step_begun) = (leaves, self.core.time.uptime.elapsed());
         self.publish();
         let outcome = self.wait(check).await;
         self.publish();
@@ -100,7 +96,7 @@ impl<'a, R: Environment> Meter<'a, R> {
             0 => (fetched_bytes - self.existing_bytes, bytes.saturating_sub(fetched_bytes)),
             _ => (checked_leaves, leaves - checked_leaves),
         };
-        let now = self.core.clock.elapsed();
+        let now = self.core.time.uptime.elapsed();
         let left = time_left(now.saturating_sub(self.step_begun), done, to_do);
         (self.progress.checked_leaves, self.progress.left) = (checked_leaves, left);
         let what = match self.purpose {

@@ -31,7 +31,7 @@ const PATH_MAX: u32 = 124;
 
 /// A certified snapshot as offered to another node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Offer {
+pub struct Offer {
     /// The files, as [`Manifest::encode`] writes them.
     pub(crate) manifest: Vec<u8>,
     /// The receipt of the snapshot's derived leaf.
@@ -39,20 +39,21 @@ pub(crate) struct Offer {
     /// The consistency proof from the snapshot's size to the receipt's checkpoint (RFC 9162 2.1.4).
     pub(crate) snapshot_path: Vec<Hash>,
     /// The consistency proof from the size that the requesting node has.
-    pub(crate) held: Vec<Hash>,
+    pub held: Vec<Hash>,
 }
 
 /// A verified offer.
 #[derive(Clone, Debug)]
-pub(crate) struct CheckedOffer {
-    pub(crate) manifest: Manifest,
+pub struct CheckedOffer {
+    /// Its files.
+    pub manifest: Manifest,
     pub(crate) state_digest: StateDigest,
     pub(crate) meta: RaftSnapshotMeta,
 }
 
 /// Why an offer is rejected.
 #[derive(Debug, Error)]
-pub(crate) enum OfferError {
+pub enum OfferError {
     /// Too few or too many bytes.
     #[error("{0}")]
     Shape(#[from] ShapeError),
@@ -83,7 +84,11 @@ impl Offer {
         bytes
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, OfferError> {
+    /// Decodes an offer without checking it.
+    ///
+    /// # Errors
+    /// If the bytes are not an offer.
+    pub fn decode(bytes: &[u8]) -> Result<Self, OfferError> {
         let mut reader = Reader::new(bytes);
         let manifest = reader.block()?.to_vec();
         let receipt = reader.block()?.to_vec();
@@ -94,11 +99,10 @@ impl Offer {
 
     /// Checks all that can be checked without the files. `held` is the size and root of this node's own
     /// files.
-    pub(crate) fn check(
-        &self,
-        trust: &TrustFile,
-        held: (TreeSize, Hash),
-    ) -> Result<CheckedOffer, OfferError> {
+    ///
+    /// # Errors
+    /// If it does not prove what it claims.
+    pub fn check(&self, trust: &TrustFile, held: (TreeSize, Hash)) -> Result<CheckedOffer, OfferError> {
         let manifest = Manifest::decode(&self.manifest)?;
         let state_digest = self.state_digest(trust, held)?;
         let suite = trust.suite;
@@ -165,7 +169,10 @@ fn read_path(reader: &mut Reader<'_>) -> Result<Vec<Hash>, OfferError> {
 
 impl CheckedOffer {
     /// Restores the fetched state dump, if it matches the state digest that the members signed.
-    pub(crate) fn restore(&self, founding: &Founding, dump: &[u8]) -> Result<Ledger, OfferError> {
+    ///
+    /// # Errors
+    /// If the dump is invalid, or does not match.
+    pub fn restore(&self, founding: &Founding, dump: &[u8]) -> Result<Ledger, OfferError> {
         let ledger = Ledger::restore_certified(founding, dump, &self.state_digest)?;
         let state = ledger.view();
         let outgoing = state.get::<Changes>(&()).and_then(Changes::outgoing);

@@ -8,6 +8,7 @@ use openraft::AsyncRuntime;
 use openraft::async_runtime::WatchReceiver as _;
 use tokio::sync::Notify;
 
+use crate::catch_up::snapshot_server;
 use crate::environment::Environment;
 use crate::messages::ApplyCommand;
 use crate::shared::core::Core;
@@ -35,10 +36,14 @@ pub(crate) async fn announce_snapshots<R: Environment>(core: Arc<Core<R>>, snaps
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let (mut confirmed, mut request_at) = (TreeSize(0), Duration::ZERO);
     while !core.lifecycle.has_stopped() {
-        let now = core.clock.elapsed();
+        let now = core.time.uptime.elapsed();
         // A node that is fetching a snapshot will have one when that arrives.
         let is_fetching = core.snapshots.catch_up.progress().is_some();
-        if now >= request_at && !is_fetching && core.lacks_snapshot() && core.request_snapshot().await {
+        if now >= request_at
+            && !is_fetching
+            && snapshot_server::lacks_snapshot(&core)
+            && snapshot_server::request_snapshot(&core).await
+        {
             request_at = now + SNAPSHOT_RETRY_INTERVAL;
         }
         let committed = core.raft.metrics().borrow_watched().local_committed;
@@ -46,12 +51,12 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         let view = core.published.view();
         let (size, leaf) = (view.state.head().derived_size, view.state.head().derived_leaf);
         let is_cosigned = (leaf.0 + 1..=view.size.0).contains(&core.cosigned.size().0);
-        if size != confirmed && is_cosigned && !core.must_keep_snapshot() {
+        if size != confirmed && is_cosigned && !must_keep_snapshot(&core) {
             confirmed = size;
             // Fails only if the node has stopped.
-            drop(core.apply.send(ApplyCommand::Offer(leaf)));
+            drop(core.workers.apply.send(ApplyCommand::Offer(leaf)));
         }
-        if let Some(upto) = core.purgeable() {
+        if let Some(upto) = purgeable(&core) {
             // Fails only when Raft has stopped.
             drop(core.raft.trigger().purge_log(upto.0).await);
         }
@@ -59,51 +64,40 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     }
 }
 
-impl<R: Environment> Core<R> {
-    /// Whether a peer is fetching the offered snapshot. Offering a newer one would make it start again.
-    fn must_keep_snapshot(&self) -> bool {
-        let limits = &self.limits;
-        let fits = |kept: LogIndex| self.snapshot_index().is_none_or(|snapshot| snapshot >= kept);
-        let kept = self.tail.first_index_kept(limits.log_keep_for_peer_bytes, limits.log_segment_bytes);
-        let now = self.clock.now_ms();
-        // A peer that is healthy again has caught up, from whichever member.
-        let fetches = |peer: &NodeId| !self.peers.reports.is_healthy(*peer, now);
-        self.snapshots.leases.holders(now).iter().any(fetches) && kept.is_none_or(fits)
-    }
+/// Whether a peer is fetching the offered snapshot. Offering a newer one would make it start again.
+fn must_keep_snapshot<R: Environment>(core: &Core<R>) -> bool {
+    let limits = &core.limits;
+    let fits = |kept: LogIndex| core.current.index().is_none_or(|snapshot| snapshot >= kept);
+    let kept = core.tail.first_index_kept(limits.log_keep_for_peer_bytes, limits.log_segment_bytes);
+    let now = core.time.uptime.now_ms();
+    // A peer that is healthy again has caught up, from whichever member.
+    let fetches = |peer: &NodeId| !core.peers.reports.is_healthy(*peer, now);
+    core.snapshots.leases.holders(now).iter().any(fetches) && kept.is_none_or(fits)
+}
 
-    /// The log index of the offered snapshot.
-    pub(crate) fn snapshot_index(&self) -> Option<LogIndex> {
-        self.current.snapshot()?.meta.last_log_id.map(|log_id| LogIndex(log_id.index))
-    }
+/// Bytes of log to keep. openraft sends a snapshot only if the log is purged, so a leader shortens its
+/// log while a member is away that would catch up faster by snapshot. But the log is a second way to
+/// catch up, and needs no state dump. So followers keep theirs, as does a leader that has no majority
+/// without that member.
+fn log_keep_bytes<R: Environment>(core: &Core<R>) -> u64 {
+    let now = core.time.uptime.now_ms();
+    let healthy_voters =
+        1 + core.membership.peers().iter().filter(|peer| core.peers.reports.is_healthy(**peer, now)).count();
+    let has_majority =
+        core.router.leader() == Some(core.me) && 2 * healthy_voters > 1 + core.membership.peers().len();
+    let quick_bytes =
+        if has_majority && core.peers.has_absent_member() { core.quick_log_bytes() } else { u64::MAX };
+    core.limits.log_keep_bytes.min(quick_bytes)
+}
 
-    /// Bytes of log to keep. openraft sends a snapshot only if the log is purged, so a leader shortens its
-    /// log while a member is away that would catch up faster by snapshot. But the log is a second way to
-    /// catch up, and needs no state dump. So followers keep theirs, as does a leader that has no majority
-    /// without that member.
-    fn log_keep_bytes(&self) -> u64 {
-        let now = self.clock.now_ms();
-        let healthy_voters = 1 + self
-            .membership
-            .peers()
-            .iter()
-            .filter(|peer| self.peers.reports.is_healthy(**peer, now))
-            .count();
-        let has_majority =
-            self.router.leader() == Some(self.me) && 2 * healthy_voters > 1 + self.membership.peers().len();
-        let quick_bytes =
-            if has_majority && self.peers.has_absent_member() { self.quick_log_bytes() } else { u64::MAX };
-        self.limits.log_keep_bytes.min(quick_bytes)
-    }
-
-    /// The last entry that may be purged. It is no later than the offered snapshot, or than the state dump
-    /// from which a restart replays if the newest is damaged. It also precedes the entries kept for members
-    /// that were away for a while.
-    fn purgeable(&self) -> Option<LogIndex> {
-        let limits = &self.limits;
-        let kept = self.tail.first_index_kept(self.log_keep_bytes(), limits.log_segment_bytes)?;
-        let needless = self.published.view().files.purgeable_index()?;
-        let upto = LogIndex(kept.0.checked_sub(1)?).min(needless).min(self.snapshot_index()?);
-        let purged = self.tail.purged().map(|log_id| LogIndex(log_id.index));
-        (Some(upto) > purged).then_some(upto)
-    }
+/// The last entry that may be purged. It is no later than the offered snapshot, or than the state dump
+/// from which a restart replays if the newest is damaged. It also precedes the entries kept for members
+/// that were away for a while.
+fn purgeable<R: Environment>(core: &Core<R>) -> Option<LogIndex> {
+    let limits = &core.limits;
+    let kept = core.tail.first_index_kept(log_keep_bytes(core), limits.log_segment_bytes)?;
+    let needless = core.published.view().files.purgeable_index()?;
+    let upto = LogIndex(kept.0.checked_sub(1)?).min(needless).min(core.current.index()?);
+    let purged = core.tail.purged().map(|log_id| LogIndex(log_id.index));
+    (Some(upto) > purged).then_some(upto)
 }

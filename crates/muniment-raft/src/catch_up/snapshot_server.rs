@@ -25,155 +25,160 @@ use crate::shared::core::Core;
 /// The assumed length of damage whose end is unknown.
 const ASSUMED_DAMAGE_BYTES: u64 = 8 * 1024;
 
-impl<R: Environment> Core<R> {
-    /// Offers this node's newest snapshot to a peer that has the first `held` leaves. `None` if there is no
-    /// snapshot at `from_entry` or later, or no checkpoint covers it yet; the peer then retries. The time
-    /// taken does not depend on the ledger's size.
-    pub(crate) fn offer(&self, to: NodeId, held: TreeSize, from_entry: LogIndex) -> Option<Bytes> {
-        let manifest = self.current.manifest().ok()?;
-        // Grant no lease to a peer that cannot use the snapshot: it would keep a newer one from replacing it.
-        if manifest.position()?.log_index < from_entry || manifest.size() < held {
-            return None;
-        }
-        if manifest.dump_name().is_some_and(|name| self.snapshots.is_damaged(&name)) {
-            return None;
-        }
-        self.snapshots.leases.lease(to, self.clock.now_ms());
-        self.offer_of(&manifest, held).map(|offer| offer.encode().into())
+/// Offers this node's newest snapshot to a peer that has the first `held` leaves. `None` if there is no
+/// snapshot at `from_entry` or later, or no checkpoint covers it yet; the peer then retries. The time
+/// taken does not depend on the ledger's size.
+pub(crate) fn offer<R: Environment>(
+    core: &Core<R>,
+    to: NodeId,
+    held: TreeSize,
+    from_entry: LogIndex,
+) -> Option<Bytes> {
+    let manifest = core.current.manifest().ok()?;
+    // Grant no lease to a peer that cannot use the snapshot: it would keep a newer one from replacing it.
+    if manifest.position()?.log_index < from_entry || manifest.size() < held {
+        return None;
     }
-
-    /// The proofs for a snapshot, for a receiver that has the first `held` leaves.
-    pub(crate) fn offer_of(&self, manifest: &Manifest, held: TreeSize) -> Option<Offer> {
-        let leaf = manifest.leaf()?;
-        let view = self.published.view();
-        let checkpoint = self.checkpoint_over(leaf, &view)?;
-        let receipt = assemble(&self.membership.now().roster, &view, leaf, &checkpoint).ok()?;
-        let files = &view.files;
-        let tree = TreeAt { suite: self.membership.suite(), tree: Tree::Ledger, size: checkpoint.body.size };
-        let path = |from| tree.consistency_path(&TreeReader(files), from).ok();
-        let (snapshot_path, held) = (path(manifest.size())?, path(held)?);
-        Some(Offer { manifest: manifest.encode(), receipt: receipt.encode(), snapshot_path, held })
+    if manifest.dump_name().is_some_and(|name| core.snapshots.is_damaged(&name)) {
+        return None;
     }
+    core.snapshots.leases.lease(to, core.time.uptime.now_ms());
+    offer_of(core, &manifest, held).map(|offer| offer.encode().into())
+}
 
-    /// A checkpoint that covers a leaf, and that the files reach. After a crash, the newest one may cover
-    /// entries that are not applied again yet.
-    fn checkpoint_over(&self, leaf: LeafIndex, view: &LedgerView) -> Option<Arc<Checkpoint>> {
-        let fits =
-            |checkpoint: &Arc<Checkpoint>| (leaf.0 + 1..=view.size.0).contains(&checkpoint.body.size.0);
-        let first = || Checkpoint::parse(&view.files.first_note_covering(leaf).ok()??).ok().map(Arc::new);
-        self.cosigned.latest().filter(fits).or_else(|| first().filter(fits))
-    }
+/// The proofs for a snapshot, for a receiver that has the first `held` leaves.
+pub(crate) fn offer_of<R: Environment>(core: &Core<R>, manifest: &Manifest, held: TreeSize) -> Option<Offer> {
+    let leaf = manifest.leaf()?;
+    let view = core.published.view();
+    let checkpoint = checkpoint_over(core, leaf, &view)?;
+    let receipt = assemble(&core.membership.now().roster, &view, leaf, &checkpoint).ok()?;
+    let files = &view.files;
+    let tree = TreeAt { suite: core.membership.suite(), tree: Tree::Ledger, size: checkpoint.body.size };
+    let path = |from| tree.consistency_path(&TreeReader(files), from).ok();
+    let (snapshot_path, held) = (path(manifest.size())?, path(held)?);
+    Some(Offer { manifest: manifest.encode(), receipt: receipt.encode(), snapshot_path, held })
+}
 
-    /// Checks the offered snapshot's state dump. Nothing else reads it until a member needs it, and by then
-    /// there may be no quorum to certify another snapshot.
-    pub(crate) async fn check_snapshot(&self) {
-        if let Some(name) = self.current.manifest().ok().and_then(|manifest| manifest.dump_name()) {
-            self.may_serve(&name).await;
-        }
-    }
+/// A checkpoint that covers a leaf, and that the files reach. After a crash, the newest one may cover
+/// entries that are not applied again yet.
+fn checkpoint_over<R: Environment>(
+    core: &Core<R>,
+    leaf: LeafIndex,
+    view: &LedgerView,
+) -> Option<Arc<Checkpoint>> {
+    let fits = |checkpoint: &Arc<Checkpoint>| (leaf.0 + 1..=view.size.0).contains(&checkpoint.body.size.0);
+    let first = || Checkpoint::parse(&view.files.first_note_covering(leaf).ok()??).ok().map(Arc::new);
+    core.cosigned.latest().filter(fits).or_else(|| first().filter(fits))
+}
 
-    /// Whether this node has no snapshot that others could install, although its log starts after one.
-    pub(crate) fn lacks_snapshot(&self) -> bool {
-        let offers_damaged = || {
-            let name = self.current.manifest().ok().and_then(|manifest| manifest.dump_name());
-            name.is_some_and(|name| self.snapshots.is_damaged(&name))
-        };
-        let purged = self.tail.purged().map(|log_id| LogIndex(log_id.index));
-        self.current.is_placeholder()
-            || self.snapshot_index() < purged
-            || self.snapshots.has_damage() && offers_damaged()
-    }
-
-    /// Whether a file may be served. Only the offered snapshot's state dump is checked here: nothing else
-    /// reads it, and a peer would fetch a damaged one again and again. If it is damaged, a new snapshot is
-    /// requested.
-    async fn may_serve(&self, name: &str) -> bool {
-        let Ok(manifest) = self.current.manifest() else { return true };
-        if manifest.dump_name().as_deref() != Some(name) {
-            return true;
-        }
-        let checked = self.files.run(move |data| manifest.check_dump(&*data.disk(), &data.ledger_dir()));
-        let Some(Err(error)) = checked.await else { return true };
-        self.lifecycle.alarm(
-            AlarmCode::SnapshotDamaged,
-            format!(
-                "{error}. Lagging members cannot fetch this snapshot; requesting a new one, which needs a \
-             signing quorum without them"
-            ),
-        );
-        self.snapshots.note_damage(name.to_owned());
-        false
-    }
-
-    /// Whether a byte of a range is known to be damaged. Damage of unknown extent is assumed to span a few
-    /// sectors. Otherwise everything after one lost sector would be lost too, and the receiver checks what it
-    /// fetches anyway.
-    pub(crate) fn has_damage(&self, name: &str, offset: u64, length: u64) -> bool {
-        let found = self.lifecycle.damage().into_iter().chain(self.published.view().files.damage());
-        let mut extents = found.map(|found| match found.length {
-            0 => Finding { length: ASSUMED_DAMAGE_BYTES, ..found },
-            _ => found,
-        });
-        extents.any(|found| found.overlaps(name, offset, length))
-    }
-
-    /// Requests a new snapshot from the leader. Returns whether the leader got the request.
-    pub(crate) async fn request_snapshot(&self) -> bool {
-        match self.router.leader() {
-            Some(leader) if leader == self.me => {
-                self.gauges.want_snapshot();
-                true
-            }
-            Some(leader) => {
-                let call = self.transport.call(leader, Lane::Urgent, Kind::DerivePoint.message().into());
-                matches!(R::Runtime::timeout(self.timings.peer_call, call).await, Ok(Ok(_)))
-            }
-            None => false,
-        }
-    }
-
-    /// Serves a range of an evidence file or state dump. The request is: name, offset u64, length u32. No
-    /// lease is granted, because the peer may only be repairing its own files.
-    pub(crate) async fn file_range(
-        &self,
-        to: NodeId,
-        reader: &mut Reader<'_>,
-    ) -> Result<Option<Bytes>, CodecError> {
-        let name = read_text(reader)?;
-        let (offset, length) = (reader.u64()?, u64::from(reader.u32()?));
-        reader.end()?;
-        if self.snapshots.is_damaged(&name) || offset == 0 && !self.may_serve(&name).await {
-            self.snapshots.leases.release(to);
-            return Ok(None);
-        }
-        // Never serve bytes that are known to be damaged. An empty response means that other parts of the
-        // range may be available.
-        if self.has_damage(&name, offset, length) {
-            return Ok(Some(Bytes::new()));
-        }
-        let wanted = name.clone();
-        let read = self.files.run(move |data| {
-            let source = DirectorySource::new(data.disk(), &data.ledger_dir());
-            source.read(&wanted, offset, length.min(RANGE_BYTES))
-        });
-        Ok(match read.await {
-            Some(Ok(bytes)) => Some(bytes.into()),
-            Some(Err(_)) => {
-                // The check raises an alarm if the bytes are lost.
-                tracing::info!(
-                    name,
-                    offset,
-                    "a peer requested bytes that this member may not have yet; checking the file"
-                );
-                self.snapshots.suspects.add(&name);
-                None
-            }
-            None => None,
-        })
+/// Checks the offered snapshot's state dump. Nothing else reads it until a member needs it, and by then
+/// there may be no quorum to certify another snapshot.
+pub(crate) async fn check_snapshot<R: Environment>(core: &Core<R>) {
+    if let Some(name) = core.current.manifest().ok().and_then(|manifest| manifest.dump_name()) {
+        may_serve(core, &name).await;
     }
 }
 
-/// Encodes the request for a range.
+/// Whether this node has no snapshot that others could install, although its log starts after one.
+pub(crate) fn lacks_snapshot<R: Environment>(core: &Core<R>) -> bool {
+    let offers_damaged = || {
+        let name = core.current.manifest().ok().and_then(|manifest| manifest.dump_name());
+        name.is_some_and(|name| core.snapshots.is_damaged(&name))
+    };
+    let purged = core.tail.purged().map(|log_id| LogIndex(log_id.index));
+    core.current.is_placeholder()
+        || core.current.index() < purged
+        || core.snapshots.has_damage() && offers_damaged()
+}
+
+/// Whether a file may be served. Only the offered snapshot's state dump is checked here: nothing else
+/// reads it, and a peer would fetch a damaged one again and again. If it is damaged, a new snapshot is
+/// requested.
+async fn may_serve<R: Environment>(core: &Core<R>, name: &str) -> bool {
+    let Ok(manifest) = core.current.manifest() else { return true };
+    if manifest.dump_name().as_deref() != Some(name) {
+        return true;
+    }
+    let checked = core.workers.files.run(move |data| manifest.check_dump(&*data.disk(), &data.ledger_dir()));
+    let Some(Err(error)) = checked.await else { return true };
+    core.lifecycle.alarm(
+        AlarmCode::SnapshotDamaged,
+        format!(
+            "{error}. Lagging members cannot fetch this snapshot; requesting a new one, which needs a \
+         signing quorum without them"
+        ),
+    );
+    core.snapshots.note_damage(name.to_owned());
+    false
+}
+
+/// Whether a byte of a range is known to be damaged. Damage of unknown extent is assumed to span a few
+/// sectors. Otherwise everything after one lost sector would be lost too, and the receiver checks what it
+/// fetches anyway.
+pub(crate) fn has_damage<R: Environment>(core: &Core<R>, name: &str, offset: u64, length: u64) -> bool {
+    let found = core.lifecycle.damage().into_iter().chain(core.published.view().files.damage());
+    let mut extents = found.map(|found| match found.length {
+        0 => Finding { length: ASSUMED_DAMAGE_BYTES, ..found },
+        _ => found,
+    });
+    extents.any(|found| found.overlaps(name, offset, length))
+}
+
+/// Requests a new snapshot from the leader. Returns whether the leader got the request.
+pub(crate) async fn request_snapshot<R: Environment>(core: &Core<R>) -> bool {
+    match core.router.leader() {
+        Some(leader) if leader == core.me => {
+            core.gauges.want_snapshot();
+            true
+        }
+        Some(leader) => {
+            let call = core.transport.call(leader, Lane::Urgent, Kind::DerivePoint.message().into());
+            matches!(R::Runtime::timeout(core.timings.peer_call, call).await, Ok(Ok(_)))
+        }
+        None => false,
+    }
+}
+
+/// Serves a range of an evidence file or state dump. The request is: name, offset u64, length u32. No
+/// lease is granted, because the peer may only be repairing its own files.
+pub(crate) async fn file_range<R: Environment>(
+    core: &Core<R>,
+    to: NodeId,
+    reader: &mut Reader<'_>,
+) -> Result<Option<Bytes>, CodecError> {
+    let name = read_text(reader)?;
+    let (offset, length) = (reader.u64()?, u64::from(reader.u32()?));
+    reader.end()?;
+    if core.snapshots.is_damaged(&name) || offset == 0 && !may_serve(core, &name).await {
+        core.snapshots.leases.release(to);
+        return Ok(None);
+    }
+    // Never serve bytes that are known to be damaged. An empty response means that other parts of the
+    // range may be available.
+    if has_damage(core, &name, offset, length) {
+        return Ok(Some(Bytes::new()));
+    }
+    let wanted = name.clone();
+    let read = core.workers.files.run(move |data| {
+        let source = DirectorySource::new(data.disk(), &data.ledger_dir());
+        source.read(&wanted, offset, length.min(RANGE_BYTES))
+    });
+    Ok(match read.await {
+        Some(Ok(bytes)) => Some(bytes.into()),
+        Some(Err(_)) => {
+            // The check raises an alarm if the bytes are lost.
+            tracing::info!(
+                name,
+                offset,
+                "a peer requested bytes that this member may not have yet; checking the file"
+            );
+            core.snapshots.suspects.add(&name);
+            None
+        }
+        None => None,
+    })
+}
+
 pub(crate) fn range_request(name: &str, offset: u64, length: u64) -> Bytes {
     let mut request = Kind::FileRange.message();
     put_block(&mut request, name.as_bytes());

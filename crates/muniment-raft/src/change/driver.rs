@@ -21,6 +21,7 @@ use openraft::impls::EmptyNode;
 use openraft::{AsyncRuntime, ChangeMembers, Precondition};
 use tokio::sync::oneshot;
 
+use crate::change::obstacles;
 use crate::environment::Environment;
 use crate::log::type_config::RaftStoredMembership;
 use crate::messages::Waiting;
@@ -28,10 +29,8 @@ use crate::peers::membership::Members;
 use crate::shared::core::Core;
 use crate::submission::{Submission, Wait};
 
-/// The pause after a step that failed.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// One step of a membership change.
 #[derive(Debug)]
 enum Step {
     /// This node cannot record the next step, or is about to leave.
@@ -113,7 +112,7 @@ fn successor<R: Environment>(
     if can_record(core.me) || !members.is_changing() && open_invitations(members).next().is_none() {
         return None;
     }
-    config.voter_ids().map(NodeId).find(|node| can_record(*node) && core.is_healthy(*node))
+    config.voter_ids().map(NodeId).find(|node| can_record(*node) && obstacles::is_healthy(core, *node))
 }
 
 /// The next change to Raft's configuration: invited nodes that respond are learners, and the members of the
@@ -126,7 +125,7 @@ fn configure<R: Environment>(
     let target: BTreeSet<u64> = members.list().node_ids().map(|node| node.0).collect();
     let invited: BTreeSet<u64> = open_invitations(members).map(|it| it.node().node_id.0).collect();
     let nodes: BTreeSet<u64> = config.nodes().map(|(node, _)| *node).collect();
-    let responds = |node: &u64| core.size_of(NodeId(*node)).is_some();
+    let responds = |node: &u64| obstacles::size_of(core, NodeId(*node)).is_some();
     if members.unproven.is_none() && *config.membership().get_joint_config() != [target.clone()] {
         if !target.is_subset(&nodes) {
             return Some(ChangeMembers::AddNodes(target.iter().map(|node| (*node, EmptyNode {})).collect()));
@@ -154,7 +153,8 @@ fn record<R: Environment>(
     changes: &Changes,
 ) -> Option<Body> {
     if !changes.is_under_way() {
-        let ready = open_invitations(members).find(|it| core.admission_obstacle(members, it).is_none())?;
+        let ready = open_invitations(members)
+            .find(|it| obstacles::admission_obstacle(core, members, it).is_none())?;
         return Some(Body::MemberAdmitted(ready.admission()));
     }
     let voters: BTreeSet<u64> = members.list().node_ids().map(|node| node.0).collect();
@@ -191,7 +191,7 @@ async fn execute<R: Environment>(
 
 /// Submits a record in the name of this node's bureau.
 async fn submit<R: Environment>(core: &Core<R>, body: Body) -> Result<(), String> {
-    let now = core.time().await.map_err(|refusal| refusal.to_string())?;
+    let now = core.time.signing_time().await.map_err(|refusal| refusal.to_string())?;
     let record = Record {
         schema_version: SCHEMA_VERSION,
         ledger_id: core.membership.ledger_id().0.to_vec(),
@@ -209,7 +209,7 @@ async fn submit<R: Environment>(core: &Core<R>, body: Body) -> Result<(), String
     let (done, result) = oneshot::channel();
     let submissions = vec![Submission { request_id, records, wait: Wait::Cosigned }];
     // If the admitter has stopped, `done` is dropped.
-    drop(core.submissions.send(Waiting { submissions, done }));
+    drop(core.workers.submissions.send(Waiting { submissions, done }));
     let outcome = result.await.map_err(|_| "the node has stopped")?.map_err(|error| error.to_string())?;
     match outcome.outcomes.first() {
         Some(Outcome::Rejected(rejection)) => Err(rejection.to_string()),

@@ -18,7 +18,6 @@ use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
 use crate::shared::core::Core;
 
-/// The pause between two rounds of requests.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// How far a roster reaches: its latest epoch, and the latest whose change is complete.
@@ -78,7 +77,7 @@ pub(crate) async fn persist<R: Environment>(core: Arc<Core<R>>) {
         if reach(&core.membership.now().roster) > stored {
             let roster = core.membership.proven();
             let text = roster.encode();
-            match core.files.run(move |data| data.store(SideFile::Members, &text)).await {
+            match core.workers.files.run(move |data| data.store(SideFile::Members, &text)).await {
                 Some(Ok(())) => stored = reach(&roster),
                 Some(Err(error)) => {
                     return core.lifecycle.fail(format!("cannot persist the roster: {error}"));

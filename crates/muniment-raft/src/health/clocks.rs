@@ -15,8 +15,8 @@ use crate::environment::Environment;
 use crate::peers::peer_clocks::{ClockSample, signed};
 use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
-use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
+use crate::shared::voting::Abstention;
 use crate::submission::off_by;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -26,8 +26,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let (mut was_off, mut was_ahead) = (false, false);
     while !core.lifecycle.has_stopped() {
         poll(&core).await;
-        let off = core.unsynced_ms();
-        core.abstain(Abstention::Clock, off.is_some());
+        let off = core.time.unsynced_ms();
+        core.voting.abstain(Abstention::Clock, off.is_some());
         if let Some(ahead) = off {
             if !was_off {
                 core.lifecycle.alarm(
@@ -42,8 +42,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             // and would pass leadership back and forth indefinitely.
             let peers = core.membership.peers();
             let near = peers.iter().find(|peer| {
-                core.peers.clocks.is_near(**peer, ahead.saturating_neg(), core.read_clocks())
-                    && core.peers.reports.is_healthy(**peer, core.clock.now_ms())
+                core.peers.clocks.is_near(**peer, ahead.saturating_neg(), core.time.read_clocks())
+                    && core.peers.reports.is_healthy(**peer, core.time.uptime.now_ms())
             });
             if let (Some(peer), true) = (near, core.router.leader() == Some(core.me)) {
                 // Fails only when Raft has stopped.
@@ -51,7 +51,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             }
         }
         was_off = off.is_some();
-        let ahead = core.ledger_ahead();
+        let ahead = core.time.ledger_ahead();
         if let (Some(ahead), false) = (&ahead, was_ahead) {
             core.lifecycle.alarm(AlarmCode::LedgerAhead, ahead.clone());
         }
@@ -60,9 +60,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     }
 }
 
-/// This node's response to a clock request.
 pub(crate) fn response<R: Environment>(core: &Core<R>) -> Bytes {
-    Bytes::copy_from_slice(&core.environment.now().0.to_be_bytes())
+    Bytes::copy_from_slice(&core.time.environment.now().0.to_be_bytes())
 }
 
 /// Polls every peer once. Half of the round trip is taken as the delay of the response.
@@ -73,10 +72,10 @@ async fn poll<R: Environment>(core: &Core<R>) {
         .iter()
         .map(|peer| {
             let call = core.transport.call(*peer, Lane::Urgent, request.clone());
-            let sent_at = core.clock.elapsed();
+            let sent_at = core.time.uptime.elapsed();
             async move {
                 let response = R::Runtime::timeout(core.timings.peer_call, call).await;
-                let received_at = core.clock.elapsed();
+                let received_at = core.time.uptime.elapsed();
                 let late = |_| format!("no response within {} ms", core.timings.peer_call.as_millis());
                 let response =
                     response.map_err(late).and_then(|response| response.map_err(|error| error.reason));

@@ -7,9 +7,11 @@ use openraft::AsyncRuntime;
 
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
+use crate::health::quorum;
 use crate::log::type_config::RaftLogId;
-use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
+use crate::shared::voting::Abstention;
+use crate::write::flow_control;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// After a longer flush the node does not campaign. A leader whose flush is this much slower than a majority
@@ -34,7 +36,7 @@ async fn step_down_if_full<R: Environment>(core: &Core<R>) {
     if let Some((peer, _)) = core
         .peers
         .capacities
-        .most_spare(&core.healthy_voters(&core.peer_reports(0).await))
+        .most_spare(&quorum::healthy_voters(core, &quorum::peer_reports(core, 0).await))
         .filter(|(_, room)| *room > core.limits.disk_reserve_bytes)
     {
         // Fails only when Raft has stopped.
@@ -56,7 +58,7 @@ fn too_slow_to_elect<R: Environment>(core: &Core<R>) -> Option<String> {
 }
 
 fn is_leaderless<R: Environment>(core: &Core<R>) -> bool {
-    core.clock.elapsed().saturating_sub(Duration::from_millis(core.peers.reports.written_at_ms()))
+    core.time.uptime.elapsed().saturating_sub(Duration::from_millis(core.peers.reports.written_at_ms()))
         > LEADERLESS_AFTER
 }
 
@@ -83,16 +85,16 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         }
     };
     while !core.lifecycle.has_stopped() {
-        let due = core.clock.elapsed() + POLL_INTERVAL;
+        let due = core.time.uptime.elapsed() + POLL_INTERVAL;
         R::Runtime::sleep(POLL_INTERVAL).await;
         if let Some(flush) = &mut watched {
             // Do not count time during which the process was paused.
-            flush.seen_at += core.clock.elapsed().saturating_sub(due);
+            flush.seen_at += core.time.uptime.elapsed().saturating_sub(due);
         }
-        alarm_if_new(AlarmCode::StorageFull, core.peer_disks_full(), &mut were_peers_full);
+        alarm_if_new(AlarmCode::StorageFull, flow_control::peer_disks_full(&core), &mut were_peers_full);
         alarm_if_new(AlarmCode::SlowVote, too_slow_to_elect(&core), &mut was_too_slow);
         step_down_if_full(&core).await;
-        let (number, now) = (core.gauges.flush_under_way(), core.clock.elapsed());
+        let (number, now) = (core.gauges.flush_under_way(), core.time.uptime.elapsed());
         if watched.as_ref().is_none_or(|flush| Some(flush.number) != number) {
             watched = number.map(|number| Flush {
                 number,
@@ -103,7 +105,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             if slow_at.is_some_and(|slow| now.saturating_sub(slow) > RECOVERED_AFTER || is_leaderless(&core))
             {
                 slow_at = None;
-                core.abstain(Abstention::SlowDisk, false);
+                core.voting.abstain(Abstention::SlowDisk, false);
             }
         }
         let Some(flush) = &mut watched else { continue };
@@ -125,7 +127,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
                         .to_owned(),
                 );
             }
-            core.abstain(Abstention::SlowDisk, true);
+            core.voting.abstain(Abstention::SlowDisk, true);
             // If the others are as slow, stepping down gains nothing, and they may be too slow to elect a
             // leader.
             if flush.overtaken_at.is_some_and(|overtaken| now.saturating_sub(overtaken) > SLOW_FLUSH) {

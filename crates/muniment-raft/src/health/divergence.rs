@@ -67,7 +67,7 @@ async fn settle<R: Environment>(core: &Core<R>, divergence: Divergence) {
         if with_us >= majority {
             // The leader is wrong. Without this node's acknowledgements it loses its quorum, and an election
             // follows.
-            core.refuse_term(raft_term);
+            core.voting.refuse_term(raft_term);
             core.lifecycle.set_root_disputed(false);
             return;
         }

@@ -12,7 +12,6 @@
 //! when a write could last succeed there.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,12 +24,12 @@ use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::messages::ApplyCommand;
 use crate::peers::health_reports::{HealthReport, PeerReports};
-use crate::peers::peer_clocks::Silence;
 use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
-use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
-use crate::shared::peer_health::{MISSING_AFTER, SILENCE_MAX, as_ms, majority_ms};
+use crate::shared::peer_health::{SILENCE_MAX, as_ms, majority_ms};
+use crate::shared::voting::Abstention;
+use crate::write::flow_control;
 
 /// When a port is blocked, the last calls of all members arrive within this time of each other.
 const LAST_CALL_SPREAD: Duration = Duration::from_secs(2);
@@ -56,18 +55,6 @@ const BEHIND_MAX: u64 = 1_000;
 /// The most leaves that a healthy voter may lack of those that the leader had some time ago.
 const MISSING_LEAVES_MAX: u64 = 1_000;
 
-/// The condition that no write through this member reaches a majority.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct QuorumLost {
-    /// How long it has lasted.
-    pub lasting: Duration,
-    /// The members that do not respond to this one, ascending by node ID. Empty if it is the leader that
-    /// reaches no majority.
-    pub missing: Vec<Silence>,
-    /// The leader, as far as this member knows.
-    pub leader: Option<NodeId>,
-}
-
 /// When the commit index last advanced, or the log was last fully committed.
 struct CommitProgress {
     committed: Option<u64>,
@@ -77,14 +64,14 @@ struct CommitProgress {
 /// Polls all other members and checks for a lost majority, until the node stops.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let mut polled = BTreeSet::new();
-    let mut progress = CommitProgress { committed: None, at_ms: core.clock.now_ms() };
+    let mut progress = CommitProgress { committed: None, at_ms: core.time.uptime.now_ms() };
     let (mut was_lost, mut was_unreached, mut stepped_down_ms) = (false, false, 0);
-    let (mut polled_at, mut leader) = (core.clock.elapsed(), None);
+    let (mut polled_at, mut leader) = (core.time.uptime.elapsed(), None);
     while !core.lifecycle.has_stopped() {
         for peer in core.membership.others().into_iter().filter(|peer| polled.insert(*peer)) {
             core.spawn("peer health poll", poll_peer(Arc::clone(&core), peer));
         }
-        let since_poll = core.clock.elapsed().saturating_sub(polled_at);
+        let since_poll = core.time.uptime.elapsed().saturating_sub(polled_at);
         polled_at += since_poll;
         if since_poll > PAUSE_THRESHOLD {
             core.peers.reports.note_pause(as_ms(since_poll));
@@ -94,20 +81,20 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             tracing::info!("node {leads} is now the leader");
         }
         leader = leads;
-        core.update_written_at(&mut progress);
+        update_written_at(&core, &mut progress);
         let lost = core.quorum_lost();
         match &lost {
             Some(lost) if !was_lost => {
                 core.lifecycle.alarm(AlarmCode::QuorumLost, lost.to_string());
                 if core.lifecycle.is_recovering() {
-                    core.apply.send(ApplyCommand::KnownCommitted).ok();
+                    core.workers.apply.send(ApplyCommand::KnownCommitted).ok();
                 }
             }
             None if was_lost => tracing::info!("quorum is restored"),
             _ => {}
         }
         was_lost = lost.is_some();
-        let unreached = core.unreached();
+        let unreached = unreached(&core);
         if let (Some(unreached), false) = (&unreached, was_unreached) {
             core.lifecycle.alarm(AlarmCode::NotReached, unreached.clone());
         }
@@ -115,12 +102,12 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         let (is_unreachable, is_halted) = (core.peers.is_unreachable(), core.lifecycle.is_halted());
         // Step down, because this node's heartbeats would keep the others from electing a leader that is
         // reachable and can write.
-        core.abstain(Abstention::Unreached, is_unreachable);
-        core.abstain(Abstention::Halted, is_halted);
+        core.voting.abstain(Abstention::Unreached, is_unreachable);
+        core.voting.abstain(Abstention::Halted, is_halted);
         if is_unreachable || is_halted {
             core.transfer_leadership().await;
         }
-        let now = core.clock.now_ms();
+        let now = core.time.uptime.now_ms();
         if leader == Some(core.me)
             && now.saturating_sub(progress.at_ms.max(stepped_down_ms)) > as_ms(STALL_TIMEOUT)
         {
@@ -135,7 +122,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
 /// timestamp. It sends no heartbeats until another leads. If no majority has the entry, a member without it
 /// may be elected, and it was never written. Otherwise it is committed with the next leader's first entry.
 async fn step_down_if_blocked<R: Environment>(core: Arc<Core<R>>) {
-    let Some(index) = core.first_future_entry(core.positions().1) else { return };
+    let Some(index) = flow_control::first_future_entry(&core, positions(&core).1) else { return };
     // The others must be a majority without this node.
     let can_elect = 2 * core.peers.present().len() > core.membership.voters();
     let what = match can_elect {
@@ -150,7 +137,7 @@ async fn step_down_if_blocked<R: Environment>(core: Arc<Core<R>>) {
         return;
     }
     let be_silent = |is_silent: bool| {
-        core.abstain(Abstention::FutureTimestamp, is_silent);
+        core.voting.abstain(Abstention::FutureTimestamp, is_silent);
         core.raft.runtime_config().heartbeat(!is_silent);
     };
     be_silent(true);
@@ -172,8 +159,8 @@ async fn poll_peer<R: Environment>(core: Arc<Core<R>>, peer: NodeId) {
             R::Runtime::sleep(POLL_INTERVAL).await;
             continue;
         }
-        let sent_at = core.clock.now_ms();
-        match core.request_report(peer, 0, RESPONSE_TIMEOUT).await {
+        let sent_at = core.time.uptime.now_ms();
+        match request_report(&core, peer, 0, RESPONSE_TIMEOUT).await {
             Ok(report) => {
                 let written = report.written_ago_ms.filter(|_| core.router.leader() == Some(peer));
                 core.peers.reports.note(peer, report, sent_at);
@@ -202,216 +189,174 @@ fn dispensable(members: &[(NodeId, Vec<NodeId>)]) -> Vec<NodeId> {
     members.iter().map(|(node, _)| *node).filter(|node| works_without(*node)).collect()
 }
 
-impl<R: Environment> Core<R> {
-    /// This node's peer health report, based on the reports of the others.
-    pub(crate) fn health_report(&self, others: &PeerReports) -> HealthReport {
-        let leads = self.router.leader() == Some(self.me);
-        let ago = self.clock.now_ms().saturating_sub(self.peers.reports.written_at_ms());
-        let healthy_voters = self.healthy_voters(others);
-        let reached_by = |node: NodeId| match others.get(&node) {
-            _ if node == self.me => healthy_voters.clone(),
-            other => other.map(|other| other.healthy_voters.clone()).unwrap_or_default(),
-        };
-        let members = self.membership.now();
-        let reached: Vec<_> = members.list().node_ids().map(|node| (node, reached_by(node))).collect();
-        // A ledger that cannot commit now would not commit with one member fewer either.
-        let dispensable = if self.quorum_lost().is_some() { Vec::new() } else { dispensable(&reached) };
-        let size = self.published.view().size.0;
-        HealthReport { healthy_voters, dispensable, written_ago_ms: leads.then_some(ago), size }
-    }
+/// This node's peer health report, based on the reports of the others.
+pub(crate) fn health_report<R: Environment>(core: &Core<R>, others: &PeerReports) -> HealthReport {
+    let leads = core.router.leader() == Some(core.me);
+    let ago = core.time.uptime.now_ms().saturating_sub(core.peers.reports.written_at_ms());
+    let healthy_voters = healthy_voters(core, others);
+    let reached_by = |node: NodeId| match others.get(&node) {
+        _ if node == core.me => healthy_voters.clone(),
+        other => other.map(|other| other.healthy_voters.clone()).unwrap_or_default(),
+    };
+    let members = core.membership.now();
+    let reached: Vec<_> = members.list().node_ids().map(|node| (node, reached_by(node))).collect();
+    // A ledger that cannot commit now would not commit with one member fewer either.
+    let dispensable = if core.quorum_lost().is_some() { Vec::new() } else { dispensable(&reached) };
+    let size = core.published.view().size.0;
+    HealthReport { healthy_voters, dispensable, written_ago_ms: leads.then_some(ago), size }
+}
 
-    /// The other members' health reports: the stored ones if `rounds` is 0, otherwise fresh ones. Each peer
-    /// first polls the others with one round less. Requests that arrive during a poll share its responses.
-    /// Otherwise every round would multiply the requests by the number of members.
-    pub(crate) async fn peer_reports(&self, rounds: u8) -> PeerReports {
-        let Some(left) = rounds.checked_sub(1) else {
-            return self.peers.reports.reports(self.clock.now_ms());
-        };
-        let began_ms = self.clock.now_ms();
-        let mut shared = self.peers.reports.polls[usize::from(left)].lock().await;
-        if shared.at_ms.is_some_and(|at_ms| at_ms >= began_ms) {
-            return shared.reports.clone();
-        }
-        let limit = PROMPT_TIMEOUT * u32::from(rounds);
-        let poll_peer =
-            async |peer: &NodeId| Some((*peer, self.request_report(*peer, left, limit).await.ok()?));
-        shared.reports =
-            join_all(self.membership.peers().iter().map(poll_peer)).await.into_iter().flatten().collect();
-        shared.at_ms = Some(self.clock.now_ms());
-        shared.reports.clone()
+/// The other members' health reports: the stored ones if `rounds` is 0, otherwise fresh ones. Each peer
+/// first polls the others with one round less. Requests that arrive during a poll share its responses.
+/// Otherwise every round would multiply the requests by the number of members.
+pub(crate) async fn peer_reports<R: Environment>(core: &Core<R>, rounds: u8) -> PeerReports {
+    let Some(left) = rounds.checked_sub(1) else {
+        return core.peers.reports.reports(core.time.uptime.now_ms());
+    };
+    let began_ms = core.time.uptime.now_ms();
+    let mut shared = core.peers.reports.polls[usize::from(left)].lock().await;
+    if shared.at_ms.is_some_and(|at_ms| at_ms >= began_ms) {
+        return shared.reports.clone();
     }
+    let limit = PROMPT_TIMEOUT * u32::from(rounds);
+    let poll_peer = async |peer: &NodeId| Some((*peer, request_report(core, *peer, left, limit).await.ok()?));
+    shared.reports =
+        join_all(core.membership.peers().iter().map(poll_peer)).await.into_iter().flatten().collect();
+    shared.at_ms = Some(core.time.uptime.now_ms());
+    shared.reports.clone()
+}
 
-    /// Requests a member's health report. The error says why it did not respond.
-    async fn request_report(
-        &self,
-        peer: NodeId,
-        rounds: u8,
-        limit: Duration,
-    ) -> Result<HealthReport, String> {
-        let mut request = Kind::Account.message();
-        request.push(rounds);
-        let call = self.transport.call(peer, Lane::Bulk, request.into());
-        let response = R::Runtime::timeout(limit, call).await;
-        let response = response.map_err(|_| format!("no response within {} ms", limit.as_millis()))?;
-        HealthReport::decode(&response.map_err(|error| error.reason)?).map_err(|error| error.to_string())
+/// Requests a member's health report. The error says why it did not respond.
+async fn request_report<R: Environment>(
+    core: &Core<R>,
+    peer: NodeId,
+    rounds: u8,
+    limit: Duration,
+) -> Result<HealthReport, String> {
+    let mut request = Kind::HealthReport.message();
+    request.push(rounds);
+    let call = core.transport.call(peer, Lane::Bulk, request.into());
+    let response = R::Runtime::timeout(limit, call).await;
+    let response = response.map_err(|_| format!("no response within {} ms", limit.as_millis()))?;
+    HealthReport::decode(&response.map_err(|error| error.reason)?).map_err(|error| error.to_string())
+}
+
+/// If this node leads and may write, records when a write could last have succeeded. Followers learn that
+/// from the leader. Before the bootstrap there is no leader, so a responding majority is enough.
+fn update_written_at<R: Environment>(core: &Core<R>, progress: &mut CommitProgress) {
+    let now = core.time.uptime.now_ms();
+    let (last, committed) = positions(core);
+    if last <= committed || committed != progress.committed {
+        *progress = CommitProgress { committed, at_ms: now };
     }
-
-    /// If this node leads and may write, records when a write could last have succeeded. Followers learn that
-    /// from the leader. Before the bootstrap there is no leader, so a responding majority is enough.
-    fn update_written_at(&self, progress: &mut CommitProgress) {
-        let now = self.clock.now_ms();
-        let (last, committed) = self.positions();
-        if last <= committed || committed != progress.committed {
-            *progress = CommitProgress { committed, at_ms: now };
-        }
-        if (self.router.leader() == Some(self.me) && self.holds_lease()) || last.is_none() {
-            let responded_at =
-                |peer: &NodeId| now.saturating_sub(as_ms(self.peers.reports.silence(*peer, now).lasting));
-            let reached = majority_ms(self.membership.peers().iter().map(responded_at).collect(), now);
-            self.peers.reports.note_written(reached.min(progress.at_ms).min(self.peers.clocks_heard_ms()));
-        }
-    }
-
-    /// Whether a majority has responded to this leader within its lease. If responses always take longer, its
-    /// heartbeats still keep the others from an election.
-    fn holds_lease(&self) -> bool {
-        // Clone at once: a borrowed watch blocks openraft's core.
-        let metrics = self.raft.metrics().borrow_watched().clone();
-        let lease = self.timings.election_max;
-        self.membership.peers().is_empty()
-            || metrics.last_quorum_acked.is_some_and(|acked| acked.elapsed() < lease)
-    }
-
-    /// The last entry of the log, and the last that is known to be committed.
-    fn positions(&self) -> (Option<u64>, Option<u64>) {
-        // Clone at once: a borrowed watch blocks openraft's core.
-        let metrics = self.raft.metrics().borrow_watched().clone();
-        (metrics.last_log_index, metrics.local_committed.map(|log_id| log_id.index))
-    }
-
-    /// The details, if no write through this member reaches a majority.
-    pub(crate) fn quorum_lost(&self) -> Option<QuorumLost> {
-        let lasting = self.clock.now_ms().saturating_sub(self.peers.reports.written_at_ms());
-        let lasting = Duration::from_millis(lasting);
-        let missing =
-            || self.peers.silences().into_iter().filter(|silence| silence.lasting > MISSING_AFTER).collect();
-        let leader = self.router.leader();
-        (lasting > SILENCE_MAX).then(|| QuorumLost { lasting, missing: missing(), leader })
-    }
-
-    /// A message with a remedy, if peers respond to this member but none of them, or not the leader, can call
-    /// it.
-    pub(crate) fn unreached(&self) -> Option<String> {
-        const REMEDY: &str = "open its peer port, or correct its address on the other members";
-        let responding = self.peers.responding();
-        if self.peers.is_unreachable() {
-            let shortest =
-                self.membership.peers().iter().filter_map(|peer| self.peers.uncalled_by(*peer)).min()?;
-            let responding: Vec<String> = responding.iter().map(ToString::to_string).collect();
-            return Some(format!(
-                "no member has reached this member for {} s, although it reaches nodes {}: {REMEDY}",
-                shortest.as_secs(),
-                responding.join(", ")
-            ));
-        }
-        let leader = self.router.leader().filter(|leader| responding.contains(leader))?;
-        // The others' last calls may have arrived slightly later.
-        let lasting = self
-            .peers
-            .uncalled_by(leader)
-            .filter(|lasting| *lasting > SILENCE_MAX + LAST_CALL_SPREAD)?
-            .as_secs();
-        Some(format!(
-            "the leader, node {leader}, responds but has not reached this member for {lasting} s, so \
-             replication is stalled; {REMEDY}"
-        ))
-    }
-
-    /// How many leaves this member lacks of those that the leader had some time ago, if it lacks many. The
-    /// commit index cannot show this: a member that was frozen or has a slow link learns it late.
-    pub(crate) fn missing_leaves(&self) -> Option<u64> {
-        let leader = self.router.leader().filter(|leader| *leader != self.me)?;
-        let missing_leaves =
-            self.peers.reports.size_before(leader)?.saturating_sub(self.published.view().size.0);
-        (missing_leaves > MISSING_LEAVES_MAX).then_some(missing_leaves)
-    }
-
-    /// Whether this member knows how far behind it is. After a pause it briefly believes that it has
-    /// everything.
-    fn knows_size(&self) -> bool {
-        let leader = self.router.leader().filter(|leader| *leader != self.me);
-        leader.is_none_or(|leader| self.peers.reports.size_before(leader).is_some())
-    }
-
-    /// Whether this member is a healthy voter: it runs, signs, has the right time and free disk space, and
-    /// has applied all but the newest entries. Only then can another member be spared.
-    pub(crate) fn is_self_healthy(&self) -> bool {
-        let committed = self.positions().1.map_or(0, |index| index + 1);
-        let view = self.published.view();
-        let behind = committed.saturating_sub(view.log_index.map_or(0, |index| index.0 + 1));
-        let signs = self.lifecycle.may_sign() && !view.files.is_damaged();
-        self.lifecycle.is_running()
-            && !self.lifecycle.is_leaving()
-            && signs
-            && behind <= BEHIND_MAX
-            && self.knows_size()
-            && self.missing_leaves().is_none()
-            && self.unsynced_ms().is_none()
-            && self.capacity().spare_bytes > 0
-    }
-
-    /// The members that can be stopped, ascending, according to this one or any that it reaches. A member
-    /// that is cut off from some peers knows less than the others.
-    pub(crate) fn dispensable(&self, others: &PeerReports) -> Vec<NodeId> {
-        let own = self.health_report(others).dispensable;
-        let known: BTreeSet<NodeId> =
-            others.values().flat_map(|other| &other.dispensable).copied().chain(own).collect();
-        known.into_iter().collect()
-    }
-
-    /// Whether a member is near enough to lead or follow this one. Its response to an entry must arrive
-    /// within the lease, even if the entry had to wait for the responses to two others.
-    fn is_near(&self, peer: NodeId) -> bool {
-        self.peers.clocks.round_trip(peer).is_none_or(|taken| 3 * taken < self.timings.election_max)
-    }
-
-    /// The healthy voters, ascending: this one if it is healthy, and those that report being healthy and are
-    /// near enough.
-    pub(crate) fn healthy_voters(&self, others: &PeerReports) -> Vec<NodeId> {
-        let peers = self.membership.peers();
-        let is_healthy = |(peer, other): &(&NodeId, &HealthReport)| {
-            peers.contains(peer) && other.healthy_voters.contains(peer) && self.is_near(**peer)
-        };
-        let others = others.iter().filter(is_healthy).map(|(peer, _)| *peer);
-        let mut healthy_voters: Vec<NodeId> =
-            others.chain(self.is_self_healthy().then_some(self.me)).collect();
-        healthy_voters.sort_unstable();
-        healthy_voters
+    if (core.router.leader() == Some(core.me) && holds_lease(core)) || last.is_none() {
+        let responded_at =
+            |peer: &NodeId| now.saturating_sub(as_ms(core.peers.reports.silence(*peer, now).lasting));
+        let reached = majority_ms(core.membership.peers().iter().map(responded_at).collect(), now);
+        core.peers.reports.note_written(reached.min(progress.at_ms).min(core.peers.clocks_heard_ms()));
     }
 }
 
-impl fmt::Display for QuorumLost {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let lasting = self.lasting.as_secs();
-        let missing: Vec<NodeId> = self.missing.iter().map(|silence| silence.node).collect();
-        match (self.leader, &missing[..]) {
-            (None, []) => write!(f, "no majority for {lasting} s, there is no leader")?,
-            (Some(leader), []) => {
-                write!(f, "no majority for {lasting} s, node {leader} leads but cannot commit")?;
-            }
-            // The others may still have a majority.
-            (Some(leader), [only]) if leader == *only => {
-                write!(f, "the leader, node {leader}, has not responded to this member for {lasting} s")?;
-            }
-            (_, missing) => {
-                let missing: Vec<String> = missing.iter().map(ToString::to_string).collect();
-                write!(f, "no majority for {lasting} s, nodes {} do not respond", missing.join(", "))?;
-            }
-        }
-        f.write_str(": writes through this member fail, and reads of the latest state may fail")?;
-        let mut faults = self.missing.iter().filter(|silence| !silence.fault.is_empty());
-        faults.try_for_each(|silence| write!(f, "; node {}: {}", silence.node, silence.fault))
+/// Whether a majority has responded to this leader within its lease. If responses always take longer, its
+/// heartbeats still keep the others from an election.
+fn holds_lease<R: Environment>(core: &Core<R>) -> bool {
+    // Clone at once: a borrowed watch blocks openraft's core.
+    let metrics = core.raft.metrics().borrow_watched().clone();
+    let lease = core.timings.election_max;
+    core.membership.peers().is_empty()
+        || metrics.last_quorum_acked.is_some_and(|acked| acked.elapsed() < lease)
+}
+
+/// The last entry of the log, and the last that is known to be committed.
+fn positions<R: Environment>(core: &Core<R>) -> (Option<u64>, Option<u64>) {
+    // Clone at once: a borrowed watch blocks openraft's core.
+    let metrics = core.raft.metrics().borrow_watched().clone();
+    (metrics.last_log_index, metrics.local_committed.map(|log_id| log_id.index))
+}
+
+/// A message with a remedy, if peers respond to this member but none of them, or not the leader, can call
+/// it.
+pub(crate) fn unreached<R: Environment>(core: &Core<R>) -> Option<String> {
+    const REMEDY: &str = "open its peer port, or correct its address on the other members";
+    let responding = core.peers.responding();
+    if core.peers.is_unreachable() {
+        let shortest =
+            core.membership.peers().iter().filter_map(|peer| core.peers.uncalled_by(*peer)).min()?;
+        let responding: Vec<String> = responding.iter().map(ToString::to_string).collect();
+        return Some(format!(
+            "no member has reached this member for {} s, although it reaches nodes {}: {REMEDY}",
+            shortest.as_secs(),
+            responding.join(", ")
+        ));
     }
+    let leader = core.router.leader().filter(|leader| responding.contains(leader))?;
+    // The others' last calls may have arrived slightly later.
+    let lasting =
+        core.peers.uncalled_by(leader).filter(|lasting| *lasting > SILENCE_MAX + LAST_CALL_SPREAD)?.as_secs();
+    Some(format!(
+        "the leader, node {leader}, responds but has not reached this member for {lasting} s, so \
+         replication is stalled; {REMEDY}"
+    ))
+}
+
+/// How many leaves this member lacks of those that the leader had some time ago, if it lacks many. The
+/// commit index cannot show this: a member that was frozen or has a slow link learns it late.
+pub(crate) fn missing_leaves<R: Environment>(core: &Core<R>) -> Option<u64> {
+    let leader = core.router.leader().filter(|leader| *leader != core.me)?;
+    let missing_leaves = core.peers.reports.size_before(leader)?.saturating_sub(core.published.view().size.0);
+    (missing_leaves > MISSING_LEAVES_MAX).then_some(missing_leaves)
+}
+
+/// Whether this member knows how far behind it is. After a pause it briefly believes that it has
+/// everything.
+fn knows_size<R: Environment>(core: &Core<R>) -> bool {
+    let leader = core.router.leader().filter(|leader| *leader != core.me);
+    leader.is_none_or(|leader| core.peers.reports.size_before(leader).is_some())
+}
+
+/// Whether this member is a healthy voter: it runs, signs, has the right time and free disk space, and
+/// has applied all but the newest entries. Only then can another member be spared.
+pub(crate) fn is_self_healthy<R: Environment>(core: &Core<R>) -> bool {
+    let committed = positions(core).1.map_or(0, |index| index + 1);
+    let view = core.published.view();
+    let behind = committed.saturating_sub(view.log_index.map_or(0, |index| index.0 + 1));
+    let signs = core.lifecycle.may_sign() && !view.files.is_damaged();
+    core.lifecycle.is_running()
+        && !core.lifecycle.is_leaving()
+        && signs
+        && behind <= BEHIND_MAX
+        && knows_size(core)
+        && missing_leaves(core).is_none()
+        && core.time.unsynced_ms().is_none()
+        && core.capacity().spare_bytes > 0
+}
+
+/// The members that can be stopped, ascending, according to this one or any that it reaches. A member
+/// that is cut off from some peers knows less than the others.
+pub(crate) fn known_dispensable<R: Environment>(core: &Core<R>, others: &PeerReports) -> Vec<NodeId> {
+    let own = health_report(core, others).dispensable;
+    let known: BTreeSet<NodeId> =
+        others.values().flat_map(|other| &other.dispensable).copied().chain(own).collect();
+    known.into_iter().collect()
+}
+
+/// Whether a member is near enough to lead or follow this one. Its response to an entry must arrive
+/// within the lease, even if the entry had to wait for the responses to two others.
+fn is_near<R: Environment>(core: &Core<R>, peer: NodeId) -> bool {
+    core.peers.clocks.round_trip(peer).is_none_or(|taken| 3 * taken < core.timings.election_max)
+}
+
+/// The healthy voters, ascending: this one if it is healthy, and those that report being healthy and are
+/// near enough.
+pub(crate) fn healthy_voters<R: Environment>(core: &Core<R>, others: &PeerReports) -> Vec<NodeId> {
+    let peers = core.membership.peers();
+    let is_healthy = |(peer, other): &(&NodeId, &HealthReport)| {
+        peers.contains(peer) && other.healthy_voters.contains(peer) && is_near(core, **peer)
+    };
+    let others = others.iter().filter(is_healthy).map(|(peer, _)| *peer);
+    let mut healthy_voters: Vec<NodeId> = others.chain(is_self_healthy(core).then_some(core.me)).collect();
+    healthy_voters.sort_unstable();
+    healthy_voters
 }
 
 #[cfg(test)]
@@ -448,30 +393,10 @@ mod tests {
         assert_eq!(may_go(&[all, all, &[]]), [3], "3 is down, or has not said anything");
         assert_eq!(may_go(&[&[1, 2], all, &[2, 3]]), [1, 3], "1 and 3 do not reach each other");
         assert_eq!(may_go(&[&[1, 2], &[1, 2], all]), [3], "nobody reaches 3");
-        assert_eq!(may_go(&[&[1, 2], &[1, 2], &[1, 2]]), [3], "3 does not carry the ledger");
+        assert_eq!(may_go(&[&[1, 2], &[1, 2], &[1, 2]]), [3], "3 is not a healthy voter");
         assert_eq!(may_go(&[&[1, 2], &[1, 2]]), [0; 0]);
         assert_eq!(may_go(&[&[1]]), [0; 0]);
         let four: &[u64] = &[1, 2, 3, 4];
         assert_eq!(may_go(&[four, four, four, four, &[5]]), [1, 2, 3, 4, 5]);
-    }
-
-    #[test]
-    fn the_message_names_the_missing_members_or_else_the_leader() {
-        let silence = |node, fault: &str| Silence {
-            node: NodeId(node),
-            lasting: MISSING_AFTER,
-            fault: fault.to_owned(),
-        };
-        let message = |missing, leader: Option<u64>| {
-            QuorumLost { lasting: Duration::from_secs(12), missing, leader: leader.map(NodeId) }.to_string()
-        };
-        let both = message(vec![silence(1, "refused"), silence(3, "")], Some(2));
-        assert!(
-            both.contains("for 12 s, nodes 1, 3 do not respond") && both.ends_with("; node 1: refused"),
-            "{both}"
-        );
-        assert!(message(vec![], Some(2)).contains("node 2 leads but cannot commit"));
-        assert!(message(vec![silence(2, "")], Some(2)).starts_with("the leader, node 2, has not responded"));
-        assert!(message(vec![], None).contains("there is no leader"));
     }
 }

@@ -20,8 +20,8 @@ use openraft::raft::VoteRequest;
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::log::vote_file::{Lacks, VoteFile};
-use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
+use crate::shared::voting::Abstention;
 
 /// The interval between checks for whether the node is recovering again.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -49,7 +49,7 @@ pub(crate) async fn finish_recovery<R: Environment>(core: Arc<Core<R>>) {
             // After a lost log, the signed root is instead compared with the tree once that has grown to its
             // size.
             if core.tail.loss().is_none() {
-                core.check_signed_size();
+                check_signed_size(&core);
             }
             core.lifecycle.run();
         }
@@ -62,96 +62,91 @@ pub(crate) async fn finish_recovery<R: Environment>(core: Arc<Core<R>>) {
     }
 }
 
-impl<R: Environment> Core<R> {
-    /// Removes this node from Raft until it has its durable state again. It serves reads and responds to
-    /// peers, but neither votes nor signs.
-    pub(crate) fn note_lost_state(&self, what: String) {
-        let is_new = self.rollback_check.lock().lost_state.replace(what).is_none();
-        if is_new {
-            self.lifecycle.roll_back(self.rollback_reason());
-            self.abstain(Abstention::Unconfirmed, true);
-        }
+/// Removes this node from Raft until it has its durable state again. It serves reads and responds to
+/// peers, but neither votes nor signs.
+pub(crate) fn note_lost_state<R: Environment>(core: &Core<R>, what: String) {
+    let is_new = core.voting.rollback_check.lock().lost_state.replace(what).is_none();
+    if is_new {
+        core.lifecycle.roll_back(rollback_reason(core));
+        core.voting.abstain(Abstention::Unconfirmed, true);
     }
+}
 
-    /// Rejoins Raft if all other members have responded and have intact durable state. Until then, records on
-    /// disk that this node must wait.
-    pub(crate) async fn try_rejoin(&self) {
-        let (lost_state, are_intact, vote_term) = {
-            let responses = self.rollback_check.lock();
-            (responses.lost_state.clone(), responses.are_intact(&self.membership.now()), responses.vote_term)
-        };
-        // The node may have become leader before it learned of the loss.
-        self.transfer_leadership().await;
-        // If no peer reported a loss, the whole ledger has less than this node signed, and it must not
-        // rejoin.
-        let Some(lost_state) = lost_state else { return };
-        if !are_intact {
-            self.lifecycle.update_rollback_reason(self.rollback_reason());
-            let is_recorded =
-                |vote| self.tail.loss().is_some_and(|loss| loss.lacks_votes() && loss.begins_with(&vote));
-            if self.tail.vote().is_some_and(is_recorded) {
-                return;
-            }
-        }
-        let own_term = self.tail.vote().map_or(0, |vote| vote.leader_id.term);
-        // Start a new Raft term even if a loss is already recorded, because durable state has been added
-        // since.
-        let lacks = if are_intact { Lacks::Entries } else { Lacks::Votes };
-        let VoteFile { vote, loss } = VoteFile::after_term(own_term.max(vote_term), lacks);
-        loss.into_iter().for_each(|loss| self.tail.begin_loss(loss));
-        // openraft adopts the Raft term of a vote request, so send it one for a candidate that does not
-        // exist.
-        let last_log_id =
-            self.tail.last().max(self.current.snapshot().and_then(|snapshot| snapshot.meta.last_log_id));
-        let request = VoteRequest { vote, last_log_id, leadership_transfer: true };
-        let is_granted = self.raft.vote(request).await.is_ok_and(|response| response.vote_granted);
-        if !is_granted || !are_intact {
-            // The vote is refused if an earlier message has changed the vote or the log, or the node has
-            // stopped.
+/// Rejoins Raft if all other members have responded and have intact durable state. Until then, records on
+/// disk that this node must wait.
+pub(crate) async fn try_rejoin<R: Environment>(core: &Core<R>) {
+    let (lost_state, are_intact, vote_term) = {
+        let responses = core.voting.rollback_check.lock();
+        (responses.lost_state.clone(), responses.are_intact(&core.membership.now()), responses.vote_term)
+    };
+    // The node may have become leader before it learned of the loss.
+    core.transfer_leadership().await;
+    // If no peer reported a loss, the whole ledger has less than this node signed, and it must not
+    // rejoin.
+    let Some(lost_state) = lost_state else { return };
+    if !are_intact {
+        core.lifecycle.update_rollback_reason(rollback_reason(core));
+        let is_recorded =
+            |vote| core.tail.loss().is_some_and(|loss| loss.lacks_votes() && loss.begins_with(&vote));
+        if core.tail.vote().is_some_and(is_recorded) {
             return;
         }
-        self.rollback_check.lock().lost_state = None;
-        self.lifecycle.alarm(
-            AlarmCode::Rejoining,
-            format!(
-                "{lost_state}; all other members have responded, and this node is fetching what it lacks"
-            ),
-        );
-        self.lifecycle.rejoin();
     }
-
-    /// A message that says why this node takes no part in Raft, and which members it waits for.
-    fn rollback_reason(&self) -> String {
-        let responses = self.rollback_check.lock();
-        let voters = self.membership.now().other_voters();
-        let silent = voters.iter().filter(|peer| !responses.from.contains_key(peer));
-        let silent: Vec<String> = silent.map(|peer| format!("node {peer} has not responded")).collect();
-        let lacking = responses.from.iter().filter(|(peer, is_intact)| voters.contains(peer) && !**is_intact);
-        let lacking =
-            lacking.map(|(peer, _)| format!("node {peer} has not yet confirmed its own durable state"));
-        let awaited: Vec<String> = silent.into_iter().chain(lacking).collect();
-        let awaited = if awaited.is_empty() { "all have responded".to_owned() } else { awaited.join(", ") };
-        format!(
-            "{}; it neither votes nor signs until all other members confirm their durable state: {awaited}. \
-             Start those members and leave this one running: it rejoins automatically, even from an empty \
-             disk. Only if one of them stays down: {RESTORE_ADVICE}",
-            responses.lost_state.clone().unwrap_or_default(),
-        )
+    let own_term = core.tail.vote().map_or(0, |vote| vote.leader_id.term);
+    // Start a new Raft term even if a loss is already recorded, because durable state has been added
+    // since.
+    let lacks = if are_intact { Lacks::Entries } else { Lacks::Votes };
+    let VoteFile { vote, loss } = VoteFile::after_term(own_term.max(vote_term), lacks);
+    loss.into_iter().for_each(|loss| core.tail.begin_loss(loss));
+    // openraft adopts the Raft term of a vote request, so send it one for a candidate that does not
+    // exist.
+    let last_log_id =
+        core.tail.last().max(core.current.snapshot().and_then(|snapshot| snapshot.meta.last_log_id));
+    let request = VoteRequest { vote, last_log_id, leadership_transfer: true };
+    let is_granted = core.raft.vote(request).await.is_ok_and(|response| response.vote_granted);
+    if !is_granted || !are_intact {
+        // The vote is refused if an earlier message has changed the vote or the log, or the node has
+        // stopped.
+        return;
     }
+    core.voting.rollback_check.lock().lost_state = None;
+    core.lifecycle.alarm(
+        AlarmCode::Rejoining,
+        format!("{lost_state}; all other members have responded, and this node is fetching what it lacks"),
+    );
+    core.lifecycle.rejoin();
+}
 
-    /// Checks that the tree after recovery reaches the largest size ever signed. If not, the whole ledger has
-    /// lost entries, since they were on this disk before the intent.
-    fn check_signed_size(&self) {
-        let Some(intent) = self.tail.last_intent() else { return };
-        let size = self.published.view().size;
-        if size < intent.size {
-            self.lifecycle.roll_back(format!(
-                "this node signed a tree of {} leaves, but its log and its leader have only {size}; it \
-                 neither votes nor signs, and will not rejoin automatically. Keep all data directories and \
-                 notify the other bureaus; {RESTORE_ADVICE}",
-                intent.size
-            ));
-            self.abstain(Abstention::Unconfirmed, true);
-        }
+/// A message that says why this node takes no part in Raft, and which members it waits for.
+fn rollback_reason<R: Environment>(core: &Core<R>) -> String {
+    let responses = core.voting.rollback_check.lock();
+    let voters = core.membership.now().other_voters();
+    let silent = voters.iter().filter(|peer| !responses.from.contains_key(peer));
+    let silent: Vec<String> = silent.map(|peer| format!("node {peer} has not responded")).collect();
+    let lacking = responses.from.iter().filter(|(peer, is_intact)| voters.contains(peer) && !**is_intact);
+    let lacking = lacking.map(|(peer, _)| format!("node {peer} has not yet confirmed its own durable state"));
+    let awaited: Vec<String> = silent.into_iter().chain(lacking).collect();
+    let awaited = if awaited.is_empty() { "all have responded".to_owned() } else { awaited.join(", ") };
+    format!(
+        "{}; it neither votes nor signs until all other members confirm their durable state: {awaited}. \
+         Start those members and leave this one running: it rejoins automatically, even from an empty \
+         disk. Only if one of them stays down: {RESTORE_ADVICE}",
+        responses.lost_state.clone().unwrap_or_default(),
+    )
+}
+
+/// Checks that the tree after recovery reaches the largest size ever signed. If not, the whole ledger has
+/// lost entries, since they were on this disk before the intent.
+fn check_signed_size<R: Environment>(core: &Core<R>) {
+    let Some(intent) = core.tail.last_intent() else { return };
+    let size = core.published.view().size;
+    if size < intent.size {
+        core.lifecycle.roll_back(format!(
+            "this node signed a tree of {} leaves, but its log and its leader have only {size}; it \
+             neither votes nor signs, and will not rejoin automatically. Keep all data directories and \
+             notify the other bureaus; {RESTORE_ADVICE}",
+            intent.size
+        ));
+        core.voting.abstain(Abstention::Unconfirmed, true);
     }
 }

@@ -21,11 +21,12 @@ use tokio::sync::mpsc;
 use crate::alarm::AlarmCode;
 use crate::catch_up::fetch::{FetchError, Source, fetch_file, fetch_snapshot};
 use crate::catch_up::meter::{Meter, Purpose};
+use crate::catch_up::snapshot_server;
 use crate::environment::Environment;
 use crate::log::snapshot::FetchedSnapshot;
 use crate::messages::{Missing, RepairRequest};
-use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
+use crate::shared::voting::Abstention;
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// Checks per peer in one attempt. The first copy may reveal damage in other files too.
@@ -80,12 +81,12 @@ pub(crate) async fn run<R: Environment>(
     mut requests: mpsc::UnboundedReceiver<RepairRequest>,
 ) {
     while let Some(RepairRequest { missing, done }) = core.lifecycle.next(&mut requests).await {
-        core.abstain(Abstention::Damaged, true);
+        core.voting.abstain(Abstention::Damaged, true);
         step_down(&core).await;
         let repaired = repair(&core, &founding, missing).await;
         core.snapshots.set_repair(None);
         if let Some(all_checked) = repaired {
-            core.abstain(Abstention::Damaged, false);
+            core.voting.abstain(Abstention::Damaged, false);
             // Fails only if the node has stopped.
             done.send(all_checked).ok();
         }
@@ -100,7 +101,7 @@ async fn repair<R: Environment>(core: &Core<R>, founding: &Founding, missing: Mi
             // Require the snapshot position that openraft knows. The log continues from there, and this
             // node's own files may reach that far.
             Missing::State => {
-                let from_entry = core.snapshot_index().unwrap_or_default();
+                let from_entry = core.current.index().unwrap_or_default();
                 install_snapshot(core, founding, from_entry).await.map(|()| false)
             }
             Missing::Log(upto) => await_log(core, founding, upto).await.map(|()| false),
@@ -139,7 +140,7 @@ async fn install_snapshot<R: Environment>(
         let installed = match fetched {
             Ok((_, FetchedSnapshot { files, .. })) => {
                 let size = files.manifest().size();
-                let installed = core.files.run(move |data| files.install(data)).await;
+                let installed = core.workers.files.run(move |data| files.install(data)).await;
                 Ok((size, installed.ok_or(RepairError::Stopped)?))
             }
             Err(reason) => Err(reason),
@@ -170,15 +171,15 @@ async fn await_log<R: Environment>(
     founding: &Founding,
     upto: LogIndex,
 ) -> Result<(), RepairError> {
-    let (mut last, mut arrived_at) = (None, core.clock.elapsed());
+    let (mut last, mut arrived_at) = (None, core.time.uptime.elapsed());
     let is_gone = || core.snapshots.log_is_gone.swap(false, Ordering::Relaxed);
-    while core.clock.elapsed().saturating_sub(arrived_at) < LOG_SILENT_MAX && !is_gone() {
+    while core.time.uptime.elapsed().saturating_sub(arrived_at) < LOG_SILENT_MAX && !is_gone() {
         let now = core.tail.last().map(|log_id| LogIndex(log_id.index));
         if now >= Some(upto) {
             return Ok(());
         }
         if now > last {
-            (last, arrived_at) = (now, core.clock.elapsed());
+            (last, arrived_at) = (now, core.time.uptime.elapsed());
         }
         if core.lifecycle.has_stopped() {
             return Err(RepairError::Stopped);
@@ -187,7 +188,7 @@ async fn await_log<R: Environment>(
     }
     let installed = install_snapshot(core, founding, upto).await;
     if installed.is_err() {
-        core.request_snapshot().await;
+        snapshot_server::request_snapshot(core).await;
     }
     installed
 }
@@ -223,17 +224,17 @@ async fn fetch_known<R: Environment>(
     from: NodeId,
 ) -> Result<Option<VerifiedRepair>, RepairError> {
     let mut known = core.lifecycle.damage();
-    let mut repair = core.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
+    let mut repair = core.workers.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
     let mut meter = Meter::new(core, Purpose::Repair, repair.size());
     loop {
         let suspects = repair.suspects(&known)?;
         if suspects.is_empty() {
-            core.files.run(|_| repair.discard()).await.ok_or(RepairError::Stopped)??;
+            core.workers.files.run(|_| repair.discard()).await.ok_or(RepairError::Stopped)??;
             return Ok(None);
         }
         repair = fetch(core, from, repair, suspects, &mut meter).await?;
         let (findings, by_state) = (known.clone(), meter.state_check(core.published.view().state.clone()));
-        let checked = core.files.run(move |_| repair.check_copies(&findings, &by_state));
+        let checked = core.workers.files.run(move |_| repair.check_copies(&findings, &by_state));
         match checked.await.ok_or(RepairError::Stopped)?? {
             Checked::Sound(sound) => return Ok(Some(sound)),
             Checked::Damaged(damaged, findings) => {
@@ -246,12 +247,12 @@ async fn fetch_known<R: Environment>(
 
 /// Checks everything, fetches what is damaged, checks everything again, and puts the copies in place.
 async fn repair_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
-    let mut repair = core.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
+    let mut repair = core.workers.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
     let (size, mut found) = (repair.size(), String::new());
     let mut meter = Meter::new(core, Purpose::Repair, size);
     for round in 0..CHECKS_FOR_EACH_PEER * core.membership.peers().len().max(1) {
         let by_state = meter.state_check(core.published.view().state.clone());
-        let checked = meter.track_check(size.0, core.files.run(move |_| repair.check(&by_state)));
+        let checked = meter.track_check(size.0, core.workers.files.run(move |_| repair.check(&by_state)));
         let findings = match checked.await.ok_or(RepairError::Stopped)?? {
             Checked::Sound(sound) => return put_in_place(core, sound).await,
             Checked::Damaged(damaged, findings) => {
@@ -271,13 +272,12 @@ async fn repair_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
         let Some(from) = peers.get(round / CHECKS_FOR_EACH_PEER) else { break };
         repair = fetch(core, *from, repair, needed, &mut meter).await?;
     }
-    core.files.run(|_| repair.discard()).await.ok_or(RepairError::Stopped)??;
+    core.workers.files.run(|_| repair.discard()).await.ok_or(RepairError::Stopped)??;
     Err(RepairError::NoValidCopy(format!(
         "no peer has a copy that matches this node's root; first mismatch: {found}"
     )))
 }
 
-/// Fetches copies of files.
 async fn fetch<R: Environment>(
     core: &Core<R>,
     from: NodeId,
@@ -289,7 +289,7 @@ async fn fetch<R: Environment>(
     meter.begin_fetch(files.iter().map(|file| file.bytes).sum());
     for about in files {
         let name = about.name.clone();
-        let begun = core.files.run(move |_| repair.copy(&about).map(|copy| (repair, copy))).await;
+        let begun = core.workers.files.run(move |_| repair.copy(&about).map(|copy| (repair, copy))).await;
         let copy;
         (repair, copy) = begun.ok_or(RepairError::Stopped)??;
         fetch_file(core, &source, &name, copy, meter).await?;
@@ -300,7 +300,7 @@ async fn fetch<R: Environment>(
 /// Installs the copies after a last check: the files must also lead to the root that q bureaus signed.
 async fn put_in_place<R: Environment>(core: &Core<R>, sound: VerifiedRepair) -> Result<(), RepairError> {
     let members = core.membership.now();
-    let put = core.files.run(move |_| {
+    let put = core.workers.files.run(move |_| {
         let (size, _) = sound.tree_head();
         let against = match sound.newest_note()? {
             None => format!("this node's own root at size {size}"),

@@ -17,13 +17,15 @@ use thiserror::Error;
 
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
+use crate::health::rejoin;
 use crate::log::type_config::RaftVote;
 use crate::messages::SealTask;
 use crate::peers::durable_state::{OwnDurableState, RollbackResponse};
 use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
-use crate::shared::abstention::Abstention;
 use crate::shared::core::Core;
+use crate::shared::voting::Abstention;
+use crate::write::flow_control;
 
 /// The interval between requests to members that have not responded yet, once this node takes part or is
 /// rolled back.
@@ -44,40 +46,41 @@ pub struct InitializeError(pub(crate) String);
 /// the members that remember its durable state may be away, and those that respond may have lost their disks
 /// too.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    let begun = core.clock.elapsed();
+    let begun = core.time.uptime.elapsed();
     // Twice the time after which followers consider a silent leader gone.
     let timeout = core.timings.election_max * 2;
     if core.tail.loss().is_some_and(|loss| loss.lacks_votes()) {
-        core.note_lost_state(
+        rejoin::note_lost_state(
+            &core,
             "this node's disk may lack votes and entries that it acknowledged before it restarted".to_owned(),
         );
     }
     while !core.lifecycle.has_stopped() {
-        core.poll_rollback_check().await;
+        poll_rollback_check(&core).await;
         if core.lifecycle.is_rolled_back() {
-            core.try_rejoin().await;
+            rejoin::try_rejoin(&core).await;
             R::Runtime::sleep(POLL_INTERVAL).await;
             continue;
         }
         let members = core.membership.now();
         let (all, is_majority) = {
-            let responses = core.rollback_check.lock();
+            let responses = core.voting.rollback_check.lock();
             (responses.are_complete(&members), members.is_majority(|node| responses.from.contains_key(&node)))
         };
-        let enough = is_majority && !core.has_empty_disk() && !core.limits.waits_for_all;
-        if all || enough && core.clock.elapsed().saturating_sub(begun) >= timeout {
+        let enough = is_majority && !has_empty_disk(&core) && !core.limits.waits_for_all;
+        if all || enough && core.time.uptime.elapsed().saturating_sub(begun) >= timeout {
             core.lifecycle.confirm();
         }
         let last = core.tail.last();
         // Let a longer log campaign first. After a power failure of all members, none may remember the last
         // writes that a disk lost, and then the longest log has the acknowledged records.
-        let yields = core.clock.elapsed().saturating_sub(begun) < 2 * timeout
-            && last < core.rollback_check.lock().last;
-        let campaigns = !core.lifecycle.is_unconfirmed() && core.may_lead(last) && !yields;
+        let yields = core.time.uptime.elapsed().saturating_sub(begun) < 2 * timeout
+            && last < core.voting.rollback_check.lock().last;
+        let campaigns = !core.lifecycle.is_unconfirmed() && core.voting.may_lead(last) && !yields;
         if campaigns {
-            core.abstain(Abstention::Unconfirmed, false);
+            core.voting.abstain(Abstention::Unconfirmed, false);
             let is_intact = all && !core.tail.lacks_entries();
-            core.rollback_check.is_intact.fetch_or(is_intact, Ordering::Relaxed);
+            core.voting.rollback_check.is_intact.fetch_or(is_intact, Ordering::Relaxed);
             // Keep the loss until the node is running: it explains why the node may have signed more than its
             // tree has yet.
             if is_intact && core.lifecycle.is_running() {
@@ -86,7 +89,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             }
         }
         let pause = R::Runtime::sleep(if campaigns { POLL_INTERVAL } else { core.timings.heartbeat });
-        let (seen, pause) = (std::pin::pin!(core.rollback_check.peer_seen.notified()), std::pin::pin!(pause));
+        let (seen, pause) =
+            (std::pin::pin!(core.voting.rollback_check.peer_seen.notified()), std::pin::pin!(pause));
         futures::future::select(seen, pause).await;
     }
 }
@@ -96,232 +100,230 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
 pub(crate) async fn store_periodically<R: Environment>(core: Arc<Core<R>>) {
     while !core.lifecycle.has_stopped() {
         R::Runtime::sleep(STORE_INTERVAL).await;
-        core.store_durable_states().await;
+        store_durable_states(&core).await;
     }
 }
 
-impl<R: Environment> Core<R> {
-    /// Reports what this node has seen of the durable state of `from`. It responds in every state, because
-    /// after a power failure all members ask each other.
-    pub(crate) fn rollback_response(&self, from: NodeId, version: u8) -> Bytes {
-        let mut durable = self.durable_states.of(from);
-        let vote = self.tail.vote();
-        // If this node voted for that member, the member had requested votes in that Raft term.
-        if let Some(vote) = vote.filter(|vote| vote.leader_id.voted_for == from.0) {
-            durable.vote_term = durable.vote_term.max(vote.leader_id.term);
-        }
-        if !self.rollback_check.lock().from.contains_key(&from) {
-            // A peer that sends requests is up, so poll it now. The notification is stored until the next
-            // wait.
-            self.rollback_check.peer_seen.notify_one();
-        }
-        let response = RollbackResponse {
-            durable,
-            last: self.tail.last(),
-            committed: self.tail.committed(),
-            vote,
-            epoch: self.membership.now().roster.epoch(),
-            is_intact: self.rollback_check.is_intact.load(Ordering::Relaxed) && self.votes(),
-        };
-        response.encode(version)
+/// Reports what this node has seen of the durable state of `from`. It responds in every state, because
+/// after a power failure all members ask each other.
+pub(crate) fn rollback_response<R: Environment>(core: &Core<R>, from: NodeId, version: u8) -> Bytes {
+    let mut durable = core.peers.durable_states.of(from);
+    let vote = core.tail.vote();
+    // If this node voted for that member, the member had requested votes in that Raft term.
+    if let Some(vote) = vote.filter(|vote| vote.leader_id.voted_for == from.0) {
+        durable.vote_term = durable.vote_term.max(vote.leader_id.term);
     }
-
-    fn has_empty_disk(&self) -> bool {
-        self.tail.vote().is_none() && self.tail.last().is_none()
+    if !core.voting.rollback_check.lock().from.contains_key(&from) {
+        // A peer that sends requests is up, so poll it now. The notification is stored until the next
+        // wait.
+        core.voting.rollback_check.peer_seen.notify_one();
     }
+    let response = RollbackResponse {
+        durable,
+        last: core.tail.last(),
+        committed: core.tail.committed(),
+        vote,
+        epoch: core.membership.now().roster.epoch(),
+        is_intact: core.voting.rollback_check.is_intact.load(Ordering::Relaxed) && core.voting.votes(),
+    };
+    response.encode(version)
+}
 
-    /// Polls all members that have not responded yet, concurrently. If this node has lost state or is
-    /// bootstrapping, it also polls those that did not report their own state intact. A response that shows a
-    /// loss removes this node from Raft.
-    async fn poll_rollback_check(&self) {
-        let responses = self.rollback_check.lock().from.clone();
-        // The version of the response that this build reads.
-        let request = Bytes::from([Kind::Promised.message(), vec![2]].concat());
-        let bootstraps = self.rollback_check.bootstraps.load(Ordering::Relaxed);
-        let needs_intact = bootstraps || self.lifecycle.is_rolled_back() || self.tail.lacks_entries();
-        let has_responded = |peer| responses.get(peer).is_some_and(|is_intact| *is_intact || !needs_intact);
-        let voters = self.membership.now().other_voters();
-        let missing = voters.iter().filter(|peer| !has_responded(*peer));
-        let mut replies: FuturesUnordered<_> = missing
-            .map(|peer| {
-                let call = self.transport.call(*peer, Lane::Urgent, request.clone());
-                async move {
-                    let reply = R::Runtime::timeout(self.timings.peer_call, call).await;
-                    Some((*peer, RollbackResponse::decode(&reply.ok()?.ok()?).ok()?))
-                }
-            })
-            .collect();
-        while let Some(reply) = replies.next().await {
-            if let Some((peer, response)) = reply {
-                self.check_response(peer, &response);
-            }
-        }
-    }
+fn has_empty_disk<R: Environment>(core: &Core<R>) -> bool {
+    core.tail.vote().is_none() && core.tail.last().is_none()
+}
 
-    /// Compares a member's response with this node's current durable state. That is no less than at startup,
-    /// and includes all that the node has made durable since.
-    fn check_response(&self, peer: NodeId, response: &RollbackResponse) {
-        let (me, members) = (self.membership.own(), self.membership.now());
-        // There may be voters that this node does not know of. It polls again when it has that roster.
-        if response.epoch > members.roster.epoch() {
-            return self.membership.note_behind();
-        }
-        // Refuse an implausible Raft term, because this node may have to start the one after it.
-        if !self.is_plausible_term(peer, response.newest_term()) || self.is_of_other_history(peer, response) {
-            return;
-        }
-        let mut own = self.own_durable_state();
-        if let Some((body, time_s)) = response.durable.signed_by(&me.cosigning_key)
-            && body.size > own.signed
-        {
-            if self.tail.loss().is_some() {
-                // That signature was in the lost log, so it shows no further loss.
-                own.signed = body.size;
+/// Polls all members that have not responded yet, concurrently. If this node has lost state or is
+/// bootstrapping, it also polls those that did not report their own state intact. A response that shows a
+/// loss removes this node from Raft.
+async fn poll_rollback_check<R: Environment>(core: &Core<R>) {
+    let responses = core.voting.rollback_check.lock().from.clone();
+    // The version of the response that this build reads.
+    let request = Bytes::from([Kind::RollbackCheck.message(), vec![2]].concat());
+    let bootstraps = core.voting.rollback_check.bootstraps.load(Ordering::Relaxed);
+    let needs_intact = bootstraps || core.lifecycle.is_rolled_back() || core.tail.lacks_entries();
+    let has_responded = |peer| responses.get(peer).is_some_and(|is_intact| *is_intact || !needs_intact);
+    let voters = core.membership.now().other_voters();
+    let missing = voters.iter().filter(|peer| !has_responded(*peer));
+    let mut replies: FuturesUnordered<_> = missing
+        .map(|peer| {
+            let call = core.transport.call(*peer, Lane::Urgent, request.clone());
+            async move {
+                let reply = R::Runtime::timeout(core.timings.peer_call, call).await;
+                Some((*peer, RollbackResponse::decode(&reply.ok()?.ok()?).ok()?))
             }
-            // Adopt the signature in any case. Sending fails only if the node has stopped.
-            drop(self.seals.send(SealTask::SignedBefore(body, time_s)));
-        }
-        let missing = own.find_loss(&response.durable, &me.cosigning_key).filter(|_| !members.is_invited());
-        self.rollback_check.note(peer, response);
-        if let Some(missing) = missing {
-            self.note_lost_state(format!(
-                "node {peer} reports that this node's disk has lost durable state: {missing}"
-            ));
-        }
-    }
-
-    /// Whether a member followed another leader in this node's Raft term. A voter then lost its first vote,
-    /// two leaders were elected, and two histories continue from there. That member's response does not
-    /// count. If most members are in the other history, this node keeps its own and halts.
-    fn is_of_other_history(&self, peer: NodeId, response: &RollbackResponse) -> bool {
-        let is_rival = |(own, other): &(RaftVote, RaftVote)| {
-            own.committed && other.committed && own.leader_id.term == other.leader_id.term && own != other
-        };
-        let Some((own, other)) = self.tail.vote().zip(response.vote).filter(is_rival) else { return false };
-        let what = format!(
-            "in Raft term {} node {peer} followed node {}, but this node followed node {}: a member lost its \
-             vote in a disk rollback, and acknowledged records are missing from the ledger",
-            own.leader_id.term, other.leader_id.voted_for, own.leader_id.voted_for
-        );
-        let others = {
-            let mut responses = self.rollback_check.lock();
-            if !responses.rivals.insert(peer) {
-                return true;
-            }
-            responses.rivals.len()
-        };
-        if 2 * others > self.membership.peers().len() + 1 {
-            self.lifecycle.halt(AlarmCode::ConflictingLeaders, what);
-        } else {
-            self.lifecycle.alarm(AlarmCode::ConflictingLeaders, what);
-        }
-        true
-    }
-
-    /// Before a bootstrap, waits until every founder has reported that it has no log. A majority is not
-    /// enough: its disks may be new, and the ledger that they lost would start again with other records under
-    /// the same name. Each founder must also have reached all the others, because afterwards a wrong address
-    /// in the founding file is permanent.
-    pub(crate) async fn ensure_can_bootstrap(&self) -> Result<(), InitializeError> {
-        self.rollback_check.bootstraps.store(true, Ordering::Relaxed);
-        // Earlier responses may be days old.
-        self.rollback_check.lock().from.clear();
-        loop {
-            self.poll_rollback_check().await;
-            if let Some(reason) = self.lifecycle.reason().filter(|_| self.lifecycle.is_rolled_back()) {
-                return Err(InitializeError(reason));
-            }
-            let (all_connected, last) = {
-                let responses = self.rollback_check.lock();
-                (responses.are_intact(&self.membership.now()), responses.last)
-            };
-            if let Some(last) = last {
-                let what = "it is already bootstrapped: a member's log ends at log index";
-                return Err(InitializeError(format!("{what} {}", last.index)));
-            }
-            if all_connected {
-                return Ok(());
-            }
-            if self.lifecycle.has_stopped() {
-                return Err(InitializeError("this node has stopped".to_owned()));
-            }
-            R::Runtime::sleep(self.timings.heartbeat).await;
-        }
-    }
-
-    /// If the responses so far show that the ledger is not bootstrapped, a message that says what it waits
-    /// for.
-    pub(crate) fn not_bootstrapped(&self) -> Option<String> {
-        let responses = self.rollback_check.lock();
-        if self.tail.last().is_some() || responses.last.is_some() || self.published.view().log_index.is_some()
-        {
-            return None;
-        }
-        let peers = self.membership.peers();
-        let silent = peers.iter().filter(|peer| !responses.from.contains_key(peer));
-        // Include why a peer does not respond. It may be up, but with another founding file.
-        let fault = |peer: &NodeId| self.peers.clocks.silence(*peer, self.clock.now_ms()).fault;
-        let describe = |peer: &NodeId| match fault(peer) {
-            fault if fault.is_empty() => peer.to_string(),
-            fault => format!("{peer} ({fault})"),
-        };
-        let silent: Vec<String> = silent.map(describe).collect();
-        let bootstraps = self.rollback_check.bootstraps.load(Ordering::Relaxed);
-        let unconfirmed = responses.from.iter().filter(|(_, is_intact)| !**is_intact);
-        let unconfirmed: Vec<String> = unconfirmed.map(|(peer, _)| peer.to_string()).collect();
-        match (bootstraps, &silent[..]) {
-            (true, []) if unconfirmed.is_empty() => Some("the ledger is being bootstrapped".to_owned()),
-            (true, []) => Some(format!(
-                "the ledger is not bootstrapped: waiting for nodes {} to reach all other members; \
-                 `/readyz?verbose` on those nodes lists the unreachable ones",
-                unconfirmed.join(", ")
-            )),
-            (true, silent) => Some(format!(
-                "the ledger is not bootstrapped: this member will bootstrap it once all members respond; \
-                 waiting for nodes {}",
-                silent.join(", ")
-            )),
-            // No peer has responded, so it is unknown whether the ledger is bootstrapped.
-            (false, silent) if silent.len() == self.membership.peers().len() => None,
-            (false, []) => Some(format!("the ledger is not bootstrapped: {HOW_TO_BOOTSTRAP}")),
-            (false, silent) => Some(format!(
-                "the ledger is not bootstrapped: all members must be running, and nodes {} have not \
-                 responded; {HOW_TO_BOOTSTRAP}",
-                silent.join(", ")
-            )),
-        }
-    }
-
-    /// A message with the members that a starting node still waits for, if it is set to wait for all.
-    pub(crate) fn awaited_at_start(&self) -> Option<String> {
-        if !self.limits.waits_for_all || !self.lifecycle.is_unconfirmed() {
-            return None;
-        }
-        let (voters, responses) = (self.membership.now().other_voters(), self.rollback_check.lock());
-        let silent = voters.iter().filter(|peer| !responses.from.contains_key(peer));
-        let silent: Vec<String> = silent.map(ToString::to_string).collect();
-        (!silent.is_empty()).then(|| {
-            format!("`rollback_check` is `all`, and nodes {} have not responded yet", silent.join(", "))
         })
-    }
-
-    /// Writes the peers' durable state to `PROMISES`, if it has changed.
-    pub(crate) async fn store_durable_states(&self) {
-        let Some(bytes) = self.durable_states.take_if_changed() else { return };
-        if let Some(Err(error)) =
-            self.files.run(move |data| data.store(SideFile::DurableStates, &bytes)).await
-        {
-            self.lifecycle
-                .fail(format!("cannot persist the peers' votes, acknowledgements and signatures: {error}"));
+        .collect();
+    while let Some(reply) = replies.next().await {
+        if let Some((peer, response)) = reply {
+            check_response(core, peer, &response);
         }
     }
+}
 
-    fn own_durable_state(&self) -> OwnDurableState {
-        // Read the log before the vote: a later leader truncates the log only after its vote is stored here.
-        let last =
-            self.tail.last().max(self.current.snapshot().and_then(|snapshot| snapshot.meta.last_log_id));
-        let vote_term = self.tail.vote().map_or(0, |vote| vote.leader_id.term);
-        let signed = self.tail.last_intent().map_or(TreeSize(0), |intent| intent.size);
-        OwnDurableState { vote_term, last, signed }
+/// Compares a member's response with this node's current durable state. That is no less than at startup,
+/// and includes all that the node has made durable since.
+fn check_response<R: Environment>(core: &Core<R>, peer: NodeId, response: &RollbackResponse) {
+    let (me, members) = (core.membership.own(), core.membership.now());
+    // There may be voters that this node does not know of. It polls again when it has that roster.
+    if response.epoch > members.roster.epoch() {
+        return core.membership.note_behind();
     }
+    // Refuse an implausible Raft term, because this node may have to start the one after it.
+    if !flow_control::is_plausible_term(core, peer, response.newest_term())
+        || is_of_other_history(core, peer, response)
+    {
+        return;
+    }
+    let mut own = own_durable_state(core);
+    if let Some((body, time_s)) = response.durable.signed_by(&me.cosigning_key)
+        && body.size > own.signed
+    {
+        if core.tail.loss().is_some() {
+            // That signature was in the lost log, so it shows no further loss.
+            own.signed = body.size;
+        }
+        // Adopt the signature in any case. Sending fails only if the node has stopped.
+        drop(core.workers.seals.send(SealTask::SignedBefore(body, time_s)));
+    }
+    let missing = own.find_loss(&response.durable, &me.cosigning_key).filter(|_| !members.is_invited());
+    core.voting.rollback_check.note(peer, response);
+    if let Some(missing) = missing {
+        rejoin::note_lost_state(
+            core,
+            format!("node {peer} reports that this node's disk has lost durable state: {missing}"),
+        );
+    }
+}
+
+/// Whether a member followed another leader in this node's Raft term. A voter then lost its first vote,
+/// two leaders were elected, and two histories continue from there. That member's response does not
+/// count. If most members are in the other history, this node keeps its own and halts.
+fn is_of_other_history<R: Environment>(core: &Core<R>, peer: NodeId, response: &RollbackResponse) -> bool {
+    let is_rival = |(own, other): &(RaftVote, RaftVote)| {
+        own.committed && other.committed && own.leader_id.term == other.leader_id.term && own != other
+    };
+    let Some((own, other)) = core.tail.vote().zip(response.vote).filter(is_rival) else { return false };
+    let what = format!(
+        "in Raft term {} node {peer} followed node {}, but this node followed node {}: a member lost its \
+         vote in a disk rollback, and acknowledged records are missing from the ledger",
+        own.leader_id.term, other.leader_id.voted_for, own.leader_id.voted_for
+    );
+    let others = {
+        let mut responses = core.voting.rollback_check.lock();
+        if !responses.rivals.insert(peer) {
+            return true;
+        }
+        responses.rivals.len()
+    };
+    if 2 * others > core.membership.peers().len() + 1 {
+        core.lifecycle.halt(AlarmCode::ConflictingLeaders, what);
+    } else {
+        core.lifecycle.alarm(AlarmCode::ConflictingLeaders, what);
+    }
+    true
+}
+
+/// Before a bootstrap, waits until every founder has reported that it has no log. A majority is not
+/// enough: its disks may be new, and the ledger that they lost would start again with other records under
+/// the same name. Each founder must also have reached all the others, because afterwards a wrong address
+/// in the founding file is permanent.
+pub(crate) async fn ensure_can_bootstrap<R: Environment>(core: &Core<R>) -> Result<(), InitializeError> {
+    core.voting.rollback_check.bootstraps.store(true, Ordering::Relaxed);
+    // Earlier responses may be days old.
+    core.voting.rollback_check.lock().from.clear();
+    loop {
+        poll_rollback_check(core).await;
+        if let Some(reason) = core.lifecycle.reason().filter(|_| core.lifecycle.is_rolled_back()) {
+            return Err(InitializeError(reason));
+        }
+        let (all_connected, last) = {
+            let responses = core.voting.rollback_check.lock();
+            (responses.are_intact(&core.membership.now()), responses.last)
+        };
+        if let Some(last) = last {
+            let what = "it is already bootstrapped: a member's log ends at log index";
+            return Err(InitializeError(format!("{what} {}", last.index)));
+        }
+        if all_connected {
+            return Ok(());
+        }
+        if core.lifecycle.has_stopped() {
+            return Err(InitializeError("this node has stopped".to_owned()));
+        }
+        R::Runtime::sleep(core.timings.heartbeat).await;
+    }
+}
+
+/// If the responses so far show that the ledger is not bootstrapped, a message that says what it waits
+/// for.
+pub(crate) fn not_bootstrapped<R: Environment>(core: &Core<R>) -> Option<String> {
+    let responses = core.voting.rollback_check.lock();
+    if core.tail.last().is_some() || responses.last.is_some() || core.published.view().log_index.is_some() {
+        return None;
+    }
+    let peers = core.membership.peers();
+    let silent = peers.iter().filter(|peer| !responses.from.contains_key(peer));
+    // Include why a peer does not respond. It may be up, but with another founding file.
+    let fault = |peer: &NodeId| core.peers.clocks.silence(*peer, core.time.uptime.now_ms()).fault;
+    let describe = |peer: &NodeId| match fault(peer) {
+        fault if fault.is_empty() => peer.to_string(),
+        fault => format!("{peer} ({fault})"),
+    };
+    let silent: Vec<String> = silent.map(describe).collect();
+    let bootstraps = core.voting.rollback_check.bootstraps.load(Ordering::Relaxed);
+    let unconfirmed = responses.from.iter().filter(|(_, is_intact)| !**is_intact);
+    let unconfirmed: Vec<String> = unconfirmed.map(|(peer, _)| peer.to_string()).collect();
+    match (bootstraps, &silent[..]) {
+        (true, []) if unconfirmed.is_empty() => Some("the ledger is being bootstrapped".to_owned()),
+        (true, []) => Some(format!(
+            "the ledger is not bootstrapped: waiting for nodes {} to reach all other members; \
+             `/readyz?verbose` on those nodes lists the unreachable ones",
+            unconfirmed.join(", ")
+        )),
+        (true, silent) => Some(format!(
+            "the ledger is not bootstrapped: this member will bootstrap it once all members respond; \
+             waiting for nodes {}",
+            silent.join(", ")
+        )),
+        // No peer has responded, so it is unknown whether the ledger is bootstrapped.
+        (false, silent) if silent.len() == core.membership.peers().len() => None,
+        (false, []) => Some(format!("the ledger is not bootstrapped: {HOW_TO_BOOTSTRAP}")),
+        (false, silent) => Some(format!(
+            "the ledger is not bootstrapped: all members must be running, and nodes {} have not \
+             responded; {HOW_TO_BOOTSTRAP}",
+            silent.join(", ")
+        )),
+    }
+}
+
+/// A message with the members that a starting node still waits for, if it is set to wait for all.
+pub(crate) fn awaited_at_start<R: Environment>(core: &Core<R>) -> Option<String> {
+    if !core.limits.waits_for_all || !core.lifecycle.is_unconfirmed() {
+        return None;
+    }
+    let (voters, responses) = (core.membership.now().other_voters(), core.voting.rollback_check.lock());
+    let silent = voters.iter().filter(|peer| !responses.from.contains_key(peer));
+    let silent: Vec<String> = silent.map(ToString::to_string).collect();
+    (!silent.is_empty())
+        .then(|| format!("`rollback_check` is `all`, and nodes {} have not responded yet", silent.join(", ")))
+}
+
+/// Writes the peers' durable state to `PROMISES`, if it has changed.
+pub(crate) async fn store_durable_states<R: Environment>(core: &Core<R>) {
+    let Some(bytes) = core.peers.durable_states.take_if_changed() else { return };
+    if let Some(Err(error)) =
+        core.workers.files.run(move |data| data.store(SideFile::DurableStates, &bytes)).await
+    {
+        core.lifecycle
+            .fail(format!("cannot persist the peers' votes, acknowledgements and signatures: {error}"));
+    }
+}
+
+fn own_durable_state<R: Environment>(core: &Core<R>) -> OwnDurableState {
+    // Read the log before the vote: a later leader truncates the log only after its vote is stored here.
+    let last = core.tail.last().max(core.current.snapshot().and_then(|snapshot| snapshot.meta.last_log_id));
+    let vote_term = core.tail.vote().map_or(0, |vote| vote.leader_id.term);
+    let signed = core.tail.last_intent().map_or(TreeSize(0), |intent| intent.size);
+    OwnDurableState { vote_term, last, signed }
 }

@@ -11,6 +11,7 @@ use muniment_store::ledger::LedgerFile;
 use openraft::AsyncRuntime;
 
 use crate::alarm::AlarmCode;
+use crate::catch_up::snapshot_server;
 use crate::environment::Environment;
 use crate::shared::core::Core;
 
@@ -19,13 +20,13 @@ const REPAIR_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Checks until the node stops. Nothing is signed until the newest files are checked.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    let newest = core.files.run(newest_files).await;
+    let newest = core.workers.files.run(newest_files).await;
     check_all(&core, newest, Duration::ZERO).await;
     core.lifecycle.set_checked();
     let mut is_first_pass = true;
     while !core.lifecycle.has_stopped() {
-        core.check_snapshot().await;
-        let Some(Ok(mut files)) = core.files.run(synced_files).await else {
+        snapshot_server::check_snapshot(&core).await;
+        let Some(Ok(mut files)) = core.workers.files.run(synced_files).await else {
             check_suspects(&core, core.timings.scrub).await;
             continue;
         };
@@ -34,7 +35,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         if files.is_empty() {
             check_suspects(&core, interval).await;
         } else if std::mem::take(&mut is_first_pass) {
-            let (next, wait) = resume(Duration::from_millis(core.environment.now().0), interval, files.len());
+            let (next, wait) =
+                resume(Duration::from_millis(core.time.environment.now().0), interval, files.len());
             files.drain(..next);
             check_suspects(&core, wait).await;
             check_until_intact(&core, files.remove(0)).await;
@@ -97,14 +99,14 @@ async fn check_until_intact<R: Environment>(core: &Core<R>, file: LedgerFile) {
     let mut is_intact = false;
     while !is_intact {
         wait_repaired(core).await;
-        let checked = core.files.run(move |data| {
+        let checked = core.workers.files.run(move |data| {
             // A file that cannot be read counts as damaged too.
             let found = |error| Finding::from_error(&data.ledger_dir(), &error).ok_or(error);
             check_file(data, file).or_else(|error| found(error).map(|found| vec![found]))
         });
         is_intact = match checked.await {
             None => return,
-            Some(Ok(findings)) => !core.note_damage(findings),
+            Some(Ok(findings)) => !note_damage(core, findings),
             Some(Err(error)) => {
                 return core.lifecycle.alarm(AlarmCode::CheckFailed, format!("cannot check {file}: {error}"));
             }
@@ -126,21 +128,19 @@ async fn pause<R: Environment>(core: &Core<R>, time: Duration) {
     futures::future::select(time, stopped).await;
 }
 
-impl<R: Environment> Core<R> {
-    /// Records the findings of a check. From then on the damaged ranges are not read, nothing is signed, and
-    /// the apply worker has them repaired. Returns whether there is anything to repair.
-    fn note_damage(&self, findings: Vec<Finding>) -> bool {
-        let (common, own): (Vec<_>, Vec<_>) = findings.into_iter().partition(Finding::is_in_common_file);
-        for finding in own {
-            self.lifecycle.alarm(
-                AlarmCode::LocalFileDamaged,
-                format!("{finding}; restart this member to recover the file"),
-            );
-        }
-        let is_damaged = !common.is_empty();
-        self.published.view().files.add_damage(common);
-        is_damaged
+/// Records the findings of a check. From then on the damaged ranges are not read, nothing is signed, and
+/// the apply worker has them repaired. Returns whether there is anything to repair.
+fn note_damage<R: Environment>(core: &Core<R>, findings: Vec<Finding>) -> bool {
+    let (common, own): (Vec<_>, Vec<_>) = findings.into_iter().partition(Finding::is_in_common_file);
+    for finding in own {
+        core.lifecycle.alarm(
+            AlarmCode::LocalFileDamaged,
+            format!("{finding}; restart this member to recover the file"),
+        );
     }
+    let is_damaged = !common.is_empty();
+    core.published.view().files.add_damage(common);
+    is_damaged
 }
 
 #[cfg(test)]

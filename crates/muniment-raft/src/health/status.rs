@@ -4,9 +4,9 @@ use muniment_core::{LogIndex, NodeId, RaftTerm, TreeSize};
 use muniment_store::fsck::Finding;
 
 use crate::alarm::{Alarm, AlarmCode};
-use crate::health::quorum::QuorumLost;
 use crate::lifecycle::NodeState;
 use crate::peers::peer_clocks::Silence;
+use crate::shared::peer_health::QuorumLost;
 use crate::shared::snapshots::CatchUpProgress;
 use crate::submission::off_by;
 
@@ -115,7 +115,7 @@ pub struct Status {
 
 impl Status {
     /// The status of a node that has nothing, and knows nothing of others.
-    pub(crate) fn empty(node_id: NodeId, state: NodeState, role: Role) -> Self {
+    pub fn empty(node_id: NodeId, state: NodeState, role: Role) -> Self {
         Self {
             node_id,
             state,

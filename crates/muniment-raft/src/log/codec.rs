@@ -19,7 +19,6 @@ use crate::log::type_config::{
 
 /// Format of an entry, its first byte.
 const ENTRY_FORMAT: u8 = 1;
-/// Bytes of a log id.
 pub(crate) const LOG_ID_LENGTH: usize = 16;
 /// Bit of the content byte: a batch follows.
 const HAS_DATA: u8 = 1;
@@ -136,14 +135,12 @@ pub(crate) fn read_vote(reader: &mut Reader<'_>) -> Result<RaftVote, CodecError>
     Ok(if committed { RaftVote::new_committed(term, node_id) } else { RaftVote::new(term, node_id) })
 }
 
-/// The bytes of a vote frame.
 pub(crate) fn encode_vote(vote: &RaftVote) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(17);
     put_vote(&mut bytes, vote);
     bytes
 }
 
-/// Reads a vote frame.
 pub(crate) fn decode_vote(bytes: &[u8]) -> Result<RaftVote, CodecError> {
     let mut reader = Reader::new(bytes);
     let vote = read_vote(&mut reader)?;
@@ -254,7 +251,10 @@ pub(crate) fn put_entry(bytes: &mut Vec<u8>, entry: &RaftEntry) {
 }
 
 /// Reads an entry that fills `bytes`; the batch stays a slice of them.
-pub(crate) fn decode_entry(bytes: &Bytes) -> Result<RaftEntry, CodecError> {
+///
+/// # Errors
+/// If the bytes are not an entry.
+pub fn decode_entry(bytes: &Bytes) -> Result<RaftEntry, CodecError> {
     let mut reader = Reader::new(bytes);
     match reader.u8()? {
         ENTRY_FORMAT => {}

@@ -66,7 +66,6 @@ pub(crate) struct LogWorker {
     gauges: Gauges,
 }
 
-/// Creates a queue and its worker.
 pub(crate) fn log_queue(
     writer: LogWriter,
     data_dir: Arc<DataDir>,

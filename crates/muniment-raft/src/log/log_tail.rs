@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use muniment_core::LogIndex;
 use muniment_store::raft_log::{Intent, LogReader};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::log::codec::{self, CodecError};
 use crate::log::type_config::{RaftEntry, RaftLogId, RaftPayload, RaftVote};
@@ -70,7 +70,7 @@ impl LogTail {
     }
 
     pub(crate) fn append(&self, entries: impl Iterator<Item = RaftEntry>) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         for entry in entries {
             state.last = Some(entry.log_id);
             state.bytes += weight(&entry);
@@ -79,7 +79,7 @@ impl LogTail {
     }
 
     pub(crate) fn truncate_after(&self, kept: Option<RaftLogId>) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if state.last.map(|last| last.index) <= kept.map(|kept| kept.index) {
             return;
         }
@@ -93,7 +93,7 @@ impl LogTail {
     }
 
     pub(crate) fn purge(&self, upto: RaftLogId) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         while state.entries.front().is_some_and(|entry| entry.log_id.index <= upto.index) {
             let gone = state.entries.pop_front().expect("the loop saw it");
             state.bytes -= weight(&gone);
@@ -104,7 +104,7 @@ impl LogTail {
 
     /// Records that the files have everything up to `index`, and evicts entries that exceed the cache.
     pub(crate) fn mark_written(&self, index: u64) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.written = state.written.max(Some(index));
         let written = state.written;
         while state.bytes > CACHE_BYTES_MAX
@@ -116,56 +116,54 @@ impl LogTail {
     }
 
     pub(crate) fn set_vote(&self, vote: RaftVote) {
-        self.lock().vote = Some(vote);
+        self.state.lock().vote = Some(vote);
     }
 
     pub(crate) fn vote(&self) -> Option<RaftVote> {
-        self.lock().vote
+        self.state.lock().vote
     }
 
     pub(crate) fn note_committed(&self, committed: Option<RaftLogId>) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.committed_is_new |= state.committed != committed;
         state.committed = committed;
     }
 
     /// The commit mark, once after each change. It is written with the next group.
     pub(crate) fn take_new_committed(&self) -> Option<RaftLogId> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if std::mem::take(&mut state.committed_is_new) { state.committed } else { None }
     }
 
     pub(crate) fn committed(&self) -> Option<RaftLogId> {
-        self.lock().committed
+        self.state.lock().committed
     }
 
-    /// The newest signing intent.
     pub(crate) fn last_intent(&self) -> Option<Intent> {
         self.files.last_intent()
     }
 
     pub(crate) fn purged(&self) -> Option<RaftLogId> {
-        self.lock().purged
+        self.state.lock().purged
     }
 
     pub(crate) fn last(&self) -> Option<RaftLogId> {
-        self.lock().last
+        self.state.lock().last
     }
 
     /// Records that entries which this node had acknowledged are missing.
     pub(crate) fn begin_loss(&self, loss: Loss) {
-        self.lock().loss = Some(loss);
+        self.state.lock().loss = Some(loss);
     }
 
     /// Clears a repaired loss, once all members have reported what this node signed before. The next write
     /// removes `VOTE`.
     pub(crate) fn clear_loss(&self) {
-        self.lock().loss = None;
+        self.state.lock().loss = None;
     }
 
-    /// The last loss of the log.
     pub(crate) fn loss(&self) -> Option<Loss> {
-        self.lock().loss
+        self.state.lock().loss
     }
 
     /// Whether this node may have signed a larger size than its log says. An intent in a log without entries
@@ -176,13 +174,13 @@ impl LogTail {
 
     /// Whether the log may lack entries that this node acknowledged before the last loss.
     pub(crate) fn lacks_entries(&self) -> bool {
-        let state = self.lock();
+        let state = self.state.lock();
         state.loss.is_some_and(|loss| loss.lasts(state.last.map(|last| last.leader_id.term)))
     }
 
     /// Records that the files have an entry of this Raft term. Returns whether that ends a loss of entries.
     pub(crate) fn end_loss(&self, term: u64) -> bool {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let ended = state.loss.filter(|loss| !loss.lasts(Some(term)) && *loss != loss.restored());
         state.loss = ended.map(Loss::restored).or(state.loss);
         ended.is_some()
@@ -195,7 +193,7 @@ impl LogTail {
 
     /// Whether entries from this one on can be read without the disk.
     pub(crate) fn is_in_memory(&self, index: u64) -> bool {
-        let state = self.lock();
+        let state = self.state.lock();
         let first = state.entries.front().map(|entry| entry.log_id.index);
         first.is_some_and(|first| first <= index) || state.last.is_none_or(|last| last.index < index)
     }
@@ -214,7 +212,7 @@ impl LogTail {
             fits
         };
         let on_disk = {
-            let state = self.lock();
+            let state = self.state.lock();
             let end = range.end.min(state.last.map_or(0, |last| last.index + 1));
             let first_cached = state.entries.front().map_or(end, |entry| entry.log_id.index);
             range.start..end.min(first_cached)
@@ -230,7 +228,7 @@ impl LogTail {
                 return Ok(found);
             }
         }
-        let state = self.lock();
+        let state = self.state.lock();
         let first_cached = state.entries.front().map_or(u64::MAX, |entry| entry.log_id.index);
         // The log may begin after the start of the range: earlier entries never existed, or were purged.
         let next = found.last().map_or(range.start.max(on_disk.end), |last| last.log_id.index + 1);
@@ -251,11 +249,6 @@ impl LogTail {
             }
         }
         Ok(found)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        // No code under the lock panics between two changes that belong together.
-        self.state.lock()
     }
 }
 

@@ -3,7 +3,6 @@
 use muniment_core::{LogIndex, TreeSize, UnixMillis};
 use muniment_ledger::PartOutcome;
 
-/// The outcome of one entry.
 #[derive(Debug)]
 pub(crate) struct EntryOutcome {
     pub(crate) log_index: LogIndex,

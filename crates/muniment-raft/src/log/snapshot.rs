@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use muniment_core::{Hash, TreeSize};
+use muniment_core::{Hash, LogIndex, TreeSize};
 use muniment_ledger::Ledger;
 use muniment_store::StorageError;
 use muniment_store::disk::Disk;
@@ -16,7 +16,6 @@ use parking_lot::Mutex;
 use crate::log::codec::{self, CodecError};
 use crate::log::type_config::{RaftLogId, RaftLogLeader, RaftStoredMembership};
 
-/// The log ID and membership of a snapshot.
 pub(crate) type RaftSnapshotMeta = openraft::storage::SnapshotMeta<RaftLogLeader, u64, EmptyNode>;
 /// A snapshot in openraft's sense.
 pub(crate) type RaftSnapshot = openraft::storage::Snapshot<RaftLogLeader, u64, EmptyNode, SnapshotData>;
@@ -69,7 +68,6 @@ pub(crate) fn encode_raft_state(log_id: &RaftLogId, membership: &RaftStoredMembe
     bytes
 }
 
-/// Reads what [`encode_raft_state`] wrote.
 pub(crate) fn decode_raft_state(
     bytes: &[u8],
 ) -> Result<(Option<RaftLogId>, RaftStoredMembership), CodecError> {
@@ -152,7 +150,6 @@ impl CurrentSnapshot {
         matches!(files, Some(SnapshotFiles::OnDisk { expected: (TreeSize(0), _), .. }))
     }
 
-    /// The disk that holds the files.
     pub(crate) fn disk(&self) -> Arc<dyn Disk> {
         Arc::clone(&self.disk)
     }
@@ -170,5 +167,9 @@ impl CurrentSnapshot {
     /// The current snapshot, even that of an empty ledger.
     pub(crate) fn snapshot_or_empty(&self) -> Option<RaftSnapshot> {
         self.newest.lock().clone()
+    }
+
+    pub(crate) fn index(&self) -> Option<LogIndex> {
+        self.snapshot()?.meta.last_log_id.map(|log_id| LogIndex(log_id.index))
     }
 }

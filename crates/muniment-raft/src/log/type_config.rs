@@ -19,18 +19,21 @@ pub struct TypeConfig<Rt>(PhantomData<fn() -> Rt>);
 pub(crate) type RaftLeader = LeaderId<u64, u64>;
 /// An elected leader. The Raft term alone identifies it, since that has one leader.
 pub(crate) type RaftLogLeader = CommittedLeaderId<u64>;
-/// Vote of a node.
 pub(crate) type RaftVote = openraft::Vote<RaftLeader>;
 /// Position of an entry: Raft term and index.
-pub(crate) type RaftLogId = LogId<RaftLogLeader>;
+pub type RaftLogId = LogId<RaftLogLeader>;
 /// Voters and learners.
 pub(crate) type RaftMembership = Membership<u64, EmptyNode>;
 /// Membership with the log id that set it.
 pub(crate) type RaftStoredMembership = StoredMembership<RaftLogLeader, u64, EmptyNode>;
-/// The payload of an entry.
 pub(crate) type RaftPayload = EntryPayload<EntryData, u64, EmptyNode>;
 /// An entry of the log.
-pub(crate) type RaftEntry = Entry<RaftLogLeader, RaftPayload>;
+pub type RaftEntry = Entry<RaftLogLeader, RaftPayload>;
+
+/// The ID of the entry at `index` that the leader of `raft_term` proposed.
+pub fn log_id(raft_term: u64, index: u64) -> RaftLogId {
+    RaftLogId::new(RaftLogLeader::new(raft_term), index)
+}
 
 /// Bytes of one batch, as proposed: shared, never copied between queue, log cache and network.
 #[derive(Clone, PartialEq, Eq)]

@@ -30,7 +30,6 @@ pub(crate) const NOBODY: u64 = 0;
 /// The content of `VOTE`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct VoteFile {
-    /// The newest vote.
     pub(crate) vote: RaftVote,
     /// Set if the log was lost.
     pub(crate) loss: Option<Loss>,

@@ -13,7 +13,6 @@ use parking_lot::Mutex;
 
 use crate::log::codec::CodecError;
 
-/// Bytes of a report.
 const REPORT_LENGTH: usize = 16;
 
 /// How much more a node can accept.
@@ -71,7 +70,6 @@ impl PeerCapacities {
 }
 
 impl Capacity {
-    /// Appends the report to a response.
     pub(crate) fn append_to(self, response: &Bytes) -> Bytes {
         let mut bytes = Vec::with_capacity(response.len() + REPORT_LENGTH);
         bytes.extend_from_slice(response);

@@ -126,7 +126,8 @@ impl DurableStates {
 
     /// The largest size that `peer` is known to have signed; 0 = none.
     pub(crate) fn signed_size(&self, peer: NodeId) -> TreeSize {
-        self.lock()
+        self.known
+            .lock()
             .peers
             .get(&peer)
             .and_then(|durable| Some(durable.signed.as_ref()?.0))
@@ -135,12 +136,12 @@ impl DurableStates {
 
     /// All that is known of the durable state of `peer`.
     pub(crate) fn of(&self, peer: NodeId) -> DurableState {
-        self.lock().peers.get(&peer).cloned().unwrap_or_default()
+        self.known.lock().peers.get(&peer).cloned().unwrap_or_default()
     }
 
     /// The bytes to store, once after each change.
     pub(crate) fn take_if_changed(&self) -> Option<Vec<u8>> {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         if !std::mem::take(&mut known.is_dirty) {
             return None;
         }
@@ -154,13 +155,9 @@ impl DurableStates {
     }
 
     fn update(&self, peer: NodeId, change: impl FnOnce(&mut DurableState) -> bool) {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         let changed = change(known.peers.entry(peer).or_default());
         known.is_dirty |= changed;
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Known> {
-        self.known.lock()
     }
 }
 
@@ -216,7 +213,6 @@ impl DurableState {
 }
 
 impl RollbackResponse {
-    /// The newest Raft term in the response.
     pub(crate) fn newest_term(&self) -> u64 {
         let acknowledged = self.durable.acknowledged.map_or(0, |acknowledged| acknowledged.leader_term);
         let vote = self.vote.map_or(0, |vote| vote.leader_id.term);
@@ -290,7 +286,6 @@ impl OwnDurableState {
     }
 }
 
-/// The state of this node's rollback check.
 #[derive(Default)]
 pub(crate) struct RollbackCheck {
     responses: Mutex<Responses>,

@@ -33,7 +33,6 @@ pub(crate) struct SharedPoll {
     pub(crate) reports: PeerReports,
 }
 
-/// A member's peer health report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct HealthReport {
     /// The healthy voters that it reaches, including itself if it is one.
@@ -107,7 +106,6 @@ impl HealthReport {
 }
 
 impl HealthReports {
-    /// Records a peer's report.
     pub(crate) fn note(&self, peer: NodeId, report: HealthReport, at_ms: u64) {
         let mut known = self.known.lock();
         let seen = known.peers.entry(peer).or_default();
@@ -131,7 +129,6 @@ impl HealthReports {
         (seen.report, seen.fault) = (None, fault);
     }
 
-    /// Notes that a member called this one.
     pub(crate) fn note_call(&self, peer: NodeId, at_ms: u64) {
         self.known.lock().called_at_ms.insert(peer, at_ms);
     }
@@ -150,7 +147,6 @@ impl HealthReports {
         known.peers.values_mut().for_each(|seen| (seen.report, seen.size_before) = (None, None));
     }
 
-    /// When a member last called this one.
     pub(crate) fn called_at_ms(&self, peer: NodeId) -> u64 {
         self.known.lock().called_at_ms.get(&peer).copied().unwrap_or_default()
     }

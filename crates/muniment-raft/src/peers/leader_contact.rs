@@ -37,7 +37,6 @@ impl Default for LeaderContact {
 }
 
 impl LeaderContact {
-    /// Notes a message.
     pub(crate) fn note(&mut self, from: NodeId, now: ClockReading) {
         let silent_ms = now.uptime_ms.saturating_sub(self.heard_at_ms);
         if self.from != Some(from) || silent_ms > BREAK_MS {

@@ -16,7 +16,7 @@ use muniment_core::verify::ReceiptVerifier;
 use muniment_core::{LedgerId, NodeId, Suite, TreeSize};
 use muniment_ledger::StateView;
 use muniment_ledger::state::changes::Changes;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::notary::CheckpointContext;
 use crate::peers::transport::Transport;
@@ -72,7 +72,6 @@ impl Members {
         self.in_force().epoch > self.roster.completed()
     }
 
-    /// The member list of an epoch.
     pub(crate) fn of_epoch(&self, epoch: u64) -> Option<&MemberList> {
         self.roster.lists().iter().chain(&self.unproven).rfind(|list| list.epoch == epoch)
     }
@@ -147,9 +146,8 @@ impl Membership {
         &self.origin
     }
 
-    /// The members now.
     pub(crate) fn now(&self) -> Arc<Members> {
-        Arc::clone(&lock(&self.current))
+        Arc::clone(&self.current.lock())
     }
 
     /// The suite and member list for the checkpoint of a tree size.
@@ -184,7 +182,7 @@ impl Membership {
     /// If the state's handovers do not continue the proven ones.
     pub(crate) fn update_from(&self, state: &StateView) -> Result<(), RosterError> {
         let Some(changes) = state.get::<Changes>(&()) else { return Ok(()) };
-        if lock(&self.sources).applied.as_ref().is_some_and(|(seen, _)| seen == changes) {
+        if self.sources.lock().applied.as_ref().is_some_and(|(seen, _)| seen == changes) {
             return Ok(());
         }
         self.change(|sources| {
@@ -215,14 +213,14 @@ impl Membership {
 
     /// Notes that the applied state has caught up with the leader, so that its open invitations count.
     pub(crate) fn set_current(&self) {
-        if !lock(&self.sources).is_current {
+        if !self.sources.lock().is_current {
             self.change(|sources| sources.is_current = true);
         }
     }
 
     /// The roster that is written to `MEMBERS` and sent to peers.
     pub(crate) fn proven(&self) -> Roster {
-        lock(&self.sources).proven.clone()
+        self.sources.lock().proven.clone()
     }
 
     /// The latest epoch that this node will still know after a crash.
@@ -246,13 +244,13 @@ impl Membership {
 
     fn change<T>(&self, change: impl FnOnce(&mut Sources) -> T) -> T {
         // Hold the lock to the end, so that the transport sees the changes in order.
-        let mut sources = lock(&self.sources);
+        let mut sources = self.sources.lock();
         let result = change(&mut sources);
         let members = sources.members(self.own.node_id, &self.signatures);
         if members.roster != self.now().roster {
             self.transport.set_roster(&members.roster);
         }
-        *lock(&self.current) = Arc::new(members);
+        *self.current.lock() = Arc::new(members);
         result
     }
 }
@@ -293,8 +291,4 @@ impl Sources {
             roster: Arc::new(roster),
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }

@@ -6,7 +6,6 @@ pub(crate) mod durable_state;
 pub(crate) mod health_reports;
 pub(crate) mod leader_contact;
 pub(crate) mod membership;
-pub(crate) mod memory_network;
 pub(crate) mod network;
 pub(crate) mod peer_clocks;
 pub(crate) mod peer_messages;

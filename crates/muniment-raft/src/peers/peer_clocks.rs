@@ -49,7 +49,6 @@ impl Silence {
     }
 }
 
-/// A sample of another member's clock.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ClockSample {
     /// The time that it showed, or would have shown, when this node started.
@@ -132,7 +131,6 @@ impl Clocks {
         Silence { node, lasting, fault: self.faults.lock().get(&node).cloned().unwrap_or_default() }
     }
 
-    /// Records why a peer did not respond.
     pub(crate) fn note_fault(&self, peer: NodeId, fault: String) {
         self.faults.lock().insert(peer, fault);
     }

@@ -32,8 +32,8 @@ pub(crate) enum Kind {
     FileRange = 13,
     DerivePoint = 14,
     Clock = 15,
-    Promised = 16,
-    Account = 17,
+    RollbackCheck = 16,
+    HealthReport = 17,
     Suspect = 18,
     Roster = 19,
     Question = 20,
@@ -54,8 +54,8 @@ const KINDS: [Kind; 19] = [
     Kind::FileRange,
     Kind::DerivePoint,
     Kind::Clock,
-    Kind::Promised,
-    Kind::Account,
+    Kind::RollbackCheck,
+    Kind::HealthReport,
     Kind::Suspect,
     Kind::Roster,
     Kind::Question,
@@ -82,7 +82,6 @@ impl Kind {
     }
 }
 
-/// Encodes a forwarded part.
 pub(crate) fn encode_submit(part: &SignedPart) -> Bytes {
     let mut bytes = Kind::Submit.message();
     bytes.push(u8::from(part.wait == Wait::Cosigned));

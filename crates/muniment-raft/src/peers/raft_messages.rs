@@ -14,7 +14,6 @@ use crate::log::codec::{
 };
 use crate::log::type_config::{RaftLogId, RaftVote, TypeConfig};
 
-/// Most entries of one append request.
 const ENTRIES_MAX: u32 = 65_536;
 
 pub(crate) fn put_append<Rt: AsyncRuntime>(

@@ -39,10 +39,6 @@ pub enum ReceiptError {
 }
 
 /// The admission of a leaf with the path to its root; `None` for a leaf that no signed admission covers.
-///
-/// # Errors
-/// [`ReceiptError::Storage`]: those of reading the files. [`ReceiptError::Unreadable`]: the admission does not cover the
-/// leaf.
 pub(crate) fn admission_proof(
     suite: Suite,
     files: &View,

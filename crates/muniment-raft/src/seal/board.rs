@@ -16,6 +16,7 @@ use tokio::sync::Notify;
 use crate::peers::durable_state::DurableStates;
 use crate::peers::membership::Membership;
 use crate::peers::peer_messages::SignedBody;
+use crate::wait::wait_until;
 
 /// The most sizes kept while they wait for signatures or for this node's tree. The smallest are dropped
 /// first.
@@ -25,7 +26,7 @@ const WAITING_MAX: usize = 32;
 
 /// The newest cosigned checkpoint and this node's signed size, for readers. Cheap to clone.
 #[derive(Clone, Default)]
-pub(crate) struct Cosigned {
+pub struct Cosigned {
     shared: Arc<CosignedShared>,
 }
 
@@ -37,44 +38,33 @@ struct CosignedShared {
 
 impl Cosigned {
     /// The newest checkpoint with q signatures.
-    pub(crate) fn latest(&self) -> Option<Arc<Checkpoint>> {
-        self.lock().1.clone()
+    pub fn latest(&self) -> Option<Arc<Checkpoint>> {
+        self.shared.state.lock().1.clone()
     }
 
     /// The size of the newest checkpoint with q signatures.
-    pub(crate) fn size(&self) -> TreeSize {
+    pub fn size(&self) -> TreeSize {
         self.latest().map_or(TreeSize(0), |checkpoint| checkpoint.body.size)
     }
 
-    /// The newest size that this node signed.
     pub(crate) fn signed_size(&self) -> TreeSize {
-        self.lock().0
+        self.shared.state.lock().0
     }
 
     pub(crate) fn set_signed(&self, size: TreeSize) {
-        self.lock().0 = size;
+        self.shared.state.lock().0 = size;
     }
 
-    pub(crate) fn set(&self, checkpoint: Arc<Checkpoint>) {
-        self.lock().1 = Some(checkpoint);
+    /// Replaces the newest checkpoint.
+    pub fn set(&self, checkpoint: Arc<Checkpoint>) {
+        self.shared.state.lock().1 = Some(checkpoint);
         self.shared.changed.notify_waiters();
     }
 
     /// Waits for a checkpoint of at least `size` leaves.
-    pub(crate) async fn wait(&self, size: TreeSize) -> Arc<Checkpoint> {
-        loop {
-            let mut changed = std::pin::pin!(self.shared.changed.notified());
-            // Register before checking, so that a change in between is not missed.
-            changed.as_mut().enable();
-            if let Some(checkpoint) = self.latest().filter(|checkpoint| checkpoint.body.size >= size) {
-                return checkpoint;
-            }
-            changed.await;
-        }
-    }
-
-    fn lock(&self) -> parking_lot::MutexGuard<'_, (TreeSize, Option<Arc<Checkpoint>>)> {
-        self.shared.state.lock()
+    pub async fn wait(&self, size: TreeSize) -> Arc<Checkpoint> {
+        wait_until(&self.shared.changed, || self.latest().filter(|checkpoint| checkpoint.body.size >= size))
+            .await
     }
 }
 
@@ -259,14 +249,28 @@ fn key_of(line: &Line) -> (String, KeyId) {
 
 #[cfg(test)]
 mod tests {
+    use bytes::Bytes;
+    use futures::future::BoxFuture;
+    use futures::stream::BoxStream;
     use muniment_core::contact::Contact;
     use muniment_core::cosignature::CosigningKey;
     use muniment_core::founding::{Founder, Founding};
     use muniment_core::{Hash, NodeId, RulesVersion, Suite};
 
     use super::*;
-    use crate::environment::SystemEnvironment;
-    use crate::peers::memory_network::{MemoryNetwork, PerfectLinks};
+    use crate::peers::transport::{Lane, Transport, Unreachable};
+
+    struct NoPeers;
+
+    impl Transport for NoPeers {
+        fn call(&self, _: NodeId, _: Lane, _: Bytes) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
+            Box::pin(std::future::pending())
+        }
+
+        fn stream(&self, _: NodeId, _: BoxStream<Bytes>) -> BoxStream<'static, Result<Bytes, Unreachable>> {
+            Box::pin(futures::stream::pending())
+        }
+    }
 
     const ORIGIN: &str = "anhui.example/ledger/test";
 
@@ -297,9 +301,8 @@ mod tests {
     }
 
     fn membership() -> Arc<Membership> {
-        let transport = MemoryNetwork::<SystemEnvironment>::new(Arc::new(PerfectLinks)).endpoint(NodeId(1));
         let own = founding().founders.remove(0);
-        Arc::new(Membership::new(founding().into(), own, transport, HeldSignatures::default()))
+        Arc::new(Membership::new(founding().into(), own, Arc::new(NoPeers), HeldSignatures::default()))
     }
 
     fn body(size: u64) -> CheckpointBody {

@@ -29,7 +29,10 @@ pub struct ProvenReceipt {
 }
 
 /// Assembles a receipt and verifies it. One that fails raises an alarm.
-pub(crate) fn prove(
+///
+/// # Errors
+/// [`ReceiptError`].
+pub fn prove(
     (roster, verifier): (&Roster, &ReceiptVerifier),
     view: &LedgerView,
     leaf: LeafIndex,

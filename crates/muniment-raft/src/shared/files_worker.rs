@@ -26,7 +26,6 @@ pub(crate) struct FilesWorker {
     lifecycle: Lifecycle,
 }
 
-/// Creates the handle and its worker.
 pub(crate) fn files(data_dir: &DataDir, lifecycle: Lifecycle) -> (Files, FilesWorker) {
     let (jobs, receiver) = mpsc::unbounded_channel();
     let disk = StoppableDisk { disk: data_dir.disk(), lifecycle: lifecycle.clone() };
@@ -83,7 +82,7 @@ mod tests {
             incarnation: 77,
         };
         let data_dir = DataDir::open(Arc::new(FileDisk), dir.path(), &identity).expect("it is new");
-        let lifecycle = Lifecycle::new();
+        let lifecycle = Lifecycle::default();
         let (files, worker) = files(&data_dir, lifecycle.clone());
         let worker = std::thread::spawn(|| futures::executor::block_on(worker.run()));
         let (reading, begun) = oneshot::channel();

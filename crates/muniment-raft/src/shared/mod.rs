@@ -1,6 +1,5 @@
 //! The state that all tasks of a node share.
 
-pub(crate) mod abstention;
 pub(crate) mod core;
 pub(crate) mod disk_space;
 pub(crate) mod evaluator;
@@ -10,3 +9,6 @@ pub(crate) mod router;
 pub(crate) mod snapshots;
 pub(crate) mod state_check;
 pub(crate) mod stoppable_disk;
+pub(crate) mod timekeeper;
+pub(crate) mod voting;
+pub(crate) mod worker_queues;

@@ -1,5 +1,6 @@
 //! The latest responses of the other members, and which of them count as reachable.
 
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,6 +8,7 @@ use muniment_core::NodeId;
 
 use crate::environment::{Environment, UptimeClock};
 use crate::peers::capacity::PeerCapacities;
+use crate::peers::durable_state::DurableStates;
 use crate::peers::health_reports::HealthReports;
 use crate::peers::membership::Membership;
 use crate::peers::peer_clocks::{Clocks, Silence};
@@ -19,6 +21,42 @@ pub(crate) const MISSING_AFTER: Duration = Duration::from_secs(5);
 /// A member that is silent for this long counts as away.
 const ABSENT_AFTER: Duration = Duration::from_secs(10);
 
+/// The condition that no write through this member reaches a majority.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct QuorumLost {
+    /// How long it has lasted.
+    pub lasting: Duration,
+    /// The members that do not respond to this one, ascending by node ID. Empty if it is the leader that
+    /// reaches no majority.
+    pub missing: Vec<Silence>,
+    /// The leader, as far as this member knows.
+    pub leader: Option<NodeId>,
+}
+
+impl fmt::Display for QuorumLost {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let lasting = self.lasting.as_secs();
+        let missing: Vec<NodeId> = self.missing.iter().map(|silence| silence.node).collect();
+        match (self.leader, &missing[..]) {
+            (None, []) => write!(f, "no majority for {lasting} s, there is no leader")?,
+            (Some(leader), []) => {
+                write!(f, "no majority for {lasting} s, node {leader} leads but cannot commit")?;
+            }
+            // The others may still have a majority.
+            (Some(leader), [only]) if leader == *only => {
+                write!(f, "the leader, node {leader}, has not responded to this member for {lasting} s")?;
+            }
+            (_, missing) => {
+                let missing: Vec<String> = missing.iter().map(ToString::to_string).collect();
+                write!(f, "no majority for {lasting} s, nodes {} do not respond", missing.join(", "))?;
+            }
+        }
+        f.write_str(": writes through this member fail, and reads of the latest state may fail")?;
+        let mut faults = self.missing.iter().filter(|silence| !silence.fault.is_empty());
+        faults.try_for_each(|silence| write!(f, "; node {}: {}", silence.node, silence.fault))
+    }
+}
+
 /// The latest reports of the other members.
 pub(crate) struct PeerHealth<R: Environment> {
     membership: Arc<Membership>,
@@ -26,6 +64,7 @@ pub(crate) struct PeerHealth<R: Environment> {
     pub(crate) capacities: PeerCapacities,
     pub(crate) clocks: Clocks,
     pub(crate) reports: HealthReports,
+    pub(crate) durable_states: DurableStates,
 }
 
 impl<R: Environment> PeerHealth<R> {
@@ -33,8 +72,16 @@ impl<R: Environment> PeerHealth<R> {
         membership: Arc<Membership>,
         clock: UptimeClock<R>,
         capacities: PeerCapacities,
+        durable_states: DurableStates,
     ) -> Self {
-        Self { membership, clock, capacities, clocks: Clocks::default(), reports: HealthReports::default() }
+        Self {
+            membership,
+            clock,
+            capacities,
+            durable_states,
+            clocks: Clocks::default(),
+            reports: HealthReports::default(),
+        }
     }
 
     /// When the clocks of a majority were last sampled.
@@ -102,4 +149,29 @@ pub(crate) fn majority_ms(mut heard_ms: Vec<u64>, now_ms: u64) -> u64 {
 
 pub(crate) fn as_ms(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_message_names_the_missing_members_or_else_the_leader() {
+        let silence = |node, fault: &str| Silence {
+            node: NodeId(node),
+            lasting: MISSING_AFTER,
+            fault: fault.to_owned(),
+        };
+        let message = |missing, leader: Option<u64>| {
+            QuorumLost { lasting: Duration::from_secs(12), missing, leader: leader.map(NodeId) }.to_string()
+        };
+        let both = message(vec![silence(1, "refused"), silence(3, "")], Some(2));
+        assert!(
+            both.contains("for 12 s, nodes 1, 3 do not respond") && both.ends_with("; node 1: refused"),
+            "{both}"
+        );
+        assert!(message(vec![], Some(2)).contains("node 2 leads but cannot commit"));
+        assert!(message(vec![silence(2, "")], Some(2)).starts_with("the leader, node 2, has not responded"));
+        assert!(message(vec![], None).contains("there is no leader"));
+    }
 }

@@ -166,7 +166,7 @@ impl CatchUp {
     /// Takes the fetched and checked snapshot of `log_id`, if it is ready. Otherwise starts a fetch, unless
     /// one is under way.
     pub(crate) fn take_or_begin(&self, from: NodeId, log_id: RaftLogId) -> Option<RaftSnapshot> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         match std::mem::replace(&mut *state, CatchUpState::Fetching(None)) {
             CatchUpState::Ready(snapshot) if snapshot.meta.last_log_id == Some(log_id) => {
                 *state = CatchUpState::Installing;
@@ -189,7 +189,7 @@ impl CatchUp {
         loop {
             // Register before checking, so that a change in between is not missed.
             let changed = self.changed.notified();
-            if !matches!(*self.lock(), CatchUpState::Fetching(_)) {
+            if !matches!(*self.state.lock(), CatchUpState::Fetching(_)) {
                 return;
             }
             changed.await;
@@ -200,7 +200,7 @@ impl CatchUp {
     /// leader will then not request its installation. The files' position cannot decide this: a node that
     /// lost its log may have the files, and Raft still needs the snapshot.
     pub(crate) fn discard_up_to(&self, committed: Option<RaftLogId>) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if let CatchUpState::Ready(snapshot) = &*state
             && snapshot.meta.last_log_id <= committed
         {
@@ -215,18 +215,14 @@ impl CatchUp {
 
     /// The progress, if files are being fetched or a failed fetch will be retried.
     pub(crate) fn progress(&self) -> Option<CatchUpProgress> {
-        match &*self.lock() {
+        match &*self.state.lock() {
             CatchUpState::Idle(progress) | CatchUpState::Fetching(progress) => *progress,
             CatchUpState::Ready(_) | CatchUpState::Installing => None,
         }
     }
 
     pub(crate) fn set(&self, state: CatchUpState) {
-        *self.lock() = state;
+        *self.state.lock() = state;
         self.changed.notify_waiters();
-    }
-
-    fn lock(&self) -> parking_lot::MutexGuard<'_, CatchUpState> {
-        self.state.lock()
     }
 }

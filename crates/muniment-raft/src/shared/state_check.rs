@@ -12,10 +12,11 @@ use muniment_store::Identity;
 use muniment_store::fsck::{CheckLeaf, check_leaves};
 
 /// Checks leaves against a state, which may be older than they are.
-pub(crate) struct StateCheck {
-    pub(crate) state: StateView,
+pub struct StateCheck {
+    /// The state that says which bureau owns each key.
+    pub state: StateView,
     /// Grows as the check goes on.
-    pub(crate) checked_leaves: Arc<AtomicU64>,
+    pub checked_leaves: Arc<AtomicU64>,
 }
 
 impl CheckLeaf for StateCheck {

@@ -126,7 +126,7 @@ impl<R: Environment> Admitter<R> {
     fn send(&self, group: Vec<Waiting>) -> BoxFuture<'static, ()> {
         let (core, key) = (Arc::clone(&self.core), self.key.clone());
         Box::pin(async move {
-            let result = match core.time().await {
+            let result = match core.time.signing_time().await {
                 Ok(now) => core.router.deliver(sign(&core, &key, now, &group)).await,
                 Err(refusal) => Err(refusal.into()),
             };
@@ -136,7 +136,7 @@ impl<R: Environment> Admitter<R> {
                 Err(SubmitError::NotWritten(Refusal::Rejected(rejection)))
                     if rejection.reason == Reason::Expired =>
                 {
-                    Err(Refusal::ClockUnsynced { ahead_ms: core.ahead_ms().unwrap_or_default() }.into())
+                    Err(Refusal::ClockUnsynced { ahead_ms: core.time.ahead_ms().unwrap_or_default() }.into())
                 }
                 // This node's key was retired while the admission was in flight.
                 Err(SubmitError::NotWritten(Refusal::Rejected(rejection)))

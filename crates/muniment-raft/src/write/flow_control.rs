@@ -28,7 +28,6 @@ const STAMP_OFF_MAX_MS: u64 = 10_000;
 /// How long an entry that changes the voters may wait for the roster that proves them.
 const ROSTER_WAIT_MS: u64 = 10_000;
 
-/// An append request from a leader.
 pub(crate) type Append<R> = AppendEntriesRequest<TypeConfig<<R as Environment>::Runtime>>;
 
 /// The part of an append request that this node accepts.
@@ -58,294 +57,295 @@ impl Stamped {
     }
 }
 
-impl<R: Environment> Core<R> {
-    /// Applies back-pressure, so that nothing is proposed that this node could not handle. Counts `bytes` as
-    /// waiting until the guard is dropped.
-    pub(crate) fn admit(&self, bytes: usize) -> Result<WaitingBytes, Refusal> {
-        match self.lifecycle.state() {
-            NodeState::Running | NodeState::Recovering => {}
-            state @ NodeState::RolledBack(_) => return Err(Refusal::RolledBack(state.to_string())),
-            state => return Err(Refusal::NotRunning(state.to_string())),
-        }
-        let leads = self.router.leader() == Some(self.me);
-        if let Some(ahead_ms) = self.unsynced_ms().filter(|_| leads) {
-            return Err(Refusal::ClockUnsynced { ahead_ms });
-        }
-        let own = self.capacity();
-        let present = if leads { self.peers.present() } else { Vec::new() };
-        let quorum = if leads { self.quorum_capacity(own, &present) } else { own };
-        // Work also piles up without a majority, but the caller must learn the real cause.
-        self.check_load(own, quorum).map_err(|overloaded| {
-            self.quorum_lost().map_or(overloaded, |lost| Refusal::NoQuorum { waited: lost.lasting })
-        })?;
-        if !leads {
-            // A follower only signs and forwards, which needs no disk space. No other member signs for this
-            // bureau, so a refusal would shut it out of a ledger that has space.
-            return Ok(self.gauges.count_waiting(bytes));
-        }
-        if own.spare_bytes.min(quorum.spare_bytes) < bytes as u64 {
-            let mut nodes = self.peers.capacities.without_space(&present, bytes as u64);
-            nodes.extend((own.spare_bytes < bytes as u64).then_some(self.me));
-            nodes.sort_unstable();
-            return Err(Refusal::StorageFull { nodes });
-        }
-        Ok(self.gauges.count_waiting(bytes))
+/// Applies back-pressure, so that nothing is proposed that this node could not handle. Counts `bytes` as
+/// waiting until the guard is dropped.
+pub(crate) fn admit<R: Environment>(core: &Core<R>, bytes: usize) -> Result<WaitingBytes, Refusal> {
+    match core.lifecycle.state() {
+        NodeState::Running | NodeState::Recovering => {}
+        state @ NodeState::RolledBack(_) => return Err(Refusal::RolledBack(state.to_string())),
+        state => return Err(Refusal::NotRunning(state.to_string())),
     }
-
-    /// How much more a majority can accept.
-    fn quorum_capacity(&self, own: Capacity, present: &[NodeId]) -> Capacity {
-        self.peers.capacities.of_quorum(own, present, self.membership.voters())
+    let leads = core.router.leader() == Some(core.me);
+    if let Some(ahead_ms) = core.time.unsynced_ms().filter(|_| leads) {
+        return Err(Refusal::ClockUnsynced { ahead_ms });
     }
+    let own = core.capacity();
+    let present = if leads { core.peers.present() } else { Vec::new() };
+    let quorum = if leads { quorum_capacity(core, own, &present) } else { own };
+    // Work also piles up without a majority, but the caller must learn the real cause.
+    check_load(core, own, quorum).map_err(|overloaded| {
+        core.quorum_lost().map_or(overloaded, |lost| Refusal::NoQuorum { waited: lost.lasting })
+    })?;
+    if !leads {
+        // A follower only signs and forwards, which needs no disk space. No other member signs for this
+        // bureau, so a refusal would shut it out of a ledger that has space.
+        return Ok(core.gauges.count_waiting(bytes));
+    }
+    if own.spare_bytes.min(quorum.spare_bytes) < bytes as u64 {
+        let mut nodes = core.peers.capacities.without_space(&present, bytes as u64);
+        nodes.extend((own.spare_bytes < bytes as u64).then_some(core.me));
+        nodes.sort_unstable();
+        return Err(Refusal::StorageFull { nodes });
+    }
+    Ok(core.gauges.count_waiting(bytes))
+}
 
-    /// A message if this node leads and has disk space, but too many other members have none.
-    pub(crate) fn peer_disks_full(&self) -> Option<String> {
-        let own = self.capacity();
-        if self.router.leader() != Some(self.me) || own.spare_bytes == 0 {
-            return None;
-        }
-        let present = self.peers.present();
-        (self.quorum_capacity(own, &present).spare_bytes == 0).then(|| {
-            let full: Vec<String> =
-                self.peers.capacities.without_space(&present, 1).iter().map(ToString::to_string).collect();
+/// How much more a majority can accept.
+fn quorum_capacity<R: Environment>(core: &Core<R>, own: Capacity, present: &[NodeId]) -> Capacity {
+    core.peers.capacities.of_quorum(own, present, core.membership.voters())
+}
+
+/// A message if this node leads and has disk space, but too many other members have none.
+pub(crate) fn peer_disks_full<R: Environment>(core: &Core<R>) -> Option<String> {
+    let own = core.capacity();
+    if core.router.leader() != Some(core.me) || own.spare_bytes == 0 {
+        return None;
+    }
+    let present = core.peers.present();
+    (quorum_capacity(core, own, &present).spare_bytes == 0).then(|| {
+        let full: Vec<String> =
+            core.peers.capacities.without_space(&present, 1).iter().map(ToString::to_string).collect();
+        format!(
+            "writes are refused because other members' disks are full (nodes {}); their bureaus must \
+             free space or grow the disks",
+            full.join(", ")
+        )
+    })
+}
+
+/// Checks that apply, submissions and seals keep up.
+fn check_load<R: Environment>(core: &Core<R>, own: Capacity, quorum: Capacity) -> Result<(), Refusal> {
+    let retry_after = core.timings.seal_interval;
+    let overloaded = |what| Refusal::Overloaded { what, retry_after };
+    if own.unapplied_bytes > core.limits.unapplied_bytes_max {
+        return Err(overloaded("apply"));
+    }
+    if quorum.unapplied_bytes > core.limits.unapplied_bytes_max {
+        return Err(overloaded("the members needed for a quorum are behind in applying entries"));
+    }
+    if core.gauges.waiting_bytes() > core.limits.waiting_bytes_max {
+        return Err(overloaded("too many submissions are waiting"));
+    }
+    let lag_max = u64::try_from(core.limits.seal_lag_max.as_millis()).unwrap_or(u64::MAX);
+    // Ignore the seal lag during a repair, when this node signs nothing. The others continue, and writes
+    // can be sent to them.
+    if !core.lifecycle.is_damaged() && core.gauges.seal_lag_ms(core.time.uptime.now_ms()) > lag_max {
+        return Err(overloaded("sealing"));
+    }
+    Ok(())
+}
+
+/// Decides how much of an append request goes to Raft: all of it, its first entries, or none. A refusal
+/// looks like a lost message: heartbeats and votes continue, and the leader resends the entries.
+pub(crate) fn filter_append<R: Environment>(
+    core: &Core<R>,
+    from: NodeId,
+    mut request: Append<R>,
+) -> Option<Accepted<R>> {
+    if !core.voting.votes()
+        || core.voting.refuses_term(request.vote.leader_id.term)
+        || !is_plausible_term(core, from, request.vote.leader_id.term)
+    {
+        return None;
+    }
+    if !accepts_raft_from(core, from) {
+        return None;
+    }
+    if request.vote.leader_id.term < own_term(core) {
+        // There is a later Raft term, so Raft will refuse this. The request may have been delayed, and
+        // says nothing about its sender.
+        return Some(Accepted { request, is_complete: true });
+    }
+    if let Some(index) = would_undo(core, &request) {
+        core.lifecycle.halt(
+            AlarmCode::CommittedEntryLost,
             format!(
-                "writes are refused because other members' disks are full (nodes {}); their bureaus must \
-                 free space or grow the disks",
-                full.join(", ")
-            )
-        })
-    }
-
-    /// How much more this node can accept.
-    pub(crate) fn capacity(&self) -> Capacity {
-        Capacity {
-            unapplied_bytes: self.gauges.unapplied_bytes(),
-            spare_bytes: self.space.available_bytes().saturating_sub(self.limits.disk_reserve_bytes),
-        }
-    }
-
-    /// Checks that apply, submissions and seals keep up.
-    fn check_load(&self, own: Capacity, quorum: Capacity) -> Result<(), Refusal> {
-        let retry_after = self.timings.seal_interval;
-        let overloaded = |what| Refusal::Overloaded { what, retry_after };
-        if own.unapplied_bytes > self.limits.unapplied_bytes_max {
-            return Err(overloaded("apply"));
-        }
-        if quorum.unapplied_bytes > self.limits.unapplied_bytes_max {
-            return Err(overloaded("the members needed for a quorum are behind in applying entries"));
-        }
-        if self.gauges.waiting_bytes() > self.limits.waiting_bytes_max {
-            return Err(overloaded("too many submissions are waiting"));
-        }
-        let lag_max = u64::try_from(self.limits.seal_lag_max.as_millis()).unwrap_or(u64::MAX);
-        // Ignore the seal lag during a repair, when this node signs nothing. The others continue, and writes
-        // can be sent to them.
-        if !self.lifecycle.is_damaged() && self.gauges.seal_lag_ms(self.clock.now_ms()) > lag_max {
-            return Err(overloaded("sealing"));
-        }
-        Ok(())
-    }
-
-    /// Decides how much of an append request goes to Raft: all of it, its first entries, or none. A refusal
-    /// looks like a lost message: heartbeats and votes continue, and the leader resends the entries.
-    pub(crate) fn filter_append(&self, from: NodeId, mut request: Append<R>) -> Option<Accepted<R>> {
-        if !self.votes()
-            || self.refuses_term(request.vote.leader_id.term)
-            || !self.is_plausible_term(from, request.vote.leader_id.term)
-        {
-            return None;
-        }
-        if !self.accepts_raft_from(from) {
-            return None;
-        }
-        if request.vote.leader_id.term < self.own_term() {
-            // There is a later Raft term, so Raft will refuse this. The request may have been delayed, and
-            // says nothing about its sender.
-            return Some(Accepted { request, is_complete: true });
-        }
-        if let Some(index) = self.would_undo(&request) {
-            self.lifecycle.halt(AlarmCode::CommittedEntryLost, format!(
                 "node {from} leads without committed entry {index}: a majority lost it in a disk rollback. \
-                 This node keeps its Raft log with those records, and halts"
-            ));
+             This node keeps its Raft log with those records, and halts"
+            ),
+        );
+        return None;
+    }
+    core.voting.contact.lock().note(from, core.time.read_clocks());
+    let sent = request.entries.len();
+    if sent == 0 {
+        return Some(Accepted { request, is_complete: true });
+    }
+    if let Some(first) = first_unproven_voters(core, from, &request) {
+        request.entries.truncate(first);
+        if request.entries.is_empty() {
             return None;
         }
-        self.contact.lock().note(from, self.read_clocks());
-        let sent = request.entries.len();
-        if sent == 0 {
-            return Some(Accepted { request, is_complete: true });
+    }
+    let reserve = core.limits.disk_reserve_bytes;
+    let available = core.space.available_bytes();
+    if available < reserve {
+        request.entries.truncate(fitting(&request, core.tail.last(), available, reserve));
+        if request.entries.is_empty() {
+            return None;
         }
-        if let Some(first) = self.first_unproven_voters(from, &request) {
-            request.entries.truncate(first);
-            if request.entries.is_empty() {
-                return None;
-            }
+    }
+    let stamps = stamps(core, &request);
+    if let Some(first) = stamps.iter().position(|stamped| *stamped == Stamped::Ahead) {
+        core.lifecycle.alarm(
+            AlarmCode::LeaderClockAhead,
+            format!(
+                "entries from node {from} are timestamped more than {STAMP_OFF_MAX_MS} ms ahead of this \
+             node's clock; refusing them until they are committed"
+            ),
+        );
+        // Accept the earlier entries. Once they are applied, the ledger's time may have reached that
+        // timestamp.
+        request.entries.truncate(first);
+        if request.entries.is_empty() {
+            return None;
         }
-        let reserve = self.limits.disk_reserve_bytes;
-        let available = self.space.available_bytes();
-        if available < reserve {
-            request.entries.truncate(fitting(&request, self.tail.last(), available, reserve));
-            if request.entries.is_empty() {
-                return None;
-            }
-        }
-        let stamps = self.stamps(&request);
-        if let Some(first) = stamps.iter().position(|stamped| *stamped == Stamped::Ahead) {
-            self.lifecycle.alarm(
-                AlarmCode::LeaderClockAhead,
-                format!(
-                    "entries from node {from} are timestamped more than {STAMP_OFF_MAX_MS} ms ahead of this \
-                 node's clock; refusing them until they are committed"
-                ),
-            );
-            // Accept the earlier entries. Once they are applied, the ledger's time may have reached that
-            // timestamp.
-            request.entries.truncate(first);
-            if request.entries.is_empty() {
-                return None;
-            }
-        }
-        // Accept an entry with an old timestamp. It may have waited for a majority, and refusing it could
-        // stop the ledger.
-        if stamps.contains(&Stamped::Behind) && !self.is_left_behind(from) {
-            self.lifecycle.alarm(AlarmCode::LeaderClockBehind, format!(
+    }
+    // Accept an entry with an old timestamp. It may have waited for a majority, and refusing it could
+    // stop the ledger.
+    if stamps.contains(&Stamped::Behind) && !is_left_behind(core, from) {
+        core.lifecycle.alarm(
+            AlarmCode::LeaderClockBehind,
+            format!(
                 "entries from node {from} are timestamped more than {STAMP_OFF_MAX_MS} ms behind this node's \
-                 clock, with no delay to explain it: one of the two clocks is wrong, or node {from} \
-                 backdates records"
-            ));
-        }
-        let is_complete = request.entries.len() == sent;
-        Some(Accepted { request, is_complete })
+             clock, with no delay to explain it: one of the two clocks is wrong, or node {from} \
+             backdates records"
+            ),
+        );
     }
+    let is_complete = request.entries.len() == sent;
+    Some(Accepted { request, is_complete })
+}
 
-    /// Whether a node may request votes or lead. One that is only invited may have become a member meanwhile,
-    /// so the roster is refreshed.
-    pub(crate) fn accepts_raft_from(&self, from: NodeId) -> bool {
-        let state = self.membership.now().roster.standing(from);
-        if matches!(state, None | Some(Standing::Invited)) {
-            self.membership.note_behind();
-        }
-        matches!(state, Some(Standing::Member | Standing::Leaving))
+/// Whether a node may request votes or lead. One that is only invited may have become a member meanwhile,
+/// so the roster is refreshed.
+pub(crate) fn accepts_raft_from<R: Environment>(core: &Core<R>, from: NodeId) -> bool {
+    let state = core.membership.now().roster.standing(from);
+    if matches!(state, None | Some(Standing::Invited)) {
+        core.membership.note_behind();
     }
+    matches!(state, Some(Standing::Member | Standing::Leaving))
+}
 
-    /// The position of the first entry that sets voters which the stored roster does not prove. The roster
-    /// may only be behind, so the alarm waits until the peers have had time to send theirs.
-    fn first_unproven_voters(&self, from: NodeId, request: &Append<R>) -> Option<usize> {
-        let is_unproven = |entry: &RaftEntry| {
-            let RaftPayload::Membership(proposed) = &entry.payload else { return false };
-            let roster = &self.membership.now().roster;
-            let stored = roster.lists().partition_point(|list| list.epoch <= self.membership.stored_epoch());
-            // Clone at once: a borrowed watch blocks openraft's core.
-            let current = self.raft.server_metrics().borrow_watched().membership_config.clone();
-            // Index 0 is the founders' configuration, or a placeholder for a lost one. Neither rules anything
-            // out.
-            let is_later =
-                current.log_id().is_some_and(|log_id| (1..entry.log_id.index).contains(&log_id.index));
-            !voters::is_proven(&roster.lists()[..stored], is_later.then(|| current.membership()), proposed)
-        };
-        let first = request.entries.iter().position(is_unproven)?;
-        self.membership.note_behind();
-        let mut contact = self.contact.lock();
-        if contact.refuses_for_ms(request.entries[first].log_id, self.clock.now_ms()) > ROSTER_WAIT_MS {
-            let text = format!(
-                "refused an entry from node {from} that sets voters which no handover proves; investigate that \
-                 member"
-            );
-            self.lifecycle.alarm(AlarmCode::PeerMessageRefused, text);
-        }
-        Some(first)
-    }
-
-    /// The first committed entry of this log that the leader would replace with a different one.
-    fn would_undo(&self, request: &Append<R>) -> Option<u64> {
-        // A delayed request may come from a leader that this log has already superseded.
-        if Some(request.vote.leader_id.term) < self.tail.vote().map(|vote| vote.leader_id.term) {
-            return None;
-        }
-        let committed = self.tail.committed()?;
-        // A state installed from another member says nothing about a log that ends before it.
-        let applied = self.published.view().log_index.map_or(0, |index| index.0);
-        let applied = if self.tail.last().is_some_and(|last| last.index >= applied) { applied } else { 0 };
-        let theirs = request.prev_log_id.into_iter().chain(request.entries.iter().map(|entry| entry.log_id));
-        let theirs: Vec<RaftLogId> =
-            theirs.take_while(|log_id| log_id.index <= committed.index.max(applied)).collect();
-        let (first, last) = (theirs.first()?.index, theirs.last()?.index);
-        // The usual case: that entry matches, and so all earlier ones do.
-        if theirs.last() == Some(&committed) {
-            return None;
-        }
-        // Entries that are purged or cannot be read now are not compared. A healthy leader resends hardly
-        // any.
-        let own = self.tail.read(first..last + 1, usize::MAX).unwrap_or_default();
-        let differs = |own: &&RaftEntry| {
-            theirs.iter().any(|theirs| theirs.index == own.log_id.index && *theirs != own.log_id)
-        };
-        own.iter().find(differs).map(|own| own.log_id.index)
-    }
-
-    /// The first uncommitted entry of this log that other members refuse for its timestamp, which was set
-    /// when most clocks were ahead.
-    pub(crate) fn first_future_entry(&self, committed: Option<u64>) -> Option<u64> {
-        let (first, last) = (committed.map_or(0, |index| index + 1), self.tail.last()?.index);
-        let (now, ledger_time) = (self.environment.now().0, self.ledger_time().0);
-        let is_ahead = |entry: &&RaftEntry| match &entry.payload {
-            RaftPayload::Normal(data) => Batch::read_header(&data.0).is_ok_and(|header| {
-                Stamped::compare(header.proposed_at.0, now, ledger_time) == Stamped::Ahead
-            }),
-            _ => false,
-        };
-        // If the entries cannot be read now, the next call tries again.
-        let uncommitted = self.tail.read(first..last + 1, usize::MAX).unwrap_or_default();
-        uncommitted.iter().find(is_ahead).map(|entry| entry.log_id.index)
-    }
-
-    /// Whether a Raft term from a member is plausible. Raft terms rise by one per election. A member that
-    /// sent one far ahead would make the others count on from there, until none is left and no leader can be
-    /// elected.
-    pub(crate) fn is_plausible_term(&self, from: NodeId, term: u64) -> bool {
-        let own = self.own_term();
-        let is_credible = is_credible_term(own, term);
-        if !is_credible {
-            self.lifecycle.alarm(AlarmCode::PeerMessageRefused, format!(
-                "refused Raft term {term} from node {from}, which is implausibly far ahead of this node's \
-                 term {own}; investigate that member"
-            ));
-        }
-        is_credible
-    }
-
-    fn own_term(&self) -> u64 {
+/// The position of the first entry that sets voters which the stored roster does not prove. The roster
+/// may only be behind, so the alarm waits until the peers have had time to send theirs.
+fn first_unproven_voters<R: Environment>(core: &Core<R>, from: NodeId, request: &Append<R>) -> Option<usize> {
+    let is_unproven = |entry: &RaftEntry| {
+        let RaftPayload::Membership(proposed) = &entry.payload else { return false };
+        let roster = &core.membership.now().roster;
+        let stored = roster.lists().partition_point(|list| list.epoch <= core.membership.stored_epoch());
         // Clone at once: a borrowed watch blocks openraft's core.
-        self.raft.server_metrics().borrow_watched().vote.leader_id.term
+        let current = core.raft.server_metrics().borrow_watched().membership_config.clone();
+        // Index 0 is the founders' configuration, or a placeholder for a lost one. Neither rules anything
+        // out.
+        let is_later = current.log_id().is_some_and(|log_id| (1..entry.log_id.index).contains(&log_id.index));
+        !voters::is_proven(&roster.lists()[..stored], is_later.then(|| current.membership()), proposed)
+    };
+    let first = request.entries.iter().position(is_unproven)?;
+    core.membership.note_behind();
+    let mut contact = core.voting.contact.lock();
+    if contact.refuses_for_ms(request.entries[first].log_id, core.time.uptime.now_ms()) > ROSTER_WAIT_MS {
+        let text = format!(
+            "refused an entry from node {from} that sets voters which no handover proves; investigate that \
+             member"
+        );
+        core.lifecycle.alarm(AlarmCode::PeerMessageRefused, text);
     }
+    Some(first)
+}
 
-    /// Whether members other than the leader have for some time had leaves that this node lacks. If so, the
-    /// entries that arrive now were delayed on the way, as on a slow link.
-    fn is_left_behind(&self, leader: NodeId) -> bool {
-        let own = self.published.view().size.0;
-        let others = self.membership.peers().into_iter().filter(|peer| *peer != leader);
-        others.filter_map(|peer| self.peers.reports.size_before(peer)).any(|size| size > own)
+/// The first committed entry of this log that the leader would replace with a different one.
+fn would_undo<R: Environment>(core: &Core<R>, request: &Append<R>) -> Option<u64> {
+    // A delayed request may come from a leader that this log has already superseded.
+    if Some(request.vote.leader_id.term) < core.tail.vote().map(|vote| vote.leader_id.term) {
+        return None;
     }
+    let committed = core.tail.committed()?;
+    // A state installed from another member says nothing about a log that ends before it.
+    let applied = core.published.view().log_index.map_or(0, |index| index.0);
+    let applied = if core.tail.last().is_some_and(|last| last.index >= applied) { applied } else { 0 };
+    let theirs = request.prev_log_id.into_iter().chain(request.entries.iter().map(|entry| entry.log_id));
+    let theirs: Vec<RaftLogId> =
+        theirs.take_while(|log_id| log_id.index <= committed.index.max(applied)).collect();
+    let (first, last) = (theirs.first()?.index, theirs.last()?.index);
+    // The usual case: that entry matches, and so all earlier ones do.
+    if theirs.last() == Some(&committed) {
+        return None;
+    }
+    // Entries that are purged or cannot be read now are not compared. A healthy leader resends hardly
+    // any.
+    let own = core.tail.read(first..last + 1, usize::MAX).unwrap_or_default();
+    let differs = |own: &&RaftEntry| {
+        theirs.iter().any(|theirs| theirs.index == own.log_id.index && *theirs != own.log_id)
+    };
+    own.iter().find(differs).map(|own| own.log_id.index)
+}
 
-    /// Classifies the timestamps of a request's entries. A committed entry defines the ledger's time,
-    /// whatever this node's clock says. An entry already in the log was judged when it arrived.
-    fn stamps(&self, request: &Append<R>) -> Vec<Stamped> {
-        let (committed, last) = (request.leader_commit.map(|log_id| log_id.index), self.tail.last());
-        let (now, ledger_time) = (self.environment.now().0, self.ledger_time().0);
-        let contact = self.contact.lock();
-        let stamped = |entry: &RaftEntry| match &entry.payload {
-            RaftPayload::Normal(data) if Some(entry.log_id.index) > committed && !is_in_log(entry, last) => {
-                // Apply refuses an entry that is not a batch, in the same way on every member.
-                let header = Batch::read_header(&data.0).ok()?;
-                let stamped = Stamped::compare(header.proposed_at.0, now, ledger_time);
-                // An entry of an earlier Raft term was stamped by another leader, perhaps before a restart.
-                let is_own = entry.log_id.leader_id.term == request.vote.leader_id.term;
-                let is_late = !is_own || contact.may_have_waited(header.proposed_at);
-                (stamped != Stamped::Behind || !is_late).then_some(stamped)
-            }
-            RaftPayload::Normal(_) | RaftPayload::Blank | RaftPayload::Membership(_) => None,
-        };
-        request.entries.iter().map(|entry| stamped(entry).unwrap_or(Stamped::Now)).collect()
+/// The first uncommitted entry of this log that other members refuse for its timestamp, which was set
+/// when most clocks were ahead.
+pub(crate) fn first_future_entry<R: Environment>(core: &Core<R>, committed: Option<u64>) -> Option<u64> {
+    let (first, last) = (committed.map_or(0, |index| index + 1), core.tail.last()?.index);
+    let (now, ledger_time) = (core.time.environment.now().0, core.time.ledger_time().0);
+    let is_ahead = |entry: &&RaftEntry| match &entry.payload {
+        RaftPayload::Normal(data) => Batch::read_header(&data.0)
+            .is_ok_and(|header| Stamped::compare(header.proposed_at.0, now, ledger_time) == Stamped::Ahead),
+        _ => false,
+    };
+    // If the entries cannot be read now, the next call tries again.
+    let uncommitted = core.tail.read(first..last + 1, usize::MAX).unwrap_or_default();
+    uncommitted.iter().find(is_ahead).map(|entry| entry.log_id.index)
+}
+
+/// Whether a Raft term from a member is plausible. Raft terms rise by one per election. A member that
+/// sent one far ahead would make the others count on from there, until none is left and no leader can be
+/// elected.
+pub(crate) fn is_plausible_term<R: Environment>(core: &Core<R>, from: NodeId, term: u64) -> bool {
+    let own = own_term(core);
+    let is_credible = is_credible_term(own, term);
+    if !is_credible {
+        core.lifecycle.alarm(
+            AlarmCode::PeerMessageRefused,
+            format!(
+                "refused Raft term {term} from node {from}, which is implausibly far ahead of this node's \
+             term {own}; investigate that member"
+            ),
+        );
     }
+    is_credible
+}
+
+fn own_term<R: Environment>(core: &Core<R>) -> u64 {
+    // Clone at once: a borrowed watch blocks openraft's core.
+    core.raft.server_metrics().borrow_watched().vote.leader_id.term
+}
+
+/// Whether members other than the leader have for some time had leaves that this node lacks. If so, the
+/// entries that arrive now were delayed on the way, as on a slow link.
+fn is_left_behind<R: Environment>(core: &Core<R>, leader: NodeId) -> bool {
+    let own = core.published.view().size.0;
+    let others = core.membership.peers().into_iter().filter(|peer| *peer != leader);
+    others.filter_map(|peer| core.peers.reports.size_before(peer)).any(|size| size > own)
+}
+
+/// Classifies the timestamps of a request's entries. A committed entry defines the ledger's time,
+/// whatever this node's clock says. An entry already in the log was judged when it arrived.
+fn stamps<R: Environment>(core: &Core<R>, request: &Append<R>) -> Vec<Stamped> {
+    let (committed, last) = (request.leader_commit.map(|log_id| log_id.index), core.tail.last());
+    let (now, ledger_time) = (core.time.environment.now().0, core.time.ledger_time().0);
+    let contact = core.voting.contact.lock();
+    let stamped = |entry: &RaftEntry| match &entry.payload {
+        RaftPayload::Normal(data) if Some(entry.log_id.index) > committed && !is_in_log(entry, last) => {
+            // Apply refuses an entry that is not a batch, in the same way on every member.
+            let header = Batch::read_header(&data.0).ok()?;
+            let stamped = Stamped::compare(header.proposed_at.0, now, ledger_time);
+            // An entry of an earlier Raft term was stamped by another leader, perhaps before a restart.
+            let is_own = entry.log_id.leader_id.term == request.vote.leader_id.term;
+            let is_late = !is_own || contact.may_have_waited(header.proposed_at);
+            (stamped != Stamped::Behind || !is_late).then_some(stamped)
+        }
+        RaftPayload::Normal(_) | RaftPayload::Blank | RaftPayload::Membership(_) => None,
+    };
+    request.entries.iter().map(|entry| stamped(entry).unwrap_or(Stamped::Now)).collect()
 }
 
 /// Whether a log that ends at `last` already has an entry. One of a later Raft term is not in it, even if

@@ -14,7 +14,7 @@ use futures::{FutureExt as _, StreamExt as _};
 use muniment_core::admission::is_timely;
 use muniment_core::batch::{BATCH_HEADER_LENGTH, BatchHeader, Part, SealMark, encode_batch};
 use muniment_core::limits::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX};
-use muniment_core::{LedgerId, NodeId, Suite, TreeSize, UnixMillis};
+use muniment_core::{NodeId, TreeSize, UnixMillis};
 use muniment_ledger::{PartOutcome, untimely};
 use openraft::AsyncRuntime;
 use openraft::errors::{ClientWriteError, ForwardToLeader};
@@ -23,16 +23,12 @@ use openraft::raft::ClientWriteResult;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::apply::machine::prefix;
-use crate::apply::published::Published;
-use crate::apply::state_machine::RaftOf;
 use crate::bureau_rates::RateLimiter;
-use crate::environment::{Environment, UptimeClock};
-use crate::gauges::Gauges;
-use crate::lifecycle::Lifecycle;
+use crate::environment::Environment;
 use crate::log::outcome::EntryOutcome;
 use crate::log::type_config::{EntryData, TypeConfig};
 use crate::messages::{Payer, Proposal};
-use crate::options::{Limits, Timings};
+use crate::options::Timings;
 use crate::shared::core::Core;
 use crate::submission::{PartResult, Refusal, SignedPart, SubmissionOutcome, SubmitError, Wait};
 use crate::write::charge::charge;
@@ -49,7 +45,6 @@ const SEAL_ROUND_MAX: Duration = Duration::from_millis(30);
 /// grow with the members' load (`docs/internals/consensus.md`, "Seal pacing").
 const ENTRIES_PER_SEAL: u32 = 5;
 
-/// An entry in flight.
 struct Flight<Rt: AsyncRuntime> {
     /// The payer and the waiting caller of each part.
     parts: Vec<(Option<Payer>, oneshot::Sender<PartResult>)>,
@@ -58,7 +53,6 @@ struct Flight<Rt: AsyncRuntime> {
     result: Option<ClientWriteResult<TypeConfig<Rt>>>,
 }
 
-/// An event that wakes the proposer.
 enum Event<Rt: AsyncRuntime> {
     Completed(Flight<Rt>),
     Proposed(Option<Proposal>),
@@ -69,18 +63,6 @@ enum Event<Rt: AsyncRuntime> {
 pub(crate) struct Proposer<R: Environment> {
     proposals: mpsc::UnboundedReceiver<Proposal>,
     core: Arc<Core<R>>,
-    raft: RaftOf<R>,
-    environment: R,
-    clock: UptimeClock<R>,
-    me: NodeId,
-    ledger_id: LedgerId,
-    /// The suite and origin with which admissions are verified.
-    ledger: (Suite, String),
-    published: Published,
-    gauges: Gauges,
-    lifecycle: Lifecycle,
-    timings: Timings,
-    limits: Limits,
     queue: PartQueue,
     pace: SealPace,
     rates: RateLimiter,
@@ -127,7 +109,6 @@ impl PartQueue {
         self.parts.is_empty()
     }
 
-    /// Whether the waiting parts fill an entry.
     fn fills_an_entry(&self) -> bool {
         self.bytes >= BATCH_BYTES_MAX / 2 || self.records >= BATCH_RECORDS_MAX
     }
@@ -183,25 +164,10 @@ impl SealPace {
 }
 
 impl<R: Environment> Proposer<R> {
-    pub(crate) fn new(
-        core: &Arc<Core<R>>,
-        environment: R,
-        proposals: mpsc::UnboundedReceiver<Proposal>,
-    ) -> Self {
+    pub(crate) fn new(core: &Arc<Core<R>>, proposals: mpsc::UnboundedReceiver<Proposal>) -> Self {
         Self {
             proposals,
             core: Arc::clone(core),
-            raft: core.raft.clone(),
-            environment,
-            clock: core.clock,
-            me: core.me,
-            ledger_id: core.membership.ledger_id(),
-            ledger: (core.membership.suite(), core.membership.origin().to_owned()),
-            published: core.published.clone(),
-            gauges: core.gauges.clone(),
-            lifecycle: core.lifecycle.clone(),
-            timings: core.timings.clone(),
-            limits: core.limits.clone(),
             queue: PartQueue::default(),
             pace: SealPace::default(),
             rates: RateLimiter::new(core.limits.bureau_rates),
@@ -218,7 +184,7 @@ impl<R: Environment> Proposer<R> {
                 flights.push(flight);
             }
             let event = {
-                let mut stopped = std::pin::pin!(self.lifecycle.stopped().fuse());
+                let mut stopped = std::pin::pin!(self.core.lifecycle.stopped().fuse());
                 let mut timer = self.until_seal_is_due(flights.is_empty()).fuse();
                 let mut proposal = std::pin::pin!(self.proposals.recv().fuse());
                 futures::select_biased! {
@@ -243,12 +209,12 @@ impl<R: Environment> Proposer<R> {
     /// Queues a part. A leader refuses the whole part if its bureau is over a rate limit. Nothing of it has
     /// then reached Raft, and parts queued earlier keep their order.
     fn enqueue(&mut self, mut proposal: Proposal) {
-        if self.raft.is_leader() {
-            let (view, part) = (self.published.view(), &proposal.part);
-            let ledger = (self.ledger.0, self.ledger.1.as_str());
-            let charge = charge(&view.state, ledger, self.me, proposal.from, part);
+        if self.core.raft.is_leader() {
+            let (view, part) = (self.core.published.view(), &proposal.part);
+            let ledger = (self.core.membership.suite(), self.core.membership.origin());
+            let charge = charge(&view.state, ledger, self.core.me, proposal.from, part);
             if let Some((payer, records)) = charge {
-                let (bytes, now) = (part.bytes.len(), self.clock.elapsed());
+                let (bytes, now) = (part.bytes.len(), self.core.time.uptime.elapsed());
                 let admitted = self.rates_of(payer).admit(payer.bureau, records, bytes, now);
                 if let Err(over) = admitted {
                     // A submitter that has stopped waiting retries with the same request ID.
@@ -281,21 +247,24 @@ impl<R: Environment> Proposer<R> {
             return Some(self.queue.take());
         }
         let sealed_too_late = || self.tree_is_unsealed() && self.seal_wait().is_zero();
-        let snapshot_too_late = || self.snapshot_is_due() && self.clock.elapsed() >= self.pace.quiet_until;
+        let snapshot_too_late =
+            || self.snapshot_is_due() && self.core.time.uptime.elapsed() >= self.pace.quiet_until;
         let seal_alone = in_flight == 0 && (sealed_too_late() || snapshot_too_late());
         seal_alone.then(Vec::new)
     }
 
     /// Whether this node leads and has leaves after the last seal mark.
     fn tree_is_unsealed(&self) -> bool {
-        let view = self.published.view();
+        let view = self.core.published.view();
         view.size > view.sealed_size && self.may_mark()
     }
 
     /// Whether this node may propose an entry for a mark alone. Even an empty entry advances the ledger's
     /// time for all later ones, so the clock must be right.
     fn may_mark(&self) -> bool {
-        self.raft.is_leader() && self.lifecycle.is_running() && self.core.unsynced_ms().is_none()
+        self.core.raft.is_leader()
+            && self.core.lifecycle.is_running()
+            && self.core.time.unsynced_ms().is_none()
     }
 
     /// Whether the members should make a snapshot at the end of the next entry.
@@ -305,17 +274,17 @@ impl<R: Environment> Proposer<R> {
         if !self.may_mark() || !self.core.lifecycle.may_sign() {
             return false;
         }
-        let view = self.published.view();
+        let view = self.core.published.view();
         let derived_size = view.state.head().derived_size;
         let leaves = view.size.0.saturating_sub(derived_size.0);
-        let bytes = self.gauges.since_snapshot_bytes();
-        let is_wanted = self.gauges.is_snapshot_wanted()
-            || leaves >= self.limits.derived_leaves
-            || bytes >= self.limits.derived_bytes
+        let bytes = self.core.gauges.since_snapshot_bytes();
+        let is_wanted = self.core.gauges.is_snapshot_wanted()
+            || leaves >= self.core.limits.derived_leaves
+            || bytes >= self.core.limits.derived_bytes
             || self.snapshot_helps_member(bytes);
-        let now = self.clock.elapsed();
+        let now = self.core.time.uptime.elapsed();
         let has_ended =
-            |(last, size)| derived_size > size || now.saturating_sub(last) >= self.timings.derive_again;
+            |(last, size)| derived_size > size || now.saturating_sub(last) >= self.core.timings.derive_again;
         // A new snapshot before the last one's derived leaf would replace it, and none would ever be offered.
         is_wanted && self.pace.last_snapshot.is_none_or(has_ended)
     }
@@ -325,16 +294,20 @@ impl<R: Environment> Proposer<R> {
     fn snapshot_helps_member(&self, bytes: u64) -> bool {
         // A member keeps only one snapshot that waits for its leaf. Lagging members need time to offer it
         // before the next replaces it.
-        let is_recent = |(last, _)| self.clock.elapsed().saturating_sub(last) < self.timings.recovery_point;
-        bytes >= self.limits.short_log_bytes
+        let is_recent = |(last, _)| {
+            self.core.time.uptime.elapsed().saturating_sub(last) < self.core.timings.recovery_point
+        };
+        bytes >= self.core.limits.short_log_bytes
             && !self.pace.last_snapshot.is_some_and(is_recent)
             && self.core.peers.has_absent_member()
             && bytes >= self.core.quick_log_bytes()
     }
 
     fn seal_wait(&self) -> Duration {
-        let interval = self.pace.interval(&self.timings, false, self.gauges.seal_round());
-        (self.pace.last_mark + interval).max(self.pace.quiet_until).saturating_sub(self.clock.elapsed())
+        let interval = self.pace.interval(&self.core.timings, false, self.core.gauges.seal_round());
+        (self.pace.last_mark + interval)
+            .max(self.pace.quiet_until)
+            .saturating_sub(self.core.time.uptime.elapsed())
     }
 
     /// Completes when an empty entry is due to seal the end of a burst.
@@ -342,16 +315,16 @@ impl<R: Environment> Proposer<R> {
         if !idle || !self.tree_is_unsealed() {
             // This is checked again after the next event. For a new leader, the blank entry of its Raft term
             // is one.
-            let again = R::Runtime::sleep(self.timings.seal_interval);
+            let again = R::Runtime::sleep(self.core.timings.seal_interval);
             return Box::pin(again);
         }
         Box::pin(R::Runtime::sleep(self.seal_wait()))
     }
 
     async fn propose(&mut self, proposals: Vec<Proposal>) -> BoxFuture<'static, Flight<R::Runtime>> {
-        let now = self.clock.elapsed();
-        let view = self.published.view();
-        let proposed_at = self.environment.now();
+        let now = self.core.time.uptime.elapsed();
+        let view = self.core.published.view();
+        let proposed_at = self.core.time.environment.now();
         let count = proposals.len();
         let proposals = self.timely(proposals, proposed_at.max(view.state.head().accepted_at));
         if proposals.is_empty() && count > 0 {
@@ -364,7 +337,7 @@ impl<R: Environment> Proposer<R> {
             self.pace.is_shared =
                 proposals.iter().map(|proposal| record_count(&proposal.part)).sum::<usize>() > 1;
         }
-        let interval = self.pace.interval(&self.timings, waits, self.gauges.seal_round());
+        let interval = self.pace.interval(&self.core.timings, waits, self.core.gauges.seal_round());
         let sealed = proposals.is_empty() || now.saturating_sub(self.pace.last_mark) >= interval;
         let mark = match (self.snapshot_is_due(), sealed) {
             (true, _) => SealMark::Derive,
@@ -373,7 +346,7 @@ impl<R: Environment> Proposer<R> {
         };
         let header = BatchHeader {
             rules: view.state.head().rules,
-            ledger_id: self.ledger_id,
+            ledger_id: self.core.membership.ledger_id(),
             proposed_at,
             seal: mark,
             applied_size: view.size,
@@ -382,15 +355,15 @@ impl<R: Environment> Proposer<R> {
         let bytes: Vec<&Bytes> = proposals.iter().map(|proposal| &proposal.part.bytes).collect();
         let data = EntryData(encode_batch(&header, &bytes).into());
         if mark == SealMark::Derive {
-            self.pace.last_snapshot = Some((now, self.published.view().state.head().derived_size));
-            self.gauges.snapshot_marked();
+            self.pace.last_snapshot = Some((now, self.core.published.view().state.head().derived_size));
+            self.core.gauges.snapshot_marked();
         }
         if mark != SealMark::None {
             self.pace.last_mark = now;
         }
         self.pace.cosigned_waits = mark == SealMark::None && (self.pace.cosigned_waits || waits);
         let (responder, receiver) = OneshotResponder::new_pair();
-        let sent = self.raft.client_write_ff(data, Some(responder)).await.is_ok();
+        let sent = self.core.raft.client_write_ff(data, Some(responder)).await.is_ok();
         let parts = proposals.into_iter().map(|proposal| (proposal.charged, proposal.done)).collect();
         let mut flight = Flight { parts, mark, proposed_at: now, result: None };
         Box::pin(async move {
@@ -421,7 +394,7 @@ impl<R: Environment> Proposer<R> {
     fn complete(&mut self, flight: Flight<R::Runtime>) {
         let result = match flight.result {
             Some(Ok(response)) => {
-                self.pace.note_latency(self.clock.elapsed().saturating_sub(flight.proposed_at));
+                self.pace.note_latency(self.core.time.uptime.elapsed().saturating_sub(flight.proposed_at));
                 match response.data.0 {
                     Some(outcome) => Ok(outcome),
                     None => Err(SubmitError::OutcomeUnknown("the node failed while applying".to_owned())),
@@ -432,12 +405,12 @@ impl<R: Environment> Proposer<R> {
         };
         if flight.mark == SealMark::Derive && result.is_err() {
             self.pace.last_snapshot = None;
-            self.gauges.want_snapshot();
+            self.core.gauges.want_snapshot();
         }
         if flight.mark != SealMark::None && result.is_err() {
             // As far as this node knows, the mark did not reach the log, so the next entry carries it.
             self.pace.last_mark = Duration::ZERO;
-            self.pace.quiet_until = self.clock.elapsed() + self.timings.heartbeat / 4;
+            self.pace.quiet_until = self.core.time.uptime.elapsed() + self.core.timings.heartbeat / 4;
         }
         for (part, (charged, done)) in flight.parts.into_iter().enumerate() {
             self.done(charged);

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use futures::TryFutureExt as _;
 use futures::future::BoxFuture;
+use harness::network::{MemoryNetwork, PerfectLinks};
 use hyper_util::rt::TokioIo;
 use muniment_core::contact::Contact;
 use muniment_core::cosignature::CosigningKey;
@@ -20,8 +21,8 @@ use muniment_peer::tls::{AcceptOptions, ClosedCounts, Credentials, Role, SpiffeI
 use muniment_proto::admin::v1::cluster_service_client::ClusterServiceClient;
 use muniment_proto::v1::ledger_service_client::LedgerServiceClient;
 use muniment_raft::{
-    Environment as _, Handle, Limits, MemoryNetwork, Node, NodeKeys, Options, OwnState, PerfectLinks,
-    RateLimits, SystemEnvironment, Timings,
+    Environment as _, Handle, Limits, Node, NodeKeys, Options, OwnState, RateLimits, SystemEnvironment,
+    Timings,
 };
 use muniment_service::{ObservedPort, RunningServer, Server, ServerOptions, ServerTls, ServiceLimits};
 use muniment_store::FileDisk;

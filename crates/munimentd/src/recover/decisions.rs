@@ -3,12 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use muniment_copies::Archive;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Record};
 use muniment_core::{BureauNumber, Kind, LeafIndex, Stub, UnixMillis, record};
 use muniment_ledger::StateView;
 use muniment_ledger::state::entities::{Authorisation, CatalogueEntry, Licence, Suspension};
-use muniment_raft::Archive;
 use prost::Message as _;
 
 use super::missing_records::MissingRecords;

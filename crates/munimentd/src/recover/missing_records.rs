@@ -1,9 +1,9 @@
 //! Records that a history lacks, and that may have changed its decisions.
 
+use muniment_copies::Archive;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Record};
 use muniment_core::{Kind, LeafIndex};
-use muniment_raft::Archive;
 
 use super::proofs::ProvenLeaf;
 use super::sources::Named;

@@ -5,7 +5,6 @@ use crate::random::Random;
 /// The unit that a disk writes atomically.
 const SECTOR: usize = 512;
 
-/// A file's bytes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Content {
     durable: Vec<u8>,

@@ -9,7 +9,6 @@ use muniment_raft::NodeKeys;
 use parking_lot::Mutex;
 
 use crate::ledger;
-use crate::swarm::machine::lock;
 
 /// Founding bureaus 1 to n with node IDs 1 to n, and the nodes that were invited later. Keys follow from the
 /// suite and the numbers.
@@ -41,26 +40,26 @@ impl Bureaus {
     /// The bureau of a node.
     #[must_use]
     pub fn bureau_of(&self, node: NodeId) -> BureauNumber {
-        lock(&self.nodes)[&node].0
+        self.nodes.lock()[&node].0
     }
 
     /// The latest member node of a bureau.
     #[must_use]
     pub fn node_of(&self, bureau: BureauNumber) -> NodeId {
-        lock(&self.members)[&bureau]
+        self.members.lock()[&bureau]
     }
 
     /// The keys of a node.
     #[must_use]
     pub fn keys(&self, node: NodeId) -> NodeKeys {
-        lock(&self.nodes)[&node].1.clone()
+        self.nodes.lock()[&node].1.clone()
     }
 
     /// The invitation for the next node ID. With `keeps_keys`, the node has the keys of the one that it
     /// replaces.
     #[must_use]
     pub fn draft(&self, bureau: BureauNumber, replaces: Option<NodeId>, keeps_keys: bool) -> Invitation {
-        let (suite, count) = (self.founding.suite, lock(&self.nodes).len());
+        let (suite, count) = (self.founding.suite, self.nodes.lock().len());
         let serial = u32::try_from(count + 1).expect("a small number");
         let keys = match replaces.filter(|_| keeps_keys) {
             Some(replaced) => self.keys(replaced),
@@ -69,13 +68,13 @@ impl Bureaus {
         let entry = ledger::node_entry(bureau.0, &keys);
         let request = JoinRequest::sign(ledger::ORIGIN, suite, entry, &keys.admission).expect("a valid node");
         let node = NodeId(serial.into());
-        lock(&self.nodes).insert(node, (bureau, keys));
+        self.nodes.lock().insert(node, (bureau, keys));
         Invitation::new(request, bureau, node, replaces)
     }
 
     /// Directs a bureau's clients to a node that has become its member.
     pub fn note_member(&self, node: NodeId) {
         let bureau = self.bureau_of(node);
-        lock(&self.members).insert(bureau, node);
+        self.members.lock().insert(bureau, node);
     }
 }

@@ -24,7 +24,6 @@ use crate::swarm::violation::{Invariant, Violation};
 /// The most violations reported for one invariant. The first few are enough to diagnose it.
 const REPORTED_MAX: usize = 3;
 
-/// Collects violations of one run.
 struct Findings {
     seed: u64,
     violations: Vec<Violation>,

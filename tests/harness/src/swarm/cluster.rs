@@ -9,19 +9,20 @@ use std::time::Duration;
 
 use muniment_core::NodeId;
 use muniment_core::roster::Roster;
-use muniment_raft::{AlarmCode, Handle, MemoryNetwork, Node, NodeState, Options, Role, Status};
+use muniment_raft::{AlarmCode, Handle, Node, NodeState, Options, Role, Status};
 use openraft::AsyncRuntime as _;
 use openraft_rt_sim::SimRuntime;
 use parking_lot::Mutex;
 
 use self::members::Tenure;
 use crate::disk::{Fault, SimDisk};
+use crate::network::MemoryNetwork;
 use crate::random::Random;
 use crate::swarm::bureaus::Bureaus;
 use crate::swarm::history::{Event, History};
 use crate::swarm::landed::{FaultKind, Landed};
 use crate::swarm::links::{LinkFaults, SimLinks};
-use crate::swarm::machine::{Machine, SimEnvironment, lock, now, sleep};
+use crate::swarm::machine::{Machine, SimEnvironment, now, sleep};
 use crate::swarm::machine_disk::MachineDisk;
 use crate::swarm::machine_transport::MachineTransport;
 use crate::swarm::setup::Setup;
@@ -84,7 +85,7 @@ impl SimCluster {
             slots.values().for_each(|slot| slot.disk.lose_unsynced_below(&Path::new(DATA_DIR).join("raft")));
         }
         Arc::new(Self {
-            network: MemoryNetwork::new(Arc::clone(&links) as Arc<dyn muniment_raft::Links>),
+            network: MemoryNetwork::new(Arc::clone(&links) as Arc<dyn crate::network::Links>),
             slots: Mutex::new(slots),
             links,
             landed,
@@ -98,18 +99,19 @@ impl SimCluster {
 
     /// Adds an event to the history, at the current time.
     pub fn note(&self, event: Event) {
-        lock(&self.history).note(now(), event);
+        self.history.lock().note(now(), event);
     }
 
     /// Calls `read` with the history so far.
     pub fn history<T>(&self, read: impl FnOnce(&mut History) -> T) -> T {
-        read(&mut lock(&self.history))
+        read(&mut self.history.lock())
     }
 
     /// All nodes that have not left, ascending.
     #[must_use]
     pub fn nodes(&self) -> Vec<NodeId> {
-        lock(&self.slots)
+        self.slots
+            .lock()
             .iter()
             .filter(|(_, slot)| slot.tenure != Tenure::Left)
             .map(|(node, _)| *node)
@@ -119,7 +121,7 @@ impl SimCluster {
     /// The handle of a node, if its machine is on.
     #[must_use]
     pub fn handle(&self, node: NodeId) -> Option<SimHandle> {
-        let slots = lock(&self.slots);
+        let slots = self.slots.lock();
         let slot = slots.get(&node)?;
         slot.handle.clone().filter(|_| !slot.machine.is_off())
     }
@@ -127,13 +129,13 @@ impl SimCluster {
     /// A node's machine since it was last switched on.
     #[must_use]
     pub fn machine(&self, node: NodeId) -> Arc<Machine> {
-        Arc::clone(&lock(&self.slots).get(&node).expect("a known node").machine)
+        Arc::clone(&self.slots.lock().get(&node).expect("a known node").machine)
     }
 
     /// A node's disk.
     #[must_use]
     pub fn disk(&self, node: NodeId) -> SimDisk {
-        lock(&self.slots).get(&node).expect("a known node").disk.clone()
+        self.slots.lock().get(&node).expect("a known node").disk.clone()
     }
 
     /// The path of a node's data directory on its disk.
@@ -166,7 +168,7 @@ impl SimCluster {
     pub async fn start(self: &Arc<Self>, node: NodeId) {
         let Some((disk, machine)) = self.power_on(node) else { return };
         let result = Node::start(self.options(node, disk, &machine)).await;
-        let mut slots = lock(&self.slots);
+        let mut slots = self.slots.lock();
         let slot = slots.get_mut(&node).expect("a known node");
         slot.is_starting = false;
         match result {
@@ -186,8 +188,8 @@ impl SimCluster {
     }
 
     fn power_on(&self, node: NodeId) -> Option<(SimDisk, Arc<Machine>)> {
-        let seed = lock(&self.random).next();
-        let mut slots = lock(&self.slots);
+        let seed = self.random.lock().next();
+        let mut slots = self.slots.lock();
         let slot = slots.get_mut(&node)?;
         if slot.is_starting || slot.tenure == Tenure::Left || !slot.machine.is_off() {
             return None;
@@ -252,7 +254,7 @@ impl SimCluster {
 
     /// Allows the node to exit by itself, until [`Self::start_again`].
     pub fn allow_exit(&self, node: NodeId) {
-        lock(&self.slots).get_mut(&node).expect("a known node").allowed_exits += 1;
+        self.slots.lock().get_mut(&node).expect("a known node").allowed_exits += 1;
     }
 
     /// Reverses one `allow_exit`. Restarts the node if it has exited, as a process supervisor would.
@@ -261,13 +263,13 @@ impl SimCluster {
         if !runs {
             self.cut_power(node);
         }
-        lock(&self.slots).get_mut(&node).expect("a known node").allowed_exits -= 1;
+        self.slots.lock().get_mut(&node).expect("a known node").allowed_exits -= 1;
         self.start(node).await;
     }
 
     /// Replaces a node's disk with an empty one. Its machine must be off.
     pub fn replace_disk(&self, node: NodeId) {
-        let mut slots = lock(&self.slots);
+        let mut slots = self.slots.lock();
         let slot = slots.get_mut(&node).expect("a known node");
         if slot.disk.used_bytes() > 0 {
             self.landed.note(FaultKind::Wipe);
@@ -279,12 +281,12 @@ impl SimCluster {
     /// Records that a node has lost its Raft log, and with it its vote. Its machine must be off.
     pub fn note_lost_log(&self, node: NodeId) {
         self.landed.note(FaultKind::LostLog);
-        lock(&self.slots).get_mut(&node).expect("a known node").lost_state = true;
+        self.slots.lock().get_mut(&node).expect("a known node").lost_state = true;
     }
 
     /// Detaches a powered-off node from its disk and the network, and lets its tasks end.
     fn detach(&self, node: NodeId) {
-        let mut slots = lock(&self.slots);
+        let mut slots = self.slots.lock();
         let slot = slots.get_mut(&node).expect("a known node");
         slot.disk.crash();
         self.network.detach(node);
@@ -303,14 +305,14 @@ impl SimCluster {
             let Some(handle) = self.handle(node) else { continue };
             let status = handle.status();
             self.observe_status(node, &status);
-            if lock(&self.slots)[&node].tenure == Tenure::Left {
+            if self.slots.lock()[&node].tenure == Tenure::Left {
                 self.cut_power(node);
             }
         }
     }
 
     fn observe_status(&self, node: NodeId, status: &Status) {
-        let mut slots = lock(&self.slots);
+        let mut slots = self.slots.lock();
         let slot = slots.get_mut(&node).expect("a known node");
         // Without its vote, a node must wait for all others. It still has to run again once the run heals.
         let awaits_peers = slot.lost_state && matches!(status.state, NodeState::RolledBack(_));

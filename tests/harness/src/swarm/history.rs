@@ -32,14 +32,10 @@ pub struct Submitted {
 
 /// The outcome of one record, as reported to its submitter.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "most fields are described by their names")]
 pub enum RecordOutcome {
     /// A new leaf.
-    Appended {
-        /// The leaf.
-        leaf: LeafIndex,
-        /// The flags that the rules raised.
-        verdict: Verdict,
-    },
+    Appended { leaf: LeafIndex, verdict: Verdict },
     /// The record was already in the ledger.
     Duplicate {
         /// The leaf, if the ledger still knows it.
@@ -51,19 +47,13 @@ pub enum RecordOutcome {
 
 /// An event of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "most fields are described by their names")]
 pub enum Event {
     /// A client sent a submission to a node.
-    Sent {
-        /// The submission.
-        submission: SubmissionId,
-        /// The receiving node.
-        via: NodeId,
-    },
+    Sent { submission: SubmissionId, via: NodeId },
     /// A node acknowledged a submission.
     Acknowledged {
-        /// The submission.
         submission: SubmissionId,
-        /// The node.
         via: NodeId,
         /// One outcome for each record.
         reported: Vec<RecordOutcome>,
@@ -73,33 +63,13 @@ pub enum Event {
         size: TreeSize,
     },
     /// A node did not acknowledge a submission, which may still have been written.
-    NotAcknowledged {
-        /// The submission.
-        submission: SubmissionId,
-        /// The node.
-        via: NodeId,
-        /// The error.
-        error: String,
-    },
+    NotAcknowledged { submission: SubmissionId, via: NodeId, error: String },
     /// A node returned a checkpoint that covers a submission.
-    Cosigned {
-        /// The submission.
-        submission: SubmissionId,
-        /// The node.
-        via: NodeId,
-        /// The checkpoint.
-        checkpoint: Checkpoint,
-    },
+    Cosigned { submission: SubmissionId, via: NodeId, checkpoint: Checkpoint },
     /// A client began a linearizable read.
-    ReadBegan {
-        /// The read.
-        read: ReadId,
-        /// The node.
-        via: NodeId,
-    },
+    ReadBegan { read: ReadId, via: NodeId },
     /// A linearizable read returned.
     ReadReturned {
-        /// The read.
         read: ReadId,
         /// The tree size that it returned.
         size: TreeSize,
@@ -107,41 +77,20 @@ pub enum Event {
         root: Hash,
     },
     /// A node returned a receipt.
-    Receipt {
-        /// The node.
-        via: NodeId,
-        /// The receipt's leaf.
-        leaf: LeafIndex,
-        /// The receipt's text.
-        text: Vec<u8>,
-    },
+    Receipt { via: NodeId, leaf: LeafIndex, text: Vec<u8> },
     /// A node failed to return a receipt that it should have had.
-    NoReceipt {
-        /// The node.
-        via: NodeId,
-        /// The requested leaf.
-        leaf: LeafIndex,
-        /// The error.
-        error: String,
-    },
+    NoReceipt { via: NodeId, leaf: LeafIndex, error: String },
     /// A node sent its signature of a checkpoint to others, perhaps with more signatures. Recorded once for
     /// each body.
     Signed {
-        /// The signer.
         by: NodeId,
         /// The body and its signatures.
         checkpoint: Checkpoint,
     },
     /// A node requested a vote. Recorded once for each Raft term and boot.
-    Campaigned {
-        /// The candidate.
-        by: NodeId,
-        /// The Raft term of the election.
-        raft_term: u64,
-    },
+    Campaigned { by: NodeId, raft_term: u64 },
     /// A node's Raft role, Raft term or commit index changed.
     Role {
-        /// The node.
         node: NodeId,
         /// Its Raft term.
         raft_term: u64,
@@ -151,38 +100,19 @@ pub enum Event {
         committed: Option<u64>,
     },
     /// A node was started.
-    Started {
-        /// The node.
-        node: NodeId,
-    },
+    Started { node: NodeId },
     /// A node raised an alarm.
-    Alarm {
-        /// The node.
-        node: NodeId,
-        /// The alarm's text.
-        text: String,
-    },
+    Alarm { node: NodeId, text: String },
     /// A node began to fetch a snapshot, because no log reaches back to its position.
-    CatchesUp {
-        /// The node.
-        node: NodeId,
-    },
+    CatchesUp { node: NodeId },
     /// A node could not be started, or stopped by itself without a fault.
-    Stopped {
-        /// The node.
-        node: NodeId,
-        /// The reason that it gave.
-        reason: String,
-    },
+    Stopped { node: NodeId, reason: String },
     /// A fault was injected. `Landed` records whether it took effect.
     Fault(String),
     /// A membership change is complete.
     Changed(Change),
     /// A node exited because it was removed, or was destroyed.
-    Left {
-        /// The node.
-        node: NodeId,
-    },
+    Left { node: NodeId },
     /// All faults ended.
     Healed,
     /// All members had applied the same entries.

@@ -6,8 +6,6 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use crate::swarm::machine::lock;
-
 /// A kind of fault. Each variant describes the sign that it took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FaultKind {
@@ -63,12 +61,12 @@ pub struct Landed(Arc<Mutex<BTreeSet<FaultKind>>>);
 impl Landed {
     /// Records that a fault took effect.
     pub fn note(&self, kind: FaultKind) {
-        lock(&self.0).insert(kind);
+        self.0.lock().insert(kind);
     }
 
     /// The kinds that have taken effect so far.
     #[must_use]
     pub fn kinds(&self) -> BTreeSet<FaultKind> {
-        lock(&self.0).clone()
+        self.0.lock().clone()
     }
 }

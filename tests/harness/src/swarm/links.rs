@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::NodeId;
-use muniment_raft::{Links, Message, Transit};
 use parking_lot::Mutex;
 
+use crate::network::{Links, Message, Transit};
 use crate::random::Random;
 use crate::swarm::landed::{FaultKind, Landed};
-use crate::swarm::machine::{lock, now};
+use crate::swarm::machine::now;
 
 /// The current faults of the links.
 #[derive(Clone, Debug, Default)]
@@ -77,24 +77,24 @@ impl SimLinks {
     /// The time until the slow links have delivered all messages sent so far.
     #[must_use]
     pub fn backlog(&self) -> Duration {
-        lock(&self.state).drained_at.saturating_sub(now())
+        self.state.lock().drained_at.saturating_sub(now())
     }
 
     /// Changes the links' faults.
     pub fn change(&self, change: impl FnOnce(&mut LinkFaults)) {
-        change(&mut lock(&self.state).faults);
+        change(&mut self.state.lock().faults);
     }
 
     /// Messages lost so far.
     #[must_use]
     pub fn lost(&self) -> u64 {
-        lock(&self.state).lost
+        self.state.lock().lost
     }
 }
 
 impl Links for SimLinks {
     fn transit(&self, from: NodeId, to: NodeId, message: Message<'_>) -> Transit {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         let (Message::Request(bytes) | Message::Response(bytes)) = message;
         let loss_percent = state.faults.loss_percent;
         let is_cut = state.faults.cut.contains(&(from, to));

@@ -16,7 +16,7 @@ use crate::swarm::bounded::bounded;
 use crate::swarm::cluster::SimCluster;
 use crate::swarm::disk_inspection;
 use crate::swarm::final_state::FinalState;
-use crate::swarm::machine::{lock, now, sleep};
+use crate::swarm::machine::{now, sleep};
 use crate::swarm::setup::Setup;
 
 /// The time allowed for electing a leader.
@@ -84,7 +84,7 @@ impl Load {
         }));
         let (mut between_cosigned, behind) = watch(&cluster, leader, stalled, now() + self.duration).await;
         between_cosigned.sort_unstable();
-        let mut acknowledged_after = std::mem::take(&mut *lock(&latencies));
+        let mut acknowledged_after = std::mem::take(&mut *latencies.lock());
         acknowledged_after.sort_unstable();
         let runs = |node: &NodeId| {
             cluster.handle(*node).is_some_and(|handle| handle.status().state == NodeState::Running)
@@ -105,7 +105,7 @@ async fn client(cluster: Arc<SimCluster>, node: NodeId, latencies: Arc<Mutex<Vec
         let at = cluster.machine(node).wall_clock();
         let one = submission(&ledger_id, number, serial, 1, at, Wait::Cosigned);
         match handle.submit_local(one).await {
-            Ok(_) => lock(&latencies).push(now() - began),
+            Ok(_) => latencies.lock().push(now() - began),
             Err(_) if handle.status().state == NodeState::Stopped => return,
             Err(_) => {}
         }

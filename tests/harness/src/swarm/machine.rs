@@ -12,7 +12,7 @@ use muniment_core::{NodeId, UnixMillis};
 use muniment_raft::Environment;
 use openraft::{AsyncRuntime, Instant as _};
 use openraft_rt_sim::{SimInstant, SimRuntime, SimSleep};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::swarm::landed::{FaultKind, Landed};
 
@@ -122,13 +122,9 @@ impl Machine {
     }
 
     fn wake_workers(&self) {
-        let wakers = std::mem::take(&mut *lock(&self.wakers));
+        let wakers = std::mem::take(&mut *self.wakers.lock());
         wakers.into_values().for_each(Waker::wake);
     }
-}
-
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 /// A node's environment on a simulated machine: virtual time, workers as tasks.
@@ -178,7 +174,7 @@ impl Future for Worker {
             self.work = None;
             return Poll::Ready(());
         }
-        lock(&self.machine.wakers).insert(self.number, context.waker().clone());
+        self.machine.wakers.lock().insert(self.number, context.waker().clone());
         if self.name == APPLY && self.machine.is_apply_stalled() {
             return Poll::Pending;
         }

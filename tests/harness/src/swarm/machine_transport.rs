@@ -14,7 +14,7 @@ use muniment_raft::{Lane, Transport, Unreachable};
 use parking_lot::Mutex;
 
 use crate::swarm::history::{Event, History};
-use crate::swarm::machine::{Machine, lock, now};
+use crate::swarm::machine::{Machine, now};
 
 /// First byte of a request for a vote, and of a cosignature (`Kind` in muniment-raft's `peer_messages.rs`).
 const VOTE: u8 = 2;
@@ -48,21 +48,21 @@ impl MachineTransport {
             _ => None,
         };
         if let Some(statement) = statement {
-            lock(&self.history).note(now(), statement);
+            self.history.lock().note(now(), statement);
         }
     }
 
     fn campaigned(&self, raft_term: u64) -> Option<Event> {
-        let is_new = lock(&self.last).raft_term.replace(raft_term) != Some(raft_term);
+        let is_new = self.last.lock().raft_term.replace(raft_term) != Some(raft_term);
         is_new.then(|| Event::Campaigned { by: self.machine.node(), raft_term })
     }
 
     fn signed(&self, text: String, lines: Vec<Line>) -> Option<Event> {
-        if lines.is_empty() || lock(&self.last).body == text {
+        if lines.is_empty() || self.last.lock().body == text {
             return None;
         }
         let body = CheckpointBody::parse(&text).ok()?;
-        lock(&self.last).body = text;
+        self.last.lock().body = text;
         Some(Event::Signed { by: self.machine.node(), checkpoint: Checkpoint { body, lines } })
     }
 }

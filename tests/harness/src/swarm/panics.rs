@@ -6,8 +6,6 @@ use std::sync::{Arc, Once};
 
 use parking_lot::Mutex;
 
-use crate::swarm::machine::lock;
-
 /// A thread's panic messages, in order. Other threads may read them. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct Panics(Arc<Mutex<Vec<String>>>);
@@ -26,7 +24,7 @@ impl Panics {
             panic::set_hook(Box::new(move |info| {
                 let watched = OF_THREAD.with_borrow(Clone::clone);
                 match watched {
-                    Some(Self(messages)) => lock(&messages).push(info.to_string()),
+                    Some(Self(messages)) => messages.lock().push(info.to_string()),
                     None => before(info),
                 }
             }));
@@ -37,6 +35,6 @@ impl Panics {
     /// The messages so far.
     #[must_use]
     pub fn messages(&self) -> Vec<String> {
-        lock(&self.0).clone()
+        self.0.lock().clone()
     }
 }

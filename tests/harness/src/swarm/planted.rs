@@ -182,10 +182,6 @@ impl Rules for MapOrder {
 struct SignsCurrentRoot;
 
 impl Notary for SignsCurrentRoot {
-    fn seals(&self, marked: bool, size: TreeSize) -> bool {
-        OwnState.seals(marked, size)
-    }
-
     fn body(
         &self,
         context: &CheckpointContext,
@@ -202,14 +198,5 @@ struct OwnSizes(NodeId);
 impl Notary for OwnSizes {
     fn seals(&self, _: bool, size: TreeSize) -> bool {
         size.0 % 17 == self.0.0 * 5 % 17
-    }
-
-    fn body(
-        &self,
-        context: &CheckpointContext,
-        size: TreeSize,
-        files: &View,
-    ) -> Result<CheckpointBody, StorageError> {
-        OwnState.body(context, size, files)
     }
 }

@@ -14,7 +14,6 @@ use crate::swarm::cluster::SimCluster;
 use crate::swarm::history::Event;
 use crate::swarm::machine::{now, sleep};
 
-/// How long a reader waits for a response.
 const TIMEOUT: Duration = Duration::from_secs(1);
 /// The percentage of requests that are for a receipt.
 const RECEIPTS_PERCENT: u64 = 15;

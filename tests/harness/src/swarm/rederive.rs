@@ -6,15 +6,16 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use muniment_core::{BureauNumber, LogIndex, NodeId, RaftTerm};
-use muniment_ledger::{Applied, EntryPosition, Ledger, verify_batch};
+use muniment_core::founding::Founding;
+use muniment_core::{BureauNumber, NodeId};
+use muniment_ledger::{Ledger, verify_batch};
+use muniment_raft::standalone::{Machine, log_id};
+use muniment_store::Identity;
 use muniment_store::disk::Disk;
-use muniment_store::ledger::{self, AppendBatch, AppendLeaf, LedgerFile, Writer};
-use muniment_store::{Identity, StorageError};
+use muniment_store::ledger::{self, LedgerFile};
 
 use crate::disk::SimDisk;
 use crate::swarm::final_state::LogEntry;
-use muniment_core::founding::Founding;
 
 /// Bytes of an entry before its content byte: format u8, Raft term u64, index u64
 /// (`docs/internals/node-format.md`, "Segment").
@@ -49,37 +50,16 @@ pub fn rederive(
         node_id: NodeId(1),
         incarnation: 0,
     };
-    let text = |error: StorageError| error.to_string();
     disk.create_dir_all(Path::new("/anew")).map_err(|error| error.to_string())?;
-    let mut writer = ledger::open(Arc::new(disk.clone()), dir, &identity).map_err(text)?.writer;
-    let mut ledger = Ledger::found(founding);
+    let opened = ledger::open(Arc::new(disk.clone()), dir, &identity).map_err(|error| error.to_string())?;
+    let mut machine = Machine::after(Ledger::found(founding), opened.writer, opened.view, None);
     for (index, entry) in log.range(..=last) {
         let Some(batch) = batch_of(&entry.bytes) else { continue };
-        let verified = verify_batch(&ledger.context(), batch.to_vec().into());
-        let at = EntryPosition { log_index: LogIndex(*index), raft_term: RaftTerm(entry.raft_term) };
-        let applied = ledger.apply(at, &verified).map_err(|halt| halt.to_string())?;
-        append(&mut writer, &applied).map_err(text)?;
+        let verified = verify_batch(&machine.ledger.context(), batch.to_vec().into());
+        machine.apply(log_id(entry.raft_term, *index), &verified).map_err(|error| error.to_string())?;
+        machine.writer.publish();
     }
-    writer.publish();
     common_files(&disk, dir).map_err(|error| error.to_string())
-}
-
-fn append(writer: &mut Writer, applied: &Applied) -> Result<(), StorageError> {
-    let admissions: Vec<&[u8]> = applied.admissions.iter().map(Vec::as_slice).collect();
-    let leaves: Vec<AppendLeaf<'_>> = applied
-        .leaves
-        .iter()
-        .map(|leaf| AppendLeaf {
-            stub: leaf.stub.encode(),
-            class: leaf.stub.class,
-            blind: leaf.blind,
-            record: &leaf.record,
-            record_digest: leaf.record_digest,
-            admission: Some(leaf.admission),
-            position: leaf.position,
-        })
-        .collect();
-    writer.append(&AppendBatch { admissions: &admissions, leaves: &leaves }).map(drop)
 }
 
 /// The files below a ledger directory that are identical on all members, by relative path.

@@ -34,7 +34,6 @@ const HEALING: Duration = Duration::from_secs(10);
 const TRIES: u32 = 5;
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Clients that read.
 const READERS: u64 = 3;
 
 /// The source of a run's faults.
@@ -189,7 +188,6 @@ async fn load(scenario: &Scenario, sender: &Sender, random: &Random) {
     join(cluster, watch).await;
 }
 
-/// Spawns the tasks that inject faults.
 fn faults(
     faults: FaultPlan,
     cluster: &Arc<SimCluster>,

@@ -22,11 +22,9 @@ use crate::swarm::history::{Event, RecordOutcome, SubmissionId, Submitted};
 use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{EPOCH, now, sleep};
 
-/// How long a client waits for a response.
 const TIMEOUT: Duration = Duration::from_secs(7);
 /// The most submissions that one client has in flight.
 const IN_FLIGHT_MAX: usize = 6;
-/// Most records of one submission.
 const RECORDS_MAX: u64 = 4;
 
 /// How a submission reaches its node.

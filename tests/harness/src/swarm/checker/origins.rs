@@ -12,7 +12,6 @@ use crate::swarm::history::{Event, History, SubmissionId};
 /// Stub kinds from here on are written by the ledger itself.
 const LEDGER_KINDS: u8 = 200;
 
-/// Where a leaf comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
     /// The ledger wrote it.

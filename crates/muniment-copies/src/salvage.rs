@@ -18,6 +18,8 @@ use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{Tree, TreeSize};
 use muniment_ledger::Ledger;
+use muniment_raft::standalone::{CheckedOffer, Offer, RAFT_DIR, root_at};
+use muniment_raft::stored_roster;
 use muniment_store::ledger::{DumpedState, Remains};
 use muniment_store::{Identity, OpenError, ReadOnlyDisk, StorageError};
 
@@ -26,15 +28,11 @@ use self::log::Log;
 use self::losses::LostPart;
 use self::notes::{cosigned, notes_in};
 use self::rebuild::{Rebuild, Rebuilt, State};
-use crate::apply::recovery::stored_roster;
-use crate::catch_up::offer::{CheckedOffer, Offer};
-use crate::copies::archive::Archive;
-use crate::copies::backup::{Backup, EVIDENCE};
-use crate::copies::certified::merged;
-use crate::copies::error::CopyError;
-use crate::copies::progress::Progress;
-use crate::lifecycle::RAFT_DIR;
-use crate::notary::root_at;
+use crate::archive::Archive;
+use crate::backup::{Backup, EVIDENCE};
+use crate::error::CopyError;
+use crate::progress::Progress;
+use crate::snapshot::merged;
 
 /// A source that was inspected, and copied if it is intact.
 pub struct Salvage {

@@ -5,10 +5,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use muniment_core::TreeSize;
 use muniment_ledger::StateView;
+use muniment_raft::CatchUpProgress;
+use muniment_raft::standalone::StateCheck;
 use parking_lot::Mutex;
-
-use crate::shared::snapshots::CatchUpProgress;
-use crate::shared::state_check::StateCheck;
 
 /// Shared between the thread that copies and the threads that report its progress. Cheap to clone.
 #[derive(Clone, Debug, Default)]

@@ -10,21 +10,19 @@ use muniment_core::roster::Roster;
 use muniment_core::{Blind, LeafIndex, Stub, TreeSize, Verdict};
 use muniment_ledger::Ledger;
 use muniment_ledger::replay::{Deviation, Replay, Submitted};
+use muniment_raft::StartError;
+use muniment_raft::standalone::{Machine, log_id};
 use muniment_store::DataDir;
 use muniment_store::ledger::{EntryPosition, OpenLedger, Remains};
 
 use super::hashes::{Hashes, Roots};
 use super::leaves::{Found, Group, Leaves};
 use super::losses::{Losses, LostPart};
-use crate::apply::machine::Machine;
-use crate::apply::start_error::StartError;
-use crate::copies::archive::Archive;
-use crate::copies::error::CopyError;
-use crate::copies::local_copy::{LocalCopy, open_dir, store_roster};
-use crate::copies::progress::Progress;
-use crate::log::type_config::{RaftLogId, RaftLogLeader, RaftStoredMembership};
+use crate::archive::Archive;
+use crate::error::CopyError;
+use crate::local_copy::{LocalCopy, open_dir, store_roster};
+use crate::progress::Progress;
 
-/// The inputs from which a directory is rebuilt.
 pub(super) struct Rebuild<'a> {
     pub(super) dir: &'a Path,
     pub(super) roster: &'a Roster,
@@ -92,8 +90,8 @@ impl Rebuild<'_> {
         let state = ledger.view();
         let wrong_signer =
             signers.iter().find_map(|((key, bureau), leaf)| state.check_signer(*leaf, *bureau, key).err());
-        let position = position.map(|at| RaftLogId::new(RaftLogLeader::new(at.raft_term.0), at.log_index.0));
-        let machine = Machine::new(ledger, writer, view, position, RaftStoredMembership::default());
+        let position = position.map(|at| log_id(at.raft_term.0, at.log_index.0));
+        let machine = Machine::after(ledger, writer, view, position);
         Ok(Rebuilt { data_dir, copy: LocalCopy { machine, checkpoints }, losses, wrong_signer })
     }
 }

@@ -8,20 +8,14 @@ use std::sync::Arc;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::founding::Founding;
 use muniment_core::roster::Roster;
-use muniment_core::{LogIndex, RaftTerm};
 use muniment_ledger::Ledger;
-use muniment_store::ledger::{
-    Checkpoints, EntryPosition, OpenLedger, RecoveryPointJob, RecoveryPointMeta, StateDump,
-};
+use muniment_raft::StartError;
+use muniment_raft::standalone::Machine;
+use muniment_store::ledger::{Checkpoints, OpenLedger, RecoveryPointJob, StateDump};
 use muniment_store::{DataDir, FileDisk, Identity, SideFile, StorageError};
 
-use crate::apply::machine::{ApplyError, Machine};
-use crate::apply::start_error::StartError;
-use crate::apply::verify_stage::verify;
-use crate::copies::certified::verified_checkpoint;
-use crate::copies::error::CopyError;
-use crate::log::snapshot::{decode_raft_state, encode_raft_state};
-use crate::log::type_config::{RaftEntry, RaftPayload, RaftStoredMembership};
+use crate::error::CopyError;
+use crate::snapshot::verified_checkpoint;
 
 /// The evidence files and the state that goes with them.
 pub(crate) struct LocalCopy {
@@ -60,8 +54,7 @@ impl LocalCopy {
             (None, Some(dumped)) => Ledger::restore(founding, &dumped.state)?,
             (None, None) => Ledger::found(founding),
         };
-        let (position, membership) = decode_raft_state(&point.membership)?;
-        Ok(Self { machine: Machine::new(ledger, writer, view, position, membership), checkpoints })
+        Ok(Self { machine: Machine::at_recovery_point(ledger, writer, view)?, checkpoints })
     }
 
     /// The latest stored checkpoint, verified.
@@ -70,44 +63,20 @@ impl LocalCopy {
         verified_checkpoint(roster, &note.unwrap_or_default())
     }
 
-    /// The index of the entry that is applied next.
-    pub(crate) fn next(&self) -> LogIndex {
-        LogIndex(self.machine.position.map_or(0, |position| position.index + 1))
-    }
-
-    /// Applies the next entry. Readers do not see it yet.
-    pub(crate) fn apply(&mut self, RaftEntry { log_id, payload }: RaftEntry) -> Result<(), ApplyError> {
-        match payload {
-            RaftPayload::Normal(data) => {
-                let batch = verify(&self.machine.ledger.context(), &data.0);
-                self.machine.apply(log_id, &batch)?;
-            }
-            RaftPayload::Membership(membership) => {
-                self.machine.membership = RaftStoredMembership::new(Some(log_id), membership);
-            }
-            RaftPayload::Blank => {}
-        }
-        self.machine.position = Some(log_id);
-        Ok(())
-    }
-
     /// Stores a checkpoint, and prepares a recovery point of the current state. `None` before the first
     /// entry.
     pub(crate) fn prepare_sync(
         &self,
         checkpoint: Option<&Checkpoint>,
     ) -> Result<Option<RecoveryPointJob>, StorageError> {
-        let Machine { ledger, writer, files, membership, .. } = &self.machine;
-        let Some(log_id) = self.machine.position else { return Ok(None) };
+        let Machine { ledger, writer, files, .. } = &self.machine;
+        let Some(meta) = self.machine.recovery_point_meta() else { return Ok(None) };
         if let Some(checkpoint) = checkpoint {
             self.checkpoints.append(checkpoint.body.size, checkpoint.to_note().as_bytes())?;
         }
-        let position =
-            EntryPosition { log_index: LogIndex(log_id.index), raft_term: RaftTerm(log_id.leader_id.term) };
-        let is_dumped = files.recovery_point().dump.is_some_and(|dump| dump.position == position);
+        let is_dumped = files.recovery_point().dump.is_some_and(|dump| dump.position == meta.position);
         let (state, ledger_id) = (ledger.view(), ledger.ledger_id());
         let dump: StateDump = Box::new(move |out| state.dump(&ledger_id, out));
-        let meta = RecoveryPointMeta { position, membership: encode_raft_state(&log_id, membership) };
         writer.prepare_recovery_point(meta, (!is_dumped).then_some(dump)).map(Some)
     }
 

@@ -7,6 +7,7 @@ use muniment_core::reader::Reader;
 use muniment_core::roster::Roster;
 use muniment_core::{LogIndex, NodeId, RaftTerm, TreeSize};
 
+use crate::catch_up::offer::{Offer, OfferError};
 use crate::log::codec::{
     CodecError, decode_entry, put_as_block, put_block, put_count, put_entry, read_bool, read_count,
 };
@@ -28,7 +29,8 @@ pub trait Feed: Send + Sync {
 
 /// One request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Request {
+#[expect(missing_docs, reason = "each variant describes its fields")]
+pub enum Request {
     /// The [`Entries`] from `next` on, once more than `size` leaves are cosigned. `roster` is the caller's
     /// latest epoch and its latest completed one.
     Entries { next: LogIndex, size: TreeSize, roster: (u64, u64) },
@@ -44,21 +46,35 @@ pub(crate) enum Request {
 }
 
 /// The response to [`Request::Entries`].
-pub(crate) struct Entries {
-    pub(crate) leader: Option<NodeId>,
-    pub(crate) raft_term: RaftTerm,
+pub struct Entries {
+    /// The leader that the member knows.
+    pub leader: Option<NodeId>,
+    /// The Raft term of the member's last applied entry.
+    pub raft_term: RaftTerm,
     /// Whether the member runs and reaches a majority, so that its checkpoint is recent.
-    pub(crate) is_current: bool,
+    pub is_current: bool,
     /// The member's roster; empty unless it differs from the caller's.
-    pub(crate) roster: Vec<u8>,
+    pub roster: Vec<u8>,
     /// The latest cosigned checkpoint; empty before the first.
-    pub(crate) checkpoint: Vec<u8>,
+    pub checkpoint: Vec<u8>,
     /// `None` if the caller is to install a snapshot instead.
-    pub(crate) entries: Option<Vec<RaftEntry>>,
+    pub entries: Option<Vec<RaftEntry>>,
+}
+
+/// An unverified snapshot, as a member sends it and a backup stores it.
+#[derive(Clone, Debug)]
+pub struct Certified {
+    /// The sender's roster.
+    pub roster: Vec<u8>,
+    /// The manifest and its proofs.
+    pub offer: Offer,
+    /// The member's first checkpoint that covers the snapshot; empty if it has none.
+    pub checkpoint: Vec<u8>,
 }
 
 impl Request {
-    pub(crate) fn encode(&self) -> Bytes {
+    /// Its bytes.
+    pub fn encode(&self) -> Bytes {
         let (kind, numbers) = match self {
             Self::Entries { next, size, roster } => (1, vec![next.0, size.0, roster.0, roster.1]),
             Self::Snapshot { held, min_size } => (2, vec![held.0, min_size.0]),
@@ -94,7 +110,8 @@ impl Request {
 }
 
 impl Entries {
-    pub(crate) fn encode(&self) -> Bytes {
+    /// Its bytes.
+    pub fn encode(&self) -> Bytes {
         let mut bytes =
             [self.leader.map_or(0, |leader| leader.0), self.raft_term.0].map(u64::to_be_bytes).concat();
         bytes.push(self.is_current.into());
@@ -108,7 +125,11 @@ impl Entries {
         bytes.into()
     }
 
-    pub(crate) fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
+    /// Reads what [`Self::encode`] wrote.
+    ///
+    /// # Errors
+    /// If the bytes are not such a response.
+    pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut reader = Reader::new(bytes);
         let mut response = Self {
             leader: Some(NodeId(reader.u64()?)).filter(|leader| leader.0 != 0),
@@ -125,6 +146,28 @@ impl Entries {
         }
         reader.end()?;
         Ok(response)
+    }
+}
+
+impl Certified {
+    /// Its bytes.
+    pub fn encode(&self) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        for block in [&self.roster, &self.offer.encode(), &self.checkpoint] {
+            put_block(&mut bytes, block);
+        }
+        bytes
+    }
+
+    /// Reads what [`Self::encode`] wrote.
+    ///
+    /// # Errors
+    /// If the bytes are not a snapshot.
+    pub fn decode(bytes: &[u8]) -> Result<Self, OfferError> {
+        let mut reader = Reader::new(bytes);
+        let (roster, offer, checkpoint) = (reader.block()?, reader.block()?, reader.block()?);
+        reader.end()?;
+        Ok(Self { roster: roster.to_vec(), offer: Offer::decode(offer)?, checkpoint: checkpoint.to_vec() })
     }
 }
 

@@ -15,18 +15,18 @@ use muniment_core::reader::Reader;
 use muniment_core::roster::Roster;
 use muniment_core::{Suite, TreeSize, UnixMillis};
 use muniment_ledger::Ledger;
+use muniment_raft::standalone::{Certified, Request};
+use muniment_raft::{Environment as _, Feed, SystemEnvironment};
 use muniment_store::disk::{Disk, DiskLock};
 use muniment_store::fsck::{Finding, Report};
 use muniment_store::manifest::Manifest;
 use muniment_store::snapshot_dir::{SnapshotDir, held_bytes};
 use muniment_store::{FileDisk, Identity, ReadOnlyDisk, StorageError};
 
-use crate::copies::certified::{Certified, Snapshot};
-use crate::copies::error::CopyError;
-use crate::copies::feed::{Feed, Request};
-use crate::copies::progress::Progress;
-use crate::copies::transfer::{Source, request_size, request_snapshot};
-use crate::environment::{Environment as _, SystemEnvironment};
+use crate::error::CopyError;
+use crate::progress::Progress;
+use crate::snapshot::Snapshot;
+use crate::transfer::{Source, request_size, request_snapshot};
 
 const BACKUP: &str = "BACKUP";
 const FOUNDING: &str = "founding";
@@ -134,7 +134,7 @@ impl Backup {
         let (time, certified) = content.ok_or("it has an unknown format; use the release that wrote it")?;
         let certified = Certified::decode(certified).map_err(|error| error.to_string())?;
         let roster = Roster::decode(&certified.roster).map_err(|error| error.to_string())?;
-        let snapshot = certified.verify(&roster, None).map_err(|error| error.to_string())?;
+        let snapshot = Snapshot::verify(&certified, &roster, None).map_err(|error| error.to_string())?;
         let checkpoint = snapshot.checkpoint.clone().ok_or("it has no checkpoint of its leaves")?;
         Ok(Self {
             dir: dir.to_owned(),
@@ -212,7 +212,7 @@ impl Backup {
         let mut failure = CopyError::Member("the member has no checkpoint for its snapshot".to_owned());
         for _ in 0..ATTEMPTS {
             let certified = request_snapshot(feed, held_size, min_size)?;
-            let snapshot = certified.verify(roster, held)?;
+            let snapshot = Snapshot::verify(&certified, roster, held)?;
             let manifest = &snapshot.offer.manifest;
             min_size = TreeSize(manifest.size().0 + 1);
             let is_current = manifest.size() >= size || manifest.leaf() == Some(manifest.size().next_leaf());

@@ -9,14 +9,15 @@ use futures::executor::block_on;
 use futures::future::BoxFuture;
 use muniment_core::TreeSize;
 use muniment_ledger::Ledger;
+use muniment_raft::Feed;
+use muniment_raft::standalone::{Certified, Request};
 use muniment_store::install::{Incoming, IncomingFile, fetched_name};
 use muniment_store::manifest::{DirectorySource, FileSource as _};
 use muniment_store::{DataDir, StorageError};
 
-use crate::copies::certified::{Certified, Snapshot};
-use crate::copies::error::CopyError;
-use crate::copies::feed::{Feed, Request};
-use crate::copies::progress::Progress;
+use crate::error::CopyError;
+use crate::progress::Progress;
+use crate::snapshot::Snapshot;
 
 /// Ranges that are requested ahead of the one being written.
 const RANGES_AHEAD: usize = 8;
@@ -25,7 +26,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long the members may take to make a snapshot.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Where a snapshot's bytes come from.
 pub(crate) enum Source<'a> {
     Member(&'a dyn Feed),
     Backup(DirectorySource),

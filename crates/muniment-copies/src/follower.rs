@@ -13,24 +13,17 @@ use futures::future::{BoxFuture, Either, select};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{Hash, TreeSize};
+use muniment_raft::standalone::{ApplyError, Entries, Lifecycle, RaftEntry, Request, panic_message, root_at};
+use muniment_raft::{AlarmCode, Feed, StartError, stored_roster};
 use muniment_store::{DataDir, FileDisk, StorageError};
 use tokio::sync::mpsc;
 
-use crate::alarm::AlarmCode;
-use crate::apply::machine::ApplyError;
-use crate::apply::recovery::stored_roster;
-use crate::apply::start_error::StartError;
-use crate::copies::certified::{merged, verified_checkpoint};
-use crate::copies::error::CopyError;
-use crate::copies::feed::{Entries, Feed, Request};
-use crate::copies::local_copy::{LocalCopy, open_dir, store_roster};
-use crate::copies::replica::{Replica, ReplicaOptions, Shared};
-use crate::copies::transfer::{Source, request_snapshot};
-use crate::lifecycle::{Lifecycle, message};
-use crate::log::type_config::RaftEntry;
-use crate::notary::root_at;
+use crate::error::CopyError;
+use crate::local_copy::{LocalCopy, open_dir, store_roster};
+use crate::replica::{Replica, ReplicaOptions, Shared};
+use crate::snapshot::{Snapshot, merged, verified_checkpoint};
+use crate::transfer::{Source, request_snapshot};
 
-/// The pause after a failed request.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// The pause after a response that failed its checks: fetching it again may be costly.
 const INVALID_RETRY_DELAY: Duration = Duration::from_secs(2);
@@ -130,7 +123,7 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
             syncing: None,
         };
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| follower.run())) {
-            lifecycle.fail(format!("following the member panicked: {}", message(&*panic)));
+            lifecycle.fail(format!("following the member panicked: {}", panic_message(&*panic)));
         }
     });
     Ok(shared)
@@ -203,7 +196,7 @@ impl Follower {
     /// Sends one request to the member and handles its response.
     fn step(&mut self) -> Result<(), CopyError> {
         let roster = self.shared.roster();
-        let (next, size) = (self.copy.next(), self.copy.machine.size());
+        let (next, size) = (self.copy.machine.next_index(), self.copy.machine.size());
         let request = Request::Entries { next, size, roster: (roster.epoch(), roster.completed()) };
         let response = block_on(self.feed.call(request.encode())).map_err(CopyError::Member)?;
         let response = Entries::decode(&response).map_err(CopyError::invalid("the member's response"))?;
@@ -261,11 +254,11 @@ impl Follower {
             if self.copy.machine.size() >= latest.body.size || self.shared.lifecycle.is_halted() {
                 break;
             }
-            if entry.log_id.index != self.copy.next().0 {
-                let (found, next) = (entry.log_id.index, self.copy.next());
+            if entry.log_id.index != self.copy.machine.next_index().0 {
+                let (found, next) = (entry.log_id.index, self.copy.machine.next_index());
                 return Err(CopyError::Invalid(format!("the member sent entry {found} instead of {next}")));
             }
-            match self.copy.apply(entry) {
+            match self.copy.machine.apply_entry(entry) {
                 Ok(()) => {}
                 Err(ApplyError::Storage(error)) => return Err(error.into()),
                 Err(halt) => self.shared.lifecycle.halt(AlarmCode::ApplyHalted, halt.to_string()),
@@ -355,18 +348,17 @@ impl Follower {
         Ok(())
     }
 
-    /// Installs the member's snapshot.
     fn install(&mut self) -> Result<(), CopyError> {
         self.finish_sync()?;
         let held = self.copy.machine.files.recovery_point();
         let min_size = self.min_snapshot.max(self.copy.machine.size());
         tracing::info!(size = self.copy.machine.size().0, "too far behind for the log: fetching a snapshot");
         let certified = request_snapshot(&self.feed, held.size, min_size)?;
-        let snapshot = certified.verify(&self.shared.roster(), Some((held.size, held.root)))?;
+        let snapshot = Snapshot::verify(&certified, &self.shared.roster(), Some((held.size, held.root)))?;
         self.update_roster(snapshot.roster.clone())?;
         let manifest = &snapshot.offer.manifest;
         let later = TreeSize(manifest.size().0 + 1);
-        if manifest.position().is_none_or(|position| position.log_index < self.copy.next()) {
+        if manifest.position().is_none_or(|position| position.log_index < self.copy.machine.next_index()) {
             self.min_snapshot = later;
             return Ok(());
         }

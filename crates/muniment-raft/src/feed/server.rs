@@ -15,14 +15,14 @@ use thiserror::Error;
 use tokio::sync::Semaphore;
 
 use crate::apply::published::ReadError;
-use crate::copies::certified::Certified;
-use crate::copies::feed::{ENTRIES_MAX, Entries, Request};
+use crate::catch_up::snapshot_server;
 use crate::environment::{Environment as _, SystemEnvironment};
+use crate::feed::messages::{Certified, ENTRIES_MAX, Entries, Request};
 use crate::handle::Handle;
 use crate::shared::core::Core;
 
 /// How long a request for entries waits for a new checkpoint.
-pub(crate) const LONG_POLL: Duration = Duration::from_secs(1);
+pub const LONG_POLL: Duration = Duration::from_secs(1);
 /// Bytes of entries in one response, unless the first alone has more.
 const ENTRY_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// A caller that lacks this many leaves of the snapshot catches up faster with it than with the log.
@@ -126,7 +126,7 @@ impl FeedServer {
             }
             *last_request = Some((Instant::now(), view.size));
         }
-        if !self.node.core.request_snapshot().await {
+        if !snapshot_server::request_snapshot(&self.node.core).await {
             *self.last_request.lock() = None;
         }
     }
@@ -163,14 +163,14 @@ fn entries(core: &Member, next: LogIndex, size: TreeSize, known: (u64, u64)) -> 
 
 fn snapshot(core: &Member, held: TreeSize, min_size: TreeSize) -> Option<Certified> {
     let manifest = core.current.manifest().ok().filter(|manifest| manifest.size() >= min_size.max(held))?;
-    let offer = core.offer_of(&manifest, held)?;
+    let offer = snapshot_server::offer_of(core, &manifest, held)?;
     let last = muniment_core::LeafIndex(manifest.size().0.saturating_sub(1));
     let checkpoint = core.published.view().files.first_note_covering(last).ok().flatten().unwrap_or_default();
     Some(Certified { roster: core.membership.proven().encode(), offer, checkpoint })
 }
 
 fn range(core: &Member, name: &str, offset: u64, length: u64) -> Result<Bytes, ReadError> {
-    if core.has_damage(name, offset, length) {
+    if snapshot_server::has_damage(core, name, offset, length) {
         return Err(ReadError::Damaged(name.to_owned()));
     }
     let source = DirectorySource::new(core.current.disk(), &core.space.data_dir().join("ledger"));

@@ -1,22 +1,11 @@
 //! A certified snapshot with all the proofs needed to verify it from the founding file alone.
 
 use muniment_core::checkpoint::Checkpoint;
-use muniment_core::reader::Reader;
 use muniment_core::roster::Roster;
 use muniment_core::{Hash, Tree, TreeSize};
+use muniment_raft::standalone::{Certified, CheckedOffer};
 
-use crate::catch_up::offer::{CheckedOffer, Offer, OfferError};
-use crate::copies::error::CopyError;
-use crate::log::codec::put_block;
-
-/// An unverified snapshot, as a member sends it and a backup stores it.
-#[derive(Clone, Debug)]
-pub(crate) struct Certified {
-    pub(crate) roster: Vec<u8>,
-    pub(crate) offer: Offer,
-    /// The member's first checkpoint that covers the snapshot; empty if it has none.
-    pub(crate) checkpoint: Vec<u8>,
-}
+use crate::error::CopyError;
 
 /// A [`Certified`] whose proofs are valid. Its files are not checked yet.
 #[derive(Clone, Debug)]
@@ -28,33 +17,18 @@ pub(crate) struct Snapshot {
     pub(crate) checkpoint: Option<Checkpoint>,
 }
 
-impl Certified {
-    pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut bytes = Vec::new();
-        for block in [&self.roster, &self.offer.encode(), &self.checkpoint] {
-            put_block(&mut bytes, block);
-        }
-        bytes
-    }
-
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, OfferError> {
-        let mut reader = Reader::new(bytes);
-        let (roster, offer, checkpoint) = (reader.block()?, reader.block()?, reader.block()?);
-        reader.end()?;
-        Ok(Self { roster: roster.to_vec(), offer: Offer::decode(offer)?, checkpoint: checkpoint.to_vec() })
-    }
-
-    /// Verifies it for a receiver that knows `roster` and whose tree is `held`, or empty.
+impl Snapshot {
+    /// Verifies a snapshot for a receiver that knows `roster` and whose tree is `held`, or empty.
     pub(crate) fn verify(
-        &self,
+        certified: &Certified,
         roster: &Roster,
         held: Option<(TreeSize, Hash)>,
     ) -> Result<Snapshot, CopyError> {
-        let roster = merged(roster, &self.roster)?;
+        let roster = merged(roster, &certified.roster)?;
         let held = held.unwrap_or((TreeSize(0), roster.founding().suite.empty(Tree::Ledger)));
         let offer =
-            self.offer.check(&roster.trust_file(), held).map_err(CopyError::invalid("the snapshot"))?;
-        let checkpoint = verified_checkpoint(&roster, &self.checkpoint)?;
+            certified.offer.check(&roster.trust_file(), held).map_err(CopyError::invalid("the snapshot"))?;
+        let checkpoint = verified_checkpoint(&roster, &certified.checkpoint)?;
         let checkpoint = checkpoint.filter(|checkpoint| checkpoint.body.size == offer.manifest.size());
         if checkpoint.as_ref().is_some_and(|checkpoint| checkpoint.body.root != offer.manifest.root()) {
             return Err(CopyError::Invalid("the snapshot does not match its checkpoint".to_owned()));

@@ -3,10 +3,9 @@
 use std::io;
 use std::path::Path;
 
+use muniment_raft::StartError;
 use muniment_store::{OpenError, StorageError};
 use thiserror::Error;
-
-use crate::apply::start_error::StartError;
 
 /// Why a replica, backup or archive cannot be made, opened or continued.
 #[derive(Debug, Error)]

@@ -10,13 +10,11 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _};
 use muniment_core::NodeId;
+use muniment_raft::{Environment, Lane, PeerService, Transport, Unreachable};
 use openraft::AsyncRuntime;
 use openraft::async_runtime::{Instant as _, Select2};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
-
-use crate::environment::Environment;
-use crate::peers::transport::{Lane, PeerService, Transport, Unreachable};
 
 type InstantOf<R> = <<R as Environment>::Runtime as AsyncRuntime>::Instant;
 

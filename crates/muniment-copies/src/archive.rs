@@ -8,27 +8,20 @@ use std::sync::Arc;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::roster::Roster;
 use muniment_core::{Hash, LeafIndex, Stub, TreeSize};
+use muniment_raft::standalone::{RAFT_DIR, replay_whole_log, root_at};
+use muniment_raft::{LedgerView, StartError, stored_roster};
 use muniment_store::disk::Disk;
 use muniment_store::fsck::{check_leaves, fsck};
-use muniment_store::ledger::CheckpointAges;
 use muniment_store::{DataDir, FileDisk, Identity, OpenError, ReadOnlyDisk, SEGMENT_BYTES, StorageError};
 
-use crate::apply::own_log::open_own_log;
-use crate::apply::published::LedgerView;
-use crate::apply::recovery::{open_machine, stored_roster};
-use crate::apply::start_error::StartError;
-use crate::copies::backup::Backup;
-use crate::copies::error::CopyError;
-use crate::copies::local_copy::{LocalCopy, open_dir, store_roster};
-use crate::copies::progress::Progress;
-use crate::copies::salvage::losses::{Losses, LostPart};
-use crate::lifecycle::RAFT_DIR;
-use crate::notary::root_at;
+use crate::backup::Backup;
+use crate::error::CopyError;
+use crate::local_copy::{LocalCopy, open_dir, store_roster};
+use crate::progress::Progress;
+use crate::salvage::losses::{Losses, LostPart};
 
 /// The entries of a data directory that an archive does not need.
 const NOT_COPIED: [&str; 4] = ["LOCK", "lookup", "damaged", "lost+found"];
-/// Bytes of log that are read at once.
-pub(super) const READ_BYTES: usize = 8 * 1024 * 1024;
 
 /// A locked directory that `munimentd replica --offline` can serve.
 pub struct Archive {
@@ -133,7 +126,8 @@ fn convert(source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> 
     copy_dir(source, &work)?;
     let mut opened = DataDir::open(Arc::new(FileDisk), &work, &identity)?;
     if !identity.is_replica() {
-        apply_log(&mut opened, roster)?;
+        let (machine, checkpoints) = replay_whole_log(&mut opened, roster.founding())?;
+        LocalCopy { machine, checkpoints }.sync(None).map_err(StartError::from)?;
     }
     let roster = stored_roster(roster.clone(), &FileDisk, &work)?;
     drop(opened);
@@ -143,23 +137,6 @@ fn convert(source: &Path, dir: &Path, roster: &Roster) -> Result<(), CopyError> 
     };
     moved.and_then(|()| fs::remove_dir_all(&work)).map_err(|error| CopyError::io("move", &work, &error))?;
     Ok(store_roster(&open_dir(dir, roster.founding())?, &roster)?)
-}
-
-/// Applies a member's log to its end, and makes a recovery point there.
-fn apply_log(data_dir: &mut DataDir, roster: &Roster) -> Result<(), StartError> {
-    let replay = |error: &dyn std::fmt::Display| StartError::Replay(error.to_string());
-    // Open it as a node without peers, which refuses a damaged log instead of dropping entries.
-    let log = open_own_log(data_dir, SEGMENT_BYTES, false)?;
-    let (machine, checkpoints) =
-        open_machine(data_dir, roster.founding(), None, &log.tail, CheckpointAges::DEFAULT, None)?;
-    let mut copy = LocalCopy { machine, checkpoints };
-    loop {
-        let entries = log.tail.read(copy.next().0..u64::MAX, READ_BYTES).map_err(|error| replay(&error))?;
-        if entries.first().is_none_or(|entry| entry.log_id.index != copy.next().0) {
-            return Ok(copy.sync(None)?);
-        }
-        entries.into_iter().try_for_each(|entry| copy.apply(entry)).map_err(|error| replay(&error))?;
-    }
 }
 
 /// Copies the files that an archive may need. An error names the file.

@@ -4,15 +4,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muniment_core::roster::{Roster, Standing};
+use muniment_raft::standalone::begin_restored_log;
 use muniment_store::manifest::Manifest;
 use muniment_store::{DataDir, FileDisk, Identity, SideFile};
 
-use crate::apply::own_log::begin_restored_log;
-use crate::copies::backup::Backup;
-use crate::copies::error::CopyError;
-use crate::copies::local_copy::{LocalCopy, store_roster};
-use crate::copies::progress::Progress;
-use crate::copies::transfer::Source;
+use crate::backup::Backup;
+use crate::error::CopyError;
+use crate::local_copy::{LocalCopy, store_roster};
+use crate::progress::Progress;
+use crate::transfer::Source;
 
 /// Whether a member has run on a data directory, or it has leaves.
 #[must_use]

@@ -9,22 +9,16 @@ use muniment_core::roster::Roster;
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::verify::ReceiptVerifier;
 use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize};
+use muniment_raft::standalone::{Cosigned, LONG_POLL, Lifecycle, Published, prove};
+use muniment_raft::{Feed, LedgerView, NodeState, ProvenReceipt, ReadError, ReceiptError, Role, Status};
 use muniment_store::FileDisk;
 use muniment_store::disk::Disk as _;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
-use crate::apply::published::{LedgerView, Published, ReadError};
-use crate::copies::feed::Feed;
-use crate::copies::feed_server::LONG_POLL;
-use crate::copies::progress::Progress;
-use crate::copies::transfer::request_size;
-use crate::health::status::{Role, Status};
-use crate::lifecycle::{Lifecycle, NodeState};
-use crate::seal::admission_proof::ReceiptError;
-use crate::seal::board::Cosigned;
-use crate::seal::receipt::{ProvenReceipt, prove};
+use crate::progress::Progress;
+use crate::transfer::request_size;
 
 /// How long a read waits for its member or for a checkpoint.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
@@ -102,7 +96,7 @@ impl Shared {
         Self {
             members: Mutex::new(members_of(options.roster.clone())),
             options,
-            lifecycle: Lifecycle::new(),
+            lifecycle: Lifecycle::default(),
             published: Published::new(view),
             cosigned: Cosigned::default(),
             progress: Progress::default(),
@@ -113,16 +107,16 @@ impl Shared {
     }
 
     pub(super) fn roster(&self) -> Arc<Roster> {
-        Arc::clone(&lock(&self.members).0)
+        Arc::clone(&self.members.lock().0)
     }
 
     pub(super) fn set_roster(&self, roster: Roster) {
         self.options.feed.iter().for_each(|feed| feed.set_roster(&roster));
-        *lock(&self.members) = members_of(roster);
+        *self.members.lock() = members_of(roster);
     }
 
     pub(super) fn contact(&self) -> MutexGuard<'_, Contact> {
-        lock(&self.contact)
+        self.contact.lock()
     }
 
     /// Serves a view whose leaves were checked against this checkpoint.
@@ -136,10 +130,6 @@ impl Shared {
 fn members_of(roster: Roster) -> (Arc<Roster>, Arc<ReceiptVerifier>) {
     let verifier = ReceiptVerifier::new(roster.trust_file(), HeldSignatures::default());
     (Arc::new(roster), Arc::new(verifier))
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 async fn within<T>(waited: Duration, what: String, wait: impl Future<Output = T>) -> Result<T, ReadError> {
@@ -244,7 +234,7 @@ impl Replica {
     /// [`ReceiptError`].
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
         let checkpoint = self.wait_cosigned(TreeSize::after(leaf)).await?;
-        let (roster, verifier) = lock(&self.0.members).clone();
+        let (roster, verifier) = self.0.members.lock().clone();
         prove((&roster, &verifier), &self.0.published.view(), leaf, &checkpoint, &self.0.lifecycle)
     }
 

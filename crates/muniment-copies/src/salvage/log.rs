@@ -4,14 +4,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muniment_core::LogIndex;
+use muniment_raft::standalone::{ApplyError, READ_BYTES, decode_entry};
 use muniment_store::FileDisk;
 use muniment_store::raft_log::{self, LogReader, Options};
 
-use crate::apply::machine::ApplyError;
-use crate::copies::archive::{READ_BYTES, copy_dir};
-use crate::copies::error::CopyError;
-use crate::copies::local_copy::LocalCopy;
-use crate::log::codec::decode_entry;
+use crate::archive::copy_dir;
+use crate::error::CopyError;
+use crate::local_copy::LocalCopy;
 
 /// The newest segments of a log, as far back as they are intact.
 pub(super) struct Log {
@@ -35,14 +34,15 @@ impl Log {
 
     /// Applies all entries that a copy lacks. Returns false if one of them cannot be applied.
     pub(super) fn apply_to(&self, copy: &mut LocalCopy) -> Result<bool, CopyError> {
-        while self.reader.last_index() >= Some(copy.next()) {
-            let entries = self.reader.read(copy.next()..LogIndex(u64::MAX), READ_BYTES as u64)?;
-            if entries.first().is_none_or(|entry| entry.index != copy.next()) {
+        while self.reader.last_index() >= Some(copy.machine.next_index()) {
+            let entries =
+                self.reader.read(copy.machine.next_index()..LogIndex(u64::MAX), READ_BYTES as u64)?;
+            if entries.first().is_none_or(|entry| entry.index != copy.machine.next_index()) {
                 return Ok(false);
             }
             for stored in entries {
                 let Ok(entry) = decode_entry(&stored.bytes.into()) else { return Ok(false) };
-                match copy.apply(entry) {
+                match copy.machine.apply_entry(entry) {
                     Ok(()) => {}
                     Err(ApplyError::Storage(error)) => return Err(error.into()),
                     Err(_) => return Ok(false),

@@ -1,0 +1,28 @@
+//! Copies of the ledger outside Raft: read replicas, backups, and archives after a lost majority.
+//! `docs/internals/copies.md` explains them.
+//!
+//! Guarantees: each copy checks what it is given, and applies entries with the code that members use
+//! ([`muniment_raft::standalone`]).
+//!
+//! Must never: sign or vote; know about TLS or gRPC.
+
+mod archive;
+mod backup;
+mod error;
+mod follower;
+mod local_copy;
+mod progress;
+mod replica;
+mod restore;
+mod salvage;
+mod snapshot;
+mod transfer;
+
+pub use archive::Archive;
+pub use backup::{Backup, BackupCheck};
+pub use error::CopyError;
+pub use progress::Progress;
+pub use replica::{Following, Replica, ReplicaOptions};
+pub use restore::has_been_used;
+pub use salvage::losses::{Gap, Losses, LostPart};
+pub use salvage::{Salvage, Salvaged};

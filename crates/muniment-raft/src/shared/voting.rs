@@ -1,0 +1,121 @@
+//! Whether a node votes, campaigns and follows a leader, and what it remembers in order to decide that.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use muniment_core::RaftTerm;
+use parking_lot::Mutex;
+
+use crate::apply::state_machine::RaftOf;
+use crate::environment::Environment;
+use crate::lifecycle::{Lifecycle, NodeState};
+use crate::log::log_tail::LogTail;
+use crate::log::type_config::RaftLogId;
+use crate::peers::durable_state::RollbackCheck;
+use crate::peers::leader_contact::LeaderContact;
+use crate::peers::membership::Membership;
+
+/// Why a node does not campaign. While any reason applies, it also transfers leadership if it has it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Abstention {
+    /// It has not passed the rollback check, or it lacks entries that its peers know to be committed.
+    Unconfirmed,
+    /// It applies nothing until its evidence files are repaired.
+    Damaged,
+    /// It has halted, and accepts no writes.
+    Halted,
+    /// Its clock is far from the others'.
+    Clock,
+    /// No other member reaches it, so writes through them would not arrive.
+    Unreached,
+    /// Its log has an entry that others refuse for its timestamp.
+    FutureTimestamp,
+    /// Its disk is slow.
+    SlowDisk,
+}
+
+pub(crate) struct Voting<R: Environment> {
+    raft: RaftOf<R>,
+    membership: Arc<Membership>,
+    lifecycle: Lifecycle,
+    tail: LogTail,
+    pub(crate) rollback_check: RollbackCheck,
+    pub(crate) contact: Mutex<LeaderContact>,
+    /// The Raft term of a leader whose entries this node refuses, because a majority has a different tree.
+    /// The leader of a later Raft term is trusted until its entries show a different tree too, since it may
+    /// have been repaired.
+    refused_term: Mutex<Option<RaftTerm>>,
+    abstentions: Mutex<BTreeSet<Abstention>>,
+    /// How often leadership was offered to a peer.
+    offers: AtomicUsize,
+}
+
+impl<R: Environment> Voting<R> {
+    /// A node with peers abstains until it has passed the rollback check.
+    pub(crate) fn new(
+        raft: RaftOf<R>,
+        membership: Arc<Membership>,
+        lifecycle: Lifecycle,
+        tail: LogTail,
+        has_peers: bool,
+    ) -> Self {
+        Self {
+            raft,
+            membership,
+            lifecycle,
+            tail,
+            rollback_check: RollbackCheck::default(),
+            contact: Mutex::default(),
+            refused_term: Mutex::new(None),
+            abstentions: Mutex::new(has_peers.then_some(Abstention::Unconfirmed).into_iter().collect()),
+            offers: AtomicUsize::new(0),
+        }
+    }
+
+    /// Whether the node takes part in Raft. One that has halted, or has not passed the rollback check, only
+    /// keeps its data and serves reads.
+    pub(crate) fn votes(&self) -> bool {
+        matches!(self.lifecycle.state(), NodeState::Running | NodeState::Recovering)
+            && !self.lifecycle.is_unconfirmed()
+    }
+
+    /// Whether this node may vote for another member whose log ends at `last`. After a lost log, the
+    /// candidate must certainly have all that this node acknowledged. With two members, each has all that was
+    /// ever committed.
+    pub(crate) fn may_vote_for(&self, last: Option<RaftLogId>) -> bool {
+        self.may_lead(last)
+            || self.membership.now().other_voters().len() == 1 && self.rollback_check.reaches_committed(last)
+    }
+
+    /// Whether a log that ends at `last` certainly has all that was ever committed, as far as this node can
+    /// judge.
+    pub(crate) fn may_lead(&self, last: Option<RaftLogId>) -> bool {
+        self.rollback_check.reaches_committed(last)
+            && (!self.tail.lacks_entries() || self.rollback_check.reaches_all(last, &self.membership.now()))
+    }
+
+    /// Whether entries from the leader of this Raft term are refused.
+    pub(crate) fn refuses_term(&self, raft_term: u64) -> bool {
+        *self.refused_term.lock() == Some(RaftTerm(raft_term))
+    }
+
+    pub(crate) fn refuse_term(&self, raft_term: RaftTerm) {
+        *self.refused_term.lock() = Some(raft_term);
+    }
+
+    /// Records whether a reason not to campaign applies. The node campaigns while none does.
+    pub(crate) fn abstain(&self, why: Abstention, applies: bool) {
+        let mut reasons = self.abstentions.lock();
+        let changed = if applies { reasons.insert(why) } else { reasons.remove(&why) };
+        if changed {
+            // Tell Raft under the lock, so that the last call is always right.
+            self.raft.runtime_config().elect(reasons.is_empty());
+        }
+    }
+
+    /// The index, below `peers`, of the peer that is offered leadership next.
+    pub(crate) fn next_offer(&self, peers: usize) -> usize {
+        self.offers.fetch_add(1, Ordering::Relaxed) % peers
+    }
+}
