@@ -6,7 +6,6 @@ use muniment_core::pem::{Wanted, fault};
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
-/// The largest file, in bytes.
 const BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Reads the certificates of a file, at least one.

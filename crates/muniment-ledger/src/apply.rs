@@ -26,7 +26,6 @@ struct BatchRun<'a> {
     located: admission::LastLocated,
 }
 
-/// Applies a batch.
 pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatch) -> Result<Applied, Halt> {
     let EntryPosition { log_index, raft_term } = at;
     let known = ledger.rules().version();

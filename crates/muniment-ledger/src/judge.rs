@@ -53,7 +53,6 @@ impl Effects {
         Self::default()
     }
 
-    /// Sets an object.
     pub(crate) fn put<E: Entity>(&mut self, key: &E::Key, entity: E) {
         self.objects.push((encode_key::<E>(key), entity.into_object()));
     }
@@ -67,7 +66,6 @@ impl Effects {
 }
 
 impl LedgerState {
-    /// Makes the changes of an accepted record.
     pub(crate) fn apply_effects(&mut self, effects: Effects) {
         let Effects { objects, side, members, rules } = effects;
         for (key, object) in objects {

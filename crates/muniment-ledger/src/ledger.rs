@@ -14,7 +14,6 @@ use crate::state::dump::RestoreError;
 use crate::state::{LedgerState, StateView};
 use crate::verify::{VerifiedBatch, VerifyContext};
 
-/// Bits of a verdict.
 const VERDICT_BITS: usize = 64;
 
 /// A ledger's state machine. One thread owns it, and all others use views.

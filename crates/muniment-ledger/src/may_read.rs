@@ -147,7 +147,6 @@ impl<'a> Reader<'a> {
         self.state.names().owner(identifier) == Some(self.caller)
     }
 
-    /// Whether the caller owns one of several names.
     fn owns_any(&self, identifiers: &[&String]) -> bool {
         identifiers.iter().any(|identifier| self.owns(identifier))
     }

@@ -18,13 +18,10 @@ pub const DOMAIN: &str = "muniment";
 /// The most violations that one error lists. This limit and those below keep a status under 8 KiB, above
 /// which grpc-java by default rejects the whole response. A test checks the total.
 const VIOLATIONS_MAX: usize = 8;
-/// Bytes of the message, at most.
 const MESSAGE_BYTES_MAX: usize = 384;
-/// Bytes of a violation's subject, at most.
 const SUBJECT_BYTES_MAX: usize = 128;
 /// Bytes of a violation's description, and of a metadata value, at most.
 const TEXT_BYTES_MAX: usize = 264;
-/// Bytes of the list of malformed records, at most.
 const MALFORMED_BYTES_MAX: usize = 1_024;
 
 /// One violation: an invalid request field, a failed precondition, or an exceeded limit.

@@ -94,7 +94,6 @@ pub fn leaf_range(from: u64, until: u64, size: TreeSize) -> Result<Range<LeafInd
     Ok(LeafIndex(from.min(until))..LeafIndex(until))
 }
 
-/// Converts a slice that must have exactly `N` bytes.
 pub(crate) fn array<const N: usize>(field: &str, bytes: &[u8]) -> Result<[u8; N], FieldError> {
     bytes.try_into().map_err(|_| FieldError::length(field, N, bytes.len()))
 }

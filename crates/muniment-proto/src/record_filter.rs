@@ -17,11 +17,9 @@ use crate::verdict::kind;
 pub const PAGE_SIZE_DEFAULT: usize = 100;
 /// The largest page size.
 pub const PAGE_SIZE_MAX: usize = 1_000;
-/// The most kinds in a filter.
 const KINDS_MAX: usize = 64;
 /// Bytes of a page token's content: version, pinned size, next leaf, digest of the arguments.
 const TOKEN_LENGTH: usize = 1 + 8 + 8 + 16;
-/// Version of that content.
 const TOKEN_VERSION: u8 = 1;
 
 /// Identifies one record.

@@ -9,9 +9,7 @@ use crate::disk::Disk;
 use crate::error::StorageError;
 use crate::replace::{exists, read_file, replace_file};
 
-/// The file's name in the data directory.
 const FILE: &str = "ABORTED";
-/// First line of the file.
 const TITLE: &str = "muniment/v1/aborted";
 
 /// How many times in a row applying one entry crashed the node.

@@ -284,7 +284,6 @@ fn load_valid(disk: &dyn Disk, ledger_dir: &Path, name: &str) -> Result<Option<C
     }
 }
 
-/// Replaces `CURRENT` with `point`.
 fn store_as_current(disk: &dyn Disk, ledger_dir: &Path, mut point: Current) -> Result<(), StorageError> {
     // Checkpoints are local and cannot be replayed from the log, so keep all that exist.
     point.lengths.retain(|file, _| file.is_common());

@@ -12,7 +12,6 @@ use crate::disk::Disk;
 use crate::error::{At, StorageError};
 use crate::replace::{exists, is_dir, read_file, replace_file};
 
-/// The path of a file's copy.
 pub(crate) fn copy_of(path: &Path) -> PathBuf {
     path.with_extension("copy")
 }
@@ -100,7 +99,6 @@ pub(crate) fn move_aside_if_damaged(
     Ok(Some(found))
 }
 
-/// Whether a file's copy exists and is invalid.
 pub(crate) fn has_damaged_copy(disk: &dyn Disk, path: &Path) -> Result<bool, StorageError> {
     let copy = copy_of(path);
     Ok(exists(disk, &copy)? && read_valid(disk, &copy)?.is_none())

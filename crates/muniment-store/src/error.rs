@@ -60,7 +60,6 @@ fn space_details(available: u64, needed: u64) -> String {
 }
 
 impl StorageError {
-    /// Wraps an error of the operating system.
     pub(crate) fn io(action: &'static str, path: &Path, error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::StorageFull {
             return Self::Full { action, path: path.to_owned(), available: 0, needed: 0 };
@@ -68,7 +67,6 @@ impl StorageError {
         Self::Io { action, path: path.to_owned(), error: Arc::new(error) }
     }
 
-    /// Damage at `offset` of `path`.
     pub(crate) fn corrupt(path: &Path, offset: u64, what: impl Into<String>) -> Self {
         Self::Corrupt { path: path.to_owned(), offset, what: what.into() }
     }
@@ -92,7 +90,6 @@ impl StorageError {
         }
     }
 
-    /// An invalid request.
     pub(crate) fn refused(what: impl Into<String>) -> Self {
         Self::Refused { what: what.into() }
     }

@@ -12,13 +12,10 @@ const CHECKED_HEADER: usize = FRAME_HEADER - 4;
 pub(crate) enum FrameKind {
     /// Starts a group of frames in the Raft log.
     Group = 1,
-    /// A Raft entry.
     Entry = 2,
-    /// A Raft vote.
     Vote = 3,
     /// Raft's committed hint.
     Committed = 4,
-    /// A signing intent.
     Intent = 5,
     /// Discards the entries after an index.
     Truncate = 6,
@@ -26,9 +23,7 @@ pub(crate) enum FrameKind {
     Purge = 7,
     /// Blind and bytes of a record.
     Record = 16,
-    /// A stored admission.
     Admission = 17,
-    /// A checkpoint note.
     Checkpoint = 18,
     /// A range of tree sizes whose covering checkpoint notes are kept forever.
     Pin = 19,
@@ -59,7 +54,6 @@ impl FrameKind {
 pub(crate) struct FrameHeader {
     /// Bytes of the payload.
     pub(crate) length: u32,
-    /// The `FrameKind` as a number.
     pub(crate) kind: u8,
     /// Number of the frame in its segment sequence, from 0.
     pub(crate) sequence: u64,
@@ -89,7 +83,6 @@ impl FrameHeader {
 /// The state of a segment's CRC chain before its next frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Chain {
-    /// Generation of the segment.
     pub(crate) generation: u64,
     /// Number of the next frame.
     pub(crate) sequence: u64,

@@ -14,7 +14,6 @@ use crate::error::StorageError;
 use crate::replace::{exists, read_file};
 use crate::segment::FORMAT_VERSION;
 
-/// First bytes of the file.
 const MAGIC: &[u8; 8] = b"MUNIIDEN";
 
 /// Name of the file in a node's data directory.
@@ -134,7 +133,6 @@ impl Identity {
         }
     }
 
-    /// Reads an identity file; `None` if it does not exist.
     pub(crate) fn load_from(disk: &dyn Disk, path: &Path) -> Result<Option<Self>, IdentityError> {
         if !exists(disk, path)? {
             return Ok(None);

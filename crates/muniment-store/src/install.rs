@@ -218,7 +218,7 @@ impl Incoming {
     }
 
     fn dump(&self) -> &StateDumpRef {
-        self.plan.manifest.current.point.dump.as_ref().expect("`begin` insists on a world dump")
+        self.plan.manifest.current.point.dump.as_ref().expect("`begin` requires a state dump")
     }
 
     /// An error for damage in the fetched state dump, which is in `ledger.incoming` until it is installed.

@@ -13,7 +13,6 @@ use crate::disk::{DirEntry, Disk, DiskFile, DiskLock, FileHandle};
 #[derive(Debug)]
 pub(crate) struct Overlay {
     pub(crate) disk: Arc<dyn Disk>,
-    /// The directory that is overlaid.
     pub(crate) dir: PathBuf,
     /// The directory of the replacements, which have the same relative paths.
     pub(crate) replacements: PathBuf,

@@ -40,7 +40,6 @@ pub(crate) fn read_up_to(disk: &dyn Disk, path: &Path, bytes_max: u64) -> Result
     Ok(bytes)
 }
 
-/// Whether there is a file of this name.
 pub(crate) fn exists(disk: &dyn Disk, path: &Path) -> Result<bool, StorageError> {
     match disk.open(path) {
         Ok(_) => Ok(true),

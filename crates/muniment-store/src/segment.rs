@@ -10,7 +10,6 @@ use crate::frame::{Chain, FRAME_HEADER, FrameHeader, FrameKind, frame_crc};
 /// be permanent.
 pub const FORMAT_VERSION: u16 = 0x8004;
 
-/// First bytes of every segment.
 const MAGIC: &[u8; 8] = b"MUNISEGM";
 
 /// Bytes of a segment's header: magic 8, format u16, kind u8, class u8, generation u64, first sequence u64,
@@ -25,13 +24,10 @@ pub const SEGMENT_BYTES: u64 = 64 * 1024 * 1024;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum SegmentKind {
-    /// Raft log.
     RaftLog = 1,
     /// Records of one retention class.
     Records = 2,
-    /// Admissions.
     Admissions = 3,
-    /// Checkpoints.
     Checkpoints = 4,
 }
 
@@ -43,7 +39,6 @@ pub(crate) struct SegmentHeader {
     pub(crate) class: u8,
     /// Raft log: grows with each use of the file. Ledger: number of the segment.
     pub(crate) generation: u64,
-    /// Sequence of the first frame.
     pub(crate) first_sequence: u64,
 }
 
@@ -99,7 +94,6 @@ impl SegmentHeader {
     }
 }
 
-/// A valid frame that the scanner read.
 #[derive(Debug)]
 pub(crate) struct ScannedFrame<'a> {
     pub(crate) kind: FrameKind,
@@ -118,7 +112,6 @@ pub(crate) struct FrameScanner<'a> {
     chain: Chain,
     /// Offset of the next frame.
     offset: u64,
-    /// The offset at which scanning stops.
     end: u64,
     window: Vec<u8>,
     /// Offset of the window's first byte.

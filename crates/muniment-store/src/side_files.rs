@@ -25,7 +25,6 @@ pub enum SideFile {
 }
 
 impl SideFile {
-    /// All of them.
     pub(crate) const ALL: [Self; 3] = [Self::DurableStates, Self::Vote, Self::Members];
 
     /// Its name below the data directory.

@@ -59,7 +59,6 @@ pub enum SnapshotStatementError {
     Key(#[from] KeyError),
 }
 
-/// The maximum number of signatures in one statement.
 const SIGNATURES_MAX: usize = 64;
 
 impl StateDigest {

@@ -37,7 +37,6 @@ pub enum LineError {
     },
 }
 
-/// Reads a text line by line.
 #[derive(Clone, Debug)]
 pub(crate) struct Lines<'a> {
     rest: &'a str,
@@ -74,12 +73,10 @@ impl<'a> Lines<'a> {
         Ok(line)
     }
 
-    /// The next line without taking it.
     pub(crate) fn peek(&self) -> Option<&'a str> {
         self.rest.split_once('\n').map(|(line, _)| line)
     }
 
-    /// Reads the next line and checks that it equals `expected`.
     pub(crate) fn exactly(&mut self, expected: &'static str) -> Result<(), LineError> {
         if self.next(expected)? != expected {
             return Err(self.unexpected(expected));
@@ -116,7 +113,6 @@ impl<'a> Lines<'a> {
         part.ok_or_else(|| self.unexpected(expected))
     }
 
-    /// The unread text.
     pub(crate) const fn rest(&self) -> &'a str {
         self.rest
     }

@@ -10,7 +10,6 @@ const TRUST_DOMAIN_BYTES_MAX: usize = 255;
 const HOST_BYTES_MAX: usize = 253;
 /// The error message for a text that fails [`is_address`].
 pub const ADDRESS_SHAPE: &str = "an address must be host:port, with an IPv6 host in brackets";
-/// The maximum size of a CA certificate.
 const CA_BYTES_MAX: usize = 8 * 1024;
 
 /// One bureau's network identity. It is used only for connections; the keys that sign evidence are in
@@ -35,7 +34,6 @@ impl Contact {
     pub(crate) const SHAPE: &'static str =
         "contact, trust domain, peer address, client address, CA certificate in base64";
 
-    /// Reads a contact's line.
     pub(crate) fn read(lines: &mut Lines<'_>) -> Result<Self, LineError> {
         let ["contact", trust_domain, peer_address, client_address, ca] = lines.words::<5>(Self::SHAPE)?
         else {

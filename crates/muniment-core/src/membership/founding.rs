@@ -14,13 +14,11 @@ use crate::members::{MEMBERS_MAX, Member, MemberList, MembersError, quorum};
 use crate::note::{KeyType, VerifierKey};
 use crate::{BureauNumber, LedgerId, NodeId, RulesVersion, Suite, TreeSize};
 
-/// The maximum size of a founding file.
 const TEXT_BYTES_MAX: usize = 256 * 1024;
 /// Scheme of the identifiers that name founders by their codes: `bureau:hefei`.
 pub const FOUNDERS_SCHEME: &str = "bureau";
 /// The placeholder for a founder without an official code.
 const NO_CODE: &str = "-";
-/// The maximum length of a region.
 const REGION_BYTES_MAX: usize = 256;
 
 /// A founding bureau and its node.
@@ -105,7 +103,6 @@ pub enum FoundingError {
 }
 
 impl Founding {
-    /// The first line of the text.
     const TITLE: &str = "muniment/v1/founding";
 
     /// Checks numbering, regions, keys and names.
@@ -202,7 +199,6 @@ impl Founding {
         Ok(founding)
     }
 
-    /// Reads the line that names the suite.
     pub(crate) fn read_suite(lines: &mut Lines<'_>) -> Result<Suite, LineError> {
         let shape = "suite and its name: blake3, sha256 or sm3";
         let suite = lines.next(shape)?.strip_prefix("suite ").and_then(Suite::from_name);

@@ -170,7 +170,6 @@ impl Member {
 }
 
 impl MemberList {
-    /// The first line of the text.
     const TITLE: &str = "muniment/v1/members";
 
     /// Checks what parsing does not: quorum, order, names, key types, and that keys and codes are unique.

@@ -20,7 +20,6 @@ const SUBMISSIONS: &[u8] = b"muniment/v1/submissions\0";
 
 /// The version of the signed statement, which is its first byte. No version is 0.
 const VERSION: u8 = 1;
-/// The encoded length of a submission in an admission.
 const SUBMISSION_LENGTH: usize = 20;
 
 /// Consecutive records of an admission that share one request ID.

@@ -25,7 +25,6 @@ const USCC_VALUES: [u8; 256] = {
 
 /// Weights of the first 17 characters: 3^i mod 31.
 const USCC_WEIGHTS: [usize; 17] = [1, 3, 9, 27, 19, 26, 16, 17, 20, 29, 25, 13, 8, 24, 10, 30, 28];
-/// The length of a unified social credit code.
 const USCC_LENGTH: usize = 18;
 /// First two digits of the regions of GB/T 2260: provinces, autonomous regions, municipalities, special
 /// regions.

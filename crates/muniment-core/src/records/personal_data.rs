@@ -413,7 +413,6 @@ fn is_passport(group: &DigitGroup<'_>) -> bool {
         }
 }
 
-/// The value of an ASCII digit.
 fn value(digit: u8) -> u32 {
     u32::from(digit - b'0')
 }

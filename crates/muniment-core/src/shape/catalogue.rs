@@ -8,7 +8,6 @@ use super::shapes;
 use crate::limits::REPEATED_MAX;
 use crate::v1::{Item, ShareClass, SharingMode};
 
-/// The maximum number of items in a catalogue entry.
 const ITEMS_MAX: usize = 256;
 
 shapes! {

@@ -7,15 +7,10 @@ use super::{At as _, Checked, shapes};
 use crate::v1::anchor::Anchored;
 use crate::v1::{Anchor, Word};
 
-/// The maximum size of a policy document.
 const POLICY_BYTES_MAX: usize = 32 * 1024;
-/// The maximum number of words in a vocabulary.
 const WORDS_MAX: usize = 512;
-/// The maximum length of a note verifier key.
 const KEY_BYTES_MAX: usize = 512;
-/// The maximum size of a recovery's checkpoint note.
 const RECOVERY_CHECKPOINT_BYTES_MAX: usize = 8 * 1024;
-/// The maximum size of an anchored note or token.
 const ANCHOR_BYTES_MAX: usize = 16 * 1024;
 /// The rules version is one byte of the stub. No version is 0.
 const RULES_MAX: u32 = 255;

@@ -10,7 +10,6 @@ use crate::v1::Role;
 
 /// The maximum number of certificates above the end entity's.
 const CHAIN_MAX: usize = 8;
-/// The maximum size of a DER certificate.
 const CERTIFICATE_BYTES_MAX: usize = 8 * 1024;
 
 shapes! {

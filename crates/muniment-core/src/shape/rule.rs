@@ -60,7 +60,6 @@ pub(super) fn remark() -> impl Fn(&String) -> Checked {
     free_text(0..=TEXT_BYTES_MAX)
 }
 
-/// A scheme-qualified identifier.
 pub(super) fn identifier() -> impl Fn(&String) -> Checked {
     |value| {
         if value.is_empty() {
@@ -74,7 +73,6 @@ pub(super) fn identifier() -> impl Fn(&String) -> Checked {
     }
 }
 
-/// An identifier that may be left out.
 pub(super) fn optional_identifier() -> impl Fn(&String) -> Checked {
     |value| if value.is_empty() { Ok(()) } else { identifier()(value) }
 }
@@ -93,7 +91,6 @@ pub(super) fn optional_digest() -> impl Fn(&Vec<u8>) -> Checked {
     |value| if value.is_empty() { Ok(()) } else { digest()(value) }
 }
 
-/// A signature, or nothing.
 pub(super) fn optional_signature() -> impl Fn(&Vec<u8>) -> Checked {
     |value| match value.len() {
         0 | SIGNATURE_LENGTH => Ok(()),
@@ -106,7 +103,6 @@ pub(super) fn blob(bytes: RangeInclusive<usize>) -> impl Fn(&Vec<u8>) -> Checked
     move |value| length(value.len(), &bytes, "bytes")
 }
 
-/// A number within bounds.
 pub(super) fn number<N: PartialOrd + Display>(bounds: RangeInclusive<N>) -> impl Fn(&N) -> Checked {
     move |value| {
         if bounds.contains(value) {
@@ -140,12 +136,10 @@ pub(super) fn known<E: TryFrom<i32>>() -> impl Fn(&i32) -> Checked {
     |value| if *value == 0 { missing() } else { known_or_unstated::<E>()(value) }
 }
 
-/// A required message.
 pub(super) fn required<M: Shape>() -> impl Fn(&Option<M>) -> Checked {
     |value| value.as_ref().map_or_else(missing, Shape::check)
 }
 
-/// A message that may be left out.
 pub(super) fn optional<M: Shape>() -> impl Fn(&Option<M>) -> Checked {
     |value| value.as_ref().map_or(Ok(()), Shape::check)
 }
@@ -205,7 +199,6 @@ pub(super) fn leaves(count: RangeInclusive<usize>) -> impl Fn(&Vec<u64>) -> Chec
     ascending(count, any)
 }
 
-/// The error for a missing field.
 pub(super) fn missing() -> Checked {
     Err(Fault::invalid("is missing: set it"))
 }

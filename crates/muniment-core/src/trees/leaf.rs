@@ -169,7 +169,6 @@ fn terms_of_leaf<'a>(stub: &Stub, record: Option<&'a v1::Record>) -> Result<Vec<
     Ok(record.map_or_else(|| vec![Term::kind(kind)], |record| terms_of(record, kind)))
 }
 
-/// Decodes a stub and checks that its fields are consistent.
 fn check_stub(bytes: &[u8; Stub::LENGTH]) -> Result<Stub, LeafError> {
     let stub = Stub::decode(bytes)?;
     let by_ledger = stub.submitter.0 == 0;

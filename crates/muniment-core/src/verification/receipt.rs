@@ -273,7 +273,6 @@ fn hashes(path: &[Vec<u8>], field: &'static str) -> Result<Vec<Hash>, ExtraError
     path.iter().map(|bytes| array(bytes, field).map(Hash)).collect()
 }
 
-/// Converts a path's hashes to their protobuf form.
 fn path_bytes(path: &[Hash]) -> Vec<Vec<u8>> {
     path.iter().map(|hash| hash.0.to_vec()).collect()
 }

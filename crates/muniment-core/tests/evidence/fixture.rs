@@ -8,20 +8,15 @@ use muniment_core::keys::SigningKey;
 use muniment_core::members::MemberList;
 use muniment_core::{BureauNumber, Hash, NodeId, Suite, TreeSize};
 
-/// The origin of the fixture's ledger.
 pub(crate) const ORIGIN: &str = "anhui.example/ledger/2026";
 /// The time of the first cosignature, in seconds.
 pub(crate) const TIME_S: u64 = 1_790_000_000;
 
 /// One bureau's secrets.
 pub(crate) struct Bureau {
-    /// Its number.
     pub(crate) number: BureauNumber,
-    /// Its code.
     pub(crate) code: String,
-    /// Its node's cosigning key.
     pub(crate) cosigning: CosigningKey,
-    /// Its node's admission key.
     pub(crate) admission: SigningKey,
     /// Its log key; used in sha256 ledgers.
     pub(crate) log: LogKey,
@@ -76,7 +71,6 @@ pub(crate) fn bureaus(suite: Suite, n: u32) -> Vec<Bureau> {
     (1..=n).map(|number| Bureau::new(suite, number)).collect()
 }
 
-/// The founding file of these bureaus.
 pub(crate) fn founding(suite: Suite, bureaus: &[Bureau]) -> Founding {
     let founders = bureaus.iter().map(|bureau| bureau.founder(suite)).collect();
     Founding { origin: ORIGIN.to_owned(), suite, rules: muniment_core::RulesVersion::FIRST, founders }

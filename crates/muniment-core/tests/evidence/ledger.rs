@@ -32,7 +32,6 @@ pub(crate) struct Leaf {
     pub(crate) bound_by: Option<usize>,
 }
 
-/// A ledger in memory.
 pub(crate) struct Ledger {
     pub(crate) suite: Suite,
     pub(crate) founding: Founding,
@@ -74,12 +73,10 @@ impl Ledger {
         TrustFile::of_founding(&self.founding)
     }
 
-    /// Number of leaves.
     pub(crate) const fn size(&self) -> TreeSize {
         self.tree.size()
     }
 
-    /// Its current tree.
     pub(crate) const fn tree(&self) -> &MemoryTree {
         &self.tree
     }
@@ -259,7 +256,6 @@ impl Ledger {
     }
 }
 
-/// A record with this body.
 pub(crate) fn envelope(ledger: &Ledger, bureau: u32, body: Body) -> v1::Record {
     v1::Record {
         schema_version: 1,

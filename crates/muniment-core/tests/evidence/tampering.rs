@@ -10,23 +10,18 @@ use crate::ledger::Ledger;
 
 /// A change to a decoded receipt, which is then encoded again.
 pub(crate) struct Change {
-    /// What is changed.
     pub(crate) name: &'static str,
     /// The step that finds it.
     pub(crate) step: Step,
-    /// The expected outcome.
     pub(crate) outcome: Outcome,
-    /// Makes the change.
     pub(crate) apply: fn(&Ledger, &mut Receipt),
 }
 
 /// A change of a receipt's text.
 pub(crate) struct TextChange {
-    /// What is changed.
     pub(crate) name: &'static str,
     /// The expected outcome of the step "format".
     pub(crate) outcome: Outcome,
-    /// Makes the change.
     pub(crate) apply: fn(&str) -> String,
 }
 

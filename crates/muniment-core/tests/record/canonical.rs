@@ -10,7 +10,6 @@ fn varint(value: usize) -> Vec<u8> {
     if high == 0 { vec![low >> 1] } else { vec![0x80 | low >> 1, high] }
 }
 
-/// A length-delimited field.
 fn delimited(number: usize, content: &[u8]) -> Vec<u8> {
     [varint(number << 3 | 2), varint(content.len()), content.to_vec()].concat()
 }
@@ -48,7 +47,6 @@ fn decode(fields: &[Vec<u8>]) -> Result<(), RecordError> {
     record::decode(&fields.concat(), None).map(|_| ())
 }
 
-/// The offset of the field at `position`.
 fn offset(position: usize) -> usize {
     fields()[..position].concat().len()
 }

@@ -26,7 +26,6 @@ fn an_example_of_every_kind_round_trips() {
     }
 }
 
-/// The next varint of `bytes`.
 fn take_varint(bytes: &mut &[u8]) -> usize {
     let mut value = 0;
     for shift in (0..).step_by(7) {

@@ -42,7 +42,6 @@ pub(super) struct LastLocated {
     stream: Option<(String, StreamName, Located<Stream>)>,
 }
 
-/// Who signed an admission.
 #[derive(Clone, Copy)]
 struct Signer {
     bureau: BureauNumber,
@@ -53,7 +52,6 @@ struct Signer {
     was_refused: bool,
 }
 
-/// Where a record comes from.
 struct Source<'a> {
     signer: Signer,
     status: &'a SubmissionStatus,
@@ -65,7 +63,6 @@ struct Source<'a> {
 }
 
 impl BatchRun<'_> {
-    /// Applies an admission.
     pub(super) fn admission(&mut self, part: u32, admission: &VerifiedAdmission) -> AdmissionOutcome {
         let log_index = self.log_index;
         if admission.fault {

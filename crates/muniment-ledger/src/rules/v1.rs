@@ -104,7 +104,6 @@ fn decision(state: &LedgerState, candidate: &Candidate<'_>) -> Result<Effects, R
     }
 }
 
-/// The rejection for an impossible decision.
 pub(super) fn refuse(field: &str, detail: &str) -> Rejection {
     Rejection::new(Reason::DecisionRefused, field, detail)
 }

@@ -1,7 +1,7 @@
 //! Rules version 3: version 2, with party lists, and without T03 in the importer's streams.
 //!
 //! The code of the earlier versions compares parties through [`ReadState::is_same_party`], which makes a
-//! bureau's names one party from this version on. It finds owners through [`crate::world::names::Names`],
+//! bureau's names one party from this version on. It finds owners through [`crate::state::names::Names`],
 //! where only this version puts lists.
 
 mod party_list;

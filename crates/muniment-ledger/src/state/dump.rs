@@ -76,7 +76,6 @@ pub enum RestoreError {
 /// Bytes of an exchange's side in a dump: two lengths, prefix, name, number, content.
 const SIDE_BYTES: usize = 4 + 4 + 1 + 16 + 8 + 16;
 
-/// Collects the objects of a dump while it is read.
 struct Collected {
     head: Option<Head>,
     members: Option<MemberList>,
@@ -112,7 +111,7 @@ impl LedgerState {
         collected.finish(founding)
     }
 
-    /// The [`digest`](super::WorldView::digest) of the state in a dump. A dump has the digest's inputs in
+    /// The [`digest`](super::StateView::digest) of the state in a dump. A dump has the digest's inputs in
     /// order, so nothing needs to be restored.
     ///
     /// # Errors

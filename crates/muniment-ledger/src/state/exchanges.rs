@@ -123,7 +123,6 @@ impl ExchangeLog {
 }
 
 impl ExchangeWindow {
-    /// An empty window.
     #[must_use]
     pub(crate) fn new() -> Self {
         Self::starting_at(0)

@@ -245,7 +245,6 @@ impl<A: Layout, B: Layout> Layout for (A, B) {
     }
 }
 
-/// Appends a count or length.
 pub(crate) fn put_count(count: usize, out: &mut Vec<u8>) {
-    u32::try_from(count).expect("an object of the world state is far below 4 GiB").put(out);
+    u32::try_from(count).expect("an object of the state is far below 4 GiB").put(out);
 }

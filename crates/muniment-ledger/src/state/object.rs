@@ -81,15 +81,10 @@ macro_rules! entities {
     };
 }
 
-/// How long an approval of a proposal stays valid.
 const APPROVAL_LIFETIME_MS: u64 = 30 * 24 * 60 * 60 * 1000;
-/// Key prefix of the head.
 pub(crate) const PREFIX_HEAD: u8 = 0x01;
-/// Key prefix of the member list.
 pub(crate) const PREFIX_MEMBERS: u8 = 0x02;
-/// Key prefix of a request ID in its window.
 pub(crate) const PREFIX_REQUEST: u8 = 0x40;
-/// Key prefix of an exchange's side in its window.
 pub(crate) const PREFIX_EXCHANGE: u8 = 0x41;
 
 entities! {

@@ -76,7 +76,6 @@ impl Objects {
         Self { suite, groups: vec![group; BUCKETS / GROUP] }
     }
 
-    /// The object of a key.
     #[must_use]
     pub(crate) fn get<E: Entity>(&self, key: &E::Key) -> Option<&E> {
         let key = encode_key::<E>(key);
@@ -90,12 +89,10 @@ impl Objects {
         Located { key: key.into(), cell_id, entity: PhantomData }
     }
 
-    /// The object of a key that was located.
     pub(crate) fn get_located<E: Entity>(&self, located: &Located<E>) -> Option<&E> {
         self.cell(located.cell_id).get(&located.key).and_then(|object| E::of(object))
     }
 
-    /// Sets the object of a key.
     pub(crate) fn put<E: Entity>(&mut self, key: &E::Key, entity: E) {
         self.put_encoded(encode_key::<E>(key), entity.into_object());
     }
@@ -106,7 +103,6 @@ impl Objects {
         self.cell_mut(cell_id).insert(key.into(), Arc::new(object)).is_none()
     }
 
-    /// Removes the object of a key.
     pub(crate) fn remove<E: Entity>(&mut self, key: &E::Key) {
         let key = encode_key::<E>(key);
         let cell_id = CellId::of(self.suite, &key);

@@ -4,7 +4,6 @@
 use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, DefaultHasher, Hash};
 
-/// Maps keys to values; never iterated.
 #[derive(Clone, Debug)]
 #[expect(clippy::disallowed_types, reason = "wrapped here so that nothing can iterate over it")]
 pub(crate) struct OpaqueMap<K, V>(HashMap<K, V, BuildHasherDefault<DefaultHasher>>);
@@ -14,22 +13,18 @@ impl<K: Eq + Hash, V> OpaqueMap<K, V> {
         Self(Default::default())
     }
 
-    /// How many keys there are.
     pub(crate) fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// The value of a key.
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
         self.0.get(key)
     }
 
-    /// Sets a key's value, and returns the previous one.
     pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
         self.0.insert(key, value)
     }
 
-    /// Removes a key.
     pub(crate) fn remove(&mut self, key: &K) -> Option<V> {
         self.0.remove(key)
     }

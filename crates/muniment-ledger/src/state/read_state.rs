@@ -7,18 +7,13 @@ use super::names::Names;
 use super::object::Entity;
 use super::{LedgerState, StateView};
 
-/// Read access to the state's objects.
 pub(crate) trait ReadState {
-    /// The object of a key.
     fn object<E: Entity>(&self, key: &E::Key) -> Option<&E>;
 
-    /// The ledger's hash suite.
     fn suite(&self) -> Suite;
 
-    /// The rules version in force.
     fn rules(&self) -> RulesVersion;
 
-    /// The bureaus' names and party lists.
     fn names(&self) -> &Names;
 
     /// Whether two names are one party: equal or, from rules version 3, two names of one bureau.

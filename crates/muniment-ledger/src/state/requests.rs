@@ -142,7 +142,6 @@ impl RequestLog {
 }
 
 impl RequestWindow {
-    /// An empty window.
     #[must_use]
     pub(crate) fn new() -> Self {
         Self { log: RequestLog::default(), index: OpaqueMap::new(), per_bureau: BTreeMap::new() }
@@ -206,7 +205,6 @@ impl RequestWindow {
         assert!(before.is_none(), "a content is noted once");
     }
 
-    /// Whether a record of this admission was refused before.
     pub(crate) fn is_refused(&self, submitter: BureauNumber, admission: RequestId) -> bool {
         self.get(submitter, admission, REFUSED).is_some()
     }

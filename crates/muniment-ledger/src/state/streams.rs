@@ -83,7 +83,6 @@ impl Streams {
         self.len() >= STREAMS_MAX || self.len() >= STREAMS_MAX / 2 && used >= share
     }
 
-    /// Whether the numbers of streams are within the limits.
     pub(crate) fn is_within_limits(&self) -> bool {
         self.len() <= STREAMS_MAX && self.active.len() <= ACTIVE_MAX
     }

@@ -17,7 +17,6 @@ use super::objects::{BUCKETS, Objects, bucket_of};
 use super::read_state;
 use super::requests::{Request, RequestKey, RequestLog};
 
-/// First bytes of a dump.
 pub(crate) const DUMP_TITLE: &[u8] = b"muniment/v1/world\0";
 
 /// The number of buckets whose window objects are sorted at a time. The windows hold two million objects, and
@@ -104,7 +103,7 @@ fn put_block(out: &mut Vec<u8>, put: impl FnOnce(&mut Vec<u8>)) -> Range<usize> 
     let start = out.len() + BLOCK_HEAD;
     out.extend_from_slice(&[0; BLOCK_HEAD]);
     put(out);
-    let length = u32::try_from(out.len() - start).expect("an object of the world state is far below 4 GiB");
+    let length = u32::try_from(out.len() - start).expect("an object of the state is far below 4 GiB");
     out[start - BLOCK_HEAD..start].copy_from_slice(&length.to_be_bytes());
     start..out.len()
 }
@@ -166,8 +165,8 @@ impl StateView {
         }
     }
 
-    /// The bureau for which a key may sign admissions at `now`, as in [`super::World::signer`]. This is only
-    /// a prediction: apply uses the state at its entry.
+    /// The bureau for which a key may sign admissions at `now`, as in [`super::LedgerState::signer`]. This is
+    /// only a prediction: apply uses the state at its entry.
     #[must_use]
     pub fn signer(&self, public_key: &[u8; 32], now: UnixMillis) -> Option<BureauNumber> {
         read_state::signer(self, public_key, now)

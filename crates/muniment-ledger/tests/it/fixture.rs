@@ -45,7 +45,6 @@ pub(crate) struct Scene {
     ids: u64,
 }
 
-/// The admission key of a bureau's founding node.
 pub(crate) fn admission_key(bureau: u32) -> SigningKey {
     SigningKey::from_seed(&[0xa0 + u8::try_from(bureau).unwrap(); 32])
 }
@@ -111,7 +110,6 @@ impl Scene {
         }
     }
 
-    /// A ledger whose founding file has the newest rules.
     pub(crate) fn newest(suite: Suite) -> Self {
         Self::of(Founding { rules: RulesVersion::NEWEST, ..founding(suite) })
     }
@@ -129,7 +127,6 @@ impl Scene {
         }
     }
 
-    /// A new request ID with the current time.
     pub(crate) fn id(&mut self) -> RequestId {
         self.ids += 1;
         let mut random = [0; 10];
@@ -243,12 +240,10 @@ impl Scene {
         }
     }
 
-    /// Applies an entry of parts.
     pub(crate) fn apply(&mut self, parts: &[Vec<u8>]) -> Applied {
         self.apply_bytes(encode_batch(&self.header(), parts))
     }
 
-    /// Applies an entry of any bytes.
     pub(crate) fn apply_bytes(&mut self, bytes: Vec<u8>) -> Applied {
         self.log_index += 1;
         let at = EntryPosition { log_index: LogIndex(self.log_index), raft_term: RaftTerm(1) };
@@ -276,7 +271,6 @@ impl Scene {
         self.append(HEFEI, grant(&[DATA_SET], 0, 0))
     }
 
-    /// The state dump.
     pub(crate) fn dump(&self) -> Vec<u8> {
         let mut dump = Vec::new();
         self.ledger.view().dump(&self.founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));
@@ -312,7 +306,6 @@ pub(crate) fn check(scene: &mut Scene, steps: Vec<TestStep>) {
     }
 }
 
-/// A body of any kind.
 pub(crate) struct BodyOf(pub(crate) Body);
 
 impl From<Body> for BodyOf {
@@ -400,7 +393,6 @@ pub(crate) fn describe(outcome: &Outcome) -> String {
     }
 }
 
-/// The kind of a body, for messages of failing tests.
 pub(crate) fn name_of(record: &Record) -> &'static str {
     record::kind(record).map_or("no kind", |kind: Kind| kind.row().name)
 }

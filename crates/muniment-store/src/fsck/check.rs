@@ -28,7 +28,6 @@ use crate::side_files::SideFile;
 
 /// The entries that a node creates in its data directory at its first start, or with its first durable state.
 const NODE_ENTRIES: [&str; 4] = ["ledger", "raft", "VOTE", "PROMISES"];
-/// The finding for a missing file.
 const MISSING: &str = "it is missing";
 
 /// Checks a node's data directory. It must not be in use.
@@ -214,7 +213,6 @@ fn check_snapshot(
     check_state_dump(disk, dir, identity, point, report)
 }
 
-/// Checks the state dump of a recovery point.
 fn check_state_dump(
     disk: &dyn Disk,
     dir: &Path,

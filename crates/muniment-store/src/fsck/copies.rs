@@ -130,7 +130,6 @@ impl CopyCheck<'_> {
         Ok(Frontier::open(suite, Tree::Ledger, *size, peak)?.root() == *root)
     }
 
-    /// A stored hash.
     fn hash(&self, level: u8, index: u64) -> Result<Hash, StorageError> {
         self.rows::<32>(index..index + 1, move |number| LedgerFile::Tree(level, number)).next().map(Hash)
     }

@@ -33,7 +33,6 @@ pub(super) struct Frames<'a> {
     bytes: Vec<u8>,
     at: usize,
     chain: Chain,
-    /// Whether `segment` has been loaded.
     open: bool,
     /// The position to start from, until the first segment is loaded.
     start: Option<Cursor>,
@@ -92,7 +91,6 @@ impl<'a> Frames<'a> {
         Self { segment, lost: true, ..Self::new(disk, dir, sequence, lengths) }
     }
 
-    /// The relative path of a segment.
     pub(super) fn name(&self, segment: u32) -> String {
         self.sequence.file(segment).relative()
     }

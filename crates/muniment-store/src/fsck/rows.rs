@@ -6,7 +6,6 @@ use crate::disk::{Disk, FileHandle};
 use crate::error::{At, StorageError};
 use crate::ledger::{LedgerFile, ROWS_PER_FILE, locate_row};
 
-/// Rows read at a time.
 const ROWS_AHEAD: u64 = 2_048;
 
 /// Reads consecutive rows of `N` bytes, across file boundaries.
@@ -14,7 +13,6 @@ pub(super) struct Rows<'a, const N: usize> {
     disk: &'a dyn Disk,
     dir: &'a Path,
     file: Box<dyn Fn(u32) -> LedgerFile + Send + Sync + 'a>,
-    /// The total number of rows.
     count: u64,
     next: u64,
     open: Option<(u32, FileHandle)>,
@@ -34,7 +32,6 @@ impl<'a, const N: usize> Rows<'a, N> {
         Self { disk, dir, file, count, next: 0, open: None, buffer: Vec::new(), buffer_at: 0 }
     }
 
-    /// Starts at row `first` of `count` rows.
     pub(super) fn starting_at(
         disk: &'a dyn Disk,
         dir: &'a Path,

@@ -8,14 +8,12 @@ use super::cursor::{FrameLocation, FramePosition, Sequence};
 use super::file::LedgerFile;
 use crate::frame::FRAME_HEADER;
 
-/// Bytes of a row.
 pub(crate) const ADDRESS_LENGTH: usize = 64;
 const CHECKSUM_OFFSET: usize = ADDRESS_LENGTH - 4;
 
 /// The segment number stored for a leaf without an admission.
 const NO_ADMISSION: u32 = u32::MAX;
 
-/// One row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Address {
     pub(crate) class: RetentionClass,

@@ -65,7 +65,6 @@ pub(super) struct Segments {
 
 #[derive(Debug, Default)]
 struct Segment {
-    /// The length in bytes.
     length: u64,
     /// The signature time of its first note, and the latest of all its notes.
     times: Option<(u64, u64)>,
@@ -225,7 +224,6 @@ impl Segments {
         self.list.pop_first().map(|(number, _)| self.file(number))
     }
 
-    /// Bytes of each segment.
     pub(super) fn lengths(&self) -> impl Iterator<Item = (LedgerFile, u64)> + use<'_> {
         self.list.iter().map(|(number, segment)| (self.file(*number), segment.length))
     }

@@ -19,10 +19,8 @@ use crate::identity::Identity;
 use crate::replace::{exists, read_file};
 use crate::segment::FORMAT_VERSION;
 
-/// First bytes of the file.
 const MAGIC: &[u8; 8] = b"MUNICURR";
 
-/// The file's name in `ledger/`.
 pub(crate) const CURRENT_FILE: &str = "CURRENT";
 
 /// A durable state of the evidence files.
@@ -44,7 +42,6 @@ pub struct RecoveryPoint {
     pub leaf: Option<LeafIndex>,
 }
 
-/// The content of `CURRENT`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Current {
     pub(crate) ledger_id: LedgerId,
@@ -56,7 +53,6 @@ pub(crate) struct Current {
 }
 
 impl Current {
-    /// The recovery point of an empty ledger.
     pub(crate) fn empty(identity: &Identity) -> Self {
         let point = RecoveryPoint {
             position: None,
@@ -90,7 +86,6 @@ impl Current {
         files.find(|(bytes, width)| *bytes != self.point.size.0 * width)
     }
 
-    /// Reads `CURRENT`; `None` if there is none.
     pub(crate) fn load(disk: &dyn Disk, ledger_dir: &Path) -> Result<Option<Self>, StorageError> {
         Self::load_from(disk, &ledger_dir.join(CURRENT_FILE))
     }
@@ -183,7 +178,6 @@ impl Current {
     }
 }
 
-/// The total length of the record segments in `lengths`.
 pub(super) fn record_bytes(lengths: &BTreeMap<LedgerFile, u64>) -> u64 {
     lengths.iter().filter(|(file, _)| matches!(file, LedgerFile::Records(..))).map(|(_, bytes)| bytes).sum()
 }

@@ -13,7 +13,6 @@ use crate::segment::{SEGMENT_BYTES, SEGMENT_HEADER, SegmentHeader, SegmentKind};
 /// MiB closes them. A frame's position thus depends only on the frames, so equal ledgers have equal files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Cursor {
-    /// Number of the segment.
     pub(crate) segment: u32,
     /// Offset of the next frame; 0 if the segment is not started.
     pub(crate) offset: u32,
@@ -64,7 +63,6 @@ impl Sequence {
 }
 
 impl Cursor {
-    /// Bytes of the encoding.
     const LENGTH: usize = 4 + 4 + 4 + 8;
 
     /// Adds a frame to `extents` and advances the cursor.
@@ -127,7 +125,6 @@ pub(crate) struct Cursors {
 }
 
 impl Cursors {
-    /// Bytes of the encoding.
     pub(crate) const LENGTH: usize = 6 * Cursor::LENGTH;
 
     pub(crate) fn records(&mut self, class: RetentionClass) -> &mut Cursor {

@@ -51,7 +51,6 @@ impl Files {
         file.path(&self.dir)
     }
 
-    /// Opens an existing file.
     pub(crate) fn open(&self, file: LedgerFile) -> Result<FileHandle, StorageError> {
         if let Some(handle) = self.handles.lock().get(&file) {
             return Ok(Arc::clone(handle));

@@ -74,14 +74,12 @@ impl View {
         self.shared.files.track_damage(read())
     }
 
-    /// The error for a stub that does not match its leaf hash.
     pub(super) fn stub_mismatch(&self, leaf: LeafIndex) -> StorageError {
         let (number, offset) = locate_row(leaf.0, Stub::LENGTH as u64);
         let path = self.shared.files.path(LedgerFile::Stubs(number));
         StorageError::corrupt(&path, offset, "the stub does not match its leaf hash")
     }
 
-    /// Addresses of leaves.
     pub(super) fn addresses(&self, leaves: Range<u64>) -> Result<Vec<Address>, StorageError> {
         let rows = self.rows::<ADDRESS_LENGTH>(leaves.clone(), LedgerFile::Addresses)?;
         let decode = |(leaf, row): (u64, &[u8; ADDRESS_LENGTH])| {
@@ -90,7 +88,6 @@ impl View {
         leaves.zip(&rows).map(decode).collect()
     }
 
-    /// The error for an address row that fails its checksum.
     pub(super) fn broken_address(&self, leaf: LeafIndex) -> StorageError {
         let (number, offset) = locate_row(leaf.0, ADDRESS_LENGTH as u64);
         let path = self.shared.files.path(LedgerFile::Addresses(number));

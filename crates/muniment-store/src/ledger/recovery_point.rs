@@ -28,7 +28,7 @@ pub struct RecoveryPointMeta {
 }
 
 /// Writes a recovery point for the state in which the job was prepared.
-#[must_use = "a sync point is made by running the job"]
+#[must_use = "a recovery point is made by running the job"]
 pub struct RecoveryPointJob {
     pub(super) shared: Arc<Shared>,
     pub(super) meta: RecoveryPointMeta,
@@ -47,7 +47,7 @@ impl RecoveryPointJob {
     /// # Panics
     /// If the job was prepared without a dump.
     pub fn as_snapshot(mut self) -> Self {
-        assert!(self.dump.is_some(), "a derived point has the world dump of its own state");
+        assert!(self.dump.is_some(), "a snapshot has a dump of its own state");
         self.is_snapshot = true;
         self
     }

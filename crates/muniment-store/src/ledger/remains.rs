@@ -20,7 +20,6 @@ use crate::frame::{FRAME_HEADER, FrameHeader};
 use crate::read_only_disk::ReadOnlyDisk;
 use crate::segment::{SEGMENT_BYTES, SEGMENT_HEADER};
 
-/// The limit on cached file handles.
 const OPEN_MAX: usize = 32;
 /// No record or admission is larger than a batch.
 const PAYLOAD_BYTES_MAX: u64 = 1024 * 1024;

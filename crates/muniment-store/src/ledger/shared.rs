@@ -12,14 +12,12 @@ use super::state_dump::{StateDumpRef, directory, names};
 use super::upper_nodes::UpperNodes;
 use crate::error::{At, StorageError};
 
-/// The shared state of one ledger directory.
 #[derive(Debug)]
 pub(super) struct Shared {
     pub(super) files: Files,
     pub(super) ledger_id: LedgerId,
     /// The size and root that views see. Like the next two, it is locked only to copy or set it.
     pub(super) published: Mutex<(TreeSize, Hash)>,
-    /// The newest recovery point.
     pub(super) recovery_point: Mutex<RecoveryPoint>,
     pub(super) snapshots: Mutex<Snapshots>,
     /// Checkpoint notes. Locked while one is appended or read, or while they are thinned.

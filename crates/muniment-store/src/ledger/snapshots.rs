@@ -12,12 +12,10 @@ use super::current::{Current, RecoveryPoint};
 use crate::disk::Disk;
 use crate::error::StorageError;
 
-/// The file of the newest certified snapshot.
 pub(crate) const DERIVED_FILE: &str = "DERIVED";
 /// The file of the newest snapshot, while its derived leaf is pending.
 pub(crate) const DERIVING_FILE: &str = "DERIVING";
 
-/// The snapshots of a ledger directory.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Snapshots {
     /// `DERIVED`.
@@ -35,7 +33,6 @@ impl Snapshots {
         })
     }
 
-    /// The snapshots' tree sizes.
     pub(super) fn sizes(&self) -> Vec<TreeSize> {
         [&self.certified, &self.pending].into_iter().flatten().map(|point| point.size).collect()
     }

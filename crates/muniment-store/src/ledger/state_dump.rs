@@ -15,7 +15,6 @@ use crate::error::{At, StorageError};
 use crate::replace::read_up_to;
 use crate::segment::FORMAT_VERSION;
 
-/// First bytes of a dump.
 const MAGIC: &[u8; 8] = b"MUNIWRLD";
 
 /// The length of the header that precedes the state.

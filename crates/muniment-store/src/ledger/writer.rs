@@ -79,7 +79,6 @@ pub struct Writer {
     pub(super) extents: Extents,
     /// Bytes written since the last background flush was returned.
     pub(super) unsynced: u64,
-    /// Bytes of all record segments.
     pub(super) record_bytes: u64,
     /// A buffer for comparisons during replay.
     pub(super) scratch: Vec<u8>,

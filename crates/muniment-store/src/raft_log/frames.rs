@@ -105,7 +105,6 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Bytes of the payload.
     pub(super) const fn payload_length(&self) -> usize {
         match self {
             Self::Entry { bytes, .. } => ENTRY_PREFIX + bytes.len(),
@@ -116,7 +115,6 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Appends the payload.
     pub(super) fn write(&self, payload: &mut Vec<u8>) {
         match self {
             Self::Entry { index, raft_term, bytes } => {

@@ -14,7 +14,6 @@ use crate::disk::FileHandle;
 pub(super) struct Slot {
     /// The segment's generation, as 32 bits.
     pub(super) segment: u32,
-    /// Offset of the frame.
     pub(super) offset: u32,
     /// Bytes of the payload.
     pub(super) length: u32,
@@ -70,7 +69,6 @@ impl Index {
         }
     }
 
-    /// The slot of an entry.
     pub(super) fn slot(&self, index: u64) -> Option<Slot> {
         let position = usize::try_from(index.checked_sub(self.first)?).ok()?;
         self.slots.get(position).copied()

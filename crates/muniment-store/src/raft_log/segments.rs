@@ -31,7 +31,6 @@ pub(super) struct Segments {
     pub(super) options: Options,
     /// Files ready to be written to.
     spares: Vec<PathBuf>,
-    /// The number for the next spare's file name.
     next_spare: u64,
 }
 

@@ -26,7 +26,6 @@ pub struct LogWriter {
     pub(super) index: Arc<RwLock<Index>>,
     pub(super) segments: Segments,
     pub(super) health: Health,
-    /// The segment that is written to.
     pub(super) active: Segment,
     /// Bytes of the active segment's file.
     pub(super) end: u64,
@@ -265,7 +264,6 @@ fn push_group(
     buffered
 }
 
-/// Bytes of a whole frame.
 fn frame_bytes(frame: &Frame<'_>) -> u64 {
     (FRAME_HEADER + frame.payload_length()) as u64
 }

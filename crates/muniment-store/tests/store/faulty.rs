@@ -60,7 +60,6 @@ impl FaultyDisk {
         self.0.available.store(bytes, Ordering::SeqCst);
     }
 
-    /// Calls of `sync_data` so far.
     pub(crate) fn syncs(&self) -> u64 {
         self.0.syncs.load(Ordering::SeqCst)
     }

@@ -15,7 +15,6 @@ const SUITE: Suite = Suite::Blake3;
 const BATCHES: u64 = 30;
 /// The batches with a state dump: the snapshot's and the newest.
 const DUMPS: [u64; 2] = [14, 20];
-/// The side files and their contents.
 const SIDE_FILES: [(SideFile, &[u8]); 2] =
     [(SideFile::Vote, b"node 2 in term 7"), (SideFile::DurableStates, b"node 3: 40")];
 
@@ -86,7 +85,6 @@ fn local_files(dir: &Path) -> Vec<String> {
 /// A description and a function that damages a file.
 type Damage = (&'static str, fn(&Path));
 
-/// Ways to damage a file.
 const DAMAGES: [Damage; 4] = [
     ("with 256 MiB of nothing behind it", |path| {
         fs::OpenOptions::new().write(true).open(path).unwrap().set_len(1 << 28).unwrap();

@@ -35,7 +35,6 @@ pub(crate) fn check_all(dir: &Path) -> Report {
     fsck(&disk, dir, &check_leaves).unwrap()
 }
 
-/// A frame that purges the log up to this entry.
 pub(crate) const fn purged(upto: u64) -> Frame<'static> {
     Frame::Purge { upto: LogIndex(upto), log_id: b"the last one" }
 }
@@ -53,7 +52,6 @@ pub(crate) fn identity(suite: Suite) -> Identity {
     }
 }
 
-/// The seed of the key that signs every admission.
 const KEY_SEED: [u8; 32] = [5; 32];
 
 /// The key that signs every admission.
@@ -66,7 +64,6 @@ pub(crate) fn terms_of(suite: Suite, record: &[u8]) -> Hash {
     terms_digest(suite, Salt([0; 16]), &[suite.hash(&[b"term", record])])
 }
 
-/// One batch, owned.
 pub(crate) struct Batch {
     pub(crate) kept: KeptAdmission,
     pub(crate) stubs: Vec<[u8; 64]>,

@@ -4,7 +4,6 @@ use super::{Field, Term};
 use crate::v1::record::Body;
 use crate::v1::{self, AuthorisationGranted};
 
-/// Collects the index terms of one record.
 pub(super) struct Terms<'a> {
     pub(super) terms: Vec<Term<'a>>,
     /// Whether subjects, holder and licence are left out.
@@ -64,7 +63,6 @@ impl<'a> Terms<'a> {
         }
     }
 
-    /// Adds the index terms of a body, by kind.
     pub(super) fn body(&mut self, body: &'a Body) {
         match body {
             Body::AccessExecuted(b) => {

@@ -207,7 +207,6 @@ impl TreeAt {
     }
 }
 
-/// The number of hashes in a multiproof of these leaves.
 fn count(a: u64, b: u64, leaves: &[(LeafIndex, Hash)]) -> usize {
     if leaves.is_empty() {
         return 1;

@@ -72,7 +72,6 @@ struct Entries {
 }
 
 impl Cache {
-    /// The cached result for a checkpoint, if there is one.
     pub(super) fn checkpoint(&self, checkpoint: &Checkpoint) -> Option<CosignedAt> {
         let entries = self.entries.lock();
         let known = entries.checkpoints.iter().rev().find(|(known, _)| known == checkpoint);
@@ -87,7 +86,6 @@ impl Cache {
         checkpoints.push_back((checkpoint.clone(), cosigned.clone()));
     }
 
-    /// Digest of a member list.
     pub(super) fn members_digest(&self, members: &MemberList, suite: Suite) -> Hash {
         let known = &mut self.entries.lock().members;
         if let Some((_, digest)) = known.as_ref().filter(|(list, _)| list == members) {

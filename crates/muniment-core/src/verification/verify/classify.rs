@@ -21,7 +21,6 @@ impl Failure {
         Self::new(step, Outcome::Tampered, reason)
     }
 
-    /// The same failure, inside another step.
     pub(super) fn in_step(self, step: Step) -> Self {
         Self { step, ..self }
     }

@@ -10,7 +10,6 @@ use crate::state::LedgerState;
 use crate::state::entities::{CatalogueEntry, CatalogueVersion};
 use crate::state::read_state::ReadState as _;
 
-/// The most versions of one entry.
 const VERSIONS_MAX: usize = 10_000;
 
 /// A data set enters the catalogue as version 1, in the name of its provider.

@@ -12,7 +12,6 @@ use crate::state::entities::{Licence, Suspension};
 use crate::state::period::Period;
 use crate::state::read_state::ReadState as _;
 
-/// The most suspensions of one licence.
 const SUSPENSIONS_MAX: usize = 1_000;
 
 /// A licence is issued under a new number.

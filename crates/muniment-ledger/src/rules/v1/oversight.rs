@@ -22,7 +22,6 @@ pub(super) fn objection_raised(candidate: &Candidate<'_>, body: &v1::ObjectionRa
     Effects::of(&candidate.leaf, objection)
 }
 
-/// Judges the decisions of oversight.
 pub(super) fn judge(state: &LedgerState, candidate: &Candidate<'_>) -> Result<Effects, Rejection> {
     match candidate.body {
         Body::ObjectionAnswered(body) => answered(state, candidate, body),

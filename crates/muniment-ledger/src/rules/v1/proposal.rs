@@ -95,7 +95,6 @@ pub(super) fn withdrawn(
     Ok(Effects::of(&(), Proposals(proposals)))
 }
 
-/// The proposals that have not expired.
 fn recent(state: &LedgerState, candidate: &Candidate<'_>) -> Vec<Proposal> {
     let known = state.get::<Proposals>(&()).cloned().unwrap_or_else(Proposals::none);
     known.recent(candidate.accepted_at).0

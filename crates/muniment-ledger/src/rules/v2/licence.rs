@@ -11,7 +11,6 @@ use crate::state::history::{LicenceHistory, LicenceTerms};
 use crate::state::period::Period;
 use crate::state::read_state::ReadState;
 
-/// The most terms that one licence can have had.
 const TERMS_MAX: usize = 1_000;
 
 /// Starts a new licence's history.

@@ -14,7 +14,6 @@ use crate::state::history::{Consent, Consents, RowsUsed, Withdrawal};
 use crate::state::period::Period;
 use crate::state::read_state::ReadState;
 
-/// The most consents for one recipient under one authorisation.
 const CONSENTS_MAX: usize = 1_000;
 /// The flags that depend on the version of an authorisation.
 const VERSION_FLAGS: [Flag; 6] = [Flag::A03, Flag::A04, Flag::A05, Flag::A06, Flag::A07, Flag::A08];
